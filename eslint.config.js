@@ -116,9 +116,7 @@ const layerBoundaries = (folder, layers, outerBoundary) =>
 
 const boundaries = [
   ...Object.keys(MODULES).map((name) => boundary([`src/${name}/**/*.ts`], moduleBoundary(name))),
-  ...Object.entries(LAYERS).flatMap(([name, layers]) =>
-    layerBoundaries(`src/${name}`, layers, moduleBoundary(name)),
-  ),
+  ...Object.entries(LAYERS).flatMap(([name, layers]) => layerBoundaries(`src/${name}`, layers, moduleBoundary(name))),
   ...layerBoundaries('simulation', SIMULATION_LAYERS, SIMULATION_BOUNDARY),
   // The tree imports one way too: src/, emulators/, scripts/, simulation/, integration/.
   boundary(['scripts/**/*.ts', 'emulators/**/*.ts'], {
@@ -172,9 +170,7 @@ export default tseslint.config(
           checkConstructors: false,
           require: { ClassDeclaration: true, FunctionDeclaration: true },
           // The methods of a class that implements an interface are documented there.
-          contexts: [
-            'ClassDeclaration[implements.length=0] > ClassBody > MethodDefinition > FunctionExpression',
-          ],
+          contexts: ['ClassDeclaration[implements.length=0] > ClassBody > MethodDefinition > FunctionExpression'],
         },
       ],
     },

@@ -31,10 +31,12 @@ const inCluster = {
 export default {
   // Whole tiers run with those of scripts/testing/tier.ts.
   maxWorkers: 2,
-  // Workers leak the modules of each file, and coverage walks all of them again for the next. Restarts halve the unit tier's time.
+  // Workers leak the modules of each file, and coverage walks all of them again for the next. Restarts halve the unit
+  // tier's time.
   workerIdleMemoryLimit: '350MB',
   testSequencer: `${import.meta.dirname}/scripts/testing/sequencer.ts`,
-  // Real servers on a busy machine; what tests wait for says more than Jest does. It takes no such setting for one project.
+  // Real servers on a busy machine; what tests wait for says more than Jest does. It takes no such setting for one
+  // project.
   testTimeout: 400_000,
   // With --coverage. V8 adds a third to the tests' processor time; Babel's instrumentation more than doubles it.
   coverageProvider: 'v8',

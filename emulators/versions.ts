@@ -11,7 +11,8 @@ function versionIn(key: keyof typeof OPENBAO_VARIABLES): string {
   const version = versionOf(IMAGES[key]);
   if (version !== undefined) return version;
   throw new Error(
-    `${OPENBAO_VARIABLES[key]} is ${IMAGES[key]}, whose tag is no version. Give the image a tag like 1.2.3 with docker tag.`,
+    `${OPENBAO_VARIABLES[key]} is ${IMAGES[key]}, whose tag is no version. ` +
+      'Give the image a tag like 1.2.3 with docker tag.',
   );
 }
 

@@ -7,7 +7,10 @@ import { pinnedNode } from '../scripts/pinned-node.ts';
 import { run } from '../scripts/run.ts';
 import { BUNDLES } from './bundles.ts';
 
-/** Prints for each chunk whether V8 used its bytecode. Timers are dropped, so that the load of the machine does not matter. */
+/**
+ * Prints for each chunk whether V8 used its bytecode. Timers are dropped, so that the load of the machine does not
+ * matter.
+ */
 const SPY = `data:text/javascript,${encodeURIComponent(`
   const vm = process.getBuiltinModule('node:vm');
   globalThis.setTimeout = () => ({ unref() {} });

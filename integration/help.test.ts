@@ -22,8 +22,7 @@ function topicsIn(help: string): string[] {
 /** The flags in the examples of a help, up to a pipe or the end of a substitution. */
 function flagsInExamples(help: string, command: string): string[] {
   const examples = help.slice(help.indexOf('\nExamples:')).replace(/ \\\n/g, '');
-  const lines =
-    examples.match(new RegExp(`(?:backup-executor|kubectl openbao) ${command}\\b[^|)\\n]*`, 'g')) ?? [];
+  const lines = examples.match(new RegExp(`(?:backup-executor|kubectl openbao) ${command}\\b[^|)\\n]*`, 'g')) ?? [];
   expect({ command, examples: lines.length > 0 }).toEqual({ command, examples: true });
   return lines.flatMap((line) => line.split(' -- ')[0]?.match(/(?<= )--?[a-zA-Z][\w-]*/g) ?? []);
 }

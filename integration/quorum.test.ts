@@ -5,9 +5,9 @@ import { IMAGES } from '../emulators/images.ts';
 import { QUORUM_SECTION, readServerCommands } from '../scripts/docs/disasters.ts';
 import { describeArchive } from '../src/archive/manifest.ts';
 import { verifyStream } from '../src/archive/verify-stream.ts';
+import { authority } from '../src/base/testing/certificates.ts';
 import { serversThrough } from '../src/kubectl/rescue/servers.ts';
 import { PATHS } from '../src/model/server-pod.ts';
-import { authority } from '../src/base/testing/certificates.ts';
 import { container, copies, publishedAddress } from './servers/container.ts';
 import { serviceAccount, tokenIssuer } from './servers/identities.ts';
 import { OpenBaoClient, STATES } from './servers/openbao-client.ts';
@@ -69,11 +69,7 @@ async function exec(name: string, command: readonly string[]) {
 async function shell(name: string, script: string): Promise<string> {
   const setUp = `systemctl() { sh /test/systemctl "$@"; }; data=${PATHS.data} id=${name} address=${name}:8201`;
   const others = NAMES.filter((other) => other !== name).map((other) => `https://${other}:${API_PORT}`);
-  const { code, output, errors } = await exec(name, [
-    'sh',
-    '-c',
-    `${setUp} others='${others.join(' ')}'\n${script}`,
-  ]);
+  const { code, output, errors } = await exec(name, ['sh', '-c', `${setUp} others='${others.join(' ')}'\n${script}`]);
   if (code !== 0) throw new Error(`${name}: ${script}: ${errors}`);
   return output;
 }
@@ -87,18 +83,14 @@ async function readManual() {
 }
 
 const servers = serversThrough(exec, new AbortController().signal);
-const onEach = (names: readonly string[], script: string) =>
-  Promise.all(names.map((name) => shell(name, script)));
+const onEach = (names: readonly string[], script: string) => Promise.all(names.map((name) => shell(name, script)));
 const untilRole = (name: string, role: string) =>
   until(`${name} is ${role}`, async () => {
     const probe = await servers.probe(name);
     return probe.role === role && probe;
   });
 const untilWhole = () =>
-  until(
-    'all have a vote',
-    async () => (await cluster().bao.peers()).filter(({ voter }) => voter).length === 3,
-  );
+  until('all have a vote', async () => (await cluster().bao.peers()).filter(({ voter }) => voter).length === 3);
 
 async function loseQuorum(secret: string) {
   await untilWhole();
@@ -172,9 +164,7 @@ test('the manual does not undo a recovery with a copy that a full disk has cut s
   const sums = 'sha256sum "$data/vault.db" "$data/raft/raft.db"';
   const fill = 'mkdir -p "$data/raft"; echo log >"$data/raft/raft.db"; seq 100000 >"$data/vault.db"';
   const before = await shell(SURVIVOR, `${other}; ${fill}; ${sums}`);
-  await expect(shell(SURVIVOR, `${other}; trap '' XFSZ; ulimit -f 8; ${survivor}`)).rejects.toThrow(
-    'File too large',
-  );
+  await expect(shell(SURVIVOR, `${other}; trap '' XFSZ; ulimit -f 8; ${survivor}`)).rejects.toThrow('File too large');
   await expect(shell(SURVIVOR, `${other}; ${undo}`)).rejects.toThrow('No such file');
   expect(await shell(SURVIVOR, `${other}; ${sums}`)).toBe(before);
 });

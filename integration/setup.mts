@@ -1,7 +1,7 @@
 import { bundlePrograms } from '../scripts/bundle.ts';
 import { ensureImages } from '../scripts/images.ts';
-import { BUNDLES } from './bundles.ts';
 import { removeOrphans } from '../scripts/orphans.ts';
+import { BUNDLES } from './bundles.ts';
 
 /**
  * Jest calls this once before tests that need servers: it finds or starts an engine, gets the images that are missing,

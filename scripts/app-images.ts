@@ -32,8 +32,7 @@ export function appImages(tag: string): AppImages {
 }
 
 /** The files that they are built from. */
-const SOURCES =
-  '{Dockerfile,LICENSE,package.json,package-lock.json,scripts/bundle.ts,scripts/bundle/*.ts,src/**/*.ts}';
+const SOURCES = '{Dockerfile,LICENSE,package.json,package-lock.json,scripts/bundle.ts,scripts/bundle/*.ts,src/**/*.ts}';
 const SOURCE_LABEL = 'openbao-operator.source';
 
 /** Builds both, unless they exist and match the source. Those of a release have to be on the engine. */
@@ -127,7 +126,8 @@ async function requireReleaseImages(): Promise<void> {
   const missing = await missingImages(APP_IMAGES);
   if (missing.length === 0) return;
   throw new Error(
-    `The engine lacks ${missing.join(' and ')}. Build a candidate with \`make release\`, or pull the images of that version from your registry and give them these names with \`docker tag\`.`,
+    `The engine lacks ${missing.join(' and ')}. Build a candidate with \`make release\`, ` +
+      'or pull the images of that version from your registry and give them these names with `docker tag`.',
   );
 }
 

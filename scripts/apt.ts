@@ -15,12 +15,9 @@ export async function aptInstall(packages: readonly string[], at: At): Promise<v
     await apt(['update'], at);
     await apt(['install', '--no-install-recommends', ...packages], at);
   } catch (cause) {
-    throw new Error(
-      `apt-get could not install ${packages.join(' and ')}. Install it as your distribution does.`,
-      {
-        cause,
-      },
-    );
+    throw new Error(`apt-get could not install ${packages.join(' and ')}. Install it as your distribution does.`, {
+      cause,
+    });
   }
 }
 
@@ -40,12 +37,9 @@ export async function aptExtract(name: string, folder: string, at: At): Promise<
       await apt([...own, 'download', name], at, scratch.path);
     });
   } catch (cause) {
-    throw new Error(
-      `${name} is not installed, and apt-get could not get it. Install it as your distribution does.`,
-      {
-        cause,
-      },
-    );
+    throw new Error(`${name} is not installed, and apt-get could not get it. Install it as your distribution does.`, {
+      cause,
+    });
   }
   const file = (await readdir(scratch.path)).find((entry) => entry.endsWith('.deb'));
   if (file === undefined) throw new Error(`apt-get download ${name} left no package`);

@@ -53,8 +53,7 @@ export async function bundle(
  */
 export async function bundlePrograms(outdir: string, only?: string): Promise<Metafile> {
   const programs = (await readdir(join(ROOT, 'src/main'))).filter(
-    (name) =>
-      name.endsWith('.ts') && !name.endsWith('.test.ts') && (only === undefined || name === `${only}.ts`),
+    (name) => name.endsWith('.ts') && !name.endsWith('.test.ts') && (only === undefined || name === `${only}.ts`),
   );
   const chunks = join(outdir, 'chunks');
   const { metafile, outputFiles } = await build({
@@ -109,7 +108,10 @@ async function writeLauncher(outfile: string, main: string): Promise<void> {
   await build({ ...FOR_NODE, stdin: { contents, resolveDir: ROOT }, outfile });
 }
 
-/** Writes Node's public CAs as `ca-certificates.crt`. OpenBao needs them in rehearsals, and Debian's slim image has none. */
+/**
+ * Writes Node's public CAs as `ca-certificates.crt`. OpenBao needs them in rehearsals, and Debian's slim image has
+ * none.
+ */
 export async function writeCaBundle(folder: string): Promise<void> {
   await writeFile(join(folder, 'ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);
 }

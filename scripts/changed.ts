@@ -1,6 +1,7 @@
 /**
- * Checks what differs from a commit: `node scripts/changed.ts --since HEAD`. That is types, lint, format, generated files, and the
- * tests without servers that the change concerns. `--long` is the Makefile's LONG. The last line says what has failed.
+ * Checks what differs from a commit: `node scripts/changed.ts --since HEAD`. That is types, lint, format, generated
+ * files, and the tests without servers that the change concerns. `--long` is the Makefile's LONG. The last line says
+ * what has failed.
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -38,16 +39,14 @@ async function failureOf(
 
 async function runChecks(changes: Changes): Promise<string[]> {
   const failed = [];
-  for (const [name, command] of Object.entries(checksFor(changes)))
-    failed.push(...(await failureOf(name, command)));
+  for (const [name, command] of Object.entries(checksFor(changes))) failed.push(...(await failureOf(name, command)));
   return failed;
 }
 
 async function runTests(changes: Changes, long: Long): Promise<string[]> {
   const projects = [...IN_MEMORY].map((tier) => `--selectProjects=${tier}`);
   const sources = [...changes.present, ...(await readersOf(ROOT, changes))].map((file) => `./${file}`);
-  const related =
-    sources.length === 0 ? [] : await listTests([...projects, '--findRelatedTests', ...sources]);
+  const related = sources.length === 0 ? [] : await listTests([...projects, '--findRelatedTests', ...sources]);
   const files = selectFiles(testsFor(changes, await listTests(projects), related), { long, files: [] });
   const args = ['scripts/run-tests.ts', ...IN_MEMORY, `--files=${files.join(' ')}`];
   // Tests take minutes, so their progress is shown.
@@ -68,9 +67,7 @@ await script(async () => {
   const changes = await readChanges(ROOT, values.since);
   const count = changes.present.length + changes.deleted.length;
   if (count === 0) {
-    print(
-      `Nothing differs from ${values.since}, so nothing was checked. SINCE=HEAD~1 checks the last commit.`,
-    );
+    print(`Nothing differs from ${values.since}, so nothing was checked. SINCE=HEAD~1 checks the last commit.`);
     return;
   }
   const subject = `${count} changed file(s) since ${values.since}`;

@@ -1,13 +1,13 @@
 /**
- * Removes the test clusters, leftover containers and `dist`, and stops the private engine: `node scripts/clean.ts`. `--cache` also clears
- * the shared cache.
+ * Removes the test clusters, leftover containers and `dist`, and stops the private engine: `node scripts/clean.ts`.
+ * `--cache` also clears the shared cache.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeOrphans } from './orphans.ts';
 import { clearCache } from './cache.ts';
 import { ensureEngine, findEngine, privateEngine } from './engine.ts';
 import { deleteClusters, hasClusters } from './kind/cluster.ts';
+import { removeOrphans } from './orphans.ts';
 import { script } from './script.ts';
 
 await script(async () => {

@@ -1,9 +1,10 @@
 /**
- * Checks every promise of docs/promises.yaml against its tests: `node scripts/conformance.ts`. It runs all tests, and fails if one fails or
- * a promise is not kept. With `--results FILE` it reads the results of scripts/run-tests.ts instead, and fails only on broken promises. It
- * prints a table, and writes promises.json and promises.xml (JUnit) into `--output`. `--chart` and `--version` run the cluster tests
- * against a release instead of this checkout. For a candidate of `make release`, the JSON is also written next to the chart, as the verdict
- * that publishing requires, and a later run resumes this one.
+ * Checks every promise of docs/promises.yaml against its tests: `node scripts/conformance.ts`. It runs all tests, and
+ * fails if one fails or a promise is not kept. With `--results FILE` it reads the results of scripts/run-tests.ts
+ * instead, and fails only on broken promises. It prints a table, and writes promises.json and promises.xml (JUnit) into
+ * `--output`. `--chart` and `--version` run the cluster tests against a release instead of this checkout. For a
+ * candidate of `make release`, the JSON is also written next to the chart, as the verdict that publishing requires, and
+ * a later run resumes this one.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
@@ -36,13 +37,10 @@ function releaseVariables(chart: string, version: string): Record<string, string
 
 function standInLines(candidate: CandidateRun | undefined): string[] {
   const { standIns = [] } = candidate?.tested ?? {};
-  return standIns.length === 0
-    ? []
-    : [`Good for a local registry only: the tests run ${describeStandIns(standIns)}.`];
+  return standIns.length === 0 ? [] : [`Good for a local registry only: the tests run ${describeStandIns(standIns)}.`];
 }
 
-const print = (lines: readonly string[]): void =>
-  void process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+const print = (lines: readonly string[]): void => void process.stdout.write(lines.map((line) => `${line}\n`).join(''));
 
 /** Runs the files that have not passed on a candidate yet, in a tree that stays as it is. */
 async function testCandidate(candidate: CandidateRun, chart: string): Promise<Outcome> {
@@ -51,9 +49,7 @@ async function testCandidate(candidate: CandidateRun, chart: string): Promise<Ou
   const kept = keptTries(await readTries(journal)).length;
   print([
     ...standInLines(candidate),
-    ...(changed.length > 0
-      ? [`All tests start again. Changed since their last run: ${changed.join(', ')}.`]
-      : []),
+    ...(changed.length > 0 ? [`All tests start again. Changed since their last run: ${changed.join(', ')}.`] : []),
     ...(kept > 0 ? [`Resuming: ${kept} files have passed on this candidate.`] : []),
   ]);
   // Without a version, the tests would build images over those of the candidate.

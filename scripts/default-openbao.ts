@@ -1,6 +1,6 @@
 /**
- * Selects the chart's default OpenBao if it is available: `node --import ./scripts/default-openbao.ts SCRIPT`. It sets variables that
- * `emulators/images.ts` reads on load, so it must not import that module.
+ * Selects the chart's default OpenBao if it is available: `node --import ./scripts/default-openbao.ts SCRIPT`. It sets
+ * variables that `emulators/images.ts` reads on load, so it must not import that module.
  */
 import { CURRENT_OPENBAO, OPENBAO_VARIABLES } from '../emulators/openbao.ts';
 import { findEngine } from './engine.ts';
@@ -13,8 +13,7 @@ const { openbao, nextOpenbao } = CURRENT_OPENBAO;
 async function isAvailable(): Promise<boolean> {
   // There, a registry that fails once must fail the job, and not select an older version.
   if (process.env.GITHUB_ACTIONS === 'true') return true;
-  const isLoaded =
-    (await findEngine()) !== undefined && (await succeeds('docker', 'image', 'inspect', openbao));
+  const isLoaded = (await findEngine()) !== undefined && (await succeeds('docker', 'image', 'inspect', openbao));
   return isLoaded || isReachable(registryOf(openbao));
 }
 

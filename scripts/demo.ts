@@ -1,9 +1,9 @@
 /**
- * The README's first command, `make demo`: on a real Kubernetes a cluster is installed, backed up, lost with its volumes,
- * and restored from the bucket. It shows the commands that a user would type.
+ * The README's first command, `make demo`: on a real Kubernetes a cluster is installed, backed up, lost with its
+ * volumes, and restored from the bucket. It shows the commands that a user would type.
  */
 import { formatDuration } from '../src/base/units.ts';
-import { LOSS_AND_RESTORE, play, SECRET, shellIn, type Chapter, type Shell } from './demo/story.ts';
+import { type Chapter, LOSS_AND_RESTORE, play, SECRET, type Shell, shellIn } from './demo/story.ts';
 import { ensureSampleCluster, versionOption } from './kind.ts';
 import { step } from './progress.ts';
 import { checkRequirements } from './requirements.ts';
@@ -15,7 +15,8 @@ const MARK = 'openbao-operator.made-by=demo';
 
 const INSTALL: Chapter = [
   'Install the operator',
-  `helm upgrade --install openbao-operator ./chart --namespace openbao-system --create-namespace --wait${versionOption()}`,
+  'helm upgrade --install openbao-operator ./chart --namespace openbao-system ' +
+    `--create-namespace --wait${versionOption()}`,
 ];
 
 /** Removes what an earlier run has left, finished or not, and creates the namespace. */

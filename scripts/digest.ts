@@ -3,8 +3,8 @@ import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /**
- * A short digest of `seed` and of the names and contents of the matching files. It does not depend on the folder's path, so cached builds
- * survive a move.
+ * A short digest of `seed` and of the names and contents of the matching files. It does not depend on the folder's
+ * path, so cached builds survive a move.
  */
 export async function digestFiles(folder: string, pattern: string, seed = ''): Promise<string> {
   const hash = createHash('sha256').update(seed);

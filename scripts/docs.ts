@@ -1,13 +1,14 @@
 /**
- * Generates the reference pages and the chart's CRDs, README and annotations, and writes the default OpenBao version into the chart's
- * values and the upgrade guide: `node scripts/docs.ts`. With `--check` it writes nothing, and fails if a file is out of date.
+ * Generates the reference pages and the chart's CRDs, README and annotations, and writes the default OpenBao version
+ * into the chart's values and the upgrade guide: `node scripts/docs.ts`. With `--check` it writes nothing, and fails if
+ * a file is out of date.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { format, resolveConfig } from 'prettier';
 import packageJson from '../package.json' with { type: 'json' };
 import { DEFAULT_OPENBAO_VERSION } from '../src/api/cluster/spec.ts';
 import { KINDS } from '../src/api/kinds.ts';
-import { SETTINGS, type Setting } from '../src/api/settings.ts';
+import { type Setting, SETTINGS } from '../src/api/settings.ts';
 import { FAILURES } from '../src/base/failure.ts';
 import { kindReference } from './docs/api.ts';
 import { conditionsPage } from './docs/conditions.ts';
@@ -22,16 +23,16 @@ const MADE = '<!-- Made by scripts/docs.ts from the code: change it there. -->';
 const cell = (text: string): string => text.replaceAll('|', '\\|');
 
 function exitCodes(): string {
-  const rows = Object.entries(FAILURES).map(
-    ([code, { exit, means }]) => `| ${exit} | \`${code}\` | ${cell(means)} |`,
-  );
+  const rows = Object.entries(FAILURES).map(([code, { exit, means }]) => `| ${exit} | \`${code}\` | ${cell(means)} |`);
   return [
     '# Exit codes',
     MADE,
-    'Every run of `backup-executor` ends with one of these codes. Those from 50 on are used by the operator. The report (`--output json`, ' +
+    'Every run of `backup-executor` ends with one of these codes. Those from 50 on are used by the operator. ' +
+      'The report (`--output json`, ' +
       '`--report-file`) has the name as `failure.code`, the exit code, a message and usually a fix.',
     '| exit | code | meaning |\n| --- | --- | --- |\n| 0 | | success |\n' + rows.join('\n'),
-    'A `backup` that exits with 30 has stored its snapshot. With any other code except 0 there is no new backup, and nothing was deleted.',
+    'A `backup` that exits with 30 has stored its snapshot. ' +
+      'With any other code except 0 there is no new backup, and nothing was deleted.',
   ].join('\n\n');
 }
 
@@ -50,8 +51,10 @@ function settings(): string {
   return [
     '# Settings of backup-executor',
     MADE,
-    'A flag takes precedence over its variable, and that over the [configuration file](../servers/set-up.md#back-up), whose keys are the ' +
-      'flags without their dashes. `backup-executor COMMAND --help` shows the flags of one command, and names the topics of `help` with the others.',
+    'A flag takes precedence over its variable, ' +
+      'and that over the [configuration file](../servers/set-up.md#back-up), whose keys are the ' +
+      'flags without their dashes. `backup-executor COMMAND --help` shows the flags of one command, ' +
+      'and names the topics of `help` with the others.',
     '| flag | variable | field of an OpenBaoCluster | description | default |\n| --- | --- | --- | --- | --- |\n' +
       rows.map((row) => row.trim()).join('\n'),
   ].join('\n\n');
@@ -81,15 +84,19 @@ function chartReadme(): string {
   return [
     '# openbao-operator',
     MADE,
-    'Runs [OpenBao](https://openbao.org) on Kubernetes, with automatic unsealing, upgrades, and backups to S3, Google Cloud Storage or ' +
+    'Runs [OpenBao](https://openbao.org) on Kubernetes, with automatic unsealing, upgrades, and backups to S3, ' +
+      'Google Cloud Storage or ' +
       'Azure. Every backup is verified before it is stored, and restores can be rehearsed on a schedule.',
     '## Install',
-    '`CHART` is the `oci://` address, the package or the folder of this chart. With the folder, use the command that `make push` prints, which names your images.',
+    '`CHART` is the `oci://` address, the package or the folder of this chart. ' +
+      'With the folder, use the command that `make push` prints, which names your images.',
     `\`\`\`sh\n${installCommand()}\nhelm test openbao-operator --namespace openbao-system --logs\n\`\`\``,
-    'Helm prints an OpenBaoCluster to paste, and the next command. `kubectl explain openbaocluster.spec` lists its fields. The manual is ' +
+    'Helm prints an OpenBaoCluster to paste, and the next command. ' +
+      '`kubectl explain openbaocluster.spec` lists its fields. The manual is ' +
       'the folder `docs/` of the repository.',
     '## Upgrade and uninstall',
-    '`helm upgrade` also upgrades the CRDs. `helm uninstall` keeps them, and so every cluster, unless `crds.keep` is false.',
+    '`helm upgrade` also upgrades the CRDs. ' +
+      '`helm uninstall` keeps them, and so every cluster, unless `crds.keep` is false.',
     '## Values',
     VALUES_TABLE,
   ].join('\n\n');
@@ -99,7 +106,8 @@ function api(): string {
   return [
     '# Kinds',
     MADE,
-    'All are of `openbao.org/v1alpha1`. `kubectl explain openbaocluster.spec` shows the same. A Secret is always in the namespace of ' +
+    'All are of `openbao.org/v1alpha1`. `kubectl explain openbaocluster.spec` shows the same. ' +
+      'A Secret is always in the namespace of ' +
       'the resource that refers to it. The lists below the tables are the rules that the API server enforces.',
     ...KINDS.flatMap(kindReference),
   ].join('\n\n');

@@ -16,7 +16,8 @@ export interface Engine {
 }
 
 /**
- * Finds the engine that Docker's client talks to. Without one, our private one is found or started: see fallback/README.md.
+ * Finds the engine that Docker's client talks to. Without one, our private one is found or started: see
+ * fallback/README.md.
  *
  * From then on this process and its children use that engine, testcontainers included. Its reaper stays off, since its
  * image cannot be had everywhere: `make clean` removes what a crash has left.
@@ -47,8 +48,7 @@ export function privateEngine(): PrivateEngine {
 /** Why Docker cannot be used, with the fix. Only root gets a private engine. */
 async function whyNoEngine(): Promise<string> {
   const output = await run('docker', ['version'], { signal: AbortSignal.timeout(20_000) }).catch(messageOf);
-  if (output.includes('is not installed'))
-    return 'Docker is not installed: https://docs.docker.com/engine/install';
+  if (output.includes('is not installed')) return 'Docker is not installed: https://docs.docker.com/engine/install';
   if (/permission denied/i.test(output)) {
     return 'You have no permission to use Docker. Run `sudo usermod --append --groups docker $USER`, and log in again.';
   }
@@ -71,9 +71,7 @@ function use(dockerHost: string, started: boolean): Engine {
 async function main(): Promise<void> {
   if (process.argv[2] === 'stop') {
     const stopped = await privateEngine().stop();
-    process.stderr.write(
-      stopped ? 'The private Docker engine has ended.\n' : 'No private Docker engine runs.\n',
-    );
+    process.stderr.write(stopped ? 'The private Docker engine has ended.\n' : 'No private Docker engine runs.\n');
     return;
   }
   const { dockerHost } = await ensureEngine();

@@ -8,8 +8,8 @@ export type Imports = ReadonlyMap<string, readonly string[]>;
 /** The imports of the files in a folder that match a pattern, by their paths in that folder. */
 export function importsIn(folder: string, pattern: string): Imports {
   const importsOf = (file: string): string[] =>
-    [...readFileSync(join(folder, file), 'utf8').matchAll(/\b(?:from|import) '(\.[^']+)'/g)].map(
-      ([, path = '']) => join(file, '..', path),
+    [...readFileSync(join(folder, file), 'utf8').matchAll(/\b(?:from|import) '(\.[^']+)'/g)].map(([, path = '']) =>
+      join(file, '..', path),
     );
   return new Map(globSync(pattern, { cwd: folder }).map((file) => [file, importsOf(file)]));
 }
@@ -27,7 +27,9 @@ export function pathBetween(from: string, to: string, imports: Imports): string[
   return chain;
 }
 
-/** An ESLint rule for the files that match a pattern: it refuses imports that lead back to the file that they are in. */
+/**
+ * An ESLint rule for the files that match a pattern: it refuses imports that lead back to the file that they are in.
+ */
 export function noImportCycles(folder: string, pattern: string): Rule.RuleModule {
   let imports: Imports | undefined;
   return {

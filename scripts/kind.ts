@@ -10,14 +10,7 @@ import { APP_IMAGES, buildAppImages } from './app-images.ts';
 import { findEngine } from './engine.ts';
 import { ensureImages, planImages } from './images.ts';
 import { JOBS } from './images/jobs.ts';
-import {
-  clusterOf,
-  createCluster,
-  deleteCluster,
-  isHealthy,
-  type Cluster,
-  type Layout,
-} from './kind/cluster.ts';
+import { type Cluster, clusterOf, createCluster, deleteCluster, isHealthy, type Layout } from './kind/cluster.ts';
 import { ensureTools, findTools } from './kind/tools.ts';
 import { step } from './progress.ts';
 import { run } from './run.ts';
@@ -34,7 +27,10 @@ function chosenLayout(): Layout {
   throw new Error(`NODES is ${nodes}. Set it to 1 or 3, or leave it out.`);
 }
 
-/** Returns the running cluster, or creates it, pulling or building what it needs. Clusters with different names can coexist. */
+/**
+ * Returns the running cluster, or creates it, pulling or building what it needs. Clusters with different names can
+ * coexist.
+ */
 export async function ensureCluster(layout = chosenLayout()): Promise<Cluster> {
   await ensureImages(['kindNode']);
   const cluster = clusterOf(layout, await ensureTools());
@@ -68,17 +64,12 @@ async function up(): Promise<void> {
 
 /** Prints what `up` would do, and why. */
 async function plan(): Promise<void> {
-  for (const { name, action, because } of await planImages(JOBS.demo.images))
-    print(`${name}  ${action}: ${because}`);
+  for (const { name, action, because } of await planImages(JOBS.demo.images)) print(`${name}  ${action}: ${because}`);
   const { tools, there } = findTools();
-  print(
-    `kind, kubectl, helm  ${there ? 'keep: they are there' : 'get: they are not there in these versions'}`,
-  );
+  print(`kind, kubectl, helm  ${there ? 'keep: they are there' : 'get: they are not there in these versions'}`);
   const cluster = clusterOf(chosenLayout(), tools);
   const healthy = there && (await isHealthy(cluster));
-  print(
-    `cluster ${cluster.name}  ${healthy ? 'keep: it runs' : 'create: there is none, or it is not healthy'}`,
-  );
+  print(`cluster ${cluster.name}  ${healthy ? 'keep: it runs' : 'create: there is none, or it is not healthy'}`);
 }
 
 async function status(): Promise<void> {
@@ -89,9 +80,7 @@ async function status(): Promise<void> {
     process.exitCode = 1;
     return;
   }
-  print(
-    await run(tools.kubectl, [`--kubeconfig=${cluster.kubeconfig}`, 'get', 'nodes,pods', '--all-namespaces']),
-  );
+  print(await run(tools.kubectl, [`--kubeconfig=${cluster.kubeconfig}`, 'get', 'nodes,pods', '--all-namespaces']));
   printUsage(cluster);
 }
 

@@ -7,14 +7,11 @@ test('the archive is for this machine, unless PLATFORM names another', () => {
   expect(choosePlatform('darwin-arm64')).toBe('darwin-arm64');
 });
 
-test.each(['linux/arm64', 'windows-amd64', 'constructor'])(
-  'PLATFORM=%s is refused, with the choices',
-  (given) => {
-    expect(() => choosePlatform(given)).toThrow(
-      `PLATFORM is ${given}, and has to be one of these: linux-amd64, linux-arm64,`,
-    );
-  },
-);
+test.each(['linux/arm64', 'windows-amd64', 'constructor'])('PLATFORM=%s is refused, with the choices', (given) => {
+  expect(() => choosePlatform(given)).toThrow(
+    `PLATFORM is ${given}, and has to be one of these: linux-amd64, linux-arm64,`,
+  );
+});
 
 test.each([
   ['linux', 'x64'],

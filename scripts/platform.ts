@@ -13,10 +13,7 @@ export type Platform = keyof typeof NODE_PACKAGES;
 export const PLATFORMS = Object.keys(NODE_PACKAGES) as readonly Platform[];
 
 /** The platform of this machine. `make` stops on any other. */
-export function hostPlatform({
-  platform,
-  arch,
-}: Pick<NodeJS.Process, 'platform' | 'arch'> = process): Platform {
+export function hostPlatform({ platform, arch }: Pick<NodeJS.Process, 'platform' | 'arch'> = process): Platform {
   return `${platform === 'darwin' ? 'darwin' : 'linux'}-${arch === 'arm64' ? 'arm64' : 'amd64'}`;
 }
 

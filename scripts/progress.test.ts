@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { step, type Screen } from './progress.ts';
+import { type Screen, step } from './progress.ts';
 
 let shown: string;
 const screen = (terminal: Partial<Screen> = {}): Screen => ({

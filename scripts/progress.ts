@@ -11,8 +11,8 @@ export interface Screen {
 const EVERY = { terminal: 200, log: 30_000 };
 
 /**
- * Runs one long step, and shows its title, elapsed time and status. A terminal gets one line that is redrawn; a log gets lines at the
- * start, at the end, and periodically in between.
+ * Runs one long step, and shows its title, elapsed time and status. A terminal gets one line that is redrawn; a log
+ * gets lines at the start, at the end, and periodically in between.
  *
  * @param work gets a function that sets the current status
  */

@@ -12,8 +12,8 @@ export interface Prometheus {
 }
 
 /**
- * Finds Prometheus on the PATH, or takes it out of the packages of Debian or Ubuntu. Installing those would start a service
- * on this machine, and need root.
+ * Finds Prometheus on the PATH, or takes it out of the packages of Debian or Ubuntu. Installing those would start a
+ * service on this machine, and need root.
  * @throws {Error} naming what is missing
  */
 export async function ensurePrometheus(): Promise<Prometheus> {

@@ -3,7 +3,7 @@
  * `node scripts/push.ts registry.example.com/team linux-arm64`.
  */
 import packageJson from '../package.json' with { type: 'json' };
-import { ARCHITECTURES, buildFromCheckout, sourceDigest, type Architecture } from './app-images.ts';
+import { type Architecture, ARCHITECTURES, buildFromCheckout, sourceDigest } from './app-images.ts';
 import { ensureEngine } from './engine.ts';
 import { pushImage, requireRegistry } from './images/registry.ts';
 import { interruptible } from './interruption.ts';
@@ -23,11 +23,7 @@ function chooseArchitecture(platform: string): Architecture {
 }
 
 /** @returns the tag of both images */
-async function buildAndPush(
-  registry: string,
-  architecture: Architecture,
-  signal: AbortSignal,
-): Promise<string> {
+async function buildAndPush(registry: string, architecture: Architecture, signal: AbortSignal): Promise<string> {
   await ensureEngine();
   // Nodes do not pull a tag again, so other source or another processor needs another tag.
   const tag = `v${packageJson.version}-${await sourceDigest()}-${architecture}`;
@@ -54,7 +50,8 @@ function helmCommand(registry: string, tag: string): string {
   const set = (value: string, name: string): string =>
     `--set ${value}.repository=${registry}/${name},${value}.tag=${tag},${value}.digest=`;
   return [
-    'helm upgrade --install openbao-operator ./chart --namespace openbao-system --create-namespace --reset-then-reuse-values',
+    'helm upgrade --install openbao-operator ./chart --namespace openbao-system ' +
+      '--create-namespace --reset-then-reuse-values',
     set('image', 'openbao-operator'),
     set('executor.image', 'backup-executor'),
   ].join(' \\\n  ');

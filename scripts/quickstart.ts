@@ -1,6 +1,6 @@
 /**
- * A first look without a cluster, `make quickstart`: a secret of a temporary server is backed up to a folder, deleted, and recovered.
- * It shows each command with its output.
+ * A first look without a cluster, `make quickstart`: a secret of a temporary server is backed up to a folder, deleted,
+ * and recovered. It shows each command with its output.
  */
 import { formatDuration } from '../src/base/units.ts';
 import { SECRET } from './demo/story.ts';
@@ -19,9 +19,7 @@ async function play(signal: AbortSignal): Promise<string> {
   const { name, version, origin } = await findServer(workspace);
   print(`Using ${version} ${origin}.`);
   await using server = await startServer(workspace, name);
-  print(
-    `A temporary server listens on ${server.address}. Its data and its backups are in ${workspace.folder}.`,
-  );
+  print(`A temporary server listens on ${server.address}. Its data and its backups are in ${workspace.folder}.`);
   let last = '';
   for (const [what, ...commands] of storyFor(name, process.platform)) {
     print(`\n# ${what}`);
@@ -39,8 +37,6 @@ for (const stream of [process.stdout, process.stderr]) stream.on('error', () => 
 await script(async () => {
   const secret = await interruptible(play);
   if (secret !== SECRET) throw new Error(`The secret is "${secret}", and was "${SECRET}" before the loss.`);
-  print(
-    '\nThe server has stopped, and its folder is deleted. For your own servers, see docs/servers/set-up.md.',
-  );
+  print('\nThe server has stopped, and its folder is deleted. For your own servers, see docs/servers/set-up.md.');
   print(`The secret is back, after ${formatDuration(performance.now())}: ${secret}`);
 });

@@ -10,15 +10,15 @@ import { join } from 'node:path';
 import { IMAGES } from '../emulators/images.ts';
 import packageJson from '../package.json' with { type: 'json' };
 import { messageOf } from '../src/base/failure.ts';
-import { appImages, buildImages, type AppImages } from './app-images.ts';
+import { type AppImages, appImages, buildImages } from './app-images.ts';
 import { bundle } from './bundle.ts';
 import { requireRegistry } from './images/registry.ts';
 import { nodePackage } from './pinned-node.ts';
 import { step } from './progress.ts';
-import { packArchives, type ArchiveOptions } from './release/archives.ts';
+import { type ArchiveOptions, packArchives } from './release/archives.ts';
 import { chartFile, fileDigests, readImageIds, writeCandidate } from './release/candidate.ts';
 import { IMAGES_NEEDED } from './release/chart.ts';
-import { readCheckout, type Checkout } from './release/checkout.ts';
+import { type Checkout, readCheckout } from './release/checkout.ts';
 import { conformanceCommand, requireVerdict, VERDICT_FILE } from './release/gate.ts';
 import { installCommand, packageChart, pinImages, pushChart, renderManifests } from './release/helm.ts';
 import { pushImages } from './release/images.ts';
@@ -97,7 +97,8 @@ export async function publish(folder: string, registry: string, checkout: Checko
 
 function notPublished(cause: unknown): never {
   throw new Error(
-    'The release is not published: its images or its chart could not be pushed. Run the same command again when the cause below is fixed; the verdict stays valid.',
+    'The release is not published: its images or its chart could not be pushed. ' +
+      'Run the same command again when the cause below is fixed; the verdict stays valid.',
     { cause },
   );
 }
@@ -110,20 +111,23 @@ async function requireNewRelease(registry: string): Promise<void> {
     if (registry.startsWith('ghcr.io/') && messageOf(cause).includes('DENIED')) return undefined;
     if (/MANIFEST_UNKNOWN|NAME_UNKNOWN|NOT_FOUND|404 Not Found/.test(messageOf(cause))) return undefined;
     throw new Error(
-      `Nothing was published: the registry did not report whether ${chart} exists. Check \`docker login\`, and try again.`,
+      `Nothing was published: the registry did not report whether ${chart} exists. ` +
+        'Check `docker login`, and try again.',
       { cause },
     );
   });
   if (digest === undefined) return;
   throw new Error(
-    `${chart} is published already. Write the next version into package.json and run \`make docs\`, or delete that chart first.`,
+    `${chart} is published already. ` +
+      'Write the next version into package.json and run `make docs`, or delete that chart first.',
   );
 }
 
-/** Writes the manifests of a chart, and all images that it may pull, by names that can be copied to another registry. */
+/**
+ * Writes the manifests of a chart, and all images that it may pull, by names that can be copied to another registry.
+ */
 async function writeInstallFiles(folder: string, chart: string, images: AppImages): Promise<void> {
-  for (const [name, text] of Object.entries(await renderManifests(chart)))
-    await writeFile(join(folder, name), text);
+  for (const [name, text] of Object.entries(await renderManifests(chart))) await writeFile(join(folder, name), text);
   const all = Object.values({ ...IMAGES_NEEDED, ...images });
   await writeFile(join(folder, 'images.txt'), `${all.join('\n')}\n`);
 }
@@ -136,10 +140,7 @@ async function writeSums(folder: string): Promise<void> {
 }
 
 async function sign(folder: string, pushed: readonly string[]): Promise<void> {
-  for (const left of [
-    await signPushed(pushed, join(folder, MATERIALS)),
-    await signFile(join(folder, SUMS)),
-  ]) {
+  for (const left of [await signPushed(pushed, join(folder, MATERIALS)), await signFile(join(folder, SUMS))]) {
     if (left !== undefined) process.stderr.write(`\n${left}\n`);
   }
 }
@@ -157,7 +158,8 @@ async function buildFromCommit(folder: string, checkout: Checkout): Promise<void
   );
   if (hasPassed) {
     throw new Error(
-      'release/ holds a candidate of this commit that has passed. Publish it with `make release REGISTRY=…`, or remove that folder to build again.',
+      'release/ holds a candidate of this commit that has passed. ' +
+        'Publish it with `make release REGISTRY=…`, or remove that folder to build again.',
     );
   }
   // The chart's version and defaults are generated from the source.
@@ -175,7 +177,8 @@ async function buildFromCommit(folder: string, checkout: Checkout): Promise<void
 function nextStep(folder: string, { clean }: Checkout): string {
   return clean
     ? `Test this candidate, then publish it:\n${conformanceCommand(folder, version)}\nmake release REGISTRY=…`
-    : 'This candidate cannot be published: it is not built from a commit alone. Commit all changes, and run `make release` again.';
+    : 'This candidate cannot be published: it is not built from a commit alone. ' +
+        'Commit all changes, and run `make release` again.';
 }
 
 if (import.meta.main) {
@@ -190,8 +193,6 @@ if (import.meta.main) {
       await sign(folder, await publish(folder, registry, checkout));
     }
     process.stdout.write(`release/ holds ${(await readdir(folder)).join(', ')}\n`);
-    process.stdout.write(
-      `${registry === undefined ? nextStep(folder, checkout) : installCommand(registry)}\n`,
-    );
+    process.stdout.write(`${registry === undefined ? nextStep(folder, checkout) : installCommand(registry)}\n`);
   });
 }

@@ -21,9 +21,7 @@ export async function checkRequirements(job: keyof typeof JOBS): Promise<void> {
   const planned = missing.length === 0 ? await surveyImages(images) : [];
   missing.push(...(await missingFor(planned, tools)));
   if (job !== 'demo' && !(await isPrometheusAvailable())) {
-    missing.push(
-      'Tests of the alerts need prometheus and promtool on the PATH: https://prometheus.io/download',
-    );
+    missing.push('Tests of the alerts need prometheus and promtool on the PATH: https://prometheus.io/download');
   }
   if (job === 'e2e') missing.push(...(await versionProblems()));
   requireAll(missing);

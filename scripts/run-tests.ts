@@ -1,9 +1,9 @@
 /**
  * Runs tiers of tests and counts over all of them: `node scripts/run-tests.ts unit integration`.
  *
- * It runs all their files, unless `--long`, `--files` or `--shard` limit them as the Makefile's LONG, FILES and SHARD do. `--summary`
- * runs nothing, and reports the last run of the tiers from test-results/. `--journal FILE` resumes the runs recorded there.
- * The last line is `N passed, N failed`.
+ * It runs all their files, unless `--long`, `--files` or `--shard` limit them as the Makefile's LONG, FILES and SHARD
+ * do. `--summary` runs nothing, and reports the last run of the tiers from test-results/. `--journal FILE` resumes the
+ * runs recorded there. The last line is `N passed, N failed`.
  *
  * Results are also added to the file named by TEST_RESULTS, and counted with what is there already; without tiers that
  * is all that happens.
@@ -61,9 +61,7 @@ async function runTiers(
 }
 
 async function readSharedResults(): Promise<TestResult[]> {
-  return SHARED_RESULTS === undefined
-    ? []
-    : parseResults(await readFile(SHARED_RESULTS, 'utf8').catch(() => ''));
+  return SHARED_RESULTS === undefined ? [] : parseResults(await readFile(SHARED_RESULTS, 'utf8').catch(() => ''));
 }
 
 await script(async () => {

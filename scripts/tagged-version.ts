@@ -1,4 +1,6 @@
-/** Prints the version of this checkout, and fails unless a Git tag names it: `node scripts/tagged-version.ts v0.4.0`. */
+/**
+ * Prints the version of this checkout, and fails unless a Git tag names it: `node scripts/tagged-version.ts v0.4.0`.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';

@@ -111,14 +111,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: backUp }
@@ -152,14 +145,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: write, engine: secret, count: 1 }
@@ -189,14 +175,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 2 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 2 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: setRetention, retention: {} }
@@ -238,14 +217,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 2 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 2 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
@@ -275,14 +247,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxAgeDays: 2 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: write, engine: secret, count: 1 }
@@ -356,14 +321,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxAgeDays: 2 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: write, engine: secret, count: 1 }
@@ -400,14 +358,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 2 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 2 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: write, engine: secret, count: 1 }
@@ -435,14 +386,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 2 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 2 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: restore, row: 0, onTerminal: true, fromCopy: false, diesAfter: 0 }
@@ -475,14 +419,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: write, engine: secret, count: 1 }
@@ -516,14 +453,7 @@
     site: servers
     seed: 149
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
     steps:
       - { do: listingEndsEarly }
       - { do: weeks, count: 2 }
@@ -534,8 +464,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: lifecycleRule, days: 0, onlyLarge: false }
       - { do: restartOperator }
@@ -545,8 +474,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUpWithWrongClock, hours: 8760 }
       - { do: loseVolume, member: 0 }
@@ -558,14 +486,7 @@
     site: kubernetes
     seed: 107
     setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: true,
-      }
+      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: true }
     steps:
       - { do: limitRights, without: [list, read, delete] }
       - { do: nights, count: 1 }
@@ -576,14 +497,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: true }
     steps:
       - { do: backUp }
       - { do: backUp }
@@ -598,8 +512,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: write, engine: secret, count: 3 }
       - { do: backUp }
@@ -613,14 +526,7 @@
     site: kubernetes
     seed: 90
     setup:
-      {
-        members: 3,
-        retention: { maxAgeDays: 2 },
-        hasCopy: true,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 3, retention: { maxAgeDays: 2 }, hasCopy: true, isVersioned: true, isPrepared: false, isLarge: true }
     steps:
       - { do: backUp }
       - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
@@ -636,14 +542,7 @@
     site: kubernetes
     seed: 134
     setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxAgeDays: 2 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: write, engine: secret, count: 12 }
       - { do: backUp }
@@ -673,14 +572,7 @@
     site: servers
     seed: 143
     setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxAgeDays: 2 }, hasCopy: false, isVersioned: true, isPrepared: true, isLarge: false }
     steps:
       - { do: backUp }
       - { do: clone, ownOrigin: false, retention: { maxCount: 1 } }
@@ -712,14 +604,7 @@
     site: servers
     seed: 553
     setup:
-      {
-        members: 3,
-        retention: { maxCount: 3 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 3, retention: { maxCount: 3 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: backUp }
       - { do: clone, ownOrigin: false, retention: {} }
@@ -731,14 +616,7 @@
     site: servers
     seed: 28
     setup:
-      {
-        members: 3,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 3, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: write, engine: secret, count: 1 }
       - { do: backUp }
@@ -752,14 +630,7 @@
     site: servers
     seed: 205
     setup:
-      {
-        members: 3,
-        retention: { monthly: 12 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 3, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: timersTogether, latencies: [18, 34] }
       - { do: write, engine: apps, count: 1 }
@@ -772,14 +643,7 @@
     site: servers
     seed: 41
     setup:
-      {
-        members: 3,
-        retention: { maxAgeDays: 2 },
-        hasCopy: true,
-        isVersioned: true,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 3, retention: { maxAgeDays: 2 }, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
     steps:
       - { do: backUp }
       - { do: backUp }
@@ -792,14 +656,7 @@
     site: servers
     seed: 723
     setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxAgeDays: 2 }, hasCopy: false, isVersioned: true, isPrepared: true, isLarge: false }
     steps:
       - { do: backUp }
       - { do: write, engine: secret, count: 1 }
@@ -811,14 +668,7 @@
     site: servers
     seed: 161
     setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: true,
-        isVersioned: true,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { monthly: 12 }, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
     steps:
       - { do: backUp }
       - { do: changeOrigin, onWorkstation: old }
@@ -848,8 +698,7 @@
   history:
     site: servers
     seed: 537953788
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: write, engine: secret, count: 1 }
       - { do: timersTogether, latencies: [1, 2] }
@@ -899,14 +748,7 @@
     site: kubernetes
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 3 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: write, engine: apps, count: 3 }
       - { do: backUp }
@@ -921,14 +763,7 @@
     site: kubernetes
     seed: 28
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 3 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: write, engine: apps, count: 3 }
       - { do: backUp }
@@ -945,14 +780,7 @@
     site: kubernetes
     seed: 110
     setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxAgeDays: 2 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: backUp }
       - { do: storeOutage }
@@ -965,8 +793,7 @@
   history:
     site: kubernetes
     seed: 29
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUpWithWrongClock, hours: 3 }
 
@@ -986,14 +813,7 @@
     site: servers
     seed: 370
     setup:
-      {
-        members: 3,
-        retention: { maxCount: 3 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: true,
-        isLarge: true,
-      }
+      { members: 3, retention: { maxCount: 3 }, hasCopy: false, isVersioned: true, isPrepared: true, isLarge: true }
     steps:
       - { do: backUpAndDie, writes: 5 }
       - { do: listingEndsEarly }
@@ -1007,8 +827,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: backUpWithWrongClock, hours: -3 }
@@ -1018,8 +837,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: write, engine: secret, count: 3 }
       - { do: backUp }
@@ -1044,14 +862,7 @@
     site: servers
     seed: 544308882
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 3 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: true }
     steps:
       - { do: nights, count: 1 }
       - { do: pinExecutor, release: 0 }
@@ -1067,14 +878,7 @@
     site: servers
     seed: 544308570
     setup:
-      {
-        members: 3,
-        retention: { maxAgeDays: 2 },
-        hasCopy: true,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 3, retention: { maxAgeDays: 2 }, hasCopy: true, isVersioned: true, isPrepared: false, isLarge: true }
     steps:
       - { do: backUp }
       - { do: clone, ownOrigin: true, retention: {} }
@@ -1101,8 +905,7 @@
   history:
     site: servers
     seed: 544309107
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: weeks, count: 2 }
       - { do: restore, row: 1, onTerminal: true, fromCopy: false, takesOver: false, diesAfter: 0 }
@@ -1173,8 +976,7 @@
   history:
     site: servers
     seed: 546634872
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: write, engine: secret, count: 1 }
       - { do: backUp }
@@ -1209,8 +1011,7 @@
   history:
     site: servers
     seed: 546634911
-    setup:
-      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: timersTogether, latencies: [1, 5, 32, 7] }
@@ -1225,14 +1026,7 @@
     site: kubernetes
     seed: 546009646
     setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: true,
-        isVersioned: true,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { monthly: 12 }, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
     steps:
       - { do: backUp }
       - { do: listingEndsEarly }
@@ -1248,14 +1042,7 @@
     site: servers
     seed: 22
     setup:
-      {
-        members: 3,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 3, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: true }
     steps:
       - { do: write, engine: apps, count: 1 }
       - { do: backUp }
@@ -1279,8 +1066,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: storeOutage }
       - { do: nights, count: 1 }
@@ -1292,8 +1078,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: loseAllVolumes }
       - { do: cacheLags, kind: OpenBaoCluster, seconds: 15 }
@@ -1304,8 +1089,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: storeOutage }
       - { do: nights, count: 1 }
@@ -1317,14 +1101,7 @@
     site: servers
     seed: 546634964
     setup:
-      {
-        members: 3,
-        retention: { maxCount: 3 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 3, retention: { maxCount: 3 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: moveBucket }
       - { do: nights, count: 1 }
@@ -1342,8 +1119,7 @@
   history:
     site: kubernetes
     seed: 174
-    setup:
-      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: loseNamespace, keepsVolumes: true, loadsKey: before }
       - { do: loseAllVolumes }
@@ -1366,14 +1142,7 @@
     site: kubernetes
     seed: 45
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 3 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: loseNamespace, keepsVolumes: true, loadsKey: later }
 
@@ -1383,14 +1152,7 @@
     site: kubernetes
     seed: 26
     setup:
-      {
-        members: 3,
-        retention: { maxAgeDays: 2 },
-        hasCopy: true,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 3, retention: { maxAgeDays: 2 }, hasCopy: true, isVersioned: true, isPrepared: false, isLarge: true }
     steps:
       - { do: loseNamespace, keepsVolumes: true, loadsKey: before }
       - { do: damageSnapshot, row: 1 }
@@ -1403,14 +1165,7 @@
     site: kubernetes
     seed: 391
     setup:
-      {
-        members: 3,
-        retention: { monthly: 12 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 3, retention: { monthly: 12 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: true }
     steps:
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
       - { do: createAgain }
@@ -1430,8 +1185,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: write, engine: apps, count: 3 }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
@@ -1442,8 +1196,7 @@
   history:
     site: kubernetes
     seed: 546009755
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: scale }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after }
@@ -1459,14 +1212,7 @@
     site: kubernetes
     seed: 186
     setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: true,
-      }
+      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: true }
     steps:
       - { do: loseVolume, member: 0 }
 
@@ -1476,14 +1222,7 @@
     site: kubernetes
     seed: 61
     setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: true }
     steps:
       - { do: loseNamespace, keepsVolumes: false, loadsKey: later }
       - { do: changePrefix }
@@ -1551,14 +1290,7 @@
     site: kubernetes
     seed: 562445481
     setup:
-      {
-        members: 3,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 3, retention: { maxAgeDays: 2 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
     steps:
       - { do: loseNamespace, keepsVolumes: true, loadsKey: later, losesDisk: 1 }
       - { do: recover }
@@ -1605,14 +1337,7 @@
     site: kubernetes
     seed: 562445502
     setup:
-      {
-        members: 3,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 3, retention: { maxCount: 1 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: true }
     steps:
       - { do: backUp }
       - { do: rotateKey, mislaysFile: false }
@@ -1667,8 +1392,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: wait, minutes: 75 }
@@ -1681,8 +1405,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: clone, ownOrigin: false, retention: {} }
@@ -1714,8 +1437,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: write, engine: secret, count: 3 }
       - { do: write, engine: apps, count: 1 }
@@ -1729,14 +1451,7 @@
     site: kubernetes
     seed: 562445461
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUpWithWrongClock, hours: 3 }
 
@@ -1758,14 +1473,7 @@
     site: servers
     seed: 1
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 2 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: true,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 2 }, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
     steps:
       - { do: backUp }
       - { do: clone, ownOrigin: false, retention: {}, asTest: true }
@@ -1779,8 +1487,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: issueCredentials, type: approle, count: 80 }
       - { do: backUp }
@@ -1792,8 +1499,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: issueCredentials, type: ssh, count: 6 }
       - { do: backUp }
@@ -1805,8 +1511,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: issueCredentials, type: ssh, count: 80 }
       - { do: backUp }
@@ -1818,8 +1523,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: addEmptyEngine }
       - { do: backUp }
@@ -1831,8 +1535,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: addEmptyNamespace }
       - { do: backUp }
@@ -1856,8 +1559,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: issueCredentials, type: ssh, count: 6 }
       - { do: issueCredentials, type: approle, count: 80 }
@@ -1890,8 +1592,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: clone, ownOrigin: false, retention: {} }
@@ -1905,8 +1606,7 @@
   history:
     site: servers
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUpWithWrongClock, hours: 3 }
       - { do: rebuildServers, sameAddresses: false }
@@ -1917,14 +1617,7 @@
     site: servers
     seed: 4
     setup:
-      {
-        members: 1,
-        retention: { monthly: 12 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { monthly: 12 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: backUp }
@@ -1988,14 +1681,7 @@
     site: kubernetes
     seed: 562445600
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: true,
-        isLarge: true,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: true, isPrepared: true, isLarge: true }
     steps:
       - { do: rotateKey, mislaysFile: false }
       - { do: write, engine: secret, count: 1 }
@@ -2014,14 +1700,7 @@
     site: kubernetes
     seed: 562445608
     setup:
-      {
-        members: 3,
-        retention: { maxCount: 3 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 3, retention: { maxCount: 3 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUp }
       - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1 }
@@ -2085,14 +1764,7 @@
     site: kubernetes
     seed: 562445588
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
     steps:
       - { do: lifecycleRule, days: 1, onlyLarge: true }
       - { do: setRetention, retention: { maxCount: 1, minAgeDays: 2 } }
@@ -2140,8 +1812,7 @@
   history:
     site: kubernetes
     seed: 810075
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: rotateKey, mislaysFile: true }
       - { do: loseNamespace, keepsVolumes: false, loadsKey: after, losesDisk: -1 }
@@ -2231,14 +1902,7 @@
     site: kubernetes
     seed: 810060
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: true }
     steps:
       - { do: verifyAll, asRoutine: true }
       - { do: write, engine: apps, count: 3 }
@@ -2395,8 +2059,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: retireDisks }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: all }
@@ -2417,14 +2080,7 @@
     site: kubernetes
     seed: 699350083
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 3 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: true,
-      }
+      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: true }
     steps:
       - { do: write, engine: apps, count: 1 }
       - { do: createAgain }
@@ -2442,8 +2098,7 @@
   history:
     site: kubernetes
     seed: 189
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: backUpWithWrongClock, hours: -3 }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: all }
@@ -2453,8 +2108,7 @@
   history:
     site: servers
     seed: 213
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: write, engine: secret, count: 1 }
       - { do: backUp }

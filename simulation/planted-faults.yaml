@@ -11,14 +11,7 @@
     site: servers
     seed: 1
     setup:
-      &keepsAll {
-        members: 1,
-        retention: {},
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
+      &keepsAll { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps: [{ do: backUp }, { do: write, engine: secret, count: 1 }, { do: backUp }]
 
 - id: latest/refused
@@ -105,14 +98,7 @@
     site: servers
     seed: 149
     setup:
-      {
-        members: 1,
-        retention: { maxCount: 1 },
-        hasCopy: false,
-        isVersioned: true,
-        isPrepared: false,
-        isLarge: false,
-      }
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
     steps: [{ do: listingEndsEarly }, { do: weeks, count: 2 }, { do: backUp }]
 
 - id: reaches-health/failure-url
@@ -163,8 +149,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps: []
 
 - id: green-status/no-backup-after-start
@@ -274,8 +259,7 @@
   history:
     site: kubernetes
     seed: 1
-    setup:
-      { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
     steps:
       - { do: retireDisks }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: retired }

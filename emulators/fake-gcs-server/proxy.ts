@@ -31,9 +31,10 @@ interface Session {
 /**
  * A proxy for fake-gcs-server that handles resumable uploads as Google's service does.
  *
- * The emulator treats a status query (`Content-Range: bytes *\/*`) as the end of the upload, which exposes a truncated object, and it
- * appends a resent chunk twice. Both happen only after a fault, when a backup must not become visible. So this proxy counts the stored
- * bytes, responds to status queries, and forwards only the missing part of a chunk. Other requests pass unchanged.
+ * The emulator treats a status query (`Content-Range: bytes *\/*`) as the end of the upload, which exposes a truncated
+ * object, and it appends a resent chunk twice. Both happen only after a fault, when a backup must not become visible.
+ * So this proxy counts the stored bytes, responds to status queries, and forwards only the missing part of a chunk.
+ * Other requests pass unchanged.
  *
  * @param upstream address of the emulator; its `-public-host` has to be the host name under which this proxy is reached
  * @param scheme how clients reach this proxy; the emulator puts it into the addresses that it gives out
@@ -72,10 +73,7 @@ export function resumableUploads(upstream: string, scheme: 'http' | 'https'): ht
       sent.on('response', resolve);
       sent.on('error', reject);
     });
-    const [passed] = await Promise.all([
-      responded,
-      Buffer.isBuffer(body) ? sent.end(body) : pipeline(body, sent),
-    ]);
+    const [passed] = await Promise.all([responded, Buffer.isBuffer(body) ? sent.end(body) : pipeline(body, sent)]);
     return passed;
   };
 
@@ -110,9 +108,7 @@ function nextStep(
   session: Session,
   range: string | undefined,
   body: Buffer,
-):
-  | { readonly response: FullResponse }
-  | { readonly body: Buffer; readonly headers: http.OutgoingHttpHeaders } {
+): { readonly response: FullResponse } | { readonly body: Buffer; readonly headers: http.OutgoingHttpHeaders } {
   const { stored } = session;
   // Without a range it is the whole object.
   const [, first, total = `${body.length}`] = /^bytes (?:(\d+)-\d+|\*)\/(\d+|\*)$/.exec(range ?? '') ?? [];

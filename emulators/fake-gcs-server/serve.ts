@@ -9,8 +9,5 @@ import { resumableUploads } from './proxy.ts';
 
 const [upstream = '', port, folder = ''] = process.argv.slice(2);
 const file = (name: string): Buffer => readFileSync(join(folder, name));
-const server = https.createServer(
-  { cert: file('tls.crt'), key: file('tls.key') },
-  resumableUploads(upstream, 'https'),
-);
+const server = https.createServer({ cert: file('tls.crt'), key: file('tls.key') }, resumableUploads(upstream, 'https'));
 server.listen(Number(port));

@@ -2,12 +2,12 @@
  * Adds secrets to a snapshot of a server, and has the server restore it: half a million writes would take an hour.
  * It is a process of its own, since a parent with gigabytes of memory would start each measured program more slowly.
  */
-import { addSecrets, type ManySecrets } from '../servers/many-secrets.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { Storage } from '../../src/reader/testing/storage.ts';
 import { sendSnapshot, takeSandboxSnapshot } from '../../src/sandbox/requests.ts';
 import { rewriteBackup } from '../../src/sandbox/rewrite-backup.ts';
 import { unpackBackup } from '../../src/sandbox/unpack-backup.ts';
+import { addSecrets, type ManySecrets } from '../servers/many-secrets.ts';
 
 /** Its only argument, as JSON. */
 export interface Filling {
@@ -25,15 +25,10 @@ const { address, ca, token, sealKey, secrets, timeout } = JSON.parse(process.arg
 const { signal } = new AbortController();
 const node = new OpenBaoNode({ timeout, ca }, address);
 try {
-  const storage = await Storage.open(
-    await takeSandboxSnapshot(node, token, signal),
-    Buffer.from(sealKey, 'hex'),
-  );
+  const storage = await Storage.open(await takeSandboxSnapshot(node, token, signal), Buffer.from(sealKey, 'hex'));
   const before = new Map(storage.entries);
   addSecrets(storage, secrets);
-  const added = storage.state(
-    storage.paths().filter((path) => storage.entries.get(path) !== before.get(path)),
-  );
+  const added = storage.state(storage.paths().filter((path) => storage.entries.get(path) !== before.get(path)));
   const tar = await Array.fromAsync(
     rewriteBackup(unpackBackup(takeSandboxSnapshot(node, token, signal)), added, () => undefined),
   );

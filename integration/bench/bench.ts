@@ -1,25 +1,26 @@
 /**
- * Measures the executor beside the plain way with `curl` and `bao`: `make bench`, or `node integration/bench/bench.ts WORD…` for
- * the rows that have all these words. `a,b` stands for either word. `--rounds=N` sets how often a row runs, and
- * `--baseline=FILE` adds rows for another bundle of the executor. `--large-secrets` fills servers with those instead of small entries.
- * `--keep=FOLDER` copies the backups of the `read` rows there, for profiling.
+ * Measures the executor beside the plain way with `curl` and `bao`: `make bench`, or
+ * `node integration/bench/bench.ts WORD…` for the rows that have all these words. `a,b` stands for either word.
+ * `--rounds=N` sets how often a row runs, and `--baseline=FILE` adds rows for another bundle of the executor.
+ * `--large-secrets` fills servers with those instead of small entries. `--keep=FOLDER` copies the backups of the `read`
+ * rows there, for profiling.
  */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { cpus, loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { IMAGES } from '../../emulators/images.ts';
-import { copyProgram } from '../servers/program.ts';
 import { bundlePrograms } from '../../scripts/bundle.ts';
 import { ensureEngine } from '../../scripts/engine.ts';
 import { step } from '../../scripts/progress.ts';
 import { script } from '../../scripts/script.ts';
+import { copyProgram } from '../servers/program.ts';
 import { benchChanges } from './changes.ts';
 import { benchCopies } from './copies.ts';
 import { benchHistory } from './history.ts';
 import type { Usage } from './measure.ts';
 import { benchReading } from './reading.ts';
-import { measureExecutor, type Bench } from './setup.ts';
+import { type Bench, measureExecutor } from './setup.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 import { benchTransfers } from './transfers.ts';
 

@@ -1,12 +1,12 @@
 import { deepStrictEqual } from 'node:assert';
-import { nameOf, type ManySecrets } from '../servers/many-secrets.ts';
-import { MinioServer } from '../servers/minio.ts';
 import { step } from '../../scripts/progress.ts';
 import { run } from '../../scripts/run.ts';
 import type { PathChanges } from '../../src/api/changes.ts';
+import { type ManySecrets, nameOf } from '../servers/many-secrets.ts';
+import { MinioServer } from '../servers/minio.ts';
 import { measureInTurn, sandboxEnv, serverOf } from './commands.ts';
 import type { Usage } from './measure.ts';
-import { createSetup, measureExecutor, type Bench, type Executor, type Setup } from './setup.ts';
+import { type Bench, createSetup, type Executor, measureExecutor, type Setup } from './setup.ts';
 import { secretsOfSize, sourceWith, versionedSecrets, writeSecret } from './sources.ts';
 import { median, printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 
@@ -44,14 +44,7 @@ export async function benchChanges(bench: Bench): Promise<void> {
     for (const [command, usages] of results) {
       const ratio = (figure: keyof Usage): string =>
         (median(usages, figure) / median(results.get(VERIFY) ?? [], figure)).toFixed(2);
-      printRow(
-        content,
-        String(BACKUPS),
-        command,
-        ...usageCells(usages),
-        ratio('seconds'),
-        ratio('cpuSeconds'),
-      );
+      printRow(content, String(BACKUPS), command, ...usageCells(usages), ratio('seconds'), ratio('cpuSeconds'));
     }
   }
 }
@@ -65,11 +58,7 @@ async function backUp(executor: Executor, secrets: ManySecrets, setup: Setup): P
 }
 
 /** A measured run discards its output, so this one shows that the result is right. */
-async function checkChanges(
-  { path: program }: Executor,
-  path: string,
-  env: Record<string, string>,
-): Promise<void> {
+async function checkChanges({ path: program }: Executor, path: string, env: Record<string, string>): Promise<void> {
   const output = await run(process.execPath, [program, 'changes', path, '--output=json', '--quiet'], {
     env,
     clearEnv: true,

@@ -1,10 +1,10 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sleep } from '../../src/base/time.ts';
 import type { OpenBaoServer } from '../servers/openbao.ts';
 import { KEYS } from '../servers/s3-server.ts';
-import { sleep } from '../../src/base/time.ts';
 import { measure, total, type Usage } from './measure.ts';
-import { measureExecutor, type Bench, type Setup } from './setup.ts';
+import { type Bench, measureExecutor, type Setup } from './setup.ts';
 import { CANARY } from './sources.ts';
 
 /** One way to back up or to restore. */
@@ -63,10 +63,7 @@ export function plainRestore(programs: string, setup: Setup): Promise<Usage> {
 }
 
 function baoSnapshot(programs: string, action: 'save' | 'restore', setup: Setup): Promise<Usage> {
-  return measure(
-    [join(programs, 'bao'), 'operator', 'raft', 'snapshot', action, snapshotFile(setup)],
-    setup.env,
-  );
+  return measure([join(programs, 'bao'), 'operator', 'raft', 'snapshot', action, snapshotFile(setup)], setup.env);
 }
 
 const snapshotFile = ({ folder }: Setup): string => join(folder, 'plain.snap');
@@ -81,14 +78,7 @@ function download({ source, env }: Setup): Promise<Usage> {
 /** One PUT or GET of the snapshot file. */
 function curlS3(setup: Setup, direction: '--upload-file' | '--output'): Promise<Usage> {
   return measure([
-    ...[
-      'curl',
-      '-sSf',
-      '--cacert',
-      join(setup.folder, 'store/caCert'),
-      '--aws-sigv4',
-      'aws:amz:us-east-1:s3',
-    ],
+    ...['curl', '-sSf', '--cacert', join(setup.folder, 'store/caCert'), '--aws-sigv4', 'aws:amz:us-east-1:s3'],
     ...['--user', `${KEYS.accessKeyId}:${KEYS.secretAccessKey}`],
     ...['--header', 'x-amz-content-sha256: UNSIGNED-PAYLOAD'],
     ...[direction, snapshotFile(setup), `${setup.store.address}/${setup.bucket}/plain.snap`],

@@ -1,16 +1,16 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { step } from '../../scripts/progress.ts';
+import { succeeds } from '../../scripts/run.ts';
+import { parseTarget } from '../../src/api/parse-target.ts';
+import { COPY_PART_SIZE } from '../../src/api/target.ts';
+import { configFrom } from '../../src/api/target-settings.ts';
 import type { FaultProxy } from '../faults/proxy.ts';
 import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import type { StoreServer } from '../servers/store-server.ts';
-import { parseTarget } from '../../src/api/parse-target.ts';
-import { configFrom } from '../../src/api/target-settings.ts';
-import { COPY_PART_SIZE } from '../../src/api/target.ts';
-import { step } from '../../scripts/progress.ts';
-import { succeeds } from '../../scripts/run.ts';
 import { measure, type Usage } from './measure.ts';
-import { createSetup, measureExecutor, type Bench, type Executor, type Setup } from './setup.ts';
+import { type Bench, createSetup, type Executor, measureExecutor, type Setup } from './setup.ts';
 import { generatedSource } from './sources.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 

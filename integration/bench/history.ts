@@ -1,11 +1,11 @@
 import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
+import { step } from '../../scripts/progress.ts';
+import { manifestKey, objectKey, parseObjectKey } from '../../src/archive/keys.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
-import { manifestKey, objectKey, parseObjectKey } from '../../src/archive/keys.ts';
-import { step } from '../../scripts/progress.ts';
 import { idleCopyOf } from './copies.ts';
 import type { Usage } from './measure.ts';
-import { createSetup, measureExecutor, type Bench, type Executor } from './setup.ts';
+import { type Bench, createSetup, type Executor, measureExecutor } from './setup.ts';
 import { realSource } from './sources.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 

@@ -1,16 +1,16 @@
 /**
  * Stands in for an active OpenBao with a database of any size: `node integration/bench/leader.ts BYTES LEVEL`.
  *
- * It responds to the requests of a backup, and streams a generated snapshot as fast as it is read. It sends its address to
- * the process that forked it, and ends with that process.
+ * It responds to the requests of a backup, and streams a generated snapshot as fast as it is read. It sends its address
+ * to the process that forked it, and ends with that process.
  */
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { pack, snapshotFiles } from '../../src/archive/testing/generate.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
 import { LocalServer } from '../servers/local-server.ts';
-import { pack, snapshotFiles } from '../../src/archive/testing/generate.ts';
 
 /** The message to the parent. */
 export interface LeaderAddress {

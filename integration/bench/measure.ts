@@ -13,15 +13,16 @@ export interface Usage {
   readonly peakBytes: number;
 }
 
-/** Milliseconds between two samples of the memory. The kernel keeps the peak, so only the last interval can be missed. */
+/**
+ * Milliseconds between two samples of the memory. The kernel keeps the peak, so only the last interval can be missed.
+ */
 const SAMPLE_INTERVAL_MS = 25;
 const TICKS_PER_SECOND = 100;
 
-/** Runs a program and discards its output. No other child of this process may end meanwhile: its CPU time would count. */
-export async function measure(
-  [program = '', ...args]: readonly string[],
-  env: NodeJS.ProcessEnv = {},
-): Promise<Usage> {
+/**
+ * Runs a program and discards its output. No other child of this process may end meanwhile: its CPU time would count.
+ */
+export async function measure([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Usage> {
   const [start, cpuBefore] = [performance.now(), childrenCpuSeconds()];
   const child = spawn(program, args, {
     env: { PATH: process.env.PATH, ...env },
@@ -29,13 +30,9 @@ export async function measure(
   });
   const errors = text(child.stderr);
   let peakBytes = 0;
-  const sampler = setInterval(
-    () => (peakBytes = Math.max(peakBytes, peakOf(`${child.pid}`))),
-    SAMPLE_INTERVAL_MS,
-  );
+  const sampler = setInterval(() => (peakBytes = Math.max(peakBytes, peakOf(`${child.pid}`))), SAMPLE_INTERVAL_MS);
   const [code] = (await once(child, 'close').finally(() => clearInterval(sampler))) as [number | null];
-  if (code !== 0)
-    throw new Error(`${program} ${args[0] ?? ''} ended with ${code ?? 'a signal'}\n${await errors}`);
+  if (code !== 0) throw new Error(`${program} ${args[0] ?? ''} ended with ${code ?? 'a signal'}\n${await errors}`);
   const seconds = (performance.now() - start) / 1_000;
   return { seconds, cpuSeconds: childrenCpuSeconds() - cpuBefore, peakBytes };
 }

@@ -3,23 +3,23 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { GetObjectCommand, ListObjectsV2Command } from '@aws-sdk/client-s3';
-import { nameOf, sampleOf, valuesOf, type ManySecrets } from '../servers/many-secrets.ts';
-import { MinioServer } from '../servers/minio.ts';
 import { step } from '../../scripts/progress.ts';
 import { run } from '../../scripts/run.ts';
 import { readCompared } from '../../src/api/difference.ts';
 import { parseObjectKey } from '../../src/archive/keys.ts';
+import { type ManySecrets, nameOf, sampleOf, valuesOf } from '../servers/many-secrets.ts';
+import { MinioServer } from '../servers/minio.ts';
 import {
+  type Command,
   measureInTurn,
   plainRestore,
   plainSave,
   sandboxEnv,
   serverOf,
   writeSealFile,
-  type Command,
 } from './commands.ts';
 import type { Usage } from './measure.ts';
-import { createSetup, measureExecutor, type Bench, type Executor, type Setup } from './setup.ts';
+import { type Bench, createSetup, type Executor, measureExecutor, type Setup } from './setup.ts';
 import { secretsOfSize, sourceWith, versionedSecrets, writeSecret } from './sources.ts';
 import { median, printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 
@@ -53,8 +53,7 @@ interface Pair {
 export async function benchReading(bench: Bench): Promise<void> {
   const { executors } = bench;
   const ours = ['recover', 'compare'].flatMap((name) => executors.map(({ suffix }) => name + suffix));
-  const isSelected = (content: string, command: string): boolean =>
-    bench.isSelected(`read ${content} ${command}`);
+  const isSelected = (content: string, command: string): boolean => bench.isSelected(`read ${content} ${command}`);
   const plan = Object.entries(CONTENTS).filter(([content]) =>
     [VERIFY, ...ours, SANDBOX, PLAIN_RESTORE].some((command) => isSelected(content, command)),
   );
@@ -130,17 +129,9 @@ async function backUpTwice(
 }
 
 /** Recovers the last secret, which is one of the changed ones, and checks its values. */
-async function recoverOne(
-  executor: Executor,
-  command: string,
-  { secrets, setup, env }: Pair,
-): Promise<Usage> {
+async function recoverOne(executor: Executor, command: string, { secrets, setup, env }: Pair): Promise<Usage> {
   const [number, file] = [secrets.count - 1, join(setup.folder, 'recovered.json')];
-  const usage = await measureExecutor(
-    executor,
-    `${command} ${secrets.mount}${nameOf(number)} --file=${file}`,
-    env,
-  );
+  const usage = await measureExecutor(executor, `${command} ${secrets.mount}${nameOf(number)} --file=${file}`, env);
   deepStrictEqual(JSON.parse(await readFile(file, 'utf8')), valuesOf(secrets, number, 2));
   await rm(file);
   return usage;

@@ -1,31 +1,32 @@
 /**
- * Measures one operator that has many clusters to manage: `make bench-scale`, or `node integration/bench/scale.ts 200` for 200
- * namespaces with two clusters each. Their pods never start: it is the operator and the Kubernetes API that are measured.
+ * Measures one operator that has many clusters to manage: `make bench-scale`, or `node integration/bench/scale.ts 200`
+ * for 200 namespaces with two clusters each. Their pods never start: it is the operator and the Kubernetes API that are
+ * measured.
  *
- * It makes a cluster of its own with kind, and removes it afterwards. KUBECONFIG names another one, which must not have the operator;
- * what is made there stays. OPERATOR_IMAGE measures another version.
+ * It makes a cluster of its own with kind, and removes it afterwards. KUBECONFIG names another one, which must not have
+ * the operator; what is made there stays. OPERATOR_IMAGE measures another version.
  */
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect as connectTo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { APP_IMAGES, buildAppImages } from '../../scripts/app-images.ts';
+import { ensureEngine } from '../../scripts/engine.ts';
+import { ensureCluster } from '../../scripts/kind.ts';
+import { deleteCluster } from '../../scripts/kind/cluster.ts';
+import { step } from '../../scripts/progress.ts';
+import { run } from '../../scripts/run.ts';
+import { script } from '../../scripts/script.ts';
+import { ensureTool } from '../../scripts/tools.ts';
 import { DEFAULT_AUDIENCE } from '../../src/api/audience.ts';
 import { sleep } from '../../src/base/time.ts';
 import { RESYNC_INTERVAL_MS } from '../../src/controller/model/maintenance-schedule.ts';
 import { KubeClient } from '../../src/kube/client.ts';
 import { connectToKubernetes } from '../../src/kube/connect.ts';
 import { Deployment, Namespace } from '../../src/kube/kinds.ts';
-import type { KubeObject, KubeManifest } from '../../src/kube/object.ts';
+import type { KubeManifest, KubeObject } from '../../src/kube/object.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
 import { Grants } from '../../src/provisioner/grants.ts';
-import { APP_IMAGES, buildAppImages } from '../../scripts/app-images.ts';
-import { ensureEngine } from '../../scripts/engine.ts';
-import { ensureCluster } from '../../scripts/kind.ts';
-import { deleteCluster } from '../../scripts/kind/cluster.ts';
-import { ensureTool } from '../../scripts/tools.ts';
-import { step } from '../../scripts/progress.ts';
-import { run } from '../../scripts/run.ts';
-import { script } from '../../scripts/script.ts';
 import { printHeader, printRow } from './table.ts';
 
 const CLUSTER = 'openbao-scale';
@@ -109,17 +110,16 @@ async function fill(client: KubeClient, namespaces: number, signal: AbortSignal)
           backup: { jwtAuthRole: 'backup', target: { bucket: 'nowhere' } },
         };
         const metadata = { namespace, name: `bao-${number}` };
-        await client.apply<KubeObject>(
-          OpenBaoClusters,
-          { metadata, spec } as KubeManifest<KubeObject>,
-          signal,
-        );
+        await client.apply<KubeObject>(OpenBaoClusters, { metadata, spec } as KubeManifest<KubeObject>, signal);
       }
     }
   });
 }
 
-/** Runs the operator in a container, as it would run in a pod, with the connections to the Kubernetes API counted on the way. */
+/**
+ * Runs the operator in a container, as it would run in a pod, with the connections to the Kubernetes API counted on the
+ * way.
+ */
 async function startOperator(
   client: KubeClient,
   server: URL,
@@ -173,11 +173,7 @@ async function startOperator(
     await run('docker', ['rm', '--force', container]);
   });
   const inspect = (): Promise<string> =>
-    run('docker', [
-      'inspect',
-      '--format={{.State.Status}}{{if .State.OOMKilled}}, out of memory{{end}}',
-      container,
-    ]);
+    run('docker', ['inspect', '--format={{.State.Status}}{{if .State.OOMKilled}}, out of memory{{end}}', container]);
   return {
     connections: () => connections,
     restart: async () => {
@@ -187,9 +183,7 @@ async function startOperator(
       for (;;) {
         const state = await inspect();
         if (state !== 'running')
-          throw new Error(
-            `the operator has ended: ${state}\n${await run('docker', ['logs', '--tail=3', container])}`,
-          );
+          throw new Error(`the operator has ended: ${state}\n${await run('docker', ['logs', '--tail=3', container])}`);
         try {
           const text = await (await fetch(`http://127.0.0.1:${telemetry}/metrics`)).text();
           const lines = text.split('\n').filter((each) => line.test(each));
@@ -204,13 +198,11 @@ async function startOperator(
 
 async function main([count = '200']: readonly string[]): Promise<void> {
   const namespaces = Number(count);
-  if (!Number.isInteger(namespaces) || namespaces < 1)
-    throw new Error(`${count}: give a number of namespaces`);
+  if (!Number.isInteger(namespaces) || namespaces < 1) throw new Error(`${count}: give a number of namespaces`);
   await ensureEngine();
   if (process.env.OPERATOR_IMAGE === undefined) await buildAppImages();
   await using cleanUp = new AsyncDisposableStack();
-  const own =
-    process.env.KUBECONFIG === undefined ? await ensureCluster({ name: CLUSTER, workers: 0 }) : undefined;
+  const own = process.env.KUBECONFIG === undefined ? await ensureCluster({ name: CLUSTER, workers: 0 }) : undefined;
   if (own !== undefined) cleanUp.defer(() => deleteCluster(own));
   const KUBECONFIG = own?.kubeconfig ?? process.env.KUBECONFIG;
   const connection = await connectToKubernetes({ KUBECONFIG });

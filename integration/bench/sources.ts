@@ -2,10 +2,10 @@ import { deepStrictEqual } from 'node:assert';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { nameOf, sampleOf, valuesOf, type ManySecrets } from '../servers/many-secrets.ts';
+import { run } from '../../scripts/run.ts';
+import { type ManySecrets, nameOf, sampleOf, valuesOf } from '../servers/many-secrets.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
-import { run } from '../../scripts/run.ts';
 import type { Filling } from './add-secrets.ts';
 import type { LeaderAddress } from './leader.ts';
 
@@ -40,7 +40,10 @@ export function versionedSecrets(count: number): ManySecrets {
   return { engine: 2, mount: 'versioned/', count, valueBytes: VALUE_BYTES };
 }
 
-/** A real OpenBao with this many bytes of random data: in many small entries, or in large secrets, which it sends three times as fast. */
+/**
+ * A real OpenBao with this many bytes of random data: in many small entries, or in large secrets, which it sends three
+ * times as fast.
+ */
 export function realSource(bytes: number, hasLargeSecrets: boolean): Promise<Source> {
   if (hasLargeSecrets || bytes === 0) return filledSource((server) => server.fill(bytes));
   return sourceWith(secretsOfSize(bytes));
@@ -67,11 +70,7 @@ async function filledSource(fill: (server: OpenBaoServer, source: Source) => Pro
   return source;
 }
 
-async function loadSecrets(
-  server: OpenBaoServer,
-  { address, ca, token }: Source,
-  secrets: ManySecrets,
-): Promise<void> {
+async function loadSecrets(server: OpenBaoServer, { address, ca, token }: Source, secrets: ManySecrets): Promise<void> {
   if (secrets.engine === 2) {
     await server.write(`sys/mounts/${secrets.mount.slice(0, -1)}`, { type: 'kv', options: { version: '2' } });
     // The first write makes the engine's salt and key.
@@ -79,11 +78,7 @@ async function loadSecrets(
   }
   const filling: Filling = { address, ca, token, sealKey: server.sealKey, secrets, timeout: LOAD_TIMEOUT_MS };
   await run(process.execPath, [join(import.meta.dirname, 'add-secrets.ts'), JSON.stringify(filling)]);
-  await until(
-    'the server has the secrets',
-    () => server.read(apiPath(secrets, secrets.count - 1)),
-    LOAD_TIMEOUT_MS,
-  );
+  await until('the server has the secrets', () => server.read(apiPath(secrets, secrets.count - 1)), LOAD_TIMEOUT_MS);
   for (const number of sampleOf(secrets, SAMPLE_SIZE)) {
     const read = (await server.read(apiPath(secrets, number))) as { readonly data?: unknown };
     deepStrictEqual(secrets.engine === 2 ? read.data : read, valuesOf(secrets, number));

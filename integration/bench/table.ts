@@ -17,9 +17,7 @@ export function printHeader(...columns: readonly string[]): void {
 
 /** The median of one figure over several rounds. */
 export function median(rounds: readonly Usage[], figure: keyof Usage): number {
-  return (
-    rounds.map((usage) => usage[figure]).sort((a, b) => a - b)[Math.floor(rounds.length / 2)] ?? Number.NaN
-  );
+  return rounds.map((usage) => usage[figure]).sort((a, b) => a - b)[Math.floor(rounds.length / 2)] ?? Number.NaN;
 }
 
 /** The median of each figure. */

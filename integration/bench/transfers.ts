@@ -1,11 +1,11 @@
+import { step } from '../../scripts/progress.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import type { StoreServer } from '../servers/store-server.ts';
-import { step } from '../../scripts/progress.ts';
-import { commandsOf, measureInTurn, type Command } from './commands.ts';
-import { createSetup, type Bench, type Setup } from './setup.ts';
+import { type Command, commandsOf, measureInTurn } from './commands.ts';
+import { type Bench, createSetup, type Setup } from './setup.ts';
 import { generatedSource, realSource } from './sources.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 

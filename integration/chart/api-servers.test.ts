@@ -22,17 +22,13 @@ const versionOf = (image: string): string => image.replace(/.*:/, '');
 /** As JSON, and without the empty lists that no server stores. */
 const withoutEmptyLists = (value: unknown): unknown =>
   JSON.parse(
-    JSON.stringify(value, (_name, part: unknown) =>
-      Array.isArray(part) && part.length === 0 ? undefined : part,
-    ),
+    JSON.stringify(value, (_name, part: unknown) => (Array.isArray(part) && part.length === 0 ? undefined : part)),
   );
 
 test('the oldest API server is the oldest version that the chart and the manual promise', async () => {
   const [, minor] = /^v(\d+\.\d+)/.exec(versionOf(IMAGES.oldestApiServer)) ?? [];
   expect(await readFile(join(CHART, 'Chart.yaml'), 'utf8')).toContain(`kubeVersion: '>=${minor}.0-0'`);
-  expect(await readFile(join(CHART, '../docs/start/installation.md'), 'utf8')).toContain(
-    `| ${minor} and newer |`,
-  );
+  expect(await readFile(join(CHART, '../docs/start/installation.md'), 'utf8')).toContain(`| ${minor} and newer |`);
 });
 
 describe.each([IMAGES.oldestApiServer, IMAGES.newestApiServer].map((image) => [versionOf(image), image]))(
@@ -88,14 +84,7 @@ describe.each([IMAGES.oldestApiServer, IMAGES.newestApiServer].map((image) => [v
         provisioner: { ...process, serviceAccount: { name: 'other' } },
       }).map(([name, value]) => `--set-json=${name}=${JSON.stringify(value)}`);
       for (const tenancy of ['tenancy=Required', 'watchNamespaces={kube-public}']) {
-        const text = await server().helm(
-          'template',
-          'all',
-          CHART,
-          '--validate',
-          ...values,
-          `--set=${tenancy}`,
-        );
+        const text = await server().helm('template', 'all', CHART, '--validate', ...values, `--set=${tenancy}`);
         const objects = parsed(text);
         const kinds = ['PodDisruptionBudget', 'NetworkPolicy', 'Job', 'Pod'];
         expect(objects.map(({ kind }) => kind)).toEqual(expect.arrayContaining(kinds));

@@ -1,7 +1,7 @@
 /** The tables of SECURITY.md against what the chart and the operator really grant. */
 import { readFileSync } from 'node:fs';
-import type { V1ClusterRole, V1RoleBinding, V1ValidatingAdmissionPolicy } from '@kubernetes/client-node';
 import { describe, expect, test } from '@jest/globals';
+import type { V1ClusterRole, V1RoleBinding, V1ValidatingAdmissionPolicy } from '@kubernetes/client-node';
 import type { SelfInitRequest } from '../../src/api/cluster/self-init.ts';
 import { administratorRequests } from '../../src/controller/openbao/administrator.ts';
 import { FIRST_LOGIN_POLICY, firstLoginRequests } from '../../src/controller/openbao/operator-login.ts';
@@ -13,8 +13,7 @@ const PAGE = readFileSync('SECURITY.md', 'utf8');
 
 /** The cells of the table whose heading begins with these two columns. */
 function table(first: string, second: string): string[][] {
-  const [, rows = ''] =
-    new RegExp(`^\\| ${first} +\\| ${second} .*\\n.*\\n((?:\\|.*\\n)+)`, 'm').exec(PAGE) ?? [];
+  const [, rows = ''] = new RegExp(`^\\| ${first} +\\| ${second} .*\\n.*\\n((?:\\|.*\\n)+)`, 'm').exec(PAGE) ?? [];
   return rows
     .trim()
     .split('\n')
@@ -84,16 +83,12 @@ function linesOf(who: string, where: string, role: Rendered | undefined): string
 /** The same lines for all bindings of the chart, and for those that the provisioner may make. */
 function granted(objects: readonly Rendered[]): string[] {
   const find = (kind: string, name: string | undefined, namespace?: string): Rendered | undefined =>
-    objects.find(
-      (one) => one.kind === kind && one.metadata?.name === name && one.metadata?.namespace === namespace,
-    );
+    objects.find((one) => one.kind === kind && one.metadata?.name === name && one.metadata?.namespace === namespace);
   const bound = objects.flatMap(({ metadata: { namespace } = {}, roleRef, subjects = [] }) => {
     if (roleRef === undefined) return [];
     const role = find(roleRef.kind, roleRef.name, roleRef.kind === 'Role' ? namespace : undefined);
     const places = { all: 'all namespaces', [HOME]: 'its own namespace', [LISTED]: 'managed namespaces' };
-    return subjects.flatMap(({ name }) =>
-      linesOf(ACCOUNTS[name] ?? name, String(places[namespace ?? 'all']), role),
-    );
+    return subjects.flatMap(({ name }) => linesOf(ACCOUNTS[name] ?? name, String(places[namespace ?? 'all']), role));
   });
   const bindable = bound.flatMap((line) => /: bind clusterroles named (.+)/.exec(line)?.[1] ?? []);
   return [
@@ -118,10 +113,7 @@ describe.each(MODES)('with %s', (mode, option) => {
 test("the table of the operator's roles has exactly the paths that their policies write to", () => {
   const identity = { account: 'a', namespace: 'n', audience: 'a', kubernetesCa: '' };
   const privileges = privilegeRequests(identity, { unseal: { type: 'static', acceptKeyInSecret: false } });
-  const requests = [
-    ...firstLoginRequests(identity, undefined, privileges),
-    ...administratorRequests('password'),
-  ];
+  const requests = [...firstLoginRequests(identity, undefined, privileges), ...administratorRequests('password')];
   const writtenBy = (name: string): string[] => {
     const text = requests.find(({ path }) => path === `sys/policies/acl/${name}`)?.policy?.policy ?? '';
     const rules = text.matchAll(/path "(.+?)" .*"(create|update|patch|delete)"/g);

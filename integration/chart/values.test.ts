@@ -10,9 +10,7 @@ import { parsed, template } from './manifests.ts';
 
 const CHART = join(import.meta.dirname, '../../chart');
 const MONITORING = ['PodMonitor', 'PrometheusRule', 'ServiceMonitor'];
-const ALL_ON = ['serviceMonitor', 'podMonitor', 'prometheusRule'].map(
-  (name) => `--set=metrics.${name}.enabled=true`,
-);
+const ALL_ON = ['serviceMonitor', 'podMonitor', 'prometheusRule'].map((name) => `--set=metrics.${name}.enabled=true`);
 /** What Helm knows only from a cluster. */
 const IN_CLUSTER = '--api-versions=apps/v1/Deployment';
 
@@ -46,11 +44,7 @@ const monitoringIn = (text: string): unknown[] =>
 describe('monitors and alerts', () => {
   test.each([
     ['are rendered if the values ask for them', ALL_ON, MONITORING],
-    [
-      'are rendered if their group is named',
-      ['--api-versions=monitoring.coreos.com/v1'],
-      MONITORING.slice(1),
-    ],
+    ['are rendered if their group is named', ['--api-versions=monitoring.coreos.com/v1'], MONITORING.slice(1)],
     ['are left out in a cluster that would refuse them', [...ALL_ON, IN_CLUSTER], []],
     [
       'are rendered kind by kind in a cluster with some of their CRDs',
@@ -84,33 +78,21 @@ test.each(SECTIONS)('%j with only comments below gives all objects, or a plain r
 });
 
 test.each([
-  [
-    'kubernetesAuth: [bao]',
-    'kubernetesAuth[0]: "bao" is not an OpenBaoCluster: write its namespace and name',
-  ],
+  ['kubernetesAuth: [bao]', 'kubernetesAuth[0]: "bao" is not an OpenBaoCluster: write its namespace and name'],
   ['watchNamespaces: [""]', 'watchNamespaces[0]: "" is not the name of a namespace'],
   ['watchNamespaces: [a, "b,c"]', 'watchNamespaces[1]: "b,c" is not the name of a namespace'],
   ['global: { imagePullSecrets: ["a,b"] }', 'global.imagePullSecrets: "a,b" is not the name of a Secret'],
-  [
-    'global: { imageRegistry: "oci://example.com" }',
-    'global.imageRegistry: "oci://example.com" is not a registry',
-  ],
+  ['global: { imageRegistry: "oci://example.com" }', 'global.imageRegistry: "oci://example.com" is not a registry'],
   ['image: { repository: "team/operator:v1" }', 'image.repository: "team/operator:v1" is not a repository'],
   ['executor: { image: { repository: "" } }', 'executor.image.repository: "" is not a repository'],
   ['image: { tag: "v1+2" }', 'image.tag: "v1+2" is not a tag'],
   ['image: { digest: "0a1b" }', 'image.digest: "0a1b" is not a digest'],
-  [
-    'openbao: { image: { digests: { 2.6.2: latest } } }',
-    'openbao.image.digests.2.6.2: "latest" is not a digest',
-  ],
+  ['openbao: { image: { digests: { 2.6.2: latest } } }', 'openbao.image.digests.2.6.2: "latest" is not a digest'],
   ['image: { pullPolicy: always }', 'image.pullPolicy: "always" is not one of'],
   ['fullnameOverride: Open Bao', 'fullnameOverride: "Open Bao" is not the name of an object'],
   ['commonLabels: { team: Platform Team }', 'the label team: "Platform Team" is not the value of a label'],
   ['controller: { podLabels: { app: { kubernetes: x } } }', 'escape the dots in its name'],
-  [
-    'metrics: { serviceMonitor: { interval: 30 seconds } }',
-    'metrics.serviceMonitor.interval: "30 seconds" is not',
-  ],
+  ['metrics: { serviceMonitor: { interval: 30 seconds } }', 'metrics.serviceMonitor.interval: "30 seconds" is not'],
   ['networkPolicy: { enabled: true, egress: }', 'networkPolicy.egress: is blank'],
   [
     'provisioner: { serviceAccount: { name: bao-openbao-operator } }',
@@ -137,21 +119,17 @@ test.each(['1st', 'bao.prod'])('the release %s gets a Service with a valid name'
 });
 
 describe('as a subchart', () => {
-  test.each(['openbaoOperator', 'bao_operator'])(
-    'with the alias %s, all objects have valid names',
-    async (alias) => {
-      const names = (await renderAsSubchart({}, alias)).map(({ metadata }) => metadata?.name ?? '');
-      expect(names.filter((name) => !NAME.test(name))).toEqual([]);
+  test.each(['openbaoOperator', 'bao_operator'])('with the alias %s, all objects have valid names', async (alias) => {
+    const names = (await renderAsSubchart({}, alias)).map(({ metadata }) => metadata?.name ?? '');
+    expect(names.filter((name) => !NAME.test(name))).toEqual([]);
+  });
+
+  test.each([{ imageRegistry: null, imagePullSecrets: null }, { imagePullSecrets: ['', { name: '' }, null] }, null])(
+    'the global values %j of the parent mean none',
+    async (global) => {
+      expect(await renderAsSubchart({ global })).toEqual(await renderAsSubchart({}));
     },
   );
-
-  test.each([
-    { imageRegistry: null, imagePullSecrets: null },
-    { imagePullSecrets: ['', { name: '' }, null] },
-    null,
-  ])('the global values %j of the parent mean none', async (global) => {
-    expect(await renderAsSubchart({ global })).toEqual(await renderAsSubchart({}));
-  });
 
   test.each([
     [{ 'openbao-operator': { metrics: null } }, 'metrics: is blank'],
@@ -169,9 +147,7 @@ test.each([
   ['registry:5000/name', 'registry:5000/name'],
   ['localhost/name', 'localhost/name'],
 ])('with global.imageRegistry, the repository %s has one registry: %s', async (repository, expected) => {
-  const values = ['image', 'executor.image', 'openbao.image'].map(
-    (each) => `--set=${each}.repository=${repository}`,
-  );
+  const values = ['image', 'executor.image', 'openbao.image'].map((each) => `--set=${each}.repository=${repository}`);
   const text = await render('--set=global.imageRegistry=mirror.example.com', ...values);
   expect(new Set(text.match(new RegExp(`[^\\s"]*${repository}`, 'g')))).toEqual(new Set([expected]));
 });

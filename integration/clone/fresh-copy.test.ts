@@ -19,8 +19,7 @@ const copy = shared(async () => {
   const folder = await Folder.start();
   const path = join(folder.address, 'my clone');
   for (const file of await gitFiles(ROOT, 'ls-files', '--cached', '--others', '--exclude-standard')) {
-    if (existsSync(join(ROOT, file)))
-      await cp(join(ROOT, file), join(path, file), { verbatimSymlinks: true });
+    if (existsSync(join(ROOT, file))) await cp(join(ROOT, file), join(path, file), { verbatimSymlinks: true });
   }
   return Object.assign(folder, { path, env: await withOldNode() });
 });
@@ -30,9 +29,7 @@ const MAKE = `make release-version TAG=v${version}`;
 
 test('the machine has the oldest Node that the README names, and npm 10', async () => {
   expect(await type('node --version; npm --version')).toBe(`v${OLDEST.node}\n${OLDEST.npm}`);
-  expect(await readFile(join(ROOT, 'README.md'), 'utf8')).toContain(
-    `Node.js ${parseInt(OLDEST.node)} or newer`,
-  );
+  expect(await readFile(join(ROOT, 'README.md'), 'utf8')).toContain(`Node.js ${parseInt(OLDEST.node)} or newer`);
 });
 
 test('make installs the packages and runs the pinned Node, also where npm is set to omit packages', async () => {

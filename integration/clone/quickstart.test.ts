@@ -113,17 +113,14 @@ test('without any server it names what each source lacks', async () => {
   expect([exitCode, await machine.leftovers()]).toEqual([1, []]);
 });
 
-test.each(['Using OpenBao', '$ backup-executor rehearse'])(
-  'Ctrl-C after "%s" leaves nothing',
-  async (line) => {
-    await using machine = await machineWith('docker');
-    const { group, ended, untilPrinted } = machine.start();
-    await untilPrinted(line);
-    process.kill(group, 'SIGINT');
-    expect(await ended).toEqual({ exitCode: 1, output: expect.stringMatching(/Interrupted by SIGINT\.\n$/) });
-    expect(await machine.leftovers()).toEqual([]);
-  },
-);
+test.each(['Using OpenBao', '$ backup-executor rehearse'])('Ctrl-C after "%s" leaves nothing', async (line) => {
+  await using machine = await machineWith('docker');
+  const { group, ended, untilPrinted } = machine.start();
+  await untilPrinted(line);
+  process.kill(group, 'SIGINT');
+  expect(await ended).toEqual({ exitCode: 1, output: expect.stringMatching(/Interrupted by SIGINT\.\n$/) });
+  expect(await machine.leftovers()).toEqual([]);
+});
 
 test('the server ends also if the script is killed', async () => {
   await using machine = await machineWith('docker');
@@ -139,9 +136,7 @@ test('a port that is in use is named, and its server gets no request', async () 
   await using own = await usersServer();
   await copyProgram('bao', workspace.bin);
   const { port } = new URL(own.address);
-  await expect(startServer(workspace, 'bao', Number(port))).rejects.toThrow(
-    `${port}: bind: address already in use`,
-  );
+  await expect(startServer(workspace, 'bao', Number(port))).rejects.toThrow(`${port}: bind: address already in use`);
   expect(own.requests).toEqual([]);
 });
 
@@ -150,7 +145,5 @@ test('the commands for macOS, which has no sandbox, get the secret back too', as
   await copyProgram('bao', workspace.bin);
   await using server = await startServer(workspace, 'bao');
   const commands = storyFor('bao', 'darwin').flatMap((chapter) => chapter.slice(1));
-  expect(await workspace.type(commands.join(' && '), { env: server.access })).toMatch(
-    new RegExp(`\n${SECRET}$`),
-  );
+  expect(await workspace.type(commands.join(' && '), { env: server.access })).toMatch(new RegExp(`\n${SECRET}$`));
 });

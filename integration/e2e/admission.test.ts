@@ -8,17 +8,17 @@ import { crdOf } from '../../src/api/crd.ts';
 import { KINDS } from '../../src/api/kinds.ts';
 import { guideExamples, merge, SMALLEST } from '../../src/api/testing/examples.ts';
 import { CronJob } from '../../src/kube/kinds.ts';
-import type { Kind, KubeObject, KubeManifest } from '../../src/kube/object.ts';
+import type { Kind, KubeManifest, KubeObject } from '../../src/kube/object.ts';
 import { requestFor } from '../../src/kube/request.ts';
 import { KubeTransport } from '../../src/kube/transport.ts';
 import { until } from '../servers/until.ts';
-import { openKubeFixture, type KubeFixture } from './kube/fixture.ts';
-import { MEMBER_RULES } from './member-rules.ts';
 import { backup, BACKUP_RULES } from './backup-rules.ts';
+import { type KubeFixture, openKubeFixture } from './kube/fixture.ts';
+import { MEMBER_RULES } from './member-rules.ts';
 
 /**
- * Our kinds under test names, so that no other test changes these CRDs, no operator reconciles them, and `openbaocluster` still means the
- * real kind.
+ * Our kinds under test names, so that no other test changes these CRDs, no operator reconciles them, and
+ * `openbaocluster` still means the real kind.
  */
 const GROUP_HERE = `admission-${process.pid}.test`;
 const HERE = KINDS.map((definition) => ({
@@ -61,8 +61,7 @@ async function kubectl(verb: string, objects: readonly unknown[], ...args: strin
 const named = (name: string): unknown => ({ ...SMALLEST, metadata: { name } });
 const spec = (changes: unknown): unknown => merge(SMALLEST, { spec: changes });
 const target = (changes: unknown): unknown => backup({ target: changes });
-const hardened = (changes: object): unknown =>
-  spec({ profile: 'Hardened', unseal: { type: 'transit' }, ...changes });
+const hardened = (changes: object): unknown => spec({ profile: 'Hardened', unseal: { type: 'transit' }, ...changes });
 const sealPlugin = (changes: object): unknown => {
   const plugin = { image: 'ghcr.io/plugins/aws', version: 'v1', sha256: '0a'.repeat(32), ...changes };
   return spec({ unseal: { type: 'awskms', plugin } });
@@ -115,26 +114,19 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     spec({ tls: { secretRef: { name: 'tls' } } }),
     'set that mode, or leave secretRef out',
   ],
-  ...['https://bao.example.com', 'bao.example.com:8200', 'a b', ''].map(
-    (name): [string, unknown, unknown, string] => [
-      `names in certificates: no "${name}"`,
-      spec({ tls: { extraNames: ['bäo.example.com', '*.example.com', '10.0.0.1', '2001:db8::1', 'a_b'] } }),
-      spec({ tls: { extraNames: [name] } }),
-      'is neither a host name nor an IP address',
-    ],
-  ),
+  ...['https://bao.example.com', 'bao.example.com:8200', 'a b', ''].map((name): [string, unknown, unknown, string] => [
+    `names in certificates: no "${name}"`,
+    spec({ tls: { extraNames: ['bäo.example.com', '*.example.com', '10.0.0.1', '2001:db8::1', 'a_b'] } }),
+    spec({ tls: { extraNames: [name] } }),
+    'is neither a host name nor an IP address',
+  ]),
   [
     'the root token',
     requests({ path: 'auth/token/create' }),
     requests({ path: 'auth/token/revoke-self' }),
     'revokes the root token itself',
   ],
-  [
-    'a plugin has one source',
-    sealPlugin({}),
-    sealPlugin({ file: '/plugins/aws' }),
-    'give either image or file',
-  ],
+  ['a plugin has one source', sealPlugin({}), sealPlugin({ file: '/plugins/aws' }), 'give either image or file'],
   [
     'the tag of a plugin',
     sealPlugin({ image: 'registry:5000/plugins/aws' }),
@@ -161,12 +153,7 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     merge(sealPlugin({}), { spec: { unseal: { type: 'static' } } }),
     'leave plugin out',
   ],
-  [
-    'seal',
-    spec({ unseal: { type: 'transit' } }),
-    spec({ unseal: { type: 'shamir' } }),
-    'unseals automatically',
-  ],
+  ['seal', spec({ unseal: { type: 'transit' } }), spec({ unseal: { type: 'shamir' } }), 'unseals automatically'],
   [
     'amounts',
     spec({ resources: { requests: { cpu: 0.5, memory: '1.5Gi' }, limits: { cpu: 2 } } }),
@@ -303,12 +290,7 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     target({ gcs: { project: 'p' } }),
     'set provider to gcs',
   ],
-  [
-    'a role means s3',
-    target({ roleArn: 'r' }),
-    target({ provider: 'gcs', roleArn: 'r' }),
-    'only for provider s3',
-  ],
+  ['a role means s3', target({ roleArn: 'r' }), target({ provider: 'gcs', roleArn: 'r' }), 'only for provider s3'],
   [
     'a further role means s3',
     target({ assumeRole: { roleArn: 'r', externalId: 'id' } }),
@@ -340,12 +322,7 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     'at most 10',
   ],
   ['storage class', target({ storageClass: 'Cool' }), target({ storageClass: 'A B' }), 'such as STANDARD_IA'],
-  [
-    'proxy',
-    target({ proxy: 'http://proxy:3128' }),
-    target({ proxy: 'proxy:3128' }),
-    'begins with https:// or http://',
-  ],
+  ['proxy', target({ proxy: 'http://proxy:3128' }), target({ proxy: 'proxy:3128' }), 'begins with https:// or http://'],
   [
     'endpoint',
     target({ endpoint: 'http://minio:9000' }),
@@ -364,9 +341,7 @@ test('kubectl scale accepts a valid number of members, and never zero', async ()
   const cluster = { ...SMALLEST, apiVersion, kind, metadata: { name: 'scaled' } };
   await kubectl('apply', [cluster]);
   await kubectl('scale', [cluster], '--replicas=5');
-  expect(await kubectl('get', [cluster], '--output=jsonpath={.items[0].spec.replicas}{.spec.replicas}')).toBe(
-    '5',
-  );
+  expect(await kubectl('get', [cluster], '--output=jsonpath={.items[0].spec.replicas}{.spec.replicas}')).toBe('5');
   for (const replicas of [0, 4])
     await expect(kubectl('scale', [cluster], `--replicas=${replicas}`)).rejects.toThrow('supported values');
 });
@@ -466,9 +441,9 @@ test('a stored cluster with an age in months can still be changed, and get a sta
 
   await client.patch(Cluster, metadata, { spec: { backup: { retention: { maxCount: 3 } } } });
   await client.applyStatus(Cluster, metadata, { initialized: true });
-  await expect(
-    client.patch(Cluster, metadata, { spec: { backup: { retention: { maxAge: '7m' } } } }),
-  ).rejects.toThrow('not months');
+  await expect(client.patch(Cluster, metadata, { spec: { backup: { retention: { maxAge: '7m' } } } })).rejects.toThrow(
+    'not months',
+  );
 });
 
 test('a cluster that was never reconciled is not reported as up to date', async () => {

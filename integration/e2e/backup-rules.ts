@@ -7,12 +7,7 @@ export const backup = (changes: unknown): unknown => merge(SMALLEST, { spec: { b
 /** The rules for which backups are kept, and for their pods. */
 export const BACKUP_RULES: readonly Rule[] = [
   ['count', backup({ retention: { maxCount: 0 } }), backup({ retention: { maxCount: -1 } }), 'equal to 0'],
-  [
-    'age in months',
-    backup({ retention: { maxAge: '180d' } }),
-    backup({ retention: { maxAge: '6m' } }),
-    'not months',
-  ],
+  ['age in months', backup({ retention: { maxAge: '180d' } }), backup({ retention: { maxAge: '6m' } }), 'not months'],
   ['age', backup({ retention: { maxAge: '168h' } }), backup({ retention: { maxAge: '-1h' } }), 'like 168h'],
   [
     'calendar',

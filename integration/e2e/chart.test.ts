@@ -3,21 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { parse, stringify } from 'yaml';
+import { RELEASES } from '../../scripts/release/earlier-releases.ts';
+import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 import { packageChart, renderManifests } from '../../scripts/release/helm.ts';
 import { run } from '../../scripts/run.ts';
 import { KINDS } from '../../src/api/kinds.ts';
-import { selectorOf } from '../../src/model/names.ts';
 import type { ClusterRole, Pod } from '../../src/kube/kinds.ts';
 import type { KubeObject } from '../../src/kube/object.ts';
+import { selectorOf } from '../../src/model/names.ts';
 import { parsed } from '../chart/manifests.ts';
-import { RELEASES } from '../../scripts/release/earlier-releases.ts';
-import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 
 const CHART = join(import.meta.dirname, '../../chart');
 const PROMETHEUS = ['ServiceMonitor', 'PrometheusRule'];
-const WITH_PROMETHEUS = [...PROMETHEUS, 'PodMonitor'].map(
-  (kind) => `--api-versions=monitoring.coreos.com/v1/${kind}`,
-);
+const WITH_PROMETHEUS = [...PROMETHEUS, 'PodMonitor'].map((kind) => `--api-versions=monitoring.coreos.com/v1/${kind}`);
 
 /** Renders the chart. A Helm built from its Go module has no default Kubernetes version. */
 const render = (...values: readonly string[]): Promise<string> => renderAs('bao', CHART, ...values);
@@ -27,8 +25,7 @@ const renderAs = (release: string, chart: string, ...values: readonly string[]):
 
 const asOption = (value: string): string => (value.startsWith('--') ? value : `--set=${value}`);
 
-const objects = async (...values: readonly string[]): Promise<KubeObject[]> =>
-  parsed(await render(...values));
+const objects = async (...values: readonly string[]): Promise<KubeObject[]> => parsed(await render(...values));
 
 const kindsOf = (all: readonly KubeObject[]): (string | undefined)[] => all.map(({ kind }) => kind);
 
@@ -102,16 +99,12 @@ test.each(['', 'crds.keep=null', 'crds.install=null', 'crds=null'])(
 
 test('deleting the install.yaml of a release deletes no CRD and no namespace', async () => {
   const files = await renderManifests(CHART);
-  const [kept, operator] = [files['crds.yaml'], files['install.yaml']].map(
-    (text) => new Set(kindsOf(parsed(text))),
-  );
+  const [kept, operator] = [files['crds.yaml'], files['install.yaml']].map((text) => new Set(kindsOf(parsed(text))));
   for (const kind of ['Namespace', 'CustomResourceDefinition'])
     expect([kept?.has(kind), operator?.has(kind)]).toEqual([true, false]);
   // kubectl deletes in this order, so the policy is still there to refuse the CRDs.
   const whole = kindsOf(await objects());
-  expect(whole.lastIndexOf('CustomResourceDefinition')).toBeLessThan(
-    whole.indexOf('ValidatingAdmissionPolicy'),
-  );
+  expect(whole.lastIndexOf('CustomResourceDefinition')).toBeLessThan(whole.indexOf('ValidatingAdmissionPolicy'));
 });
 
 test('the default version reaches the CRD and the operator', async () => {
@@ -166,9 +159,7 @@ test('an operator for a single namespace has two rights elsewhere: to have token
     ...['kind: ClusterRoleBinding', 'kind: ClusterRoleBinding'],
   ]);
   const all = await objects('tenancy=SingleNamespace');
-  const rights = all
-    .filter(({ kind }) => kind === 'ClusterRole')
-    .flatMap((role) => (role as ClusterRole).rules);
+  const rights = all.filter(({ kind }) => kind === 'ClusterRole').flatMap((role) => (role as ClusterRole).rules);
   expect(rights).toHaveLength(2);
   expect(rights).toEqual(
     expect.arrayContaining([
@@ -182,9 +173,7 @@ test('an operator for a single namespace has two rights elsewhere: to have token
     ]),
   );
   expect(single).not.toContain('component: provisioner');
-  await expect(render('tenancy=single')).rejects.toThrow(
-    'single is none of Automatic, Required, SingleNamespace',
-  );
+  await expect(render('tenancy=single')).rejects.toThrow('single is none of Automatic, Required, SingleNamespace');
 });
 
 test('operators for single namespaces can coexist', async () => {
@@ -223,9 +212,7 @@ test('the cluster that the notes suggest is one that will be served', async () =
       ...['crds.install=false', `tenancy=${tenancy}`].map(asOption),
     ]);
   expect(await notes('Automatic')).toMatch(/kubectl apply --filename - <<'EOF'\napi.*\nkind: OpenBaoCluster/);
-  expect(await notes('Required')).toMatch(
-    /<<'EOF'\napi.*\nkind: OpenBaoTenant[^]*---\napi.*\nkind: OpenBaoCluster/,
-  );
+  expect(await notes('Required')).toMatch(/<<'EOF'\napi.*\nkind: OpenBaoTenant[^]*---\napi.*\nkind: OpenBaoCluster/);
   const single = await notes('SingleNamespace');
   for (const verb of ['apply', 'wait', 'port-forward']) {
     expect(single).toContain(`kubectl ${verb} --namespace apart `);
@@ -356,9 +343,7 @@ test('all pods run on Linux, without variables for Services, and with the config
 test('the operator leaves a dead node after 30 seconds, unless its tolerations say otherwise', async () => {
   const own = { key: 'node.kubernetes.io/not-ready', operator: 'Exists' };
   const values = Object.entries(own).map(([name, value]) => `controller.tolerations[0].${name}=${value}`);
-  const controller = podsOf(await objects(...values)).find(
-    ({ containers: [main] }) => main?.name === 'controller',
-  );
+  const controller = podsOf(await objects(...values)).find(({ containers: [main] }) => main?.name === 'controller');
   expect(controller?.tolerations).toEqual([
     own,
     { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 30 },
@@ -400,13 +385,10 @@ test('the pods of hooks get no sidecar, with which they would not end', async ()
 });
 
 test('pull secrets may be listed by name alone, and a registry be copied with its https://', async () => {
-  const usual = await render(
-    'global.imagePullSecrets[0].name=keys',
-    'global.imageRegistry=registry.example.com',
+  const usual = await render('global.imagePullSecrets[0].name=keys', 'global.imageRegistry=registry.example.com');
+  expect(await render('global.imagePullSecrets[0]=keys', 'global.imageRegistry=https://registry.example.com/')).toBe(
+    usual,
   );
-  expect(
-    await render('global.imagePullSecrets[0]=keys', 'global.imageRegistry=https://registry.example.com/'),
-  ).toBe(usual);
 });
 
 test('the package of a release has Artifact Hub annotations', () =>

@@ -2,11 +2,11 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { isOlder } from '../../src/base/version.ts';
 import { RELEASES } from '../../scripts/release/earlier-releases.ts';
 import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 import { run } from '../../scripts/run.ts';
 import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
+import { isOlder } from '../../src/base/version.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { TestNamespace } from './harness/namespace.ts';
@@ -14,13 +14,19 @@ import { TestNamespace } from './harness/namespace.ts';
 const CHART = join(import.meta.dirname, '../../chart');
 const [OLD, NEW] = ['1.2.3', '1.3.0'];
 
-/** The CRD of clusters has names of its own here: no operator acts on the objects, and no other test sees the default change. */
+/**
+ * The CRD of clusters has names of its own here: no operator acts on the objects, and no other test sees the default
+ * change.
+ */
 const GROUP = `default-version-${process.pid}.test`;
 const PLURAL = 'versionedclusters';
 
 const space = shared(() => TestNamespace.create('default-version'));
 
-/** Installs or upgrades the CRD as a chart renders it, and waits until new clusters get its default version, which it returns. */
+/**
+ * Installs or upgrades the CRD as a chart renders it, and waits until new clusters get its default version, which it
+ * returns.
+ */
 async function installCrd(chart: string, ...options: readonly string[]): Promise<string> {
   const crd = await run('helm', [
     ...['template', 'bao', chart, '--kube-version=1.34', '--show-only=templates/crds/openbaoclusters.yaml'],
@@ -40,8 +46,7 @@ async function installCrd(chart: string, ...options: readonly string[]): Promise
   return version;
 }
 
-const apply = (name: string, ...options: readonly string[]): Promise<string> =>
-  send('apply', name, ...options);
+const apply = (name: string, ...options: readonly string[]): Promise<string> => send('apply', name, ...options);
 
 const KIND = { apiVersion: `${GROUP}/v1alpha1`, kind: 'VersionedCluster' } as const;
 
@@ -91,9 +96,7 @@ test('a cluster that is replaced as a whole is like a new one', async () => {
 test('a cluster without a spec is stored without a version, so that the operator can recognize it', async () => {
   await space().applyText(JSON.stringify({ ...KIND, metadata: { name: 'bare' } }));
   const bare = `${PLURAL}.${GROUP}/bare`;
-  expect(await space().kubectl('get', bare, '--output=jsonpath={.metadata.name} {.spec}')).toMatch(
-    /^bare *$/,
-  );
+  expect(await space().kubectl('get', bare, '--output=jsonpath={.metadata.name} {.spec}')).toMatch(/^bare *$/);
 });
 
 test('its first spec does not upgrade it to the default, unless it runs that or names another version', async () => {

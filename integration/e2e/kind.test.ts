@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { decodeJwt } from 'jose';
-import { ensureCluster, type Cluster } from '../../scripts/kind.ts';
+import { type Cluster, ensureCluster } from '../../scripts/kind.ts';
 import { run } from '../../scripts/run.ts';
 
 const NAMESPACE = `kind-${process.pid}`;

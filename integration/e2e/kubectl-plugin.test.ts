@@ -3,17 +3,17 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { laterVersion, missingImage } from '../../emulators/versions.ts';
 import { bundlePrograms } from '../../scripts/bundle.ts';
-import { missingImage, laterVersion } from '../../emulators/versions.ts';
 import { run } from '../../scripts/run.ts';
-import { startProblemOf } from '../../src/model/members.ts';
+import { shortId } from '../../src/archive/short-id.ts';
 import { Job, Pod, Service, ServiceAccount } from '../../src/kube/kinds.ts';
 import type { Overview } from '../../src/kubectl/diagnosis/overview.ts';
-import { shortId } from '../../src/archive/short-id.ts';
+import { startProblemOf } from '../../src/model/members.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { followCard } from './harness/card.ts';
-import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from './harness/managed.ts';
+import { applyCluster, ManagedCluster, type SpecInput, untilCondition } from './harness/managed.ts';
 import { TestNamespace } from './harness/namespace.ts';
 import { nodeOf } from './harness/node.ts';
 import { SERVICES } from './harness/stores/manifests.ts';
@@ -83,11 +83,8 @@ function pluginAs(token: string, ...args: readonly string[]): Promise<Ended> {
   const PATH = `${folder().path}${delimiter}${process.env.PATH ?? ''}`;
   const options = { env: { ...process.env, PATH, BAO_TOKEN: token }, cwd: folder().path };
   return new Promise((resolve) => {
-    execFile(
-      'kubectl',
-      ['openbao', ...args, `--namespace=${space().name}`],
-      options,
-      (error, stdout, stderr) => resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
+    execFile('kubectl', ['openbao', ...args, `--namespace=${space().name}`], options, (error, stdout, stderr) =>
+      resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
     );
   });
 }
@@ -243,22 +240,13 @@ test('read-only commands work for a reader without Secrets; the others name the 
   await space().client.create(ServiceAccount, { metadata: { name: 'reader', namespace: space().name } });
   const resources = 'openbaoclusters.openbao.org,openbaorestores.openbao.org,pods,pods/log';
   await space().kubectl('create', 'role', 'reader', '--verb=get,list', `--resource=${resources}`);
-  await space().kubectl(
-    'create',
-    'rolebinding',
-    'reader',
-    '--role=reader',
-    `--serviceaccount=${space().name}:reader`,
-  );
+  await space().kubectl('create', 'rolebinding', 'reader', '--role=reader', `--serviceaccount=${space().name}:reader`);
   const kubeconfig = join(folder().path, 'reader.yaml');
   const own = await run('kubectl', ['config', 'view', '--raw', '--minify', '--flatten', '--output=json']);
   const config = JSON.parse(own) as { users: { user: object }[] };
   config.users = config.users.map((one) => ({ ...one, user: {} }));
   const token = await space().kubectl('create', 'token', 'reader');
-  await writeFile(
-    kubeconfig,
-    JSON.stringify(config).replace('"user":{}', `"user":${JSON.stringify({ token })}`),
-  );
+  await writeFile(kubeconfig, JSON.stringify(config).replace('"user":{}', `"user":${JSON.stringify({ token })}`));
 
   const reader = `--kubeconfig=${kubeconfig}`;
   expect(await plugin('status', 'bao', reader)).toMatchObject({
@@ -287,16 +275,8 @@ test('a report has objects, events and logs, and none of the secrets that were p
   const { code } = await plugin('report', 'bao', '--file=report.tar.gz');
   expect(code).toBe(0);
   await run('tar', ['-xzf', 'report.tar.gz'], { cwd: folder().path });
-  const read = (name: string): Promise<string> =>
-    readFile(join(folder().path, 'openbao-report', name), 'utf8');
-  const files = [
-    'openbaocluster.json',
-    'cronjobs.json',
-    'pods.json',
-    'events.txt',
-    'members.log',
-    'operator.log',
-  ];
+  const read = (name: string): Promise<string> => readFile(join(folder().path, 'openbao-report', name), 'utf8');
+  const files = ['openbaocluster.json', 'cronjobs.json', 'pods.json', 'events.txt', 'members.log', 'operator.log'];
   const texts = await Promise.all(files.map(read));
   expect(texts.every((text) => text.length > 200)).toBe(true);
   const secrets = [...Object.values(PLANTED), ...Object.values(s3().credentials)];

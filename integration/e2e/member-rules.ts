@@ -93,19 +93,14 @@ export const MEMBER_RULES: readonly Rule[] = [
     spec({ env: [{ name, value: 'x' }] }),
     'the operator sets this variable itself',
   ]),
-  ...[
-    '/',
-    '/openbao',
-    '/openbao/data',
-    '/openbao/data/plugins',
-    '/tmp/',
-    '/var/run/secrets/kubernetes.io',
-  ].map((mountPath): Rule => [
-    `folders of members: not ${mountPath}`,
-    mounted({ name: 'keys', mountPath: '/openbao/keys' }),
-    mounted({ name: 'keys', mountPath }),
-    'OpenBao itself needs this folder',
-  ]),
+  ...['/', '/openbao', '/openbao/data', '/openbao/data/plugins', '/tmp/', '/var/run/secrets/kubernetes.io'].map(
+    (mountPath): Rule => [
+      `folders of members: not ${mountPath}`,
+      mounted({ name: 'keys', mountPath: '/openbao/keys' }),
+      mounted({ name: 'keys', mountPath }),
+      'OpenBao itself needs this folder',
+    ],
+  ),
   [
     'mounts have a volume',
     mounted({ name: 'keys', mountPath: '/usr/lib/softhsm', subPath: 'lib', readOnly: true }),

@@ -25,12 +25,7 @@ async function type(section: string, blocks: number): Promise<string> {
   for (let block = 0; block < blocks; block++) {
     const example = examples.take('docs/start/first-cluster.md', section);
     const script = `export PATH=~/openbao-tutorial/bin:$PATH\n${example.script}`;
-    output = await typeExample(
-      terminal(),
-      space().name,
-      { ...example, script },
-      { replies: [[/Type yes/, 'yes']] },
-    );
+    output = await typeExample(terminal(), space().name, { ...example, script }, { replies: [[/Type yes/, 'yes']] });
   }
   return output;
 }
@@ -45,9 +40,7 @@ test('the commands of the tutorial recover a secret, rehearse, and read the secr
   await type('2. Start OpenBao', 2);
   await type('3. Write a secret, and back up', 3);
   expect(await type('4. Lose the secret, and get it back', 3)).toMatch(/\nhello from the backup\s*$/);
-  expect(await type('5. Prepare for the loss of the cluster', 3)).toContain(
-    'job.batch/rehearse-now condition met',
-  );
+  expect(await type('5. Prepare for the loss of the cluster', 3)).toContain('job.batch/rehearse-now condition met');
   expect(await type('6. Restore into a second cluster', 2)).toMatch(/\nhello from the backup\s*$/);
   // The restored data contains the operator's login for the cluster `bao`.
   const message = await space().kubectl('get', 'openbaorestore/copy', '--output=jsonpath={.status.message}');

@@ -5,10 +5,10 @@ import { delimiter, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { bundlePrograms } from '../../scripts/bundle.ts';
-import { copyProgram } from '../servers/program.ts';
-import { merge, type ClusterManifest } from '../../src/api/testing/examples.ts';
+import { type ClusterManifest, merge } from '../../src/api/testing/examples.ts';
 import { Secret } from '../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
+import { copyProgram } from '../servers/program.ts';
 import { shared } from '../servers/shared.ts';
 import { CPU_SHARE } from './harness/cpu-share.ts';
 import { untilCondition } from './harness/managed.ts';
@@ -31,10 +31,7 @@ const tools = shared(async () => {
 });
 
 /** Runs `kubectl openbao` for a user whose variables are about another server, with a script as its input. */
-function plugin(
-  args: readonly string[],
-  script = '',
-): Promise<{ code: number; stdout: string; stderr: string }> {
+function plugin(args: readonly string[], script = ''): Promise<{ code: number; stdout: string; stderr: string }> {
   const { path } = tools();
   const env = {
     ...{ KUBECONFIG: process.env.KUBECONFIG, PATH: `${path}${delimiter}${process.env.PATH ?? ''}` },
@@ -63,9 +60,7 @@ test('the shortest manifest leads to a verified backup, under a high user ID wit
   expect(await s3().objects(target.bucket)).toContainEqual(
     expect.objectContaining({ key: expect.stringMatching(/\.snap\.json$/) }),
   );
-  expect(await space().kubectl('exec', 'bao-0', '--', 'sh', '-c', 'echo $(id -u):$(id -g)')).toBe(
-    '1000680000:0',
-  );
+  expect(await space().kubectl('exec', 'bao-0', '--', 'sh', '-c', 'echo $(id -u):$(id -g)')).toBe('1000680000:0');
   const path = '{range .items[*]}{.spec.securityContext.runAsUser}:{.spec.securityContext.runAsGroup} {end}';
   const pods = await space().kubectl('get', 'pods', `--output=jsonpath=${path}`);
   expect(pods.trim().split(' ')).toEqual(['1000680000:0', '1000680000:0', '1000680000:0']);
@@ -115,14 +110,10 @@ test("backups need no auth/jwt, and an administrator's token brings back purged 
 test('a replaced password is never reset, and a selfInit that comes too late is reported', async () => {
   const write = ['bao', 'write', 'auth/userpass/users/admin/password', 'password=replaced'];
   expect(await plugin(['login', '--', ...write])).toMatchObject({ code: 0 });
-  expect((await plugin(['login', '--', 'true'])).stderr).toContain(
-    'refuses the password in Secret bao-admin',
-  );
+  expect((await plugin(['login', '--', 'true'])).stderr).toContain('refuses the password in Secret bao-admin');
   await space().kubectl('delete', 'secret', 'bao-admin');
 
-  const requests = [
-    { name: 'late', operation: 'update', path: 'sys/mounts/late', secretEngine: { type: 'kv' } },
-  ];
+  const requests = [{ name: 'late', operation: 'update', path: 'sys/mounts/late', secretEngine: { type: 'kv' } }];
   const spec = { selfInit: { requests }, backup: { jwtAuthRole: 'backup' } };
   await space().client.patch(OpenBaoClusters, { namespace: space().name, name: 'bao' }, { spec });
   const { message } = await untilCondition(space(), 'bao', { type: 'SelfInitApplied', status: 'False' });

@@ -15,13 +15,8 @@ const machine = shared(() => ExecutorContainer.startOn('debian', ['bao'], [folde
 
 const seal = `seal "static" { current_key_id = "k1", current_key = "${'1'.repeat(64)}" }`;
 const start = (options: OwnServerOptions) => OwnServer.start(machine(), folder().address, options);
-const storeOf = (cluster: string) => [
-  '--provider=file',
-  `--bucket=${folder().address}`,
-  `--cluster=${cluster}`,
-];
-const repeat = (count: number, command: string): string =>
-  `for n in $(seq ${count}); do ${command} >/dev/null; done`;
+const storeOf = (cluster: string) => ['--provider=file', `--bucket=${folder().address}`, `--cluster=${cluster}`];
+const repeat = (count: number, command: string): string => `for n in $(seq ${count}); do ${command} >/dev/null; done`;
 const enableKv2 = (path: string): string =>
   `bao secrets enable -path=${path} kv-v2; until bao read ${path}/config; do sleep 0.2; done`;
 const kv2With = (path: string, secrets: number): string =>
@@ -42,13 +37,10 @@ async function backUp(server: OwnServer, cluster: string, ...flags: string[]) {
 /** The arguments of the commands in an output that begin with these words. */
 function printed(output: string, begins: string): string[][] {
   const lines = output.split('\n').map((line) => line.trim());
-  return lines
-    .filter((line) => line.startsWith(`backup-executor ${begins}`))
-    .map((line) => line.split(' ').slice(1));
+  return lines.filter((line) => line.startsWith(`backup-executor ${begins}`)).map((line) => line.split(' ').slice(1));
 }
 
-const dryRun = (server: OwnServer, cluster: string) =>
-  server.execute('restore', '--dry-run', ...storeOf(cluster));
+const dryRun = (server: OwnServer, cluster: string) => server.execute('restore', '--dry-run', ...storeOf(cluster));
 
 /** It ends with the machine. */
 let server: OwnServer;
@@ -61,12 +53,7 @@ describe('between two backups', () => {
   const otpRole = 'bao write ssh/roles/otp key_type=otp default_user=u cidr_list=127.0.0.0/8';
   test.each([
     ['an engine with three secrets is removed', kv2With('three', 3), 'bao secrets disable three', true],
-    [
-      'two of three secrets are deleted',
-      kv2With('two', 3),
-      repeat(2, 'bao kv metadata delete two/s$n'),
-      true,
-    ],
+    ['two of three secrets are deleted', kv2With('two', 3), repeat(2, 'bao kv metadata delete two/s$n'), true],
     ['an engine is emptied', kv2With('emptied', 3), repeat(3, 'bao kv metadata delete emptied/s$n'), true],
     [
       'the only secret of a KV 1 engine is deleted',
@@ -86,12 +73,7 @@ describe('between two backups', () => {
       'bao namespace delete team; while bao namespace lookup team; do sleep 0.2; done',
       true,
     ],
-    [
-      'an engine that never had a secret is removed',
-      enableKv2('unused'),
-      'bao secrets disable unused',
-      false,
-    ],
+    ['an engine that never had a secret is removed', enableKv2('unused'), 'bao secrets disable unused', false],
     [
       'an empty namespace is deleted',
       'bao namespace create empty',
@@ -100,8 +82,10 @@ describe('between two backups', () => {
     ],
     [
       'AppRole secret IDs are used up',
-      `bao auth enable approle; bao write auth/approle/role/app secret_id_num_uses=1; for n in $(seq 70); do bao write -f -field=secret_id auth/approle/role/app/secret-id; echo; done >/var/tmp/ids`,
-      'role=$(bao read -field=role_id auth/approle/role/app/role-id); for id in $(cat /var/tmp/ids); do bao write auth/approle/login role_id=$role secret_id=$id >/dev/null; done',
+      'bao auth enable approle; bao write auth/approle/role/app secret_id_num_uses=1; for n in $(seq 70); ' +
+        'do bao write -f -field=secret_id auth/approle/role/app/secret-id; echo; done >/var/tmp/ids',
+      'role=$(bao read -field=role_id auth/approle/role/app/role-id); for id in $(cat /var/tmp/ids); ' +
+        'do bao write auth/approle/login role_id=$role secret_id=$id >/dev/null; done',
       false,
     ],
     [
@@ -115,10 +99,7 @@ describe('between two backups', () => {
       what.replaceAll(' ', '-').toLowerCase(),
       `keep-${what.replaceAll(' ', '-').toLowerCase()}`,
     ];
-    const backUpBoth = async () => [
-      await backUp(server, plain),
-      await backUp(server, routine, '--keep-lost-for=30d'),
-    ];
+    const backUpBoth = async () => [await backUp(server, plain), await backUp(server, routine, '--keep-lost-for=30d')];
     await server.shell(before);
     await backUpBoth();
     await server.shell(change);
@@ -188,10 +169,10 @@ test('with keepLostFor the last good backup outlasts the limits for that long, i
   );
   const night = async (): Promise<string> => {
     const { key, held } = await backUp(server, 'routine', '--max-count=1', '--keep-lost-for=20s');
-    expect([
-      held,
-      (await server.execute('copy', `--to=${copy}.yaml`, ...storeOf('routine'))).exitCode,
-    ]).toEqual([undefined, 0]);
+    expect([held, (await server.execute('copy', `--to=${copy}.yaml`, ...storeOf('routine'))).exitCode]).toEqual([
+      undefined,
+      0,
+    ]);
     return key.split('/').at(-1) ?? '';
   };
   const good = await night();
@@ -222,8 +203,7 @@ test('a clone that has grown is not latest for production, and deletes none of i
   });
   await until('the second server has joined', () => second.shell(`bao operator raft join ${clone.address}`));
   await until('it is a member', () => clone.shell('bao operator raft list-peers | grep clone-2'));
-  for (let run = 0; run < 3; run += 1)
-    expect((await backUp(clone, 'clone', '--max-count=1')).held).toBeUndefined();
+  for (let run = 0; run < 3; run += 1) expect((await backUp(clone, 'clone', '--max-count=1')).held).toBeUndefined();
 
   const { verdict, failure } = await reportOf(server, 'restore', '--dry-run', ...storeOf('clone'));
   expect([failure?.exitCode, verdict?.candidates?.map(({ servers }) => servers)]).toEqual([

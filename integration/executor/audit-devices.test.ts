@@ -71,15 +71,12 @@ test.each([
   ['a renamed device', device('main-2', { file_path: 'stdout' }), []],
   ['other settings', device('main', { file_path: '/tmp/audit.log' }), ['OtherSettings']],
   ['the name of a device from the API', device('api', { file_path: 'stdout' }), ['EnabledByApi']],
-])(
-  'a server with %s leads with the backup exactly if the operator expects that',
-  async (_what, own, reasons) => {
-    const { auditDevices = [] } = (await harness.run(['read-audit-devices', sealFile])).report ?? {};
-    const misfits = auditMisfits(auditDevices, setUpOfSpec(specOf(own), undefined));
-    expect(misfits.map(({ reason }) => reason)).toEqual(reasons);
-    await using openbao = await OpenBaoServer.start({ sealKey: source().sealKey, config: { audit: [own] } });
-    const token = await openbao.adminToken();
-    const { report } = await harness.with(openbao).run(['restore', '--test', '--wait=20s'], { token });
-    expect(report?.failure?.code).toBe(reasons.length === 0 ? undefined : 'restore-unsettled');
-  },
-);
+])('a server with %s leads with the backup exactly if the operator expects that', async (_what, own, reasons) => {
+  const { auditDevices = [] } = (await harness.run(['read-audit-devices', sealFile])).report ?? {};
+  const misfits = auditMisfits(auditDevices, setUpOfSpec(specOf(own), undefined));
+  expect(misfits.map(({ reason }) => reason)).toEqual(reasons);
+  await using openbao = await OpenBaoServer.start({ sealKey: source().sealKey, config: { audit: [own] } });
+  const token = await openbao.adminToken();
+  const { report } = await harness.with(openbao).run(['restore', '--test', '--wait=20s'], { token });
+  expect(report?.failure?.code).toBe(reasons.length === 0 ? undefined : 'restore-unsettled');
+});

@@ -55,26 +55,23 @@ test.concurrent(
   },
 );
 
-test.concurrent(
-  'without retention a lost engine is reported, and its acceptance outlasts the setting',
-  async () => {
-    await using openbao = await OpenBaoServer.start();
-    await withEngine(openbao, 3);
-    const harness = await ExecutorHarness.on(openbao, minio());
-    const { key: lastGood = '' } = (await backUp(harness)).backup ?? {};
-    await openbao.request('DELETE', 'sys/mounts/apps');
-    const { held } = await backUp(harness);
-    expect(held).toMatchObject({ reason: 'EntriesLost', lastGood });
-    expect((await harness.run(['list', '--output=text'])).stdout).toContain(
-      `${lastGood}  (has data that newer ones lack)`,
-    );
-    expect((await restore(harness, 'latest', '--dry-run')).exitCode).toBe(2);
+test.concurrent('without retention a lost engine is reported, and its acceptance outlasts the setting', async () => {
+  await using openbao = await OpenBaoServer.start();
+  await withEngine(openbao, 3);
+  const harness = await ExecutorHarness.on(openbao, minio());
+  const { key: lastGood = '' } = (await backUp(harness)).backup ?? {};
+  await openbao.request('DELETE', 'sys/mounts/apps');
+  const { held } = await backUp(harness);
+  expect(held).toMatchObject({ reason: 'EntriesLost', lastGood });
+  expect((await harness.run(['list', '--output=text'])).stdout).toContain(
+    `${lastGood}  (has data that newer ones lack)`,
+  );
+  expect((await restore(harness, 'latest', '--dry-run')).exitCode).toBe(2);
 
-    expect((await backUp(harness, `--accepted-backup=${held?.key}`)).held).toBeUndefined();
-    expect((await backUp(harness)).held).toBeUndefined();
-    expect((await restore(harness, 'latest', '--dry-run')).exitCode).toBe(0);
-  },
-);
+  expect((await backUp(harness, `--accepted-backup=${held?.key}`)).held).toBeUndefined();
+  expect((await backUp(harness)).held).toBeUndefined();
+  expect((await restore(harness, 'latest', '--dry-run')).exitCode).toBe(0);
+});
 
 test.concurrent('a quiet backup prints its alarm about an earlier cluster in the same folder', async () => {
   await using earlier = await OpenBaoServer.start();

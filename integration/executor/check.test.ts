@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import { stallAfter } from '../faults/body-faults.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
-import { jsonOf } from '../servers/openbao-client.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
+import { jsonOf } from '../servers/openbao-client.ts';
 import { shared } from '../servers/shared.ts';
 import { ExecutorHarness } from './harness.ts';
 

@@ -1,10 +1,10 @@
-import { expect, test } from '@jest/globals';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { configFrom } from '../../src/api/target-settings.ts';
+import { expect, test } from '@jest/globals';
 import { parseTarget } from '../../src/api/parse-target.ts';
 import type { TargetInput } from '../../src/api/target.ts';
+import { configFrom } from '../../src/api/target-settings.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { Folder } from '../servers/folder.ts';
@@ -32,8 +32,7 @@ async function newLocation(server: StoreServer, target: Partial<TargetInput> = {
   const folder = await files().newBucket();
   const credentials = join(folder, 'credentials');
   await mkdir(credentials);
-  for (const [key, value] of Object.entries(server.credentials))
-    await writeFile(join(credentials, key), value);
+  for (const [key, value] of Object.entries(server.credentials)) await writeFile(join(credentials, key), value);
   const settings = configFrom(parseTarget(server.target(harness.bucket, target)));
   const config = join(folder, 'store.json');
   await writeFile(config, JSON.stringify({ ...settings, cluster: CLUSTER, 'credentials-dir': credentials }));

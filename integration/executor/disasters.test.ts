@@ -1,13 +1,10 @@
-/** Runs the commands of docs/servers/disasters.md as they stand there, on a terminal of a machine with its own server. */
+/**
+ * Runs the commands of docs/servers/disasters.md as they stand there, on a terminal of a machine with its own server.
+ */
 import { randomBytes } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
-import {
-  LOGINS_SECTION,
-  NO_LOGIN_SECTION,
-  QUORUM_SECTION,
-  readServerSections,
-} from '../../scripts/docs/disasters.ts';
+import { LOGINS_SECTION, NO_LOGIN_SECTION, QUORUM_SECTION, readServerSections } from '../../scripts/docs/disasters.ts';
 import { examplesIn, linesNotPrinted } from '../../scripts/docs/examples.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
@@ -76,8 +73,9 @@ async function expectShownOutput(title: string, block: string, run: Promise<stri
 const drilled: string[] = [];
 
 /**
- * Declares the test of a section. It gets a function for each block, in the page's order, and fails unless it calls all.
- * The first run of each block has to print what the page shows. A section that restores has to end with both logins.
+ * Declares the test of a section. It gets a function for each block, in the page's order, and fails unless it calls
+ * all. The first run of each block has to print what the page shows. A section that restores has to end with both
+ * logins.
  */
 function drill(title: string, outcome: string, play: (...blocks: RunBlock[]) => Promise<void>): void {
   drilled.push(title);
@@ -133,8 +131,7 @@ const get = (path: string, server = bao): Promise<string> =>
 
 async function emptyBucket(): Promise<void> {
   await using store = await openFor(minio().target(bucket), minio().credentials);
-  for (const { key } of await Array.fromAsync(store.list('', neverAborted)))
-    await store.delete(key, neverAborted);
+  for (const { key } of await Array.fromAsync(store.list('', neverAborted))) await store.delete(key, neverAborted);
 }
 
 beforeAll(async () => {
@@ -155,18 +152,14 @@ beforeEach(async () => {
   await put('secret/app/db', 'good');
 });
 
-drill(
-  'A secret is deleted',
-  'it comes back from an older backup, and nothing else changes',
-  async (recover) => {
-    await backUp();
-    await bao.shell('bao kv metadata delete secret/app/db');
-    await put('secret/app/other', 'newer');
-    await backUp();
-    expect(await recover()).toMatch(/does not have this secret[^]*Type yes/);
-    expect([await get('secret/app/db'), await get('secret/app/other')]).toEqual(['good', 'newer']);
-  },
-);
+drill('A secret is deleted', 'it comes back from an older backup, and nothing else changes', async (recover) => {
+  await backUp();
+  await bao.shell('bao kv metadata delete secret/app/db');
+  await put('secret/app/other', 'newer');
+  await backUp();
+  expect(await recover()).toMatch(/does not have this secret[^]*Type yes/);
+  expect([await get('secret/app/db'), await get('secret/app/other')]).toEqual(['good', 'newer']);
+});
 
 drill('A folder or an engine is gone', 'the engine is enabled again, with its secrets', async (recover) => {
   await put('secret/mail/smtp', 'also-good');
@@ -233,20 +226,14 @@ drill('Retention is held', 'accepting the newest backup ends the hold for good',
   expect((await backUp()).held).toBeUndefined();
 });
 
-drill(
-  'Backups have stopped',
-  'the commands fail until the cause is fixed, and then back up',
-  async (retry) => {
-    await configure('/etc/backup-executor.yaml', 'mistyped');
-    await expect(retry()).rejects.toThrow('ended with 23');
-    await configure('/etc/backup-executor.yaml', bucket);
-    await retry();
-    await shell(
-      'backup-executor recover secret/app/db --seal-file=/etc/openbao/openbao.hcl --file=found.json',
-    );
-    expect(JSON.parse(await shell('cat found.json'))).toEqual({ value: 'good' });
-  },
-);
+drill('Backups have stopped', 'the commands fail until the cause is fixed, and then back up', async (retry) => {
+  await configure('/etc/backup-executor.yaml', 'mistyped');
+  await expect(retry()).rejects.toThrow('ended with 23');
+  await configure('/etc/backup-executor.yaml', bucket);
+  await retry();
+  await shell('backup-executor recover secret/app/db --seal-file=/etc/openbao/openbao.hcl --file=found.json');
+  expect(JSON.parse(await shell('cat found.json'))).toEqual({ value: 'good' });
+});
 
 drill('The bucket is emptied', 'the data comes back from its versions', async (restore) => {
   await backUp();
@@ -309,9 +296,7 @@ drill(
 test('each section with commands has a drill, here, in no-login.test.ts or in integration/quorum.test.ts', () => {
   const [introduction, ...sections] = [...PAGE].filter(([, blocks]) => blocks.length > 0);
   expect(introduction?.[1]).toEqual([PREPARATION]);
-  expect(sections.map(([title]) => title).sort()).toEqual(
-    [...drilled, NO_LOGIN_SECTION, QUORUM_SECTION].sort(),
-  );
+  expect(sections.map(([title]) => title).sort()).toEqual([...drilled, NO_LOGIN_SECTION, QUORUM_SECTION].sort());
 });
 
 // The last one, since it ends the server of the others.

@@ -16,9 +16,7 @@ const google = shared(() =>
       const expireTime = new Date(Date.now() + 3_600_000).toISOString();
       const token = { access_token: 'issued', accessToken: 'issued', expires_in: 3_600, expireTime };
       const status = isStore && request.headers.authorization !== 'Bearer issued' ? 401 : 200;
-      response
-        .writeHead(status, { 'content-type': 'application/json' })
-        .end(JSON.stringify(isStore ? {} : token));
+      response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(isStore ? {} : token));
     },
     { tls: true, names: HOSTS },
   ),
@@ -29,40 +27,31 @@ test.each([
   { variable: 'BACKUP_PROXY', from: 'the credentials folder', impersonates: true },
   { variable: 'HTTPS_PROXY', from: 'GOOGLE_APPLICATION_CREDENTIALS', impersonates: true },
   { variable: 'BACKUP_PROXY', from: 'GOOGLE_APPLICATION_CREDENTIALS', impersonates: false },
-])(
-  'federation from $from uses caCert and the proxy in $variable',
-  async ({ variable, from, impersonates }) => {
-    await using proxy = await ForwardProxy.start();
-    const { port } = new URL(google().address);
-    const account = JSON.stringify({
-      type: 'external_account',
-      audience: '//iam.googleapis.com/projects/1/locations/global/workloadIdentityPools/pool/providers/kube',
-      subject_token_type: 'urn:ietf:params:oauth:token-type:jwt',
-      token_url: `https://sts.test:${port}/v1/token`,
-      credential_source: { url: `https://sts.test:${port}/subject` },
-      ...(impersonates && {
-        service_account_impersonation_url: `https://iam.test:${port}/v1/projects/-/serviceAccounts/a@b.test:generateAccessToken`,
-      }),
-    });
-    const isAmbient = from === 'GOOGLE_APPLICATION_CREDENTIALS';
-    const run = await runExecutor({
-      args: [
-        'list',
-        '--provider=gcs',
-        `--endpoint=https://storage.test:${port}`,
-        '--bucket=backups',
-        '--cluster=prod',
-      ],
-      // The credentials folder ignores hidden files.
-      files: { caCert: (await authority()).pem, [isAmbient ? '.account.json' : 'credentials.json']: account },
-      env: {
-        BACKUP_CREDENTIALS_DIR: '{folder}',
-        [variable]: proxy.address(),
-        ...(isAmbient && { [from]: '{.account.json}' }),
-      },
-    });
-    expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('No backups') });
-    const hosts = HOSTS.filter((host) => impersonates || host !== 'iam.test');
-    expect(proxy.destinations).toEqual(new Set(hosts.map((host) => `${host}:${port}`)));
-  },
-);
+])('federation from $from uses caCert and the proxy in $variable', async ({ variable, from, impersonates }) => {
+  await using proxy = await ForwardProxy.start();
+  const { port } = new URL(google().address);
+  const account = JSON.stringify({
+    type: 'external_account',
+    audience: '//iam.googleapis.com/projects/1/locations/global/workloadIdentityPools/pool/providers/kube',
+    subject_token_type: 'urn:ietf:params:oauth:token-type:jwt',
+    token_url: `https://sts.test:${port}/v1/token`,
+    credential_source: { url: `https://sts.test:${port}/subject` },
+    ...(impersonates && {
+      service_account_impersonation_url: `https://iam.test:${port}/v1/projects/-/serviceAccounts/a@b.test:generateAccessToken`,
+    }),
+  });
+  const isAmbient = from === 'GOOGLE_APPLICATION_CREDENTIALS';
+  const run = await runExecutor({
+    args: ['list', '--provider=gcs', `--endpoint=https://storage.test:${port}`, '--bucket=backups', '--cluster=prod'],
+    // The credentials folder ignores hidden files.
+    files: { caCert: (await authority()).pem, [isAmbient ? '.account.json' : 'credentials.json']: account },
+    env: {
+      BACKUP_CREDENTIALS_DIR: '{folder}',
+      [variable]: proxy.address(),
+      ...(isAmbient && { [from]: '{.account.json}' }),
+    },
+  });
+  expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('No backups') });
+  const hosts = HOSTS.filter((host) => impersonates || host !== 'iam.test');
+  expect(proxy.destinations).toEqual(new Set(hosts.map((host) => `${host}:${port}`)));
+});

@@ -2,8 +2,8 @@ import type { TargetInput } from '../../src/api/target.ts';
 import type { ObjectInfo } from '../../src/stores/store.ts';
 import type { OpenBaoServer } from '../servers/openbao.ts';
 import type { StoreServer } from '../servers/store-server.ts';
-import { openFor, neverAborted } from '../stores/backups.ts';
-import { startExecutor, targetEnv, type Run, type RunningExecutor, type RunOptions } from './program.ts';
+import { neverAborted, openFor } from '../stores/backups.ts';
+import { type Run, type RunningExecutor, type RunOptions, startExecutor, targetEnv } from './program.ts';
 
 /** Name of the cluster in all object keys. */
 export const CLUSTER = 'tested';
@@ -17,7 +17,9 @@ export interface HarnessOptions extends Pick<RunOptions, 'program' | 'typed'> {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** A real OpenBao and an empty bucket, with the executor between them: a process of its own, set up as a Job sets it up. */
+/**
+ * A real OpenBao and an empty bucket, with the executor between them: a process of its own, set up as a Job sets it up.
+ */
 export class ExecutorHarness {
   readonly openbao: OpenBaoServer;
   readonly store: StoreServer;
@@ -40,10 +42,7 @@ export class ExecutorHarness {
   }
 
   /** Runs a command with a JWT for backups, or with `token`. */
-  async run(
-    args: readonly string[],
-    options: HarnessOptions & { readonly token?: string } = {},
-  ): Promise<Run> {
+  async run(args: readonly string[], options: HarnessOptions & { readonly token?: string } = {}): Promise<Run> {
     return (await this.start(args, options)).ended;
   }
 

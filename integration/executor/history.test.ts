@@ -1,13 +1,13 @@
 import { buffer, text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
-import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { manifestKey, objectKey } from '../../src/archive/keys.ts';
 import { parseManifest } from '../../src/archive/manifest.ts';
+import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, neverAborted } from '../stores/backups.ts';
+import { neverAborted, openFor } from '../stores/backups.ts';
 import { CLUSTER, ExecutorHarness } from './harness.ts';
 import type { Run } from './program.ts';
 
@@ -34,34 +34,31 @@ async function fill(harness: ExecutorHarness, hours: number): Promise<void> {
   });
 }
 
-test.each([10, 60])(
-  'with %i backups, backup, prune of one and restore make at most 30 requests',
-  async (count) => {
-    const harness = await ExecutorHarness.on(openbao(), minio());
-    await fill(harness, count - 2);
-    // This run reads all manifests, and writes the index.
-    await harness.run(['backup']);
-    await using proxy = await FaultProxy.start(minio().address);
-    const run = async (args: readonly string[], token?: string): Promise<Run['report']> => {
-      proxy.requests.length = 0;
-      const { exitCode, report } = await harness.run(args, {
-        target: { endpoint: proxy.address },
-        ...(token && { token }),
-      });
-      expect(exitCode).toBe(0);
-      expect(proxy.requests.length).toBeLessThanOrEqual(30);
-      return report;
-    };
-    // The fourth run replaces the index.
-    for (let runs = 0; runs < (count > 10 ? 4 : 1); runs += 1)
-      expect((await run(['backup', `--max-count=${count}`]))?.inventory).toMatchObject({ count, deleted: 1 });
-    expect((await run(['prune', `--max-count=${count - 1}`]))?.delete).toHaveLength(1);
-    const keys = (await harness.objects()).map(({ key }) => key);
-    expect((await run(['restore'], await openbao().adminToken()))?.restored?.key).toBe(
-      keys.findLast((key) => key.endsWith('.snap')),
-    );
-    expect(keys.filter((key) => key.includes('manifest-index'))).toEqual([
-      expect.stringMatching(count > 10 ? /02\.gz$/ : /01\.gz$/),
-    ]);
-  },
-);
+test.each([10, 60])('with %i backups, backup, prune of one and restore make at most 30 requests', async (count) => {
+  const harness = await ExecutorHarness.on(openbao(), minio());
+  await fill(harness, count - 2);
+  // This run reads all manifests, and writes the index.
+  await harness.run(['backup']);
+  await using proxy = await FaultProxy.start(minio().address);
+  const run = async (args: readonly string[], token?: string): Promise<Run['report']> => {
+    proxy.requests.length = 0;
+    const { exitCode, report } = await harness.run(args, {
+      target: { endpoint: proxy.address },
+      ...(token && { token }),
+    });
+    expect(exitCode).toBe(0);
+    expect(proxy.requests.length).toBeLessThanOrEqual(30);
+    return report;
+  };
+  // The fourth run replaces the index.
+  for (let runs = 0; runs < (count > 10 ? 4 : 1); runs += 1)
+    expect((await run(['backup', `--max-count=${count}`]))?.inventory).toMatchObject({ count, deleted: 1 });
+  expect((await run(['prune', `--max-count=${count - 1}`]))?.delete).toHaveLength(1);
+  const keys = (await harness.objects()).map(({ key }) => key);
+  expect((await run(['restore'], await openbao().adminToken()))?.restored?.key).toBe(
+    keys.findLast((key) => key.endsWith('.snap')),
+  );
+  expect(keys.filter((key) => key.includes('manifest-index'))).toEqual([
+    expect.stringMatching(count > 10 ? /02\.gz$/ : /01\.gz$/),
+  ]);
+});

@@ -15,11 +15,7 @@ const isPart = ({ method, query }: SeenRequest): boolean => method === 'PUT' && 
 const isManifest = ({ method, path }: SeenRequest): boolean => method === 'PUT' && path.endsWith('.json');
 
 /** A run that is stopped while `when` is on its way to the store, and what it left. */
-async function stopped(
-  harness: ExecutorHarness,
-  when: (request: SeenRequest) => boolean,
-  signal: NodeJS.Signals,
-) {
+async function stopped(harness: ExecutorHarness, when: (request: SeenRequest) => boolean, signal: NodeJS.Signals) {
   await using proxy = await FaultProxy.start(minio().address);
   proxy.inject({ when, request: throttle(1_000) });
   const running = await harness.start(['backup'], { target: { endpoint: proxy.address } });
@@ -38,9 +34,7 @@ describe('a run that is stopped', () => {
     expect(await harness.objects()).toEqual([]);
     // MinIO lists an upload for a moment after its end.
     await until('no upload is left', async () => {
-      const { Uploads = [] } = await minio().client.send(
-        new ListMultipartUploadsCommand({ Bucket: harness.bucket }),
-      );
+      const { Uploads = [] } = await minio().client.send(new ListMultipartUploadsCommand({ Bucket: harness.bucket }));
       return Uploads.length === 0;
     });
   });

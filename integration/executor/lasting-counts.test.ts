@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import { ArchiveVerifier } from '../../src/archive/archive.ts';
-import { parseLastingList, type EngineCounts } from '../../src/archive/engine-list.ts';
+import { type EngineCounts, parseLastingList } from '../../src/archive/engine-list.ts';
 import { describeArchive } from '../../src/archive/manifest.ts';
 import { transitSealAt } from '../sandbox/executor-container.ts';
-import { jsonOf } from '../servers/openbao-client.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
+import { jsonOf } from '../servers/openbao-client.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 
@@ -24,15 +24,12 @@ async function countsOf(server: OpenBaoServer): Promise<Counts> {
   await verifier.write((await server.request('GET', 'sys/storage/raft/snapshot')).body);
   const { contents } = describeArchive(await verifier.end(), 'any');
   const listed = parseLastingList(contents);
-  if (contents?.lasting === undefined || listed === undefined)
-    throw new Error('the snapshot has no lasting counts');
+  if (contents?.lasting === undefined || listed === undefined) throw new Error('the snapshot has no lasting counts');
   const mounts = Object.entries((await server.read('sys/mounts')) as Record<string, { uuid: string }>);
   return {
     stored: contents.entries,
     lasting: { entries: contents.lasting.entries, mounts: contents.lasting.mounts },
-    engines: Object.fromEntries(
-      mounts.map(([path, { uuid }]) => [path.slice(0, -1), listed.get(uuid.slice(0, 8))]),
-    ),
+    engines: Object.fromEntries(mounts.map(([path, { uuid }]) => [path.slice(0, -1), listed.get(uuid.slice(0, 8))])),
   };
 }
 
@@ -70,10 +67,7 @@ describe.each([
         { type },
       ]),
     ]);
-    await until(
-      'KV 2 is ready',
-      async () => (await server().request('GET', 'empty-kv-v2/data/none')).status === 404,
-    );
+    await until('KV 2 is ready', async () => (await server().request('GET', 'empty-kv-v2/data/none')).status === 404);
     await server().read('empty-transit/wrapping_key');
     await server().read('empty-pki/crl/rotate');
 
@@ -90,10 +84,7 @@ describe.each([
   test('filled engines have their kind where the keys show it, and count their data', async () => {
     await writeAll(server(), [
       ...TYPES.map((type) => mount(type)),
-      ...['roles/a', 'config/a', 'otp/a', 'policy/a', 'certs/a'].map((name): Write => [
-        `kv/${name}`,
-        { name },
-      ]),
+      ...['roles/a', 'config/a', 'otp/a', 'policy/a', 'certs/a'].map((name): Write => [`kv/${name}`, { name }]),
       ...['a', 'b', 'c'].map((name): Write => [`transit/keys/${name}`, {}]),
       ['transit/keys/a/rotate', {}],
       ['transit/config/keys', { disable_upsert: true }],
@@ -105,10 +96,7 @@ describe.each([
       ['database/roles/a', { db_name: 'a' }],
       ['rabbitmq/roles/a', { tags: 'management' }],
       ['kubernetes/roles/a', { allowed_kubernetes_namespaces: '*', service_account_name: 'a' }],
-      [
-        'ldap/role/a',
-        { creation_ldif: 'dn: cn=a\nobjectClass: top', deletion_ldif: 'dn: cn=a\nchangetype: delete' },
-      ],
+      ['ldap/role/a', { creation_ldif: 'dn: cn=a\nobjectClass: top', deletion_ldif: 'dn: cn=a\nchangetype: delete' }],
     ]);
     await until('KV 2 is ready', () => create(server(), 'kv-v2/data/a', { data: { version: 1 } }));
     await server().write('kv-v2/data/a', { data: { version: 2 } });
@@ -123,9 +111,7 @@ describe.each([
         ssh: { kind: 'ssh', ...plain(server === vault ? 3 : 4) },
         identity: { kind: 'identity', ...plain(4) },
         kv: plain(5),
-        ...Object.fromEntries(
-          ['database', 'kubernetes', 'ldap', 'rabbitmq', 'totp'].map((path) => [path, plain(1)]),
-        ),
+        ...Object.fromEntries(['database', 'kubernetes', 'ldap', 'rabbitmq', 'totp'].map((path) => [path, plain(1)])),
       }),
     );
   });
@@ -154,8 +140,7 @@ describe.each([
       ['auth/approle/role/a', { secret_id_ttl: '5s' }],
     ]);
     const passwords = [];
-    for (let at = 0; at < 6; at += 1)
-      passwords.push((await create(server(), 'otp/creds/a', { ip: '127.0.0.1' })).key);
+    for (let at = 0; at < 6; at += 1) passwords.push((await create(server(), 'otp/creds/a', { ip: '127.0.0.1' })).key);
     for (let at = 0; at < 10; at += 1) await server().write('auth/approle/role/a/secret-id', {});
     const { stored, ...before } = await countsOf(server());
     expect(before.engines.otp?.kind).toBe('ssh');

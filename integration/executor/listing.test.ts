@@ -1,6 +1,6 @@
-import { DeleteObjectCommand, DeleteObjectsCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { mkdir, rename, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { DeleteObjectCommand, DeleteObjectsCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { reportInLog } from '../../src/kubectl/jobs/check.ts';
@@ -43,9 +43,7 @@ describe('SeaweedFS with versions, after 501 backups were deleted', () => {
       await client.send(new PutObjectCommand({ Bucket, Key, Body: 'old' }));
     });
     for (const keys of [deleted.slice(0, 500), deleted.slice(500)])
-      await client.send(
-        new DeleteObjectsCommand({ Bucket, Delete: { Objects: keys.map((Key) => ({ Key })) } }),
-      );
+      await client.send(new DeleteObjectsCommand({ Bucket, Delete: { Objects: keys.map((Key) => ({ Key })) } }));
   });
 
   test('latest is the newest backup, retention works, and check names the limit', async () => {
@@ -142,10 +140,7 @@ describe('on MinIO', () => {
       respondWith: NOTHING,
     });
     const made = await backUp(harness, { target: { endpoint: proxy.address } });
-    expect((await harness.run(['list', '--quiet'])).stdout.trim().split('\n').sort()).toEqual([
-      keys[1],
-      made,
-    ]);
+    expect((await harness.run(['list', '--quiet'])).stdout.trim().split('\n').sort()).toEqual([keys[1], made]);
   });
 
   test('a listing that never shows the backup fails the run, calls the failure URL and deletes nothing', async () => {
@@ -228,11 +223,7 @@ describe('on MinIO', () => {
     });
     const options = { credentials, target: { endpoint: proxy.address } };
     expect((await harness.run(['check'], options)).stdout).toMatch(/ok +store: list/);
-    const keys = [
-      await backUp(harness, options),
-      await backUp(harness, options),
-      await backUp(harness, options),
-    ];
+    const keys = [await backUp(harness, options), await backUp(harness, options), await backUp(harness, options)];
     expect((await harness.run(['list', '--quiet'])).stdout.trim().split('\n').sort()).toEqual(keys.slice(1));
     expect(await harness.run(['verify', `${PREFIX}mistyped.snap`], options)).toMatchObject({ exitCode: 25 });
     await minio().client.send(new DeleteObjectCommand({ Bucket: harness.bucket, Key: `${keys[2]}.json` }));
@@ -250,9 +241,7 @@ describe('on MinIO', () => {
     const harness = await ExecutorHarness.on(openbao(), minio());
     await backUp(harness);
     const key = (await backUp(harness)) ?? '';
-    await minio().client.send(
-      new PutObjectCommand({ Bucket: harness.bucket, Key: `${key}.damaged`, Body: 'x' }),
-    );
+    await minio().client.send(new PutObjectCommand({ Bucket: harness.bucket, Key: `${key}.damaged`, Body: 'x' }));
     const { writer = '' } = (await harness.run(['check'])).report?.policies ?? {};
     const options = { credentials: await minio().credentialsWith(writer) };
     expect(await harness.run(['verify', 'latest'], options)).toMatchObject({ exitCode: 17 });

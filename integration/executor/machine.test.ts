@@ -5,14 +5,14 @@ import { expect, test } from '@jest/globals';
 import { stringify } from 'yaml';
 import { ensurePrometheus } from '../../scripts/prometheus.ts';
 import { run } from '../../scripts/run.ts';
-import { FaultProxy } from '../faults/proxy.ts';
-import { throttle } from '../faults/body-faults.ts';
-import { PrometheusServer } from '../monitoring/prometheus.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
+import { throttle } from '../faults/body-faults.ts';
+import { FaultProxy } from '../faults/proxy.ts';
+import { PrometheusServer } from '../monitoring/prometheus.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { Machines } from '../servers/machines.ts';
 import { until } from '../servers/until.ts';
-import { startExecutor, type Run, type RunningExecutor } from './program.ts';
+import { type Run, type RunningExecutor, startExecutor } from './program.ts';
 
 /** A machine with the files of docs/systemd, whose store is a folder. */
 class Host implements AsyncDisposable {
@@ -70,7 +70,8 @@ const ALERT =
   'alertname="OpenBaoBackupStoreUnreachable",cause="bucket-missing",namespace="default",name="production",severity="warning"';
 
 /**
- * A Prometheus that has been restarted. Before, it had seen the alert for eleven minutes: one has to last for ten before it fires.
+ * A Prometheus that has been restarted. Before, it had seen the alert for eleven minutes: one has to last for ten
+ * before it fires.
  * @param metrics address of a node exporter
  */
 async function prometheusAfter11Minutes(metrics: string, folder: string): Promise<PrometheusServer> {
@@ -111,12 +112,8 @@ test('Prometheus warns while the store of a machine is away, by the metrics that
   });
   await using prometheus = await prometheusAfter11Minutes(exporter.address, resolve(host.metrics, '..'));
   const alerts = async (): Promise<string[]> =>
-    (await prometheus.query('ALERTS')).map(
-      ({ metric }) => `${metric.alertname ?? ''} ${metric.alertstate ?? ''}`,
-    );
-  await until('the alert fires', async () =>
-    (await alerts()).includes('OpenBaoBackupStoreUnreachable firing'),
-  );
+    (await prometheus.query('ALERTS')).map(({ metric }) => `${metric.alertname ?? ''} ${metric.alertstate ?? ''}`);
+  await until('the alert fires', async () => (await alerts()).includes('OpenBaoBackupStoreUnreachable firing'));
   expect(await alerts()).toEqual(['OpenBaoBackupStoreUnreachable firing']);
 
   await rename(`${host.bucket}-away`, host.bucket);

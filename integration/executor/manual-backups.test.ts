@@ -50,9 +50,7 @@ interface Typing {
 /** Runs a script on a terminal, and returns the screen, whose last line has the exit code. */
 async function onScreen(script: string, env: Values = {}): Promise<string> {
   const variables = Object.entries({ BACKUP_HEALTH_SILENCE: '30s', ...env }).map((entry) => entry.join('='));
-  const command = ['env', '--unset=BACKUP_CONFIG', ...variables, 'sh', '-ec', script]
-    .map(shellWord)
-    .join(' ');
+  const command = ['env', '--unset=BACKUP_CONFIG', ...variables, 'sh', '-ec', script].map(shellWord).join(' ');
   const screen = await machine().onTerminal(`${command} && :; echo "exit code $?"`, { BAO_TOKEN: bao.token });
   return stripVTControlCharacters(screen).trimEnd();
 }
@@ -178,8 +176,7 @@ test('latest is refused after the restore of an older backup', async () => {
 
 test('an emptied bucket is listed as it was', async () => {
   await using store = await openFor(minio().target(BUCKET), minio().credentials);
-  for (const { key } of await Array.fromAsync(store.list('', neverAborted)))
-    await store.delete(key, neverAborted);
+  for (const { key } of await Array.fromAsync(store.list('', neverAborted))) await store.delete(key, neverAborted);
   const screen = await type(PROTECT, 'S3', { args: times.slice(1) });
   for (const name of first) expect(screen).toContain(shortId(name));
 });

@@ -1,5 +1,5 @@
-import { describe, expect, test } from '@jest/globals';
 import { readFile } from 'node:fs/promises';
+import { describe, expect, test } from '@jest/globals';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';

@@ -13,9 +13,7 @@ import { PAGE, PageMachine } from './page-machine.ts';
 
 const SECTION = (await readServerSections()).get(NO_LOGIN_SECTION) ?? '';
 /** The page's line for the configuration of each program. */
-const [LISTENER_LINE = '', VAULT_LINE = ''] = [...SECTION.matchAll(/```hcl\n\s*(.+?)\s*```/gs)].map(
-  ([, line]) => line,
-);
+const [LISTENER_LINE = '', VAULT_LINE = ''] = [...SECTION.matchAll(/```hcl\n\s*(.+?)\s*```/gs)].map(([, line]) => line);
 
 const STATIC_SEAL = `seal "static" { current_key_id = "one", current_key = "${randomBytes(32).toString('hex')}" }`;
 const TRANSIT_PORT = 8400;
@@ -28,7 +26,10 @@ async function autoSeal(machine: PageMachine, program: ServerProgram): Promise<s
   if (program === 'bao') return STATIC_SEAL;
   const keeper = await OwnServer.start(machine.container, folder().address, { port: TRANSIT_PORT, program });
   await keeper.shell('bao secrets enable transit; bao write -force transit/keys/seal');
-  return `seal "transit" { address = "${keeper.address}", token = "${keeper.token}", mount_path = "transit/", key_name = "seal" }`;
+  return (
+    `seal "transit" { address = "${keeper.address}", token = "${keeper.token}", mount_path = "transit/", ` +
+    'key_name = "seal" }'
+  );
 }
 
 /** Whether a server generates root tokens without a login. This also cancels an attempt, as the executor advises. */
@@ -51,7 +52,10 @@ describe.each<ServerProgram>(['bao', 'vault'])('%s', (program) => {
       program === 'bao' ? block : block.replace(/\bbao\b/g, 'vault').replaceAll('BAO_TOKEN', 'VAULT_TOKEN'),
     );
 
-  /** A server whose root token is revoked, after a restore of its nightly backup. Its administrator's password is forgotten. */
+  /**
+   * A server whose root token is revoked, after a restore of its nightly backup. Its administrator's password is
+   * forgotten.
+   */
   async function lockedOut(port: number, seal: string): Promise<OwnServer> {
     const server = await OwnServer.start(machine().container, folder().address, {
       ...{ port, program, seal },
@@ -68,10 +72,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('%s', (program) => {
     );
     await server.shell('bao token revoke -self');
     await machine().onTerminal('systemctl start backup-executor.service', {});
-    const token = await server.shell(
-      'bao login -method=userpass -token-only username=admin password=forgotten',
-      '',
-    );
+    const token = await server.shell('bao login -method=userpass -token-only username=admin password=forgotten', '');
     const { output } = await machine().inShell('backup-executor restore latest', { BAO_TOKEN: token });
     expect(output).toMatch(/token that restored is not valid.*generate-root --help/s);
     return server;
@@ -87,46 +88,37 @@ describe.each<ServerProgram>(['bao', 'vault'])('%s', (program) => {
   test.each([
     ['unseal', 'Unseal', 8200],
     ['recovery', 'Recovery', 8300],
-  ])(
-    'LOGIN-2: %s keys lead to both logins, and leave no root token and no setting',
-    async (kind, label, port) => {
-      const seal = kind === 'unseal' ? '' : await autoSeal(machine(), program);
-      await using server = await lockedOut(port, seal);
-      const [generate = '', ...repairAndRevoke] = blocksOf(NO_LOGIN_SECTION);
-      const proofs = blocksOf(LOGINS_SECTION).slice(0, 2);
-      const variables = { server: server.address, user: 'admin' };
-      const run = (blocks: readonly string[], keys: readonly string[] = []): Promise<string> =>
-        // A list that fails halfway ends no shell by itself.
-        machine().onTerminal(`bash -c ${shellWord(blocks.join('[ $? = 0 ] || exit 1\n'))}`, variables, {
-          ...Object.fromEntries(keys.map((key, at) => [`${label} key ${at + 1} of 2`, key])),
-          'New password': PASSWORD,
-        });
+  ])('LOGIN-2: %s keys lead to both logins, and leave no root token and no setting', async (kind, label, port) => {
+    const seal = kind === 'unseal' ? '' : await autoSeal(machine(), program);
+    await using server = await lockedOut(port, seal);
+    const [generate = '', ...repairAndRevoke] = blocksOf(NO_LOGIN_SECTION);
+    const proofs = blocksOf(LOGINS_SECTION).slice(0, 2);
+    const variables = { server: server.address, user: 'admin' };
+    const run = (blocks: readonly string[], keys: readonly string[] = []): Promise<string> =>
+      // A list that fails halfway ends no shell by itself.
+      machine().onTerminal(`bash -c ${shellWord(blocks.join('[ $? = 0 ] || exit 1\n'))}`, variables, {
+        ...Object.fromEntries(keys.map((key, at) => [`${label} key ${at + 1} of 2`, key])),
+        'New password': PASSWORD,
+      });
 
-      const wasOpen = await isOpen(server);
-      expect(wasOpen && program).not.toBe('vault');
-      // Only OpenBao before 2.5.3 needs no setting.
-      if (!wasOpen) await expect(run([generate])).rejects.toThrow(line);
-      await restart(server, seal, true);
+    const wasOpen = await isOpen(server);
+    expect(wasOpen && program).not.toBe('vault');
+    // Only OpenBao before 2.5.3 needs no setting.
+    if (!wasOpen) await expect(run([generate])).rejects.toThrow(line);
+    await restart(server, seal, true);
 
-      const [first = '', second = ''] = server.keys;
-      const wrong = randomBytes(33).toString('hex');
-      await expect(run([generate], [first, wrong])).rejects.toThrow(`refused the ${kind} keys`);
-      const screen = await run(
-        [generate, 'cp root.token kept\n', ...repairAndRevoke, ...proofs],
-        [first, second],
-      );
-      const root = (await server.shell('cd /var/tmp; test ! -e root.token; cat kept')).trim();
-      for (const secret of [root, first, second, PASSWORD]) expect(screen).not.toContain(secret);
-      await expect(server.shell('bao token lookup', root)).rejects.toThrow('permission denied');
+    const [first = '', second = ''] = server.keys;
+    const wrong = randomBytes(33).toString('hex');
+    await expect(run([generate], [first, wrong])).rejects.toThrow(`refused the ${kind} keys`);
+    const screen = await run([generate, 'cp root.token kept\n', ...repairAndRevoke, ...proofs], [first, second]);
+    const root = (await server.shell('cd /var/tmp; test ! -e root.token; cat kept')).trim();
+    for (const secret of [root, first, second, PASSWORD]) expect(screen).not.toContain(secret);
+    await expect(server.shell('bao token lookup', root)).rejects.toThrow('permission denied');
 
-      await restart(server, seal, false);
-      expect(await isOpen(server)).toBe(wasOpen);
-      await server.shell(
-        `bao login -method=userpass -token-only username=admin password=${shellWord(PASSWORD)}`,
-        '',
-      );
-    },
-  );
+    await restart(server, seal, false);
+    expect(await isOpen(server)).toBe(wasOpen);
+    await server.shell(`bao login -method=userpass -token-only username=admin password=${shellWord(PASSWORD)}`, '');
+  });
 });
 
 describe('bad input', () => {
@@ -167,9 +159,6 @@ describe('bad input', () => {
     await server.shell(`echo '{"recovery_shares":0,"recovery_threshold":0}' | bao write sys/init -`);
     await until('the server is active', () => server.shell('bao status | grep "HA Mode *active"'));
     const { exitCode, output } = await generate(server);
-    expect([exitCode, output]).toEqual([
-      2,
-      expect.stringMatching(/has no recovery keys.*backup-executor recover/s),
-    ]);
+    expect([exitCode, output]).toEqual([2, expect.stringMatching(/has no recovery keys.*backup-executor recover/s)]);
   });
 });

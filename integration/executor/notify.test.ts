@@ -81,9 +81,7 @@ test('NOT-2: a URL that hangs is given up', async () => {
 
 test('a retry delivers it', async () => {
   const codes = [503, 429, 200];
-  await using server = await LocalServer.start((request, response) =>
-    status(codes.shift() ?? 500)(request, response),
-  );
+  await using server = await LocalServer.start((request, response) => status(codes.shift() ?? 500)(request, response));
   expect(await reportTo(server.address)).toMatch(/^reported/);
 });
 
@@ -97,9 +95,7 @@ test('a certificate of an unknown CA gets no request', async () => {
 test('the proxy of the environment is used', async () => {
   const urls: unknown[] = [];
   await using server = await LocalServer.start(status(500));
-  await using proxy = await LocalServer.start(
-    ({ url }, response) => void response.end(String(urls.push(url))),
-  );
+  await using proxy = await LocalServer.start(({ url }, response) => void response.end(String(urls.push(url))));
   expect(await reportTo(`${server.address}/a`, { HTTP_PROXY: proxy.address })).toMatch(/^reported/);
   expect(urls).toEqual([`${server.address}/a`]);
 });
@@ -112,9 +108,7 @@ test.each([`localhost/${TOKEN}`, `file:///${TOKEN}`, `http://localhost:99999/${T
 );
 
 test('a Job whose Secret has no URL warns', async () => {
-  expect(await reportTo('', { BACKUP_CRON_JOB: 'bao-backup' })).toMatch(
-    /^warning: .* notifySecretRef does not exist/,
-  );
+  expect(await reportTo('', { BACKUP_CRON_JOB: 'bao-backup' })).toMatch(/^warning: .* notifySecretRef does not exist/);
 });
 
 test('a good run warns of a URL for failures that is none, and a failure at the URL for success is not called reported', async () => {

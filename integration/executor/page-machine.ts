@@ -5,7 +5,7 @@ import { readServerCommands } from '../../scripts/docs/disasters.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { shellWord } from '../../src/base/shell.ts';
 import { EXECUTOR } from '../bundles.ts';
-import { ExecutorContainer, type CommandResult } from '../sandbox/executor-container.ts';
+import { type CommandResult, ExecutorContainer } from '../sandbox/executor-container.ts';
 import type { MinioServer } from '../servers/minio.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { KEYS } from '../servers/s3-server.ts';
@@ -21,7 +21,10 @@ const inUnit = (name: string): string => new RegExp(`^${name}=(.+)$`, 'm').exec(
 /** Runs a command as the user of the service, or as root on a machine without that user. */
 const AS_SERVICE_USER = `setpriv --reuid=$(id -u ${inUnit('User')} 2>/dev/null || echo 0)`;
 
-/** Runs the service as systemd would: with nothing of the caller's environment, and with its output in the file `journal`. */
+/**
+ * Runs the service as systemd would: with nothing of the caller's environment, and with its output in the file
+ * `journal`.
+ */
 const SYSTEMCTL = `#!/bin/sh
 [ "$*" = 'start backup-executor.service' ] &&
   env -i sh -ac '. ${inUnit('EnvironmentFile')}; ${AS_SERVICE_USER} ${inUnit('ExecStart')}' </dev/null >/var/tmp/journal 2>&1 || exit 1`;
@@ -50,10 +53,7 @@ export class PageMachine implements AsyncDisposable {
   /** @param folder one of this machine, which it shares */
   static async start(folder: string, program: ServerProgram = 'bao'): Promise<PageMachine> {
     const machine = new PageMachine(await ExecutorContainer.startWith(program, folder), folder);
-    await machine.write(
-      '/usr/local/bin/backup-executor',
-      `#!/bin/sh\nexec ${pinnedNode()} ${EXECUTOR} "$@"\n`,
-    );
+    await machine.write('/usr/local/bin/backup-executor', `#!/bin/sh\nexec ${pinnedNode()} ${EXECUTOR} "$@"\n`);
     await machine.write('/usr/local/bin/systemctl', SYSTEMCTL);
     return machine;
   }

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { EFFECTS, type Preview } from '../../src/api/preview.ts';
 import { readReport } from '../../src/api/report.ts';
-import { sendOnCue, type CuedInput } from '../../src/kubectl/connection/cued-input.ts';
+import { type CuedInput, sendOnCue } from '../../src/kubectl/connection/cued-input.ts';
 import { executorStdin } from '../../src/kubectl/jobs/exec-executor.ts';
 import { streamLiveSnapshot } from '../../src/kubectl/live/snapshot.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { Folder } from '../servers/folder.ts';
-import { jsonOf } from '../servers/openbao-client.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
+import { jsonOf } from '../servers/openbao-client.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { neverAborted } from '../stores/backups.ts';
@@ -55,10 +55,7 @@ beforeAll(async () => {
   await openbao().write('apps/metadata/brief', { delete_version_after: '5s' });
   await put('brief', 'first');
   expect(await harness.run(['backup'])).toMatchObject({ exitCode: 0 });
-  await until(
-    'it has expired',
-    async () => (await openbao().request('GET', 'apps/data/brief')).status === 404,
-  );
+  await until('it has expired', async () => (await openbao().request('GET', 'apps/data/brief')).status === 404);
 
   await openbao().request('DELETE', 'apps/metadata/mail');
   await openbao().request('DELETE', 'apps/data/queue');
@@ -81,9 +78,7 @@ const CHANGES = [
 
 function linesOf(preview: Preview | undefined): string[] {
   return Object.entries(preview?.parts ?? {})
-    .flatMap(([part, names]) =>
-      EFFECTS.flatMap((effect) => names[effect].map((name) => `${part}: ${name} ${effect}`)),
-    )
+    .flatMap(([part, names]) => EFFECTS.flatMap((effect) => names[effect].map((name) => `${part}: ${name} ${effect}`)))
     .sort();
 }
 

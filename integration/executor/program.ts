@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import type { TargetInput } from '../../src/api/target.ts';
-import { EXECUTOR } from '../bundles.ts';
 import { shellWord } from '../../src/base/shell.ts';
+import { EXECUTOR } from '../bundles.ts';
 
 /** A run of the executor that has ended. */
 export interface Run {
@@ -61,11 +61,7 @@ export async function startExecutor(options: RunOptions): Promise<RunningExecuto
   });
   const typed = [...(options.typed ?? [])];
   if (options.typed === undefined) child.stdin.end();
-  else
-    child.stdout.on(
-      'data',
-      (text: string) => text.includes('Type "') && child.stdin.write(typed.shift() ?? '\n'),
-    );
+  else child.stdout.on('data', (text: string) => text.includes('Type "') && child.stdin.write(typed.shift() ?? '\n'));
   const output = { stdout: '', stderr: '' };
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));

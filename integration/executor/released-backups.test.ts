@@ -7,12 +7,14 @@ import { isOlder, minorOf } from '../../src/base/version.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { runExecutor, targetEnv, type Run } from './program.ts';
+import { type Run, runExecutor, targetEnv } from './program.ts';
 
 const RELEASED = join(import.meta.dirname, '../released');
 const FOLDER = 'clusters/one/vault/bao';
 
-/** The backups of each release. `pruned` is what the release itself planned to delete, by the numbers of the backups. */
+/**
+ * The backups of each release. `pruned` is what the release itself planned to delete, by the numbers of the backups.
+ */
 const STORES = [
   {
     commit: '862b518',
@@ -31,11 +33,7 @@ const STORES = [
 ];
 
 /** Reads a secret as a user of the data, whom the server knows since it was restored. */
-async function greetingOf(
-  openbao: OpenBaoServer,
-  password: string,
-  path = 'secret/greeting',
-): Promise<unknown> {
+async function greetingOf(openbao: OpenBaoServer, password: string, path = 'secret/greeting'): Promise<unknown> {
   const response = await openbao.sendToLeader('auth/userpass/login/reader', {
     method: 'POST',
     body: { password },
@@ -76,11 +74,7 @@ async function copyStore(commit: string, name = 'store'): Promise<Folder> {
 }
 
 /** Runs today's executor where a released one kept its backups. */
-function runIn(
-  folder: Folder,
-  args: readonly string[],
-  env: Readonly<Record<string, string>> = {},
-): Promise<Run> {
+function runIn(folder: Folder, args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Run> {
   const target = targetEnv(folder.target(folder.address, { pathPrefix: 'clusters/one' }));
   return runExecutor({ args, env: { ...target, BACKUP_NAMESPACE: 'vault', BACKUP_CLUSTER: 'bao', ...env } });
 }
@@ -131,33 +125,30 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
   );
 });
 
-describe.each(['store', 'copy'])(
-  'the %s of release f4e0ad1, after two restores and a lost engine',
-  (name) => {
-    const store = shared(() => copyStore('f4e0ad1', name));
-    const [withEngine, live, discarded] = ['56.342Z', '58.206Z', '58.900Z'].map(
-      (time) => `${FOLDER}/20261227T0928${time}-scheduled-453573d4.snap`,
+describe.each(['store', 'copy'])('the %s of release f4e0ad1, after two restores and a lost engine', (name) => {
+  const store = shared(() => copyStore('f4e0ad1', name));
+  const [withEngine, live, discarded] = ['56.342Z', '58.206Z', '58.900Z'].map(
+    (time) => `${FOLDER}/20261227T0928${time}-scheduled-453573d4.snap`,
+  );
+
+  test('each backup is verified', async () => {
+    const { exitCode, stdout } = await runIn(store(), ['verify', '--all', '--output=json']);
+    expect([exitCode, new Set(stdout.match(/\d+T[\d.]+Z-[\w-]+\.snap/g)).size]).toEqual([0, 8]);
+  });
+
+  test('the newest backup is known to have discarded data', async () => {
+    const { report } = await runIn(store(), ['verify', 'latest']);
+    expect(report?.verified).toMatchObject({ key: discarded, discarded: { restored: live } });
+  });
+
+  test('retention keeps the restored backup, and the last one with the engine', async () => {
+    const { report } = await runIn(store(), ['prune', '--dry-run', '--max-count=1']);
+    expect(report?.held).toMatchObject({ reason: 'EntriesLost', lastGood: withEngine });
+    expect((report?.keep as { key: string }[]).map(({ key }) => key)).toEqual(
+      expect.arrayContaining([withEngine, live, discarded]),
     );
-
-    test('each backup is verified', async () => {
-      const { exitCode, stdout } = await runIn(store(), ['verify', '--all', '--output=json']);
-      expect([exitCode, new Set(stdout.match(/\d+T[\d.]+Z-[\w-]+\.snap/g)).size]).toEqual([0, 8]);
-    });
-
-    test('the newest backup is known to have discarded data', async () => {
-      const { report } = await runIn(store(), ['verify', 'latest']);
-      expect(report?.verified).toMatchObject({ key: discarded, discarded: { restored: live } });
-    });
-
-    test('retention keeps the restored backup, and the last one with the engine', async () => {
-      const { report } = await runIn(store(), ['prune', '--dry-run', '--max-count=1']);
-      expect(report?.held).toMatchObject({ reason: 'EntriesLost', lastGood: withEngine });
-      expect((report?.keep as { key: string }[]).map(({ key }) => key)).toEqual(
-        expect.arrayContaining([withEngine, live, discarded]),
-      );
-    });
-  },
-);
+  });
+});
 
 describe('the store of release 8ef6ae12, with a record, an acceptance and an open break', () => {
   const commit = '8ef6ae12';
@@ -165,15 +156,12 @@ describe('the store of release 8ef6ae12, with a record, an acceptance and an ope
   const [beforeAccepted, accepted, withEngine, live = '', discarded] = keysOf(commit);
   const prune = ['prune', '--dry-run', '--max-count=1'];
 
-  test.each([['list'], ['verify', 'latest'], prune])(
-    'the JSON of %s has every field that it had',
-    async (...args) => {
-      const released = await readFile(join(RELEASED, commit, `output/${args[0]}.json`), 'utf8');
-      const { stdout } = await runIn(store(), [...args, '--output=json']);
-      const current = new Set(fieldsOf(JSON.parse(stdout)));
-      expect(fieldsOf(JSON.parse(released)).filter((field) => !current.has(field))).toEqual([]);
-    },
-  );
+  test.each([['list'], ['verify', 'latest'], prune])('the JSON of %s has every field that it had', async (...args) => {
+    const released = await readFile(join(RELEASED, commit, `output/${args[0]}.json`), 'utf8');
+    const { stdout } = await runIn(store(), [...args, '--output=json']);
+    const current = new Set(fieldsOf(JSON.parse(stdout)));
+    expect(fieldsOf(JSON.parse(released)).filter((field) => !current.has(field))).toEqual([]);
+  });
 
   test('each backup is verified', async () => {
     const { exitCode, stdout } = await runIn(store(), ['verify', '--all', '--output=json']);

@@ -24,9 +24,7 @@ test.concurrent.each([
       await server.enter('bao operator unseal', leader.keys);
     }
     const hasVoters = () =>
-      leader.shell(
-        `test $(bao operator raft autopilot state | grep -cE 'Status: +(voter|leader)') = 3 && echo yes`,
-      );
+      leader.shell(`test $(bao operator raft autopilot state | grep -cE 'Status: +(voter|leader)') = 3 && echo yes`);
     await until('all three have a vote', hasVoters);
     const file = `/tmp/${program}.snap`;
     await leader.shell(`bao write secret/db value=kept; bao operator raft snapshot save ${file}`);

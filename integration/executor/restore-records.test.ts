@@ -16,9 +16,7 @@ test('after a rollback, latest is not restored until the next backup, and a test
   const [good, bad] = [await backUp(), await backUp()];
   await using spare = await OpenBaoServer.start({ sealKey: openbao().sealKey });
   const before = await harness.objects();
-  const tested = await harness
-    .with(spare)
-    .run(['restore', good, '--test'], { token: await spare.adminToken() });
+  const tested = await harness.with(spare).run(['restore', good, '--test'], { token: await spare.adminToken() });
   expect([tested.exitCode, await harness.objects()]).toEqual([0, before]);
 
   const refusedLogin = await harness.run(['restore', good], { token: 's.wrong' });
@@ -31,9 +29,7 @@ test('after a rollback, latest is not restored until the next backup, and a test
   const { exitCode, stderr } = await restore('latest');
   expect([exitCode, stderr]).toEqual([
     2,
-    expect.stringMatching(
-      `backup-executor restore ${shortId(bad)}[^]*backup-executor restore ${shortId(good)}`,
-    ),
+    expect.stringMatching(`backup-executor restore ${shortId(bad)}[^]*backup-executor restore ${shortId(good)}`),
   ]);
   expect(await harness.run(['verify'])).toMatchObject({
     exitCode: 0,

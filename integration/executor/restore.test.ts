@@ -7,7 +7,7 @@ import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, neverAborted } from '../stores/backups.ts';
+import { neverAborted, openFor } from '../stores/backups.ts';
 import { ExecutorHarness } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
@@ -51,14 +51,10 @@ test('a restore that does not settle is recorded, says how to undo it, and later
   const run = await harness.run(['restore', '--yes', '--wait=8s'], { token, addresses, typed: [] });
   const saved = (await keys()).find((key) => key.endsWith('.snap') && key.includes('pre-restore'));
   expect(run.exitCode).toBe(42);
-  expect(run.stdout).toContain(
-    `its data is replaced. To undo: backup-executor restore ${shortId(saved ?? '')}`,
-  );
+  expect(run.stdout).toContain(`its data is replaced. To undo: backup-executor restore ${shortId(saved ?? '')}`);
   for (let more = 0; more < 3; more += 1) await harness.run(['backup', '--kind=pre-restore']);
   expect(await harness.run(['backup', '--max-count=1'])).toMatchObject({ exitCode: 0 });
-  expect(await keys()).toEqual(
-    expect.arrayContaining([saved, expect.stringMatching(/restore-.*\.started$/)]),
-  );
+  expect(await keys()).toEqual(expect.arrayContaining([saved, expect.stringMatching(/restore-.*\.started$/)]));
 });
 
 test('a restore with another origin keeps its backup from prune, and latest warns', async () => {

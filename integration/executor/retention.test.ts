@@ -3,18 +3,18 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
-import { Folder } from '../servers/folder.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { retentionSettings } from '../../src/api/retention-settings.ts';
 import { parseEngineList } from '../../src/archive/engine-list.ts';
 import { acceptedKey } from '../../src/archive/keys.ts';
-import { parseManifest, type BackupManifest } from '../../src/archive/manifest.ts';
+import { type BackupManifest, parseManifest } from '../../src/archive/manifest.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
+import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, neverAborted, upload } from '../stores/backups.ts';
+import { neverAborted, openFor, upload } from '../stores/backups.ts';
 import { ExecutorHarness } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start());
@@ -22,8 +22,7 @@ const folder = shared(() => Folder.start());
 
 const PRUNE_RECORD = 'default/tested/pruned-0000000001.json';
 
-const keysOf = async (harness: ExecutorHarness): Promise<string[]> =>
-  (await harness.objects()).map(({ key }) => key);
+const keysOf = async (harness: ExecutorHarness): Promise<string[]> => (await harness.objects()).map(({ key }) => key);
 const keyOf = (report: Awaited<ReturnType<ExecutorHarness['run']>>['report']): string =>
   (report?.backup as { key: string }).key;
 
@@ -86,11 +85,7 @@ describe('retention', () => {
     const made: string[] = [];
     for (let run = 0; run < 3; run += 1) made.push(keyOf((await harness.run(['backup'])).report));
     const [first = '', second = '', third = ''] = made;
-    const typo = await harness.run([
-      'prune',
-      '--max-count=1',
-      `--pin=${second.replace(/\d{8}T/, '20200101T')}`,
-    ]);
+    const typo = await harness.run(['prune', '--max-count=1', `--pin=${second.replace(/\d{8}T/, '20200101T')}`]);
     expect(typo.report?.failure).toMatchObject({
       code: 'retention-failed',
       hint: expect.stringContaining(first),
@@ -106,9 +101,7 @@ describe('retention', () => {
     expect(stdout).toContain(`${last}  (latest)  (kept: newest)`);
     const plan = await harness.run(['prune', '--dry-run', '--keep-yearly=2']);
     expect(plan.stdout).toContain(`would delete  ${second}: is not the newest backup`);
-    expect(plan.stdout).toContain(
-      `would keep  ${first}: is not the newest backup, but it is the first backup of 20`,
-    );
+    expect(plan.stdout).toContain(`would keep  ${first}: is not the newest backup, but it is the first backup of 20`);
   });
 
   test('OLD-1: verify --all continues after a damaged backup, which list then shows as unusable', async () => {
@@ -141,9 +134,7 @@ describe('retention', () => {
       (await harness.run(['backup', '--max-count=1'])).report as ExecutorReport;
     const ask = async (path: string, headers: Record<string, string>, body: object): Promise<void> => {
       const all = { 'x-vault-token': await server.adminToken(), ...headers };
-      expect((await server.sendToLeader(path, { method: 'POST', headers: all, body })).status).toBeLessThan(
-        300,
-      );
+      expect((await server.sendToLeader(path, { method: 'POST', headers: all, body })).status).toBeLessThan(300);
     };
     await server.write('sys/namespaces/team', {});
     await server.write('team/sys/mounts/kv', { type: 'kv' });
@@ -153,8 +144,7 @@ describe('retention', () => {
     await server.write('pki/root/generate/internal', { common_name: 'root', key_type: 'ec' });
     for (const name of ['a', 'a', 'b']) await server.write(`small/data/${name}`, { data: { value: 'x' } });
     const plain = await manifestOf(harness, keyOf(await backUp()));
-    for (const prefix of ['', 'team/'])
-      await ask(`${prefix}sys/wrapping/wrap`, { 'x-vault-wrap-ttl': '1h' }, { a: 1 });
+    for (const prefix of ['', 'team/']) await ask(`${prefix}sys/wrapping/wrap`, { 'x-vault-wrap-ttl': '1h' }, { a: 1 });
 
     const good = await manifestOf(harness, keyOf(await backUp()));
     expect(good.contents).toMatchObject({ mounts: plain.contents?.mounts, certificates: 1 });
@@ -174,12 +164,7 @@ describe('retention', () => {
       inventory: { count: 2, deleted: 1 },
     });
     await harness.run(['prune', '--max-count=1', `--accepted-backup=${keyOf(last)}`]);
-    expect(await keysOf(harness)).toEqual([
-      keyOf(last),
-      `${keyOf(last)}.json`,
-      acceptedKey(keyOf(last)),
-      PRUNE_RECORD,
-    ]);
+    expect(await keysOf(harness)).toEqual([keyOf(last), `${keyOf(last)}.json`, acceptedKey(keyOf(last)), PRUNE_RECORD]);
   });
 
   test('backups of an earlier release are counted again: cubbyholes are no loss, and an emptied engine is one', async () => {
@@ -193,11 +178,7 @@ describe('retention', () => {
       const { entries = 0, mounts = 0 } = manifest.contents ?? {};
       const contents = { entries: entries + cubbyholes, mounts: mounts + Math.min(cubbyholes, 1) };
       await store.delete(`${manifest.key}.json`, neverAborted);
-      await store.putNew(
-        `${manifest.key}.json`,
-        Buffer.from(JSON.stringify({ ...manifest, contents })),
-        neverAborted,
-      );
+      await store.putNew(`${manifest.key}.json`, Buffer.from(JSON.stringify({ ...manifest, contents })), neverAborted);
       return manifest.key;
     };
     await server.write('sys/mounts/old', { type: 'kv' });
@@ -227,8 +208,7 @@ describe('retention', () => {
       expect(run.exitCode).toBe(0);
       return [keyOf(run.report), run.report as ExecutorReport];
     };
-    const stored = async (): Promise<string[]> =>
-      (await keysOf(harness)).filter((key) => key.endsWith('.snap'));
+    const stored = async (): Promise<string[]> => (await keysOf(harness)).filter((key) => key.endsWith('.snap'));
     const fill = async (count: number): Promise<void> => {
       await server.write('sys/mounts/team', { type: 'kv' });
       for (let at = 0; at < count; at += 1) await server.write(`team/${at}`, { value: 'x' });
@@ -270,8 +250,7 @@ describe('retention', () => {
 describe('with snapshots of several MB', () => {
   const large = shared(async () => {
     const server = await OpenBaoServer.start();
-    for (let at = 0; at < 8; at += 1)
-      await server.setSecret(`large-${at}`, randomBytes(400_000).toString('base64'));
+    for (let at = 0; at < 8; at += 1) await server.setSecret(`large-${at}`, randomBytes(400_000).toString('base64'));
     return server;
   });
 

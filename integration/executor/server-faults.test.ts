@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { pack, snapshotFiles } from '../../src/archive/testing/generate.ts';
-import { append, cutAfter, endAfter, flipByte, stallAfter, type BodyFault } from '../faults/body-faults.ts';
-import { FaultProxy, type Fault } from '../faults/proxy.ts';
+import { append, type BodyFault, cutAfter, endAfter, flipByte, stallAfter } from '../faults/body-faults.ts';
+import { type Fault, FaultProxy } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { freshEnvironment, temporaryFile } from '../stores/environment.ts';
-import type { Run } from './program.ts';
 import { ExecutorHarness, type HarnessOptions } from './harness.ts';
+import type { Run } from './program.ts';
 
 freshEnvironment();
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
@@ -97,18 +97,8 @@ describe('a login', () => {
       13,
       /expired/,
     ],
-    [
-      'with a token for another subject',
-      async () => ({ env: await jwtEnv({ aud: 'another' }) }),
-      13,
-      /audience/,
-    ],
-    [
-      'with a role that does not exist',
-      () => Promise.resolve({ env: { BAO_JWT_ROLE: 'nobody' } }),
-      13,
-      /nobody/,
-    ],
+    ['with a token for another subject', async () => ({ env: await jwtEnv({ aud: 'another' }) }), 13, /audience/],
+    ['with a role that does not exist', () => Promise.resolve({ env: { BAO_JWT_ROLE: 'nobody' } }), 13, /nobody/],
   ];
 
   /** A token of its own. */
@@ -117,16 +107,13 @@ describe('a login', () => {
     return { BAO_JWT_FILE: await temporaryFile('jwt', jwt) };
   }
 
-  test.each(TABLE)(
-    '%s is refused with the message of the server',
-    async (_name, optionsFor, exit, message) => {
-      const harness = await ExecutorHarness.on(openbao(), minio());
-      const run = await harness.run(['backup'], await optionsFor(harness));
-      expect(run.exitCode).toBe(exit);
-      expect(run.stderr).toMatch(message);
-      expect(await harness.objects()).toEqual([]);
-    },
-  );
+  test.each(TABLE)('%s is refused with the message of the server', async (_name, optionsFor, exit, message) => {
+    const harness = await ExecutorHarness.on(openbao(), minio());
+    const run = await harness.run(['backup'], await optionsFor(harness));
+    expect(run.exitCode).toBe(exit);
+    expect(run.stderr).toMatch(message);
+    expect(await harness.objects()).toEqual([]);
+  });
 
   test('with a token that may not read snapshots is shown what to add to its policy', async () => {
     const harness = await ExecutorHarness.on(openbao(), minio());

@@ -1,4 +1,6 @@
-/** Types docs/servers/set-up.md from its first block to its last, with a real archive, on a machine with its own server. */
+/**
+ * Types docs/servers/set-up.md from its first block to its last, with a real archive, on a machine with its own server.
+ */
 import { randomBytes } from 'node:crypto';
 import { cp, readFile, symlink, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -47,17 +49,7 @@ async function type(section: string, ...variables: readonly string[]): Promise<s
   const example = take(section);
   const save = variables.length === 0 ? 'export -p >~/variables' : '';
   const script = `cd; . ~/variables\n${example.script}${save}`;
-  const shell = [
-    'env',
-    '-i',
-    'HOME=/root',
-    'NO_COLOR=1',
-    `PATH=${ROOT_PATH}`,
-    ...variables,
-    'bash',
-    '-ec',
-    script,
-  ];
+  const shell = ['env', '-i', 'HOME=/root', 'NO_COLOR=1', `PATH=${ROOT_PATH}`, ...variables, 'bash', '-ec', script];
   const screen = await machine().onTerminal(shell.map(shellWord).join(' '), {});
   expect(screen).not.toContain('warning');
   expect(linesNotPrinted(example, screen.replaceAll(bao.address, SHOWN_ADDRESS))).toEqual([]);
@@ -66,23 +58,12 @@ async function type(section: string, ...variables: readonly string[]): Promise<s
 
 /** Changes a file as the reader does in an editor. */
 async function edit(path: string, ...expressions: readonly string[]): Promise<void> {
-  await bao.shell(
-    `sed -i ${expressions.map((expression) => `-e ${shellWord(expression)}`).join(' ')} ${path}`,
-  );
+  await bao.shell(`sed -i ${expressions.map((expression) => `-e ${shellWord(expression)}`).join(' ')} ${path}`);
 }
 
 beforeAll(async () => {
   // The build replaces dist/, which other tests use, so it runs in a copy.
-  const sources = [
-    'Makefile',
-    'package.json',
-    'package-lock.json',
-    'LICENSE',
-    'chart',
-    'emulators',
-    'scripts',
-    'src',
-  ];
+  const sources = ['Makefile', 'package.json', 'package-lock.json', 'LICENSE', 'chart', 'emulators', 'scripts', 'src'];
   for (const path of sources) await cp(join(ROOT, path), join(clone(), path), { recursive: true });
   await symlink(join(ROOT, 'node_modules'), join(clone(), 'node_modules'));
   // With a newer lock file, make would install the packages again.

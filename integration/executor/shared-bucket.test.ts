@@ -1,11 +1,7 @@
 /** Two clusters in one bucket, each with the policy that `check` prints for it. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  CreateMultipartUploadCommand,
-  ListMultipartUploadsCommand,
-  PutObjectCommand,
-} from '@aws-sdk/client-s3';
+import { CreateMultipartUploadCommand, ListMultipartUploadsCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { describe, expect, test } from '@jest/globals';
 import { readReport } from '../../src/api/report.ts';
 import { FaultProxy } from '../faults/proxy.ts';
@@ -41,9 +37,7 @@ test('KEY-4: each command works with the printed policy, without a warning or a 
   const succeed = async (args: readonly string[], more: { readonly token?: string } = {}) => {
     const run = await harness.run(args, { ...own, ...more });
     expect([args, run.exitCode]).toEqual([args, 0]);
-    expect(run.stdout + run.stderr).not.toMatch(
-      /^(warn |FAILED)|note:|access denied|not permitted|no record/m,
-    );
+    expect(run.stdout + run.stderr).not.toMatch(/^(warn |FAILED)|note:|access denied|not permitted|no record/m);
     return run;
   };
   expect((await harness.run(['verify'], own)).report).toMatchObject({ unused: true });

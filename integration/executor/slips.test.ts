@@ -44,13 +44,7 @@ test('a retention rule that cannot be meant deletes nothing, and stops no backup
 test('60m is minutes with a warning, and deletes nothing beside a backup of ten times that age', async () => {
   const harness = await ExecutorHarness.on(openbao(), folder());
   const run = (...args: string[]) =>
-    harness.run([
-      ...args,
-      '--path-prefix=clusters/one',
-      '--namespace=vault',
-      '--cluster=bao',
-      '--max-count=1',
-    ]);
+    harness.run([...args, '--path-prefix=clusters/one', '--namespace=vault', '--cluster=bao', '--max-count=1']);
   const warned = {
     exitCode: 0,
     stderr: expect.stringMatching(/warning: --m..-age: "60m" counts as minutes/),
@@ -72,9 +66,7 @@ test('prune deletes nothing while a variable names another store than its file',
   await harness.run(['backup']);
   await harness.run(['backup']);
   const bucketOf = (name: string): string => folder().target(name).bucket;
-  const offsite = await configFile(
-    `provider: file\nbucket: ${bucketOf(await folder().newBucket())}\nmax-count: 1`,
-  );
+  const offsite = await configFile(`provider: file\nbucket: ${bucketOf(await folder().newBucket())}\nmax-count: 1`);
   const used = `--bucket=${bucketOf(harness.bucket)}`;
 
   const verified = await harness.run(['verify', '--config', offsite]);

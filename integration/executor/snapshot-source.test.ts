@@ -66,9 +66,7 @@ test('a standby that sends an old snapshot leaves no backup, and the leader is a
   }
   const run = await harness.run(['backup'], { addresses });
   expect(run).toMatchObject({ exitCode: 0, report: { inventory: { count: 1 } } });
-  expect(run.stderr).toMatch(
-    /the snapshot of this standby ends at Raft index \d+, but the leader already had \d+/,
-  );
+  expect(run.stderr).toMatch(/the snapshot of this standby ends at Raft index \d+, but the leader already had \d+/);
   expect(sourceOf(run)).toEqual({ role: 'leader', address });
   expect(await harness.objects()).toHaveLength(2);
   expect(await restored(harness)).toBe('not in the old snapshot');

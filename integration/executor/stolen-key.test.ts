@@ -6,11 +6,11 @@ import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, test } from '@jest/globals';
 import { intactFinding } from '../../src/advice/decisions.ts';
 import { parseTarget } from '../../src/api/parse-target.ts';
-import { smallestPolicies } from '../../src/executor/operations/check/iam-policy.ts';
-import { shortId } from '../../src/archive/short-id.ts';
-import { assessLoss } from '../../src/health/intact.ts';
 import { indexKey, manifestKey, objectKey, pruneRecordKey } from '../../src/archive/keys.ts';
 import { parseManifest } from '../../src/archive/manifest.ts';
+import { shortId } from '../../src/archive/short-id.ts';
+import { smallestPolicies } from '../../src/executor/operations/check/iam-policy.ts';
+import { assessLoss } from '../../src/health/intact.ts';
 import type { ObjectStore } from '../../src/stores/store.ts';
 import { expectAlerts } from '../monitoring/expect-alerts.ts';
 import { Folder } from '../servers/folder.ts';
@@ -44,8 +44,7 @@ async function backUp(harness: ExecutorHarness, options: HarnessOptions, ...flag
 }
 
 const keyOf = ({ report }: Run): string => report?.backup?.key ?? '';
-const keysOf = async (harness: ExecutorHarness): Promise<string[]> =>
-  (await harness.objects()).map(({ key }) => key);
+const keysOf = async (harness: ExecutorHarness): Promise<string[]> => (await harness.objects()).map(({ key }) => key);
 const bodyOf = async (store: ObjectStore, key: string): Promise<Buffer> =>
   buffer((await store.read(key, neverAborted)).chunks);
 
@@ -55,11 +54,7 @@ function suggestedIn(text: string): string[] {
 }
 
 /** Overwrites and deletes every object, and stores an old backup again as the newest. Returns the key of that. */
-async function ruin(
-  harness: ExecutorHarness,
-  credentials: Record<string, string>,
-  old: string,
-): Promise<string> {
+async function ruin(harness: ExecutorHarness, credentials: Record<string, string>, old: string): Promise<string> {
   await using store = await openFor(minio().target(harness.bucket), credentials);
   const snapshot = await bodyOf(store, old);
   const manifest = parseManifest((await bodyOf(store, manifestKey(old))).toString());
@@ -123,9 +118,7 @@ test('KEY-1, KEY-2: after the key of backups has ruined a locked bucket, the ale
 
   // The backup of the replaced data and the record of the restore are in the live bucket.
   const undo = (await keysOf(harness)).find((key) => /pre-restore.*\.snap$/.test(key)) ?? '';
-  expect(await keysOf(harness)).toEqual(
-    expect.arrayContaining([undo, expect.stringMatching(/restore-.*\.ended$/)]),
-  );
+  expect(await keysOf(harness)).toEqual(expect.arrayContaining([undo, expect.stringMatching(/restore-.*\.ended$/)]));
   expect(restore.stdout).toContain(`to undo: backup-executor restore ${shortId(undo)}`);
   expect(restore.stdout).not.toMatch(/to undo: .*--as-of/);
 });
@@ -185,9 +178,7 @@ describe('a bucket with versions', () => {
     ];
     const credentials = await minio().credentialsWith(JSON.stringify({ Version: '2012-10-17', Statement }));
     await backUp(harness, { credentials });
-    expect(
-      await harness.run(['verify', `--as-of=${new Date().toISOString()}`], { credentials }),
-    ).toMatchObject({
+    expect(await harness.run(['verify', `--as-of=${new Date().toISOString()}`], { credentials })).toMatchObject({
       exitCode: 22,
       stderr: expect.stringContaining('Allow s3:ListBucketVersions'),
     });

@@ -3,7 +3,7 @@ import type { TargetInput } from '../../src/api/target.ts';
 import { LOOPBACK_NAMES } from '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
-import { runExecutor, targetEnv, type Run } from './program.ts';
+import { type Run, runExecutor, targetEnv } from './program.ts';
 
 /** Settings and Secrets of a store as people type and save them. */
 
@@ -46,16 +46,8 @@ describe('a credentials Secret', () => {
   test.each<[Record<string, string>, number, RegExp]>([
     [{ accessKeyId: '"test-root"' }, 21, /Quotes in BACKUP_CREDENTIALS_DIR become part of it/],
     [{ secretAccessKey: '"test-root-secret"' }, 21, /Quotes in BACKUP_CREDENTIALS_DIR become part of it/],
-    [
-      { accessKeyId: 'test\u200B-root' },
-      2,
-      /accessKeyId in the credentials: .* invisible character \(U\+200B\)/,
-    ],
-    [
-      { caCert: '-----BEGIN CERTIFICATE-----\n…\n-----END CERTIFICATE-----' },
-      2,
-      /caCert: its certificate is damaged/,
-    ],
+    [{ accessKeyId: 'test\u200B-root' }, 2, /accessKeyId in the credentials: .* invisible character \(U\+200B\)/],
+    [{ caCert: '-----BEGIN CERTIFICATE-----\n…\n-----END CERTIFICATE-----' }, 2, /caCert: its certificate is damaged/],
   ])('with %j reports what is wrong', async (credentials, exitCode, message) => {
     expect(await list({}, credentials)).toMatchObject({ exitCode, stderr: expect.stringMatching(message) });
   });

@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { cutAfter, stallAfter } from '../faults/body-faults.ts';
-import { FaultProxy, type Fault, type SeenRequest } from '../faults/proxy.ts';
+import { type Fault, FaultProxy, type SeenRequest } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import type { Run } from './program.ts';
 import { ExecutorHarness, type HarnessOptions } from './harness.ts';
+import type { Run } from './program.ts';
 
 const openbao = shared(() => OpenBaoServer.start({ tls: true }));
 const minio = shared(() => MinioServer.start());
@@ -81,18 +81,15 @@ describe('a store', () => {
     );
   });
 
-  test.each(Object.entries(TABLE))(
-    '%s ends the run with its cause and no object',
-    async (name, { exit, message }) => {
-      const outcome = runs.get(name);
-      expect(outcome?.run.stderr).toMatch(message);
-      expect(outcome?.run).toMatchObject({
-        exitCode: exit,
-        report: { ok: false, failure: { exitCode: exit } },
-      });
-      expect(await outcome?.harness.objects()).toEqual([]);
-    },
-  );
+  test.each(Object.entries(TABLE))('%s ends the run with its cause and no object', async (name, { exit, message }) => {
+    const outcome = runs.get(name);
+    expect(outcome?.run.stderr).toMatch(message);
+    expect(outcome?.run).toMatchObject({
+      exitCode: exit,
+      report: { ok: false, failure: { exitCode: exit } },
+    });
+    expect(await outcome?.harness.objects()).toEqual([]);
+  });
 });
 
 test('a store that forgets an upload, as MinIO does when it restarts, is sent the backup again', async () => {
@@ -115,9 +112,7 @@ describe('credentials', () => {
       exitCode: 0,
       report: { ok: true, backup: { provenBy: expect.any(String) } },
     });
-    expect(run.report?.notes).toEqual(
-      expect.arrayContaining([expect.stringMatching(/^retention: not permitted/)]),
-    );
+    expect(run.report?.notes).toEqual(expect.arrayContaining([expect.stringMatching(/^retention: not permitted/)]));
     expect(await harness.objects()).toHaveLength(2);
   });
 

@@ -1,7 +1,7 @@
 /** Responses of other stores, as public reports describe them, from a proxy before MinIO. */
 import { expect, test } from '@jest/globals';
 import { append } from '../faults/body-faults.ts';
-import { FaultProxy, type Fault } from '../faults/proxy.ts';
+import { type Fault, FaultProxy } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -28,11 +28,7 @@ async function runWith(fault: Fault, ...commands: string[][]): Promise<Run[]> {
 }
 
 test.each([
-  [
-    'AuthorizationHeaderMalformed',
-    'unexpected scope: 20260101/us-east-1/s3/aws4_request',
-    'unexpected scope',
-  ],
+  ['AuthorizationHeaderMalformed', 'unexpected scope: 20260101/us-east-1/s3/aws4_request', 'unexpected scope'],
   ['ExpiredToken', 'The provided token has expired.', 'the temporary credentials have expired'],
 ])('%s is explained, although the first request is a HEAD without a body', async (code, message, shown) => {
   const runs = await runWith({ respondWith: error(400, code, message) }, ['backup'], ['check']);
@@ -41,10 +37,7 @@ test.each([
 
 test('a cap on downloads is named', async () => {
   const respondWith = error(403, 'AccessDenied', 'Cannot download file, download bandwidth cap exceeded.');
-  const [run] = await runWith({ when: ({ path }) => path.endsWith('.snap'), respondWith }, [
-    'verify',
-    'latest',
-  ]);
+  const [run] = await runWith({ when: ({ path }) => path.endsWith('.snap'), respondWith }, ['verify', 'latest']);
   expect(run).toMatchObject({ exitCode: 22, stderr: expect.stringContaining('bandwidth cap exceeded') });
 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { parseTarget } from '../../src/api/parse-target.ts';
-import { smallestPolicies } from '../../src/executor/operations/check/iam-policy.ts';
 import { manifestKey } from '../../src/archive/keys.ts';
+import { smallestPolicies } from '../../src/executor/operations/check/iam-policy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';

@@ -3,8 +3,8 @@ import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer, startAlone } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import type { Run } from './program.ts';
 import { ExecutorHarness } from './harness.ts';
+import type { Run } from './program.ts';
 
 const folder = shared(() => Folder.start());
 const openbao = shared(() => OpenBaoServer.start({ nodes: 3, tls: true }));
@@ -24,24 +24,14 @@ async function check(address: string): Promise<Run> {
 
 describe('check describes what responds at the address', () => {
   test.each<[string, () => Promise<string> | string, number, RegExp]>([
-    [
-      'a standby',
-      standby,
-      12,
-      /is a standby of https:\/\/node-\d:8200\n *Add the address of the leader \(BAO_ADDR\)/,
-    ],
+    ['a standby', standby, 12, /is a standby of https:\/\/node-\d:8200\n *Add the address of the leader \(BAO_ADDR\)/],
     [
       'an OpenBao without Raft',
       () => inMemory().address,
       2,
       /uses inmem storage, and only Raft storage has snapshots\n *Give the address \(BAO_ADDR\) of/,
     ],
-    [
-      'another service',
-      () => minio().address,
-      15,
-      /Check the address \(BAO_ADDR\): a proxy or another service/,
-    ],
+    ['another service', () => minio().address, 15, /Check the address \(BAO_ADDR\): a proxy or another service/],
     [
       'a server that speaks https, asked over http',
       () => openbao().nodes[0]?.address.replace('https:', 'http:') ?? '',

@@ -1,7 +1,9 @@
 import type { Fields } from '../../simulation/openbao/messages.ts';
 import type { DiskChange, Name, Start } from './servers.ts';
 
-/** One thing that is done to a server. Tokens and snapshots are numbered from 0, in the order in which they were made. */
+/**
+ * One thing that is done to a server. Tokens and snapshots are numbered from 0, in the order in which they were made.
+ */
 export type Action = { readonly at: Name } & (
   | ({ readonly type: 'start' } & Start)
   | { readonly type: 'stop'; readonly isOrderly: boolean }
@@ -34,12 +36,7 @@ export function pathOf(engine: Engine, secret: string): string {
 }
 
 /** Writes a secret; `times` may be added. */
-export function write(
-  at: Name,
-  engine: Engine,
-  secret: string,
-  value: number,
-): Action & { readonly type: 'send' } {
+export function write(at: Name, engine: Engine, secret: string, value: number): Action & { readonly type: 'send' } {
   const body = ENGINES[engine] === 2 ? { data: { value } } : { value };
   return { type: 'send', at, method: 'POST', path: pathOf(engine, secret), body };
 }

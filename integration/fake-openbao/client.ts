@@ -17,7 +17,9 @@ type Of<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
 const SNAPSHOT = 'sys/storage/raft/snapshot';
 /** Milliseconds until followers have what their leader has committed. */
 const REPLICATION_MS = 300;
-/** Milliseconds until autopilot knows of a new vote. Before that it promotes a removed peer again, which adds it back. */
+/**
+ * Milliseconds until autopilot knows of a new vote. Before that it promotes a removed peer again, which adds it back.
+ */
 const AUTOPILOT_MS = 2_500;
 
 /** The field at a path of names in a response's body; undefined if there is none. */
@@ -30,7 +32,10 @@ export class Client {
   readonly servers: Servers;
   readonly tokens: string[] = [];
   readonly snapshots: { readonly archive: Buffer; readonly index: number }[] = [];
-  /** In the order of initialization. The administrator's token is older than each snapshot, so it is valid after a restore. */
+  /**
+   * In the order of initialization. The administrator's token is older than each snapshot, so it is valid after a
+   * restore.
+   */
   readonly #clusters: { readonly id: unknown; readonly token: string }[] = [];
 
   constructor(servers: Servers) {
@@ -40,8 +45,7 @@ export class Client {
   /** Performs an action, and does not wait for what follows from it. */
   async perform(action: Action): Promise<Outcome> {
     if ('token' in action) return this.#useToken(action);
-    if (action.type === 'log in')
-      return this.#keepToken(await this.#logIn(action.at, action.by, action.isValid));
+    if (action.type === 'log in') return this.#keepToken(await this.#logIn(action.at, action.by, action.isValid));
     return this.#operate(action);
   }
 
@@ -71,7 +75,10 @@ export class Client {
     return this.servers.send(at, { method: 'GET', path });
   }
 
-  /** The status of `sys/health`, the number of the cluster whose ID it has or -1, and the token of that cluster's administrator. */
+  /**
+   * The status of `sys/health`, the number of the cluster whose ID it has or -1, and the token of that cluster's
+   * administrator.
+   */
   async health(at: Name): Promise<{ status: number; cluster: number; token: string | undefined }> {
     const response = await this.get(at, 'sys/health');
     const cluster = this.#clusters.findIndex(({ id }) => id === fieldOf(response, 'cluster_id'));
@@ -136,17 +143,17 @@ export class Client {
   }
 
   async #useToken(action: Of<'use token' | 'revoke token'>): Promise<Outcome> {
-    const requests =
-      action.type === 'use token' ? ['GET secret/a', 'GET sys/mounts'] : ['POST auth/token/revoke-self'];
+    const requests = action.type === 'use token' ? ['GET secret/a', 'GET sys/mounts'] : ['POST auth/token/revoke-self'];
     const statuses: number[] = [];
     for (const [method = '', path = ''] of requests.map((request) => request.split(' ')))
-      statuses.push(
-        (await this.servers.send(action.at, { method, path, token: this.tokens[action.token] })).status,
-      );
+      statuses.push((await this.servers.send(action.at, { method, path, token: this.tokens[action.token] })).status);
     return { statuses };
   }
 
-  /** Logs in first, as the executor does: whether a standby has applied anything since its start must not depend on chance. */
+  /**
+   * Logs in first, as the executor does: whether a standby has applied anything since its start must not depend on
+   * chance.
+   */
   async #snapshot(at: Name): Promise<Outcome> {
     await this.#logIn(at, 'jwt', true);
     await this.servers.pass(REPLICATION_MS);

@@ -20,8 +20,8 @@ export interface Replay {
   readonly outcomes: readonly Outcome[];
   readonly facts: Facts;
   /**
-   * Standbys that have just caught up over a restore or a rotation of the keyring. What a real one serves until it restarts depends on
-   * timing, and on what it has read before, so only its state is compared.
+   * Standbys that have just caught up over a restore or a rotation of the keyring. What a real one serves until it
+   * restarts depends on timing, and on what it has read before, so only its state is compared.
    */
   readonly unpredictable: readonly Name[];
 }
@@ -33,9 +33,10 @@ interface Played {
 }
 
 /**
- * By how many entries the totals of two snapshots may differ, of about 40. A real server has none or two advertisements of a leader
- * for some seconds after an election or a restore, and two of its entities may share an entry. Each rotation of the keyring adds one
- * to this: its link to the new key is deleted after two minutes, which pass sooner for the fake.
+ * By how many entries the totals of two snapshots may differ, of about 40. A real server has none or two advertisements
+ * of a leader for some seconds after an election or a restore, and two of its entities may share an entry. Each
+ * rotation of the keyring adds one to this: its link to the new key is deleted after two minutes, which pass sooner for
+ * the fake.
  */
 const TOLERANCE = 2;
 /** Entries that 2.4 has and 2.6 has not: its feature flags, and two that a rotation of the root key writes. */
@@ -45,8 +46,8 @@ const TIMEOUT_MS = 40_000;
 /** Milliseconds between two looks at them. */
 const POLL_MS = 250;
 /**
- * Milliseconds for which a real server has to stay sealed, or without a leader, since each one that starts passes through these states.
- * An election after a start takes up to 6 s, and a join as long.
+ * Milliseconds for which a real server has to stay sealed, or without a leader, since each one that starts passes
+ * through these states. An election after a start takes up to 6 s, and a join as long.
  */
 const STAYS = { sealed: 1_000, alone: 6_500 };
 
@@ -130,8 +131,7 @@ export class Comparison {
   /** The states come first, since they take one request for each server. */
   async #differenceTo(fake: Replay, states: States): Promise<string | undefined> {
     const other = NAMES.find((name) => states[name] !== fake.facts[name].state);
-    if (other !== undefined)
-      return sideBySide(`the state of ${other}`, states[other], fake.facts[other].state);
+    if (other !== undefined) return sideBySide(`the state of ${other}`, states[other], fake.facts[other].state);
     const lag = await this.#lagOfFollowers(fake);
     if (lag !== undefined) return lag;
     const facts = await readFacts(this.#client);
@@ -151,8 +151,7 @@ export class Comparison {
       if ((await this.#client.index(name)) < needed) return `${name} follows only in the fake`;
       // After a restore, it takes a real one some seconds to connect again.
       const { status } = await this.#real.send(name, { method: 'GET', path: 'secret/a', token: 's.unknown' });
-      if (status !== 403 && !unpredictable.includes(name))
-        return `${name} does not forward: status ${status}`;
+      if (status !== 403 && !unpredictable.includes(name)) return `${name} does not forward: status ${status}`;
     }
     return undefined;
   }
@@ -190,8 +189,7 @@ async function replay(history: readonly Played[]): Promise<Replay> {
     unpredictable = MEMBERS.filter((name, index) => {
       const { missedRestore, lacksEncryptionKey } = servers.at(name) ?? {};
       return (
-        lacksEncryptionKey === true ||
-        (!hasRestored && missedRestore !== undefined && missedRestore !== before[index])
+        lacksEncryptionKey === true || (!hasRestored && missedRestore !== undefined && missedRestore !== before[index])
       );
     });
   }

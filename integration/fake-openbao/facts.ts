@@ -1,6 +1,6 @@
 import { VERSIONS } from '../../emulators/versions.ts';
-import { hasStandbyReads } from '../../src/openbao/state.ts';
 import type { Fields, Response } from '../../simulation/openbao/messages.ts';
+import { hasStandbyReads } from '../../src/openbao/state.ts';
 import { type NodeState, type Peer, STATES } from '../servers/openbao-client.ts';
 import { type Engine, ENGINES, pathOf, SECRETS } from './actions.ts';
 import { type Client, fieldOf } from './client.ts';
@@ -24,18 +24,15 @@ export type Facts = Readonly<Record<Name, ServerFacts>>;
 export type States = Readonly<Record<Name, NodeState>>;
 
 /**
- * Whether the real standbys serve requests themselves, as those of the fake do. Those of 2.4 forward or redirect them, so there
- * only their state and cluster ID are compared.
+ * Whether the real standbys serve requests themselves, as those of the fake do. Those of 2.4 forward or redirect them,
+ * so there only their state and cluster ID are compared.
  */
 export const STANDBYS_SERVE = hasStandbyReads({ version: VERSIONS.openbao });
 
 /** Reads the states of all servers. */
 export async function readStates(client: Client): Promise<States> {
-  const stateOf = async (name: Name): Promise<NodeState> =>
-    STATES[(await client.health(name)).status] ?? 'down';
-  return Object.fromEntries(
-    await Promise.all(NAMES.map(async (name) => [name, await stateOf(name)])),
-  ) as States;
+  const stateOf = async (name: Name): Promise<NodeState> => STATES[(await client.health(name)).status] ?? 'down';
+  return Object.fromEntries(await Promise.all(NAMES.map(async (name) => [name, await stateOf(name)]))) as States;
 }
 
 /** Reads the facts of all servers, and changes nothing. */

@@ -1,19 +1,11 @@
-import { Random } from '../../src/base/testing/oracle.ts';
 import { SimulatedClock } from '../../simulation/machine/clock.ts';
 import type { Disk } from '../../simulation/openbao/disk.ts';
 import type { Request, Response } from '../../simulation/openbao/messages.ts';
 import { OpenBao } from '../../simulation/openbao/openbao.ts';
 import { type SealKey, sealKeyOf } from '../../simulation/openbao/seal.ts';
 import { type InitRequest, type Server, VERSION } from '../../simulation/openbao/server.ts';
-import {
-  type DiskChange,
-  firstRequests,
-  keyOf,
-  MEMBERS,
-  type Name,
-  type Servers,
-  type Start,
-} from './servers.ts';
+import { Random } from '../../src/base/testing/oracle.ts';
+import { type DiskChange, firstRequests, keyOf, MEMBERS, type Name, type Servers, type Start } from './servers.ts';
 
 /** Milliseconds that are enough for an election, a join and the vote after it. */
 const SETTLING_MS = 25_000;
@@ -47,7 +39,10 @@ export class FakeServers implements Servers {
     this.#openbao.raft.favorite = name;
   }
 
-  /** Waits until nothing changes any more. If the favorite is then a voter that follows, it takes over, as on a busy machine. */
+  /**
+   * Waits until nothing changes any more. If the favorite is then a voter that follows, it takes over, as on a busy
+   * machine.
+   */
   async settle(): Promise<void> {
     await this.pass(SETTLING_MS);
     const { raft } = this.#openbao;

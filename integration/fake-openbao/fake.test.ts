@@ -52,7 +52,8 @@ async function runHistories(size: 1 | 3): Promise<number> {
   const counts = [...Map.groupBy(kinds, (kind) => kind)].map(([kind, { length }]) => `${kind} ${length}`);
   const seconds = Math.round((performance.now() - begun) / 1_000);
   process.stderr.write(
-    `OpenBao ${VERSIONS.openbao}, size ${size}: ${histories.length} histories, ${kinds.length} steps, ${seconds} s (${counts.join(', ')})\n`,
+    `OpenBao ${VERSIONS.openbao}, size ${size}: ${histories.length} histories, ${kinds.length} steps, ` +
+      `${seconds} s (${counts.join(', ')})\n`,
   );
   const failures = results.flatMap((result) => (result.status === 'rejected' ? [String(result.reason)] : []));
   if (failures.length > 0) throw new Error(failures.join('\n\n'));
@@ -103,11 +104,7 @@ describe('the fake of OpenBao shows the same facts as real servers', () => {
     async () => {
       await using both = await Comparison.create();
       await formCluster(both, 3);
-      await both.step(
-        write(FIRST, 'secret', 'a', 1),
-        { type: 'snapshot', at: FIRST },
-        write(FIRST, 'secret', 'a', 2),
-      );
+      await both.step(write(FIRST, 'secret', 'a', 1), { type: 'snapshot', at: FIRST }, write(FIRST, 'secret', 'a', 2));
       await both.step(
         ...MEMBERS.map((name) => stop(name, false)),
         { type: 'disk', at: FIRST, change: 'lose' },
@@ -145,10 +142,7 @@ describe('the fake of OpenBao shows the same facts as real servers', () => {
     const facts = await both.step(write(FIRST, 'secret', 'a', 2));
     expect(facts[THIRD]).toMatchObject({ cluster: 0, ...(STANDBYS_SERVE && { secrets: { 'secret/a': 1 } }) });
     if (!STANDBYS_SERVE) return;
-    await both.step(
-      { type: 'log in', at: SECOND, by: 'jwt', isValid: true },
-      { type: 'snapshot', at: SECOND },
-    );
+    await both.step({ type: 'log in', at: SECOND, by: 'jwt', isValid: true }, { type: 'snapshot', at: SECOND });
     expect(both.fake.outcomes).toMatchObject([{ status: 400 }, { status: 307 }]);
     const refused = await both.step({ type: 'restore', at: THIRD, snapshot: 0, isForced: false });
     expect(refused[THIRD]).toEqual({ state: 'sealed' });

@@ -12,7 +12,7 @@ import {
   stop,
   write,
 } from './actions.ts';
-import type { Replay, ActionGroup } from './comparison.ts';
+import type { ActionGroup, Replay } from './comparison.ts';
 import { STANDBYS_SERVE } from './facts.ts';
 import { type Keys, MEMBERS, type Name, OTHER } from './servers.ts';
 
@@ -47,10 +47,8 @@ const ALL_ENGINES = ['two', 'secret', 'two', 'one'] as const satisfies Engine[];
 
 const leaders = ({ fake, members }: Situation): Name[] =>
   [...members, OTHER].filter((name): name is Name => fake.facts[name as Name].state === 'active');
-const running = ({ fake, members }: Situation): Name[] =>
-  members.filter((name) => fake.servers.at(name) !== undefined);
-const stopped = ({ fake, members }: Situation): Name[] =>
-  members.filter((name) => fake.servers.at(name) === undefined);
+const running = ({ fake, members }: Situation): Name[] => members.filter((name) => fake.servers.at(name) !== undefined);
+const stopped = ({ fake, members }: Situation): Name[] => members.filter((name) => fake.servers.at(name) === undefined);
 /** Leaders and their followers. The response of any other standby depends on what its last leader could still write. */
 const serving = (situation: Situation): Name[] => {
   const { servers } = situation.fake;
@@ -87,9 +85,7 @@ function withToken(type: 'use token' | 'revoke token'): Kind['plan'] {
 
 function restoreAt(name: Name, { fake, pick, oneOf }: Situation): ActionGroup {
   const snapshot = pick([...fake.client.snapshots.keys()]);
-  return snapshot === undefined
-    ? []
-    : [{ type: 'restore', at: name, snapshot, isForced: oneOf(false, true) }];
+  return snapshot === undefined ? [] : [{ type: 'restore', at: name, snapshot, isForced: oneOf(false, true) }];
 }
 
 const ANY_SIZE: Readonly<Record<string, Kind>> = {
@@ -251,19 +247,16 @@ export function intentsOf(seed: number, size: 1 | 3): Promise<Intent[]> {
   return fc.sample(fc.noBias(intent), { seed, numRuns: 300 });
 }
 
-/** The actions of an intent, and about how many seconds they take. There are none if the situation does not allow it. */
-export function planOf(
-  { kind, numbers }: Intent,
-  fake: Replay,
-  size: 1 | 3,
-): { step: ActionGroup; seconds: number } {
+/**
+ * The actions of an intent, and about how many seconds they take. There are none if the situation does not allow it.
+ */
+export function planOf({ kind, numbers }: Intent, fake: Replay, size: 1 | 3): { step: ActionGroup; seconds: number } {
   const left = [...numbers];
   const pick = <T>(items: readonly T[]): T | undefined => items[(left.pop() ?? 0) % items.length];
   const rank = (name: Name): number => Number(fake.facts[name].state !== 'active');
   const members = MEMBERS.slice(0, size).sort((one, other) => rank(one) - rank(other));
   const { plan, seconds = 0 } = KINDS[kind] ?? {};
-  const step =
-    plan?.({ fake, members, pick, oneOf: (first, ...others) => pick([first, ...others]) ?? first }) ?? [];
+  const step = plan?.({ fake, members, pick, oneOf: (first, ...others) => pick([first, ...others]) ?? first }) ?? [];
   return { step, seconds };
 }
 

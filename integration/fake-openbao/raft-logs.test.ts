@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
-import { isOtherLog, sharesNoMember } from '../../src/history/raft-log.ts';
 import { describeArchive } from '../../src/archive/manifest.ts';
 import { verifyStream } from '../../src/archive/verify-stream.ts';
+import { isOtherLog, sharesNoMember } from '../../src/history/raft-log.ts';
 import { initialize, start, stop, write } from './actions.ts';
 import { Comparison } from './comparison.ts';
-import { MEMBERS, OTHER, type Name } from './servers.ts';
+import { MEMBERS, type Name, OTHER } from './servers.ts';
 
 const [FIRST, SECOND, THIRD] = MEMBERS;
 const snapshot = (at: Name) => ({ type: 'snapshot', at }) as const;
@@ -34,10 +34,6 @@ test('snapshots of real servers and of the fake show a clone, and no change of o
     expect(own.flatMap((one) => own.filter((other) => isOtherLog(one, other)))).toEqual([]);
     expect(own.slice(0, 2).map((one) => isOtherLog(one, clone))).toEqual([true, true]);
     expect(later.map((one) => sharesNoMember(first, one))).toEqual([false, false, true]);
-    expect(later.map(({ raft }) => raft.membersIndex === first.raft.membersIndex)).toEqual([
-      true,
-      false,
-      false,
-    ]);
+    expect(later.map(({ raft }) => raft.membersIndex === first.raft.membersIndex)).toEqual([true, false, false]);
   }
 });

@@ -1,13 +1,13 @@
 import { GenericContainer, type StartedTestContainer, Wait } from 'testcontainers';
 import { IMAGES } from '../../emulators/images.ts';
+import { ownerLabel } from '../../scripts/orphans.ts';
+import type { Request, Response } from '../../simulation/openbao/messages.ts';
 import { parseJson } from '../../src/base/json.ts';
 import { sleep } from '../../src/base/time.ts';
 import { initializeStanza } from '../../src/controller/manifests/configuration.ts';
-import type { Request, Response } from '../../simulation/openbao/messages.ts';
 import { publishedAddress } from '../servers/container.ts';
 import { send } from '../servers/http.ts';
 import { API_PORT } from '../servers/openbao-config.ts';
-import { ownerLabel } from '../../scripts/orphans.ts';
 import {
   type DiskChange,
   firstRequests,
@@ -30,8 +30,8 @@ const DISK_COMMANDS: Readonly<Record<DiskChange, string>> = {
 };
 
 /**
- * Real servers as processes of one container, each with a loopback address of its own. Unlike the nodes of `OpenBaoServer`, they
- * keep address and disk while they are stopped, and start again with other keys.
+ * Real servers as processes of one container, each with a loopback address of its own. Unlike the nodes of
+ * `OpenBaoServer`, they keep address and disk while they are stopped, and start again with other keys.
  */
 export class RealServers implements Servers {
   readonly #container: StartedTestContainer;
@@ -59,10 +59,7 @@ export class RealServers implements Servers {
   }
 
   async stop(name: Name, isOrderly: boolean): Promise<void> {
-    await this.#run(
-      name,
-      `kill -${isOrderly ? 'TERM' : 'KILL'} $(cat pid) && while [ -e pid ]; do sleep 0.1; done`,
-    );
+    await this.#run(name, `kill -${isOrderly ? 'TERM' : 'KILL'} $(cat pid) && while [ -e pid ]; do sleep 0.1; done`);
   }
 
   async changeDisk(name: Name, change: DiskChange): Promise<void> {
@@ -72,9 +69,7 @@ export class RealServers implements Servers {
   async send(name: Name, { method, path, token, body, upload }: Request): Promise<Response> {
     const url = `${publishedAddress(this.#container, publishedPortOf(name), false)}/v1/${path}`;
     const headers = token === undefined ? {} : { 'x-vault-token': token };
-    const response = await send(url, { method, headers, body: upload ?? body, keepAlive: true }).catch(
-      () => undefined,
-    );
+    const response = await send(url, { method, headers, body: upload ?? body, keepAlive: true }).catch(() => undefined);
     if (response === undefined) return { status: 0 };
     const isArchive = response.headers['content-type'] === 'application/gzip';
     return { status: response.status, body: isArchive ? response.body : parseJson(response.body.toString()) };

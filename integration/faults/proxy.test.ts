@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { afterEach, expect, test } from '@jest/globals';
 import { authority } from '../../src/base/testing/certificates.ts';
-import { send, type HttpResponse } from '../servers/http.ts';
+import { type HttpResponse, send } from '../servers/http.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';

@@ -1,11 +1,11 @@
-import { describe, expect, test } from '@jest/globals';
 import { once } from 'node:events';
 import { symlink } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { messageOf } from '../../src/base/failure.ts';
+import { describe, expect, test } from '@jest/globals';
 import { run } from '../../scripts/run.ts';
+import { messageOf } from '../../src/base/failure.ts';
 import { Folder } from '../servers/folder.ts';
 
 const SCRIPTS = join(import.meta.dirname, '../../scripts');

@@ -1,4 +1,7 @@
-/** An image that is built here must not offer more than the published one. Where images are pulled, this checks the facts. */
+/**
+ * An image that is built here must not offer more than the published one. Where images are pulled, this checks the
+ * facts.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';

@@ -9,11 +9,14 @@ import { alerts, BACKUP_GROUP } from '../../scripts/docs/metrics.ts';
 import { BACKUP_METRICS } from '../../src/executor/cli/backup-metrics.ts';
 import { saveMetrics } from '../../src/executor/cli/metrics-file.ts';
 import { panel, showsRed, TILE } from './panels.ts';
-import { seriesOf, testRules, type QueryTest, type RuleTest } from './promtool.ts';
+import { type QueryTest, type RuleTest, seriesOf, testRules } from './promtool.ts';
 
 const ATTENTION = 'What needs attention';
 
-/** The histories in which each alert is shown to fire, and to end. All values stay text: `0x60` is a series, and no number. */
+/**
+ * The histories in which each alert is shown to fire, and to end. All values stay text: `0x60` is a series, and no
+ * number.
+ */
 const { tests: HISTORIES } = parse(readFileSync(join(import.meta.dirname, 'alerts.yaml'), 'utf8'), {
   schema: 'failsafe',
 }) as {
@@ -28,25 +31,22 @@ function historiesWith(counterparts: (expected: QueryTest) => QueryTest[]): Rule
   })).filter((history) => history.promql_expr_test.length > 0);
 }
 
-test.each(alerts(BACKUP_GROUP))(
-  '$alert turns the dashboard red, for its cluster and no other',
-  async ({ alert }) => {
-    const histories = historiesWith(({ exp_samples: samples, eval_time: time }) =>
-      samples
-        .filter(({ labels }) => labels.includes(`alertname="${alert}"`))
-        .flatMap(({ labels }) => {
-          const [, cluster = ''] = /\bname="(.+?)"/.exec(labels) ?? [];
-          return [TILE, ATTENTION].flatMap((title) => [
-            showsRed(panel(title), true, time),
-            showsRed(panel(title, cluster), true, time),
-            showsRed(panel(title, 'another'), false, time),
-          ]);
-        }),
-    );
-    expect(histories).not.toHaveLength(0);
-    await testRules(histories);
-  },
-);
+test.each(alerts(BACKUP_GROUP))('$alert turns the dashboard red, for its cluster and no other', async ({ alert }) => {
+  const histories = historiesWith(({ exp_samples: samples, eval_time: time }) =>
+    samples
+      .filter(({ labels }) => labels.includes(`alertname="${alert}"`))
+      .flatMap(({ labels }) => {
+        const [, cluster = ''] = /\bname="(.+?)"/.exec(labels) ?? [];
+        return [TILE, ATTENTION].flatMap((title) => [
+          showsRed(panel(title), true, time),
+          showsRed(panel(title, cluster), true, time),
+          showsRed(panel(title, 'another'), false, time),
+        ]);
+      }),
+  );
+  expect(histories).not.toHaveLength(0);
+  await testRules(histories);
+});
 
 test('the dashboard is not red before an alert has its cause, or after', async () => {
   const histories = historiesWith(({ expr, exp_samples: samples, eval_time: time }) =>

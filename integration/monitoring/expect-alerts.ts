@@ -3,8 +3,8 @@ import { panel, showsRed, TILE } from './panels.ts';
 import { seriesOf, testRules } from './promtool.ts';
 
 /**
- * Runs the chart's rules in promtool on a metrics file, and fails unless exactly these alerts fire ten minutes from now. If there are any,
- * the dashboard has to be red.
+ * Runs the chart's rules in promtool on a metrics file, and fails unless exactly these alerts fire ten minutes from
+ * now. If there are any, the dashboard has to be red.
  */
 export async function expectAlerts(metricsFile: string, alerts: readonly string[]): Promise<void> {
   const series = seriesOf(await readFile(metricsFile, 'utf8'), new Date());

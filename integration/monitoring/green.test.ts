@@ -6,8 +6,8 @@ import { registerClusterMetrics } from '../../src/controller/run/metrics.ts';
 import { RunningCluster } from '../../src/controller/testing/running-cluster.ts';
 import { CronJob, Job, Pod, Secret } from '../../src/kube/kinds.ts';
 import { overviewOf } from '../../src/kubectl/diagnosis/overview.ts';
-import { jobFromCronJob } from '../../src/model/job-from-cron-job.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
+import { jobFromCronJob } from '../../src/model/job-from-cron-job.ts';
 import { panel, TILE } from './panels.ts';
 import { seriesOf, testRules } from './promtool.ts';
 
@@ -66,10 +66,7 @@ const OTHER = 'team/bao/20260101T000000.000Z-scheduled-00000000.snap';
 test.each<[string, (kube: RunningCluster) => unknown]>([
   ['Healthy', () => undefined],
   ['LastRunFailed', (kube) => runJob(Object.assign(kube, { changeReport: failing }), 'bao-backup', 'second')],
-  [
-    'ScheduleNotValid',
-    (kube) => kube.change({ backup: { schedule: '0 3 * * *', timeZone: 'Europe/Berlim' } }),
-  ],
+  ['ScheduleNotValid', (kube) => kube.change({ backup: { schedule: '0 3 * * *', timeZone: 'Europe/Berlim' } })],
   ['SecretNotUsable', (kube) => kube.api.delete(Secret, ref('logins'))],
   ['SealKeyMissing', (kube) => kube.api.delete(Secret, ref('bao-unseal-key'))],
   ['TooOld', (kube) => kube.later(8 * 24 * 60)],
@@ -82,10 +79,7 @@ test.each<[string, (kube: RunningCluster) => unknown]>([
     (kube) => reported(kube, { predecessor: { count: 1, backup: OTHER, time: '2026-01-01T00:00:00Z' } }),
   ],
   ['Vanished', (kube) => reported(kube, { lastLoss: { count: 1, time: kube.operator.now().toISOString() } })],
-  [
-    'CopyFailing',
-    (kube) => kube.change({ backup: { copies: [{ name: 'same', target: { bucket: 'backups' } }] } }),
-  ],
+  ['CopyFailing', (kube) => kube.change({ backup: { copies: [{ name: 'same', target: { bucket: 'backups' } }] } })],
   [
     'NotRestorable',
     async (kube) => {
@@ -107,10 +101,7 @@ test('nothing is green without a backup, and a failed run is not shown as the la
   await expectEverywhere(kube, 'NoBackupYet');
   kube.api.create(Job, jobFromCronJob(kube.get(CronJob, 'bao-backup') as never, 'first'));
   await kube.reconcile('bao');
-  expect([column(kube.cluster, 'Backups'), (await argo(kube.cluster)).status]).toEqual([
-    'Pending',
-    'Progressing',
-  ]);
+  expect([column(kube.cluster, 'Backups'), (await argo(kube.cluster)).status]).toEqual(['Pending', 'Progressing']);
   kube.changeReport = failing;
   await kube.run(2);
   await expectEverywhere(kube, 'LastRunFailed');

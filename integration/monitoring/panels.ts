@@ -18,13 +18,14 @@ interface Threshold {
   readonly value: number;
 }
 
-const { panels } = JSON.parse(
-  readFileSync(join(import.meta.dirname, '../../chart/files/dashboard.json'), 'utf8'),
-) as {
+const { panels } = JSON.parse(readFileSync(join(import.meta.dirname, '../../chart/files/dashboard.json'), 'utf8')) as {
   readonly panels: readonly Drawn[];
 };
 
-/** A panel of the chart's dashboard, for all clusters or those of one name: its query, and the value from which it is red. */
+/**
+ * A panel of the chart's dashboard, for all clusters or those of one name: its query, and the value from which it is
+ * red.
+ */
 export function panel(title: string, name = '.*'): { readonly query: string; readonly red: number } {
   const found = panels.find((one) => one.title === title);
   const red = found?.fieldConfig.defaults.thresholds.steps.find(({ color }) => color === 'red');

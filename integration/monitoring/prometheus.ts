@@ -1,12 +1,12 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
-import { ensurePrometheus } from '../../scripts/prometheus.ts';
 import { freePort } from '../../scripts/free-port.ts';
+import { ensurePrometheus } from '../../scripts/prometheus.ts';
 import { until } from '../servers/until.ts';
 
 /** A series in a response: its labels, and its values with their times in seconds since 1970. */

@@ -13,9 +13,7 @@ export function accessTo(server: OpenBaoServer, addresses = server.addresses): C
 }
 
 /** The active node of a test cluster and a token that may do everything. */
-export async function lead(
-  server: OpenBaoServer,
-): Promise<{ leader: OpenBaoNode; token: string } & Disposable> {
+export async function lead(server: OpenBaoServer): Promise<{ leader: OpenBaoNode; token: string } & Disposable> {
   const leader = await findLeader(accessTo(server), { signal: testTimeout() });
   const session = await login(leader, { kind: 'token', token: await server.adminToken() }, testTimeout());
   return { leader, token: session.token, [Symbol.dispose]: () => leader.close() };

@@ -1,18 +1,18 @@
 import { beforeEach, expect, test } from '@jest/globals';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { initializeStanza } from '../../src/controller/manifests/configuration.ts';
 import type { SendToLeader } from '../../src/controller/model/openbao.ts';
 import { backupRequests, createLogins } from '../../src/controller/openbao/admin-token.ts';
 import { checkBackupLogin } from '../../src/controller/openbao/backup-login.ts';
 import { isReadablePolicy } from '../../src/controller/openbao/operator-login.ts';
 import { findGaps } from '../../src/controller/openbao/own-objects.ts';
-import { readPolicy, type PolicyReader } from '../../src/controller/openbao/policies.ts';
-import { authority } from '../../src/base/testing/certificates.ts';
+import { type PolicyReader, readPolicy } from '../../src/controller/openbao/policies.ts';
 import { OWN_AUTH_PATH, SNAPSHOT_POLICY_PATH } from '../../src/model/backup-login.ts';
 import { login } from '../../src/openbao/login.ts';
 import { serviceAccount, TokenIssuer, tokenIssuer } from '../servers/identities.ts';
+import { OpenBaoServer } from '../servers/openbao.ts';
 import { jsonOf } from '../servers/openbao-client.ts';
 import { BACKUP_ACCOUNT, selfInit, testTrust } from '../servers/openbao-config.ts';
-import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { lead, testTimeout } from './access.ts';
 
@@ -37,8 +37,7 @@ const admin = sendWith(() => active().token);
 let operatorToken = '';
 /** With the operator's policy alone. Its own login would need the API server of Kubernetes. */
 const operator = sendWith(() => operatorToken);
-const read: PolicyReader = async (name) =>
-  isReadablePolicy(name) ? readPolicy(operator, name) : 'unreadable';
+const read: PolicyReader = async (name) => (isReadablePolicy(name) ? readPolicy(operator, name) : 'unreadable');
 
 async function repair(replacesBackupLogin = false): Promise<void> {
   const identity = { account: 'operator', namespace, audience: 'a', kubernetesCa: (await authority()).pem };
@@ -50,11 +49,9 @@ async function repair(replacesBackupLogin = false): Promise<void> {
 async function check(): Promise<[mount: string, reason: string, works: boolean]> {
   const { mount, finding } = await checkBackupLogin(operator, BACKUPS, KUBERNETES, read);
   const jwt = await tokenIssuer().sign(serviceAccount(namespace, account, audience));
-  const session = await login(
-    active().leader,
-    { kind: 'jwt', mount, role: 'backup', jwt },
-    testTimeout(),
-  ).catch(() => undefined);
+  const session = await login(active().leader, { kind: 'jwt', mount, role: 'backup', jwt }, testTimeout()).catch(
+    () => undefined,
+  );
   const headers = { 'x-vault-token': session?.token ?? 'none' };
   const { status } = await server().sendToLeader(SNAPSHOT_POLICY_PATH, { headers });
   return [mount, finding.reason, status === 200];
@@ -92,9 +89,7 @@ test('an auth/jwt that CI has taken over is reported, and the repair leaves it t
   expect(await server().read('auth/jwt/config')).toEqual(before);
   const mounts = Object.entries((await server().read('sys/auth')) as Record<string, { description: string }>);
   const own = mounts.filter(([path]) => path.startsWith('openbao-operator'));
-  expect(own.map(([, { description }]) => description)).toEqual(
-    Array(3).fill(expect.stringContaining('operator')),
-  );
+  expect(own.map(([, { description }]) => description)).toEqual(Array(3).fill(expect.stringContaining('operator')));
 });
 
 test('a role that was narrowed is written anew', async () => {

@@ -4,11 +4,11 @@ import { appendFile, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, test } from '@jest/globals';
+import { serversFinding } from '../../src/controller/cluster/external/servers.ts';
 import { withLiveServer } from '../../src/kubectl/live/session.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { readState } from '../../src/openbao/state.ts';
-import { serversFinding } from '../../src/controller/cluster/external/servers.ts';
-import { runExecutor, type Run } from '../executor/program.ts';
+import { type Run, runExecutor } from '../executor/program.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { testTimeout } from './access.ts';
@@ -20,8 +20,8 @@ const machine = shared(() => Workstation.start());
 interface Row {
   readonly name: string;
   /**
-   * `{name}` is the address of a listener, `{token}` a new token, `{/name}` the path of a file, and `{<name}` its text. VAULT_ADDR is always
-   * set, so that no program falls back to a server of this machine.
+   * `{name}` is the address of a listener, `{token}` a new token, `{/name}` the path of a file, and `{<name}` its text.
+   * VAULT_ADDR is always set, so that no program falls back to a server of this machine.
    */
   readonly env: Readonly<Record<string, string>>;
   /** Files in the home folder, which `~` names. */
@@ -239,8 +239,7 @@ async function environmentOf({ env, home = {} }: Pick<Row, 'env' | 'home'>): Pro
     const filled = name === undefined ? text : text.replace(placeholder, await valueOf(name));
     return filled.replace('~', HOME);
   };
-  for (const [name, text] of Object.entries(home))
-    await machine().write(join(folder, name), await fill(text));
+  for (const [name, text] of Object.entries(home)) await machine().write(join(folder, name), await fill(text));
   const variables: Record<string, string> = { HOME };
   for (const [name, text] of Object.entries(env)) variables[name] = await fill(text);
   return variables;
@@ -292,8 +291,7 @@ describe('logins', () => {
 
   test('a wrapped secret ID and a mount with auth/ are refused with their fixes', async () => {
     const headers = { 'x-vault-wrap-ttl': '1h' };
-    const { token = '' } = (await machine().post('auth/approle/role/backup/secret-id', {}, { headers }))
-      .wrap_info;
+    const { token = '' } = (await machine().post('auth/approle/role/backup/secret-id', {}, { headers })).wrap_info;
     expect(await backUp({ env: { ...appRole, BAO_SECRET_ID: token } })).toMatchObject({
       exitCode: 13,
       stderr: expect.stringContaining('The secret ID is wrapped'),
@@ -311,20 +309,14 @@ describe('logins', () => {
     ['mutual', ['client.crt', 'foreign.key'], 'ClientCertificateRefused'],
     ['mutual', ['role-id', 'role-id'], 'ClientCertificateRefused'],
     ['mutual', ['client.crt', 'client.key'], 'Serving'],
-  ])(
-    'the operator reports the listener %s with the client certificate %j as %s',
-    async (at, files, reason) => {
-      const [ca, cert = '', key = ''] = await Promise.all(
-        ['cas/ca.crt', ...(files ?? [])].map((file) => valueOf(`<${file}`)),
-      );
-      const node = new OpenBaoNode(
-        { timeout: 30_000, ca, clientCertificate: files && { cert, key } },
-        await valueOf(at),
-      );
-      const state = await readState(node, testTimeout()).finally(() => node.close());
-      expect(serversFinding([state], false)).toMatchObject({ reason });
-    },
-  );
+  ])('the operator reports the listener %s with the client certificate %j as %s', async (at, files, reason) => {
+    const [ca, cert = '', key = ''] = await Promise.all(
+      ['cas/ca.crt', ...(files ?? [])].map((file) => valueOf(`<${file}`)),
+    );
+    const node = new OpenBaoNode({ timeout: 30_000, ca, clientCertificate: files && { cert, key } }, await valueOf(at));
+    const state = await readState(node, testTimeout()).finally(() => node.close());
+    expect(serversFinding([state], false)).toMatchObject({ reason });
+  });
 
   test.each([
     ['a client certificate', { ...MUTUAL, ...CLIENT }],

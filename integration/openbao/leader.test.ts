@@ -1,26 +1,18 @@
 import { describe, expect, test } from '@jest/globals';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { sleep } from '../../src/base/time.ts';
 import type { Peer } from '../../src/controller/model/openbao.ts';
-import {
-  stepToLead,
-  stepToLeave,
-  performRaftStep,
-  type RaftStep,
-} from '../../src/controller/openbao/raft.ts';
+import { performRaftStep, type RaftStep, stepToLead, stepToLeave } from '../../src/controller/openbao/raft.ts';
 import { findLeader } from '../../src/openbao/leader.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
-import { authority } from '../../src/base/testing/certificates.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { accessTo, lead, testTimeout } from './access.ts';
 
 /** Takes steps until there is none, as the operator does: one at a time, each with a new look at who leads. */
-async function walk(
-  server: OpenBaoServer,
-  next: (peers: readonly Peer[]) => RaftStep | undefined,
-): Promise<void> {
+async function walk(server: OpenBaoServer, next: (peers: readonly Peer[]) => RaftStep | undefined): Promise<void> {
   const signal = testTimeout();
   for (;;) {
     using active = await lead(server);
@@ -70,9 +62,7 @@ describe('the active server among three', () => {
     const request = node.request('GET', 'sys/storage/raft/snapshot', { token: await cluster().adminToken() });
     await expect(request).rejects.toMatchObject({
       code: 'no-leader',
-      message: expect.stringMatching(
-        /redirects to https:\/\/node-\d:8200\/v1\/sys\/storage\/raft\/snapshot$/,
-      ),
+      message: expect.stringMatching(/redirects to https:\/\/node-\d:8200\/v1\/sys\/storage\/raft\/snapshot$/),
     });
     node.close();
   });

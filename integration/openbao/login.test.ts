@@ -1,14 +1,14 @@
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import { decodeJwt } from 'jose';
-import { login, withLogin, type Credentials, type Session } from '../../src/openbao/login.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
+import { type Credentials, login, type Session, withLogin } from '../../src/openbao/login.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../src/openbao/snapshot.ts';
-import { authority } from '../../src/base/testing/certificates.ts';
 import { serveContainers } from '../servers/discovery.ts';
 import { serviceAccount, tokenIssuer } from '../servers/identities.ts';
-import { BACKUP_ACCOUNT } from '../servers/openbao-config.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
+import { BACKUP_ACCOUNT } from '../servers/openbao-config.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { accessTo, testTimeout } from './access.ts';
@@ -176,9 +176,7 @@ test('AUTH-4: a static token is used as it is and outlives the run', async () =>
 
 describe('a token that is used again and again', () => {
   /** Makes one, with a function for how many seconds it has left. */
-  async function make(
-    options: object,
-  ): Promise<{ readonly token: string; readonly left: () => Promise<number> }> {
+  async function make(options: object): Promise<{ readonly token: string; readonly left: () => Promise<number> }> {
     const response = await server().request('POST', 'auth/token/create', options);
     const { auth } = JSON.parse(response.body.toString()) as { auth: { client_token: string } };
     const token = auth.client_token;
@@ -209,16 +207,8 @@ describe('a token that is used again and again', () => {
   });
 
   test.each([
-    [
-      'cannot be renewed',
-      { policies: ['backup'], renewable: false, ttl: '1h' },
-      /expires at 20.* cannot be renewed/,
-    ],
-    [
-      'may not renew itself',
-      { policies: ['backup'], no_default_policy: true, period: '1h' },
-      /may not renew/,
-    ],
+    ['cannot be renewed', { policies: ['backup'], renewable: false, ttl: '1h' }, /expires at 20.* cannot be renewed/],
+    ['may not renew itself', { policies: ['backup'], no_default_policy: true, period: '1h' }, /may not renew/],
     ['is near its end', { policies: ['backup'], explicit_max_ttl: '2h' }, /expires at 20/],
   ])('is used as it is when it %s, with a warning', async (_what, options, warning) => {
     const { token } = await make(options);
@@ -235,9 +225,7 @@ describe('a token that is used again and again', () => {
     [{ period: '48h' }, true],
   ])('has its end reported: %j', async (options, periodic) => {
     const { token } = await make({ policies: ['backup'], ...options });
-    const { tokenEnd } = await withLogin(node(), { kind: 'token', token }, testTimeout(), () =>
-      Promise.resolve(),
-    );
+    const { tokenEnd } = await withLogin(node(), { kind: 'token', token }, testTimeout(), () => Promise.resolve());
     expect((Date.parse(tokenEnd?.time ?? '') - Date.now()) / 3_600_000).toBeCloseTo(48, 1);
     expect(tokenEnd?.periodic).toBe(periodic);
   });
@@ -247,9 +235,7 @@ test('a token that may not read a snapshot gets a hint about its policy', async 
   const made = await server().request('POST', 'auth/token/create', { policies: ['default'] });
   const { auth } = JSON.parse(made.body.toString()) as { auth: { client_token: string } };
   const session = await login(node(), { kind: 'token', token: auth.client_token }, testTimeout());
-  await expect(
-    readSnapshot(node(), session.token, DEFAULT_SNAPSHOT_LIMITS, testTimeout()),
-  ).rejects.toMatchObject({
+  await expect(readSnapshot(node(), session.token, DEFAULT_SNAPSHOT_LIMITS, testTimeout())).rejects.toMatchObject({
     code: 'server-forbidden',
     hint: expect.stringContaining('path "sys/storage/raft/snapshot" { capabilities = ["read"] }'),
   });

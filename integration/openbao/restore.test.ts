@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../../src/base/failure.ts';
 import { postSnapshot, readTimeoutOf } from '../../src/openbao/restore.ts';
-import { waitUntilRestored } from '../../src/openbao/wait-until-restored.ts';
 import { leaveMarker } from '../../src/openbao/restore-marker.ts';
+import { waitUntilRestored } from '../../src/openbao/wait-until-restored.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { accessTo, lead, testTimeout, snapshotOf } from './access.ts';
+import { accessTo, lead, snapshotOf, testTimeout } from './access.ts';
 
 const origin = shared(() => OpenBaoServer.start());
 
@@ -45,9 +45,7 @@ describe('a snapshot', () => {
     const snapshot = await snapshotOf(origin());
     await origin().setSecret('greeting', 'after');
     const posted = await post(origin(), snapshot);
-    await expect(
-      waitUntilRestored(accessTo(origin()), posted, { signal: testTimeout() }),
-    ).resolves.toMatchObject({
+    await expect(waitUntilRestored(accessTo(origin()), posted, { signal: testTimeout() })).resolves.toMatchObject({
       verified: true,
     });
     expect(await origin().secret('greeting')).toBe('before');
@@ -85,11 +83,7 @@ describe('a snapshot', () => {
     using active = await lead(origin());
     const marker = await leaveMarker(active.leader, active.token, testTimeout());
     expect(marker).toBeDefined();
-    const waiting = waitUntilRestored(
-      accessTo(origin()),
-      { marker },
-      { timeout: 1_000, signal: testTimeout() },
-    );
+    const waiting = waitUntilRestored(accessTo(origin()), { marker }, { timeout: 1_000, signal: testTimeout() });
     await expect(waiting).rejects.toMatchObject({
       code: 'restore-dropped',
       message: expect.stringMatching(/the cluster still has the data from before the restore/),

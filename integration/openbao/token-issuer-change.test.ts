@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import type { SendToLeader } from '../../src/controller/model/openbao.ts';
 import { trustThisKubernetes } from '../../src/controller/openbao/token-issuer-change.ts';
 import { serviceAccount, TokenIssuer, tokenIssuer } from '../servers/identities.ts';
-import { BACKUP_ACCOUNT } from '../servers/openbao-config.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
+import { BACKUP_ACCOUNT } from '../servers/openbao-config.ts';
 import { shared } from '../servers/shared.ts';
 
 const server = shared(() => OpenBaoServer.start());
@@ -32,8 +32,7 @@ test('INIT-5: only the logins that trusted the old Kubernetes cluster trust the 
     await server().write(`sys/auth/${mount}`, { type: 'jwt' });
     await server().write(`auth/${mount}/config`, config);
   }
-  const readUntouched = () =>
-    Promise.all(Object.keys(untouched).map((mount) => server().read(`auth/${mount}/config`)));
+  const readUntouched = () => Promise.all(Object.keys(untouched).map((mount) => server().read(`auth/${mount}/config`)));
   const before = await readUntouched();
 
   // The role belongs to another account, or the data has never left this cluster.
@@ -42,20 +41,16 @@ test('INIT-5: only the logins that trusted the old Kubernetes cluster trust the 
   expect(await trustThisKubernetes(send, same, BACKUPS)).toEqual([]);
 
   const once: SendToLeader = (...request) =>
-    send(...request).then((response) =>
-      request[0] === 'GET' ? response : Promise.reject(new Error('stopped')),
-    );
+    send(...request).then((response) => (request[0] === 'GET' ? response : Promise.reject(new Error('stopped'))));
   await expect(trustThisKubernetes(once, here, BACKUPS)).rejects.toThrow('stopped');
   expect(await trustThisKubernetes(send, here, BACKUPS)).toEqual(['jwt']);
   expect(await trustThisKubernetes(send, here, BACKUPS)).toEqual([]);
 
   const claims = serviceAccount(namespace, account, audience);
-  await expect(server().login('backup', await fresh.sign({ ...claims, iss: here.issuer }))).resolves.toMatch(
-    /./,
+  await expect(server().login('backup', await fresh.sign({ ...claims, iss: here.issuer }))).resolves.toMatch(/./);
+  await expect(server().login('backup', await tokenIssuer().sign({ ...claims, iss: here.issuer }))).rejects.toThrow(
+    /signature/,
   );
-  await expect(
-    server().login('backup', await tokenIssuer().sign({ ...claims, iss: here.issuer })),
-  ).rejects.toThrow(/signature/);
   expect(await server().read('auth/apps/config')).toMatchObject({
     bound_issuer: here.issuer,
     default_role: 'app',

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import https from 'node:https';
 import tls from 'node:tls';
 import { describe, expect, test } from '@jest/globals';
-import { responseTo, Connection } from '../../src/openbao/connection.ts';
+import { Authority, authority } from '../../src/base/testing/certificates.ts';
+import { Connection, responseTo } from '../../src/openbao/connection.ts';
 import { SnapshotConnection } from '../../src/openbao/snapshot-connection.ts';
 import { StoreTransport } from '../../src/stores/common/transport.ts';
-import { Authority, authority } from '../../src/base/testing/certificates.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
 

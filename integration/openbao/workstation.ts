@@ -6,15 +6,15 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
-import { copyProgram } from '../servers/program.ts';
-import { Authority, authority } from '../../src/base/testing/certificates.ts';
-import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { freePort } from '../../scripts/free-port.ts';
+import { Authority, authority } from '../../src/base/testing/certificates.ts';
+import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
+import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { send } from '../servers/http.ts';
 import { LocalServer } from '../servers/local-server.ts';
-import { jsonOf, stateOf } from '../servers/openbao-client.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
+import { jsonOf, stateOf } from '../servers/openbao-client.ts';
+import { copyProgram } from '../servers/program.ts';
 import { until } from '../servers/until.ts';
 
 /** The names in the certificates of the TLS listeners. */
@@ -33,8 +33,8 @@ interface Server {
 type Response = Record<'auth' | 'data' | 'wrap_info', Record<string, string>>;
 
 /**
- * A machine with the real `bao` and `vault`, and all that they may connect to: an OpenBao with several listeners, its agent, a gateway, a
- * proxy, and a Vault. They are processes, since clients need their sockets and files.
+ * A machine with the real `bao` and `vault`, and all that they may connect to: an OpenBao with several listeners, its
+ * agent, a gateway, a proxy, and a Vault. They are processes, since clients need their sockets and files.
  */
 export class Workstation implements AsyncDisposable {
   /** By the name of a listener. */
@@ -114,16 +114,11 @@ export class Workstation implements AsyncDisposable {
       await this.#listener('plain', {}),
       await this.#listener('tls', {}, 'tls'),
       await this.#listener('named', {}, 'named'),
-      await this.#listener(
-        'mutual',
-        { tls_require_and_verify_client_cert: true, tls_client_ca_file: ca },
-        'tls',
-      ),
+      await this.#listener('mutual', { tls_require_and_verify_client_cert: true, tls_client_ca_file: ca }, 'tls'),
     ]);
     // More than the snapshot reader takes at a time, so that it pauses its connection.
     await this.post('sys/mounts/secret', { type: 'kv' });
-    for (const name of 'abc')
-      await this.post(`secret/${name}`, { v: randomBytes(400_000).toString('base64') });
+    for (const name of 'abc') await this.post(`secret/${name}`, { v: randomBytes(400_000).toString('base64') });
     await this.post('sys/auth/cert', { type: 'cert' });
     const certificate = (await authority()).pem;
     await this.post('auth/cert/certs/backup', { certificate, token_policies: ['backup'] });
@@ -180,9 +175,7 @@ export class Workstation implements AsyncDisposable {
       ],
     });
     const files = ['sink', 'wrapped-sink', 'agent.sock'];
-    await until('the agent has logged in', () =>
-      Promise.resolve(files.every((name) => existsSync(this.file(name)))),
-    );
+    await until('the agent has logged in', () => Promise.resolve(files.every((name) => existsSync(this.file(name)))));
   }
 
   async #startMiddlemen(): Promise<void> {

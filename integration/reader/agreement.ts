@@ -10,7 +10,10 @@ import { pathOf } from '../../src/reader/testing/reading.ts';
 /** One line of JSON for each server, with the number of cases in which the reader agreed with it. */
 const RESULTS = 'test-results/reader.jsonl';
 
-/** The reader lacks these fields. Three describe the running program of a mount, and the last is Vault's record of who wrote a secret. */
+/**
+ * The reader lacks these fields. Three describe the running program of a mount, and the last is Vault's record of who
+ * wrote a secret.
+ */
 const NOT_READ = ['deprecation_status', 'running_plugin_version', 'running_sha256', 'last_updated_by'];
 /** Fields whose keys are the user's. Their order counts, since the product compares them as text. */
 const ORDERED = ['data', 'custom_metadata'];
@@ -78,7 +81,10 @@ export function sortedByKey<T>(entries: readonly [string, T][]): [string, T][] {
   return entries.toSorted(([one], [other]) => (one < other ? -1 : 1));
 }
 
-/** A server that repeats its first response to each request, so that its undeletes do not show in metadata that it has returned before. */
+/**
+ * A server that repeats its first response to each request, so that its undeletes do not show in metadata that it has
+ * returned before.
+ */
 export function remembering(server: OpenedBackup): OpenedBackup {
   const responses = new Map<string, Promise<unknown>>();
   const once = <T>(request: readonly unknown[], send: () => Promise<T>): Promise<T> => {

@@ -26,9 +26,7 @@ export function asTheApiShows(backup: OpenedBackup, server: ServerHealth): Opene
     config: async (engine) => withFieldsOf(server, await backup.config(engine)),
     metadata: async (secret) => {
       const metadata = await backup.metadata(secret);
-      return (
-        metadata && withFieldsOf(server, showsWholeSeconds(server) ? inWholeSeconds(metadata) : metadata)
-      );
+      return metadata && withFieldsOf(server, showsWholeSeconds(server) ? inWholeSeconds(metadata) : metadata);
     },
     readVersion: async (...version) => withFloats(await backup.readVersion(...version)),
   };
@@ -38,18 +36,18 @@ export function asTheApiShows(backup: OpenedBackup, server: ServerHealth): Opene
 function withFieldsOf<T extends object>({ product }: ServerHealth, stored: T): T {
   if (product === 'openbao') return stored;
   const defaults: Record<string, unknown> = { metadata_cas_required: false, current_metadata_version: 0 };
-  return Object.fromEntries(
-    Object.entries(stored).filter(([field, value]) => defaults[field] !== value),
-  ) as T;
+  return Object.fromEntries(Object.entries(stored).filter(([field, value]) => defaults[field] !== value)) as T;
 }
 
 function inWholeSeconds(metadata: Metadata): Metadata {
   return JSON.parse(JSON.stringify(metadata).replaceAll(/(T\d\d:\d\d:\d\d)\.\d+Z/g, '$1Z')) as Metadata;
 }
 
-/** KV 2 stores the digits that were written, but returns each number as a float. Go and JavaScript print those alike, but for -0. */
+/**
+ * KV 2 stores the digits that were written, but returns each number as a float. Go and JavaScript print those alike,
+ * but for -0.
+ */
 function withFloats(values: Values): Values {
-  const keepSign = (_key: string, value: unknown): unknown =>
-    Object.is(value, -0) ? parseExactJson('-0') : value;
+  const keepSign = (_key: string, value: unknown): unknown => (Object.is(value, -0) ? parseExactJson('-0') : value);
   return JSON.parse(JSON.stringify(values), keepSign) as Values;
 }

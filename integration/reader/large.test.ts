@@ -1,24 +1,17 @@
 /**
- * The bundled executor on large backups. Node optimises a function only after thousands of calls, and has then run a parser wrongly:
- * no small test would show that.
+ * The bundled executor on large backups. Node optimises a function only after thousands of calls, and has then run a
+ * parser wrongly: no small test would show that.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { runExecutor, type Run } from '../executor/program.ts';
-import {
-  addSecrets,
-  changeSecrets,
-  nameOf,
-  sampleOf,
-  valuesOf,
-  type ManySecrets,
-} from '../servers/many-secrets.ts';
 import { readCompared } from '../../src/api/difference.ts';
 import { Namespace } from '../../src/reader/testing/namespace.ts';
 import { Storage } from '../../src/reader/testing/storage.ts';
 import type { Browsed } from '../../src/recovery/browsed.ts';
+import { type Run, runExecutor } from '../executor/program.ts';
+import { addSecrets, changeSecrets, type ManySecrets, nameOf, sampleOf, valuesOf } from '../servers/many-secrets.ts';
 
 const ENTRIES = 100_000;
 /** Levels of gzip: OpenBao compressed its snapshots before 2.6. */

@@ -7,7 +7,7 @@ import type { SnapshotToRead } from '../../src/reader/read-backup.ts';
 import { combineShares } from '../../src/reader/shamir.ts';
 import { KEY_ENTRIES, readCoreEntries, storedRootKeyIn } from '../../src/sandbox/core-entries.ts';
 import { send } from '../servers/http.ts';
-import { startAlone, type OpenBaoNode as Container, type ServerProgram } from '../servers/openbao.ts';
+import { type OpenBaoNode as Container, type ServerProgram, startAlone } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
 
 /** Which server, with which seal. Vault has no static seal. */

@@ -1,10 +1,10 @@
 /** The real servers are the reader's oracle. `ORACLE_SEED` gives them other secrets. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { UnreadableEntry, type OpenedBackup, type ReadScope } from '../../src/archive/opened-backup.ts';
+import { type OpenedBackup, type ReadScope, UnreadableEntry } from '../../src/archive/opened-backup.ts';
 import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
-import { compareContents, contentsOf, type Contents } from '../../src/executor/inspect/compare.ts';
+import { compareContents, type Contents, contentsOf } from '../../src/executor/inspect/compare.ts';
 import { findSecret } from '../../src/executor/inspect/find-secret.ts';
 import { readFolder } from '../../src/executor/inspect/read-folder.ts';
 import type { ServerHealth } from '../../src/openbao/node.ts';
@@ -12,19 +12,21 @@ import { UnknownLayout, WrongKey } from '../../src/reader/failures.ts';
 import { decryptRootKey, type Keys } from '../../src/reader/keys.ts';
 import { readBackup } from '../../src/reader/read-backup.ts';
 import { readPair } from '../../src/reader/read-pair.ts';
+import { pathOf } from '../../src/reader/testing/reading.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { pathOf } from '../../src/reader/testing/reading.ts';
 import { Agreement, remembering, sortedByKey } from './agreement.ts';
 import { asTheApiShows } from './api-view.ts';
-import { inventoryOf, type Inventory } from './inventory.ts';
+import { type Inventory, inventoryOf } from './inventory.ts';
 import { EXPIRING } from './kv-engine.ts';
 import { OracleServer, type Snapshot } from './oracle-server.ts';
 import { HAS_SEALED_NAMESPACES, UntidyServer } from './untidy-server.ts';
 
 const FIRST_SEED = Number(process.env.ORACLE_SEED || 1);
 const TWO_HOURS = 7_200_000;
-/** Paths of secrets and folders that each narrow scope is opened for, besides those of every seed. Each costs a pass. */
+/**
+ * Paths of secrets and folders that each narrow scope is opened for, besides those of every seed. Each costs a pass.
+ */
 const SAMPLED_PATHS = 40;
 
 /** Paths that name no secret and no folder in a KV engine, or none that can be read. */
@@ -150,8 +152,7 @@ describe.each([
       await same('config', pathOf(engine), (one) => one.config(engine));
     for (const { secret, metadata } of inventory.secrets) {
       const path = pathOf(secret);
-      if (metadata === undefined)
-        await same('readPlain', path, async (one) => ({ data: await one.readPlain(secret) }));
+      if (metadata === undefined) await same('readPlain', path, async (one) => ({ data: await one.readPlain(secret) }));
       else await same('metadata', path, (one) => one.metadata(secret));
       const kept = Object.entries(metadata?.versions ?? {}).filter(([, { destroyed }]) => !destroyed);
       for (const [version, state] of kept) {
@@ -188,10 +189,7 @@ describe.each([
         const expected = compareContents(one.contents, other.contents);
         await agreement.compare('compareContents', `${from} to ${to}`, expected, async () => {
           const [first, second] = await readPair(one.snapshot, other.snapshot);
-          return compareContents(
-            await contentsOf(shown(first.backup)),
-            await contentsOf(shown(second.backup)),
-          );
+          return compareContents(await contentsOf(shown(first.backup)), await contentsOf(shown(second.backup)));
         });
       }
     }

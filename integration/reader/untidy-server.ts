@@ -248,7 +248,6 @@ export class UntidyServer {
   }
 
   #forgetEnginesIn(namespace: string): void {
-    for (const engine of this.#engines)
-      if (engine.path.startsWith(`${namespace}/`)) this.#engines.delete(engine);
+    for (const engine of this.#engines) if (engine.path.startsWith(`${namespace}/`)) this.#engines.delete(engine);
   }
 }

@@ -54,10 +54,7 @@ function aValue(random: Random, depth: number): unknown {
     () => parseExactJson(random.pick(NUMBERS)),
     () => random.pick([true, false, null, {}, []]),
   ];
-  const nested = [
-    () => random.list(1, 3, () => aValue(random, depth - 1)),
-    () => someValues(random, depth - 1),
-  ];
+  const nested = [() => random.list(1, 3, () => aValue(random, depth - 1)), () => someValues(random, depth - 1)];
   return random.pick<() => unknown>(depth === 0 ? plain : [...plain, ...nested])();
 }
 

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { asFailure, sentence } from '../../src/base/failure.ts';
-import { browseWith, type BrowseOptions } from '../../src/kubectl/commands/browse.ts';
+import { type BrowseOptions, browseWith } from '../../src/kubectl/commands/browse.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
-import { describeBrowsed, type Browsed } from '../../src/recovery/browsed.ts';
+import { type Browsed, describeBrowsed } from '../../src/recovery/browsed.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import type { OpenBaoServer } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
@@ -90,14 +90,8 @@ describe.each([
     }
   }
 
-  async function tokenWith(
-    name: string,
-    rules: Readonly<Record<string, string>>,
-    namespace = '',
-  ): Promise<string> {
-    const lines = Object.entries(rules).map(
-      ([path, right]) => `path "${path}" { capabilities = ["${right}"] }`,
-    );
+  async function tokenWith(name: string, rules: Readonly<Record<string, string>>, namespace = ''): Promise<string> {
+    const lines = Object.entries(rules).map(([path, right]) => `path "${path}" { capabilities = ["${right}"] }`);
     await server().write(`${namespace}sys/policies/acl/${name}`, { policy: lines.join('\n') });
     const { body } = await server().request('POST', `${namespace}auth/token/create`, {
       policies: [name],
@@ -193,10 +187,7 @@ describe.each([
         'the namespace is deleted',
         async () => (await server().request('GET', 'sys/namespaces/team')).status === 404,
       );
-      expect(pathsOf(await plugin(parent, 'team', { recursive: true }))).toEqual([
-        'team/apps/',
-        'team/apps/own',
-      ]);
+      expect(pathsOf(await plugin(parent, 'team', { recursive: true }))).toEqual(['team/apps/', 'team/apps/own']);
     });
   }
 });

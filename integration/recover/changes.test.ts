@@ -1,6 +1,7 @@
 import { readFile, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { shortId } from '../../src/archive/short-id.ts';
 import { asFailure } from '../../src/base/failure.ts';
 import { shellWord } from '../../src/base/shell.ts';
@@ -9,7 +10,6 @@ import { changesWith } from '../../src/kubectl/commands/changes.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import type { ShownChanges } from '../../src/recovery/changes/describe.ts';
 import { changesFailure } from '../../src/recovery/changes/failures.ts';
-import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import { OwnServer } from '../sandbox/own-servers.ts';
@@ -32,10 +32,7 @@ describe.each([
   const setPolicy = (text: string) =>
     server().write('sys/policies/acl/app', { policy: `path "${VALUE}/${text}" { capabilities = ["read"] }` });
   const ready = (mount: string) =>
-    until(
-      'the engine is ready',
-      async () => (await server().request('GET', `${mount}/config`)).status === 200,
-    );
+    until('the engine is ready', async () => (await server().request('GET', `${mount}/config`)).status === 200);
   const enable = async (mount: string, namespace = '') => {
     await server().write(`${namespace}sys/mounts/${mount}`, { type: 'kv', options: { version: '2' } });
     await ready(namespace + mount);
@@ -99,9 +96,7 @@ describe.each([
       .reduce((rest, key, at) => rest.replaceAll(shortId(key), `#${at + 1}`), output)
       .replaceAll(/\d{4}-\d\d-\d\d [\d:]+ UTC/g, 'T')
       .replaceAll(/\n {2}backup-executor recover \S+ --backup=/g, ' <- ')
-      .replaceAll(/ --secret-version=(\d+)| --sandbox/g, (_flag, number?: string) =>
-        number ? ` v${number}` : '',
-      );
+      .replaceAll(/ --secret-version=(\d+)| --sandbox/g, (_flag, number?: string) => (number ? ` v${number}` : ''));
     return [exitCode, ...text.split('\n').slice(1).filter(Boolean)];
   }
 
@@ -251,7 +246,8 @@ test('CHANGES-1: with a Shamir seal, changes asks for the unseal keys once for a
   }
   const command = [pinnedNode(), EXECUTOR, 'changes', 'secret/db', ...store].map(shellWord).join(' ');
   const shown = (text: string): string => `until grep -qsE '${text}' /tmp/screen; do sleep 0.1; done`;
-  const type = `${shown('hidden|error')}; printf '%s\\r' ${server.keys.join(' ')}; ${shown('changed|error|backup 3 of 3')}`;
+  const type =
+    `${shown('hidden|error')}; printf '%s\\r' ${server.keys.join(' ')}; ` + `${shown('changed|error|backup 3 of 3')}`;
 
   const screen = await server.shell(
     `(${type}) | script --quiet --flush --return --command ${shellWord(command)} /tmp/screen`,

@@ -31,21 +31,15 @@ const put = (path: string, v: string) => live().write(path, { data: { v } });
 
 async function valueAt(path: string): Promise<unknown> {
   const { status, body } = await live().request('GET', path);
-  return status === 200
-    ? (JSON.parse(body.toString()) as { data: { data: { v: string } } }).data.data.v
-    : status;
+  return status === 200 ? (JSON.parse(body.toString()) as { data: { data: { v: string } } }).data.data.v : status;
 }
 
 /** Enables a KV engine, and returns both programs with an empty store. */
 async function begin(mount: string, version = '2') {
   await live().write(`sys/mounts/${mount}`, { type: 'kv', options: { version } });
-  await until(
-    'the engine is ready',
-    async () => (await live().request('GET', `${mount}/config`)).status !== 400,
-  );
+  await until('the engine is ready', async () => (await live().request('GET', `${mount}/config`)).status !== 400);
   const harness = await ExecutorHarness.on(live(), folder());
-  const run = (...args: string[]) =>
-    harness.run(args, { token: admin, env: { REHEARSAL_SEAL_FILE: at('seal.json') } });
+  const run = (...args: string[]) => harness.run(args, { token: admin, env: { REHEARSAL_SEAL_FILE: at('seal.json') } });
   const executor = async (...args: string[]) => {
     const { exitCode, stdout, stderr } = await run(...args);
     return { exit: exitCode, output: stderr + stdout };
@@ -69,12 +63,7 @@ async function begin(mount: string, version = '2') {
 
 /** Runs the plugin with --yes. */
 async function plugin(source: ClusterBackups, path: string, options: RecoverOptions) {
-  const { exit, output } = await runPlugin(
-    { address: live().addresses[0] ?? '', token: admin },
-    source,
-    path,
-    options,
-  );
+  const { exit, output } = await runPlugin({ address: live().addresses[0] ?? '', token: admin }, source, path, options);
   return { exit, output };
 }
 
@@ -89,9 +78,7 @@ async function putDamageable(mount: string, name: string, value: string): Promis
   const { uuid } = (await live().read(`sys/mounts/${mount}`)) as { uuid: string };
   const before = new Set(await storedBelow(`logical/${uuid}/`));
   await put(`${mount}/data/${name}`, value);
-  const key = (await storedBelow(`logical/${uuid}/`)).find(
-    (each) => each.includes('/versions/') && !before.has(each),
-  );
+  const key = (await storedBelow(`logical/${uuid}/`)).find((each) => each.includes('/versions/') && !before.has(each));
   return () => live().request('DELETE', `sys/raw/${key}`);
 }
 
@@ -207,17 +194,9 @@ test('RECOVER-8: what the API cannot address or return goes to a file, and is no
   expect(JSON.parse(await readFile(at('odd.json'), 'utf8'))).toEqual(all);
   expect(await save('odd/last-run')).toMatchObject({ exit: 0, saved: all['last-run'] });
 
-  const runs = [
-    await executor('recover', 'odd', '--recursive', '--yes'),
-    await plugin('odd', { recursive: true }),
-  ];
-  for (const run of runs)
-    expect(run).toEqual(ends(15, /a%09b, .*\(.*unprintable.*last-run \(.*only key is "error"/));
-  runs.push(
-    await executor('recover', 'odd'),
-    await executor('compare', empty, 'latest'),
-    await plugin('odd/last-run'),
-  );
+  const runs = [await executor('recover', 'odd', '--recursive', '--yes'), await plugin('odd', { recursive: true })];
+  for (const run of runs) expect(run).toEqual(ends(15, /a%09b, .*\(.*unprintable.*last-run \(.*only key is "error"/));
+  runs.push(await executor('recover', 'odd'), await executor('compare', empty, 'latest'), await plugin('odd/last-run'));
   expect(runs.at(-2)).toEqual(ends(0, /\+ odd\/a%09b/));
   expect(runs.at(-1)).toEqual(ends(15, /only key is "error".*--file/));
   for (const { output } of runs) expect(output.replaceAll('\n', '')).not.toMatch(/\p{Cc}|planted/u);

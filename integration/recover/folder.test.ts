@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { Found, RecoveredFolder } from '../../src/api/recovered-folder.ts';
+import { aManifest } from '../../src/archive/testing/manifest.ts';
 import { Failure } from '../../src/base/failure.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import type { CommandInput } from '../../src/executor/cli/command.ts';
@@ -11,12 +12,11 @@ import { searchFolder } from '../../src/executor/operations/recover/recover.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { keysIn } from '../../src/recovery/kv-path.ts';
 import type { FolderReport } from '../../src/recovery/recover-folder.ts';
-import { aManifest } from '../../src/archive/testing/manifest.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { runPlugin, type PluginRun } from './plugin.ts';
+import { type PluginRun, runPlugin } from './plugin.ts';
 
 const { signal } = new AbortController();
 const files = shared(() => Folder.start());
@@ -100,9 +100,7 @@ async function recover(
 }
 
 async function tokenWith(name: string, paths: Record<string, string[]>): Promise<string> {
-  const path = Object.fromEntries(
-    Object.entries(paths).map(([glob, capabilities]) => [glob, { capabilities }]),
-  );
+  const path = Object.fromEntries(Object.entries(paths).map(([glob, capabilities]) => [glob, { capabilities }]));
   await call('POST', `sys/policies/acl/${name}`, { policy: JSON.stringify({ path }) });
   const response = await call('POST', 'auth/token/create', { policies: [name], no_parent: true });
   return (response as { auth: { client_token: string } }).auth.client_token;
@@ -140,9 +138,7 @@ test('RECOVER-1: only what is missing or deleted is written, unless --overwrite 
       '  1 changed since: changed',
       '  1 changed since, then deleted: later',
       expect.stringMatching(/^warning: 1 secret changed since.*: changed\..*add --overwrite/),
-      expect.stringMatching(
-        /not all is back.*: later.*add --overwrite.*bao kv undelete -versions=2 plan\/app\/later/,
-      ),
+      expect.stringMatching(/not all is back.*: later.*add --overwrite.*bao kv undelete -versions=2 plan\/app\/later/),
     ]),
   );
   expect(exit).toBe(25);
@@ -187,21 +183,7 @@ test.each([1, 2] as const)(
   },
 );
 
-const UNTIDY = [
-  'C#',
-  'C',
-  'a%20b',
-  'a b',
-  'q?x=1',
-  'y ',
-  'y',
-  'y/z',
-  'a,b',
-  'ü/🔑',
-  'f /x',
-  '__proto__',
-  'data/x',
-];
+const UNTIDY = ['C#', 'C', 'a%20b', 'a b', 'q?x=1', 'y ', 'y', 'y/z', 'a,b', 'ü/🔑', 'f /x', '__proto__', 'data/x'];
 
 test.each([1, 2] as const)(
   'RECOVER-2: a disabled engine of version %i comes back as it was, in a namespace, with any names and numbers',
@@ -226,10 +208,7 @@ test.each([1, 2] as const)(
       await call('POST', `${engine}metadata/C#`, { max_versions: 2, custom_metadata: { 'a=b': 'c' } });
     }
     const state = async () => {
-      const { uuid, accessor, ...mount } = (await dataAt(`${namespace}sys/mounts/apps/kv`)) as Record<
-        string,
-        unknown
-      >;
+      const { uuid, accessor, ...mount } = (await dataAt(`${namespace}sys/mounts/apps/kv`)) as Record<string, unknown>;
       expect([uuid, accessor]).not.toContain(undefined);
       const values = JSON.stringify(await Promise.all(UNTIDY.map((name) => valueAt(at(name)))));
       return { mount, values, config: await dataAt(`${engine}config`) };
@@ -288,10 +267,7 @@ test('RECOVER-2: nothing is written over another engine, or to one that has move
     return output;
   };
   await call('POST', 'sys/remount', { from: 'taken', to: 'moved' });
-  await until(
-    'the engine has moved',
-    async () => (await dataAt('moved/a').catch(() => undefined)) !== undefined,
-  );
+  await until('the engine has moved', async () => (await dataAt('moved/a').catch(() => undefined)) !== undefined);
   expect(await refusal()).toMatch(/was moved to moved\/.*bao secrets move moved\/ taken\//);
   await call('DELETE', 'sys/mounts/moved');
   await enable('taken', 2);
@@ -306,9 +282,7 @@ test('RECOVER-2: nothing is written over another engine, or to one that has move
   expect(await refusal({ atPrompt })).toContain('taken/ of type totp');
   expect(writes).toEqual([]);
 
-  expect((await recover('taken', await backUp('taken'))).output).toMatch(
-    /of type totp.*restore a whole backup/,
-  );
+  expect((await recover('taken', await backUp('taken'))).output).toMatch(/of type totp.*restore a whole backup/);
 });
 
 test('RECOVER-2: nothing is written if the namespace is gone, not even to an engine that has its name', async () => {
@@ -317,10 +291,7 @@ test('RECOVER-2: nothing is written if the namespace is gone, not even to an eng
   await put('gone/kv/data/a', 'old');
   const found = await backUp('gone/kv');
   await call('DELETE', 'sys/namespaces/gone');
-  await until(
-    'the namespace is gone',
-    async () => !keysIn(await call('LIST', 'sys/namespaces')).includes('gone/'),
-  );
+  await until('the namespace is gone', async () => !keysIn(await call('LIST', 'sys/namespaces')).includes('gone/'));
   const refusal = { exit: 2, output: expect.stringContaining('gone/: the namespace is gone') };
   expect(await recover('gone/kv', found)).toEqual(refusal);
   await enable('gone', 1);
@@ -386,10 +357,7 @@ test('RECOVER-3: a narrow token recovers its own secrets, and sees names only wh
     undefined,
   ]);
 
-  const [present, absent] = [
-    await recover('narrow/hr', hr, { token }),
-    await recover('narrow/no', none, { token }),
-  ];
+  const [present, absent] = [await recover('narrow/hr', hr, { token }), await recover('narrow/no', none, { token })];
   expect(present).toEqual({ exit: 14, output: absent.output.replace('narrow/no', 'narrow/hr') });
 });
 

@@ -1,4 +1,7 @@
-/** What all kinds of item share, shown with policies: the search, the plugin's check of the token, and the moment of the write. */
+/**
+ * What all kinds of item share, shown with policies: the search, the plugin's check of the token, and the moment of the
+ * write.
+ */
 import { truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -34,10 +37,7 @@ test('ITEM-1: a token sees and recovers only what it may, whether or not a backu
   expect(await commentAt(`${ACL}one/mine`)).toBe('planted mine');
   expect(await commentAt(`${ACL}one/layoffs`)).toBe('later');
 
-  const [there, notThere] = [
-    await plugin(`${ACL}one/layoffs`, { token }),
-    await plugin(`${ACL}one/none`, { token }),
-  ];
+  const [there, notThere] = [await plugin(`${ACL}one/layoffs`, { token }), await plugin(`${ACL}one/none`, { token })];
   expect(there).toMatchObject(ends(14, /your token may not read it/));
   expect(notThere).toEqual({ ...there, output: there.output.replaceAll('layoffs', 'none') });
   expect(await plugin(`${ACL}one/layoffs`, { token, to: `${ACL}one/mine-copy` })).toEqual(there);
@@ -56,9 +56,7 @@ test('ITEM-2: a policy that changes at the prompt, or right before the write, st
 
   const beforeRequest = (method: string, path: string) =>
     method === 'POST' && path === `${ACL}raced` && put(path, 'fourth');
-  expect(await plugin(`${ACL}raced`, { overwrite: true, beforeRequest })).toMatchObject(
-    ends(15, /check-and-set/),
-  );
+  expect(await plugin(`${ACL}raced`, { overwrite: true, beforeRequest })).toMatchObject(ends(15, /check-and-set/));
   await remove(`${ACL}raced`);
   expect(await plugin(`${ACL}raced`, { beforeRequest })).toMatchObject(ends(15, /check-and-set/));
   expect(await commentAt(`${ACL}raced`)).toBe('fourth');
@@ -112,9 +110,7 @@ test('the policies of a namespace that is gone go nowhere else, unless --to says
   await until('the namespace is gone', async () => (await read('sys/namespaces/gone')) === undefined);
 
   expect(await plugin(`gone/${ACL}web`, {})).toMatchObject(ends(2, /the namespace is gone/));
-  expect(await plugin(`gone/${ACL}web`, { to: 'secret/web' })).toMatchObject(
-    ends(2, /is not a path of the same kind/),
-  );
+  expect(await plugin(`gone/${ACL}web`, { to: 'secret/web' })).toMatchObject(ends(2, /is not a path of the same kind/));
   expect(await read(`${ACL}web`)).toBeUndefined();
   expect(await plugin(`gone/${ACL}web`, { to: `${ACL}web` })).toMatchObject({
     exit: 0,

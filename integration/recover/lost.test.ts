@@ -97,9 +97,7 @@ test.each(['kv/made-again', 'again/a'])(
 test('RECOVER-6: an engine that was enabled again does not hide the lost one, at a standby too', async () => {
   expect(await run('recover again/ --recursive --yes')).toMatchObject({
     exitCode: 25,
-    output: expect.stringMatching(
-      `1 secret created again, .* has the earlier values: a\\. .*--backup=${first}`,
-    ),
+    output: expect.stringMatching(`1 secret created again, .* has the earlier values: a\\. .*--backup=${first}`),
   });
   expect(await run(`recover again/ --recursive --yes --overwrite --backup=${first}`)).toMatchObject({
     exitCode: 0,
@@ -114,14 +112,9 @@ test('the plan says that metadata will be left out, and a second run brings it',
         path "meta/metadata/*" { capabilities = ["read", "list"] }' | bao policy write usual -; } >/dev/null
     bao token create -orphan -policy=usual -field=token`);
   const recover = `recover meta/ --recursive --yes --backup=${second}`;
-  const owners = () =>
-    shell('for name in rich other; do bao read -field=custom_metadata meta/metadata/$name; done');
-  expect((await run(recover, { BAO_TOKEN: token })).output).toMatch(
-    /1 to be written without metadata.*: rich\n/,
-  );
-  expect((await run(recover)).output).toMatch(
-    /but without metadata, to be written: rich\n.*other metadata: other\n/,
-  );
+  const owners = () => shell('for name in rich other; do bao read -field=custom_metadata meta/metadata/$name; done');
+  expect((await run(recover, { BAO_TOKEN: token })).output).toMatch(/1 to be written without metadata.*: rich\n/);
+  expect((await run(recover)).output).toMatch(/but without metadata, to be written: rich\n.*other metadata: other\n/);
   expect(await owners()).toBe('map[owner:a]map[owner:b]');
   expect(await run(`${recover} --overwrite`)).toMatchObject({ exitCode: 0 });
   expect(await owners()).toBe('map[owner:a]map[owner:a]');
@@ -169,10 +162,7 @@ test('rehearse takes the path of a secret as recover does', async () => {
 
 test('a disabled seal of the same type is tried, and named', async () => {
   const file = at('migrated.hcl');
-  await writeFile(
-    file,
-    staticSeal('new', '1'.repeat(64)) + staticSeal('test-key', sealKey, ', disabled = true'),
-  );
+  await writeFile(file, staticSeal('new', '1'.repeat(64)) + staticSeal('test-key', sealKey, ', disabled = true'));
   expect(await run(`recover kv/rot --seal-file=${file}`)).toMatchObject({
     exitCode: 0,
     output: expect.stringMatching(/warning: .*keep the disabled static seal/),

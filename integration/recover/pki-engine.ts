@@ -16,10 +16,7 @@ export interface Issued {
 }
 
 /** What {@link PkiEngine.fill} has made. */
-export type Filled = Record<
-  'root' | 'unnamed' | 'inter' | 'outside' | 'valid' | 'revoked' | 'revokedBelow',
-  Issued
->;
+export type Filled = Record<'root' | 'unnamed' | 'inter' | 'outside' | 'valid' | 'revoked' | 'revokedBelow', Issued>;
 
 type Fields = Record<string, unknown>;
 
@@ -162,9 +159,7 @@ export class PkiEngine {
       }
     }
     const roles = (await this.list('roles')).map((name) => `roles/${name}`);
-    const settings = ['issuers', 'keys', 'urls', 'cluster', 'crl', 'acme', 'auto-tidy'].map(
-      (name) => `config/${name}`,
-    );
+    const settings = ['issuers', 'keys', 'urls', 'cluster', 'crl', 'acme', 'auto-tidy'].map((name) => `config/${name}`);
     const cel = this.#server.kind.program === 'bao' ? ['cel/roles/never'] : [];
     for (const path of [...roles, ...cel, ...settings]) view[path] = await this.request('GET', path);
     const text = JSON.stringify(view, (key, value: unknown) =>
@@ -188,11 +183,7 @@ export class PkiEngine {
   }
 
   /** What `openssl` says about a certificate under a root, with the current CRLs of some issuers. */
-  async verify(
-    { certificate }: Issued,
-    [root, ...chain]: readonly Issued[],
-    crls: readonly string[],
-  ): Promise<string> {
+  async verify({ certificate }: Issued, [root, ...chain]: readonly Issued[], crls: readonly string[]): Promise<string> {
     return openssl(
       `verify -crl_check_all -CAfile root ${chain.length > 0 ? '-untrusted chain ' : ''}-CRLfile crls leaf`,
       {

@@ -1,12 +1,15 @@
-/** The plan and the writes of a CA against real servers, in this process: that is fast enough to kill a run after each write. */
+/**
+ * The plan and the writes of a CA against real servers, in this process: that is fast enough to kill a run after each
+ * write.
+ */
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { RecoveredItems } from '../../src/api/recovered-items.ts';
 import type { OpenedBackup, Values } from '../../src/archive/opened-backup.ts';
 import { Failure } from '../../src/base/failure.ts';
-import { listItems, mountIn, itemSourceOf } from '../../src/executor/inspect/items.ts';
+import { itemSourceOf, listItems, mountIn } from '../../src/executor/inspect/items.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { readBackup } from '../../src/reader/read-backup.ts';
-import { planItems, type KnownItem } from '../../src/recovery/items/plan.ts';
+import { type KnownItem, planItems } from '../../src/recovery/items/plan.ts';
 import { writeItems } from '../../src/recovery/items/write.ts';
 import type { Place } from '../../src/recovery/kinds/kind.ts';
 import { readPermissions } from '../../src/recovery/live/permissions.ts';
@@ -14,7 +17,7 @@ import type { LiveServer } from '../../src/recovery/live/server.ts';
 import { OracleServer } from '../reader/oracle-server.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
-import { PkiEngine, type Filled } from './pki-engine.ts';
+import { type Filled, PkiEngine } from './pki-engine.ts';
 import { helpersFor } from './programs.ts';
 
 const servers = {
@@ -22,7 +25,9 @@ const servers = {
   vault: shared(() => OracleServer.start({ program: 'vault', seal: 'shamir' })),
 };
 
-/** The items of an engine in a snapshot, and their listed fields by path. The server itself stands in for the sandbox. */
+/**
+ * The items of an engine in a snapshot, and their listed fields by path. The server itself stands in for the sandbox.
+ */
 async function readItems(server: OracleServer, { path }: PkiEngine) {
   const { backup: read } = await readBackup(await server.snapshot(), {
     kind: 'folder',
@@ -153,9 +158,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       const again = await into(engine, backup.items, { overwrite: true });
       expect(Object.values(again.states).sort()).toEqual(['changed', 'kept', 'kept', 'kept']);
 
-      expect(await engine.request('GET', 'config/urls')).toEqual(
-        await original.request('GET', 'config/urls'),
-      );
+      expect(await engine.request('GET', 'config/urls')).toEqual(await original.request('GET', 'config/urls'));
       expect(await defaultOf(engine)).toEqual({
         default: fresh.issuer_id,
         default_follows_latest_issuer: true,
@@ -179,9 +182,9 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
           ? [expect.stringContaining('not_after_bound'), expect.stringContaining('cel/roles/never')]
           : [expect.stringContaining('serial_number_source')],
       );
-      expect(
-        await engine.verify(await engine.issue('inter'), [made.root, made.inter], ['root', 'inter']),
-      ).toContain('leaf: OK');
+      expect(await engine.verify(await engine.issue('inter'), [made.root, made.inter], ['root', 'inter'])).toContain(
+        'leaf: OK',
+      );
       expect(await engine.verify(made.revoked, [made.root], ['root'])).toContain('certificate revoked');
     });
 
@@ -314,9 +317,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       const engine = await newEngine();
       await engine.write('config/crl', { disable: true });
 
-      expect((await into(engine, items)).failures).toEqual([
-        expect.stringContaining('has disabled its CRLs'),
-      ]);
+      expect((await into(engine, items)).failures).toEqual([expect.stringContaining('has disabled its CRLs')]);
       expect((await into(engine, items, { overwrite: true })).failures).toEqual([]);
       expect((await engine.readCrl('root')).serials).toHaveLength(30);
     });

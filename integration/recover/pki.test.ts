@@ -3,14 +3,14 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { ItemsReport } from '../../src/recovery/items/outcome.ts';
-import { runExecutor, startExecutor, type Run, type RunOptions } from '../executor/program.ts';
+import { type Run, runExecutor, type RunOptions, startExecutor } from '../executor/program.ts';
 import { OracleServer } from '../reader/oracle-server.ts';
 import { ExecutorContainer } from '../sandbox/executor-container.ts';
 import { Folder } from '../servers/folder.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { PkiEngine, type Filled } from './pki-engine.ts';
+import { type Filled, PkiEngine } from './pki-engine.ts';
 import { backUp, ends, helpersFor } from './programs.ts';
 
 const folder = shared(() => Folder.start());
@@ -68,9 +68,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     expect(await engine.verify(fresh, [root], ['root'])).toContain('leaf: OK');
     expect(await engine.verify(valid, [root], ['root'])).toContain('leaf: OK');
     expect(await engine.verify(revoked, [root], ['root'])).toContain('certificate revoked');
-    expect(await engine.verify(revokedBelow, [root, inter], ['root', 'inter'])).toContain(
-      'certificate revoked',
-    );
+    expect(await engine.verify(revokedBelow, [root, inter], ['root', 'inter'])).toContain('certificate revoked');
     expect(await engine.view()).toEqual(view);
   }
 
@@ -93,9 +91,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
 
     expect(await runWithSandbox(`recover ${path} --recursive --yes`)).toEqual({
       exitCode: 0,
-      output: expect.stringMatching(
-        / 4 revocations, .* written\n[^]*revoked after the backup are valid again/,
-      ),
+      output: expect.stringMatching(/ 4 revocations, .* written\n[^]*revoked after the backup are valid again/),
     });
     await expectCaBack();
     expect((await engine.readCrl('root')).number).toBeGreaterThan(number);
@@ -117,9 +113,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
 
   test('without a sandbox all but the roles come back, and a role can follow alone', async () => {
     await disable();
-    const { exitCode, stdout } = await run(
-      `recover ${path} --recursive --yes --backup=${first} --output=json`,
-    );
+    const { exitCode, stdout } = await run(`recover ${path} --recursive --yes --backup=${first} --output=json`);
 
     // ACME names a role.
     expect(exitCode).toBe(15);
@@ -140,9 +134,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     const { issuer_id: id } = await engine.root('next');
     await engine.write('config/issuers', { default: id, default_follows_latest_issuer: true });
 
-    expect(
-      await runWithSandbox(`recover ${path} --recursive --overwrite --yes --sandbox --backup=${first}`),
-    ).toEqual({
+    expect(await runWithSandbox(`recover ${path} --recursive --overwrite --yes --sandbox --backup=${first}`)).toEqual({
       exitCode: 0,
       output: expect.stringContaining('The engine has another default issuer now, and keeps it.'),
     });

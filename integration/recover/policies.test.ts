@@ -32,8 +32,7 @@ describe.each([
       bao operator raft snapshot save ${snapshot()}`);
     return started;
   });
-  const recover = (...args: string[]) =>
-    server().execute('recover', ...args, `--backup=${snapshot()}`, keys());
+  const recover = (...args: string[]) => server().execute('recover', ...args, `--backup=${snapshot()}`, keys());
   const textOf = (name: string, flags = '') =>
     server().shell(`bao read ${flags} -field=policy sys/policies/acl/${name}`);
 
@@ -72,7 +71,8 @@ describe.each([
   test('a token that may write only some policies gets those, and a second run the rest', async () => {
     await writeFile(
       at('some'),
-      'path "sys/policies/acl/*" { capabilities = ["read"] }\npath "sys/policies/acl/ci" { capabilities = ["read", "create", "update"] }',
+      'path "sys/policies/acl/*" { capabilities = ["read"] }\n' +
+        'path "sys/policies/acl/ci" { capabilities = ["read", "create", "update"] }',
     );
     const token = await server().shell(`
       for name in ci ops team/web; do bao policy delete $name; done >/dev/null
@@ -101,9 +101,7 @@ describe.each([
         { kind: 'password policy', path: 'sys/policies/password/pin', state: 'missing', written: true },
       ]),
     });
-    expect(await server().shell('bao read -field=password sys/policies/password/pin/generate')).toMatch(
-      /^\d{6}$/,
-    );
+    expect(await server().shell('bao read -field=password sys/policies/password/pin/generate')).toMatch(/^\d{6}$/);
   });
 
   test('--file has the body that writes a policy, also from a sandbox', async () => {
@@ -139,9 +137,7 @@ describe.each([
         exitCode: 0,
       });
       expect(await textOf('app', '-namespace=team')).toBe(APP);
-      expect(await server().shell('bao read -namespace=team -field=cas_required sys/policies/acl/app')).toBe(
-        'true',
-      );
+      expect(await server().shell('bao read -namespace=team -field=cas_required sys/policies/acl/app')).toBe('true');
     });
   }
 });

@@ -1,11 +1,11 @@
 /** The real executor and the plugin's code, on one server with a Shamir seal. */
 import { expect } from '@jest/globals';
 import type { ClusterBackups } from '../../src/kubectl/commands/recover-search.ts';
-import { runExecutor, type Run } from '../executor/program.ts';
+import { type Run, runExecutor } from '../executor/program.ts';
 import type { OracleServer } from '../reader/oracle-server.ts';
 import type { Folder } from '../servers/folder.ts';
 import { until } from '../servers/until.ts';
-import { runPlugin, type PluginResult, type PluginRun } from './plugin.ts';
+import { type PluginResult, type PluginRun, runPlugin } from './plugin.ts';
 
 /** Matches a run by its exit code and its output. */
 export const ends = (exit: number, pattern: RegExp | string): Record<string, unknown> => ({

@@ -1,21 +1,21 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { namespaceIn } from '../../src/recovery/kv-path.ts';
-import { messageOf, sentence, type Failure } from '../../src/base/failure.ts';
+import type { BackupManifest } from '../../src/archive/manifest.ts';
+import type { OpenedBackup } from '../../src/archive/opened-backup.ts';
+import { type Failure, messageOf, sentence } from '../../src/base/failure.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
 import type { CommandInput } from '../../src/executor/cli/command.ts';
 import { runRecover } from '../../src/executor/cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../../src/executor/inspect/compare.ts';
-import type { OpenedBackup } from '../../src/archive/opened-backup.ts';
 import { sandboxBackup } from '../../src/executor/inspect/sandbox-backup.ts';
 import { searchSecret } from '../../src/executor/operations/recover/recover.ts';
 import { recoverInto } from '../../src/kubectl/commands/recover-into.ts';
 import type { RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
-import type { BackupManifest } from '../../src/archive/manifest.ts';
-import { targetEnv } from '../executor/program.ts';
+import { namespaceIn } from '../../src/recovery/kv-path.ts';
 import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
+import { targetEnv } from '../executor/program.ts';
 import { ExecutorContainer } from '../sandbox/executor-container.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
@@ -114,7 +114,9 @@ let liveNode: OpenBaoNode;
 let sandbox: ExecutorContainer;
 let harness: ExecutorHarness;
 let admin: string;
-/** A server into which the backup was restored. It serves all cases, where each run of the executor would start its own. */
+/**
+ * A server into which the backup was restored. It serves all cases, where each run of the executor would start its own.
+ */
 let restored: OpenedBackup;
 const stored = new Map<Case, string>();
 
@@ -124,11 +126,7 @@ function urlOf({ namespace, mount, name }: Omit<Case, 'json'>, section = 'data/'
 }
 
 async function put(one: Case, json: string): Promise<void> {
-  const { status, body } = await live.request(
-    'POST',
-    urlOf(one),
-    one.mount === 'v2/' ? `{"data":${json}}` : json,
-  );
+  const { status, body } = await live.request('POST', urlOf(one), one.mount === 'v2/' ? `{"data":${json}}` : json);
   if (status >= 300) throw new Error(`${JSON.stringify(one)}: ${status} ${body.toString()}`);
 }
 
@@ -177,8 +175,7 @@ async function fill(): Promise<void> {
 beforeAll(async () => {
   // Both stand in for a sandbox.
   const config = { raw_storage_endpoint: true };
-  const start = async (): Promise<OpenBaoServer> =>
-    resources.use(await OpenBaoServer.start({ sealKey, config }));
+  const start = async (): Promise<OpenBaoServer> => resources.use(await OpenBaoServer.start({ sealKey, config }));
   let fresh: OpenBaoServer;
   [live, fresh, sandbox] = await Promise.all([
     start(),
@@ -198,17 +195,10 @@ beforeAll(async () => {
   restored = sandboxBackup({ node: connect(fresh), token: admin, signal }, { clusterId, time: new Date() });
 });
 
-function executor(
-  argument: string,
-  options: CommandInput['options'],
-  env = {},
-): ReturnType<typeof runRecover> {
+function executor(argument: string, options: CommandInput['options'], env = {}): ReturnType<typeof runRecover> {
   const backups = [{ manifest: { key: 'the-backup', started: new Date() } as BackupManifest, skipped: [] }];
   return runRecover({ argument, options, env } as CommandInput, (path) =>
-    searchSecret(
-      { backups, withBackup: (_manifest, _scope, read) => read(restored), log: () => undefined },
-      path,
-    ),
+    searchSecret({ backups, withBackup: (_manifest, _scope, read) => read(restored), log: () => undefined }, path),
   );
 }
 
@@ -229,17 +219,13 @@ async function plugin(
     { path, yes: true, ...options },
     { process, signal, log: (line) => lines.push(String(line)) },
   ).catch((error: unknown) =>
-    lines.push(
-      sentence({ code: (error as Failure).code, hint: (error as Failure).hint, message: messageOf(error) }),
-    ),
+    lines.push(sentence({ code: (error as Failure).code, hint: (error as Failure).hint, message: messageOf(error) })),
   );
   return lines.join('\n');
 }
 
 async function tokenWith(namespace: string, name: string, paths: Record<string, string[]>): Promise<string> {
-  const path = Object.fromEntries(
-    Object.entries(paths).map(([glob, capabilities]) => [glob, { capabilities }]),
-  );
+  const path = Object.fromEntries(Object.entries(paths).map(([glob, capabilities]) => [glob, { capabilities }]));
   await live.write(`${namespace}sys/policies/acl/${name}`, { policy: JSON.stringify({ path }) });
   // A child token would inherit the admin's entity, which other namespaces do not know.
   const options = { policies: [name], no_parent: true };
@@ -273,8 +259,7 @@ test(`REC-1: both programs return the bytes that the server had, for any name (O
   for (const one of CASES) await put(one, '{"overwritten":true}');
   for (const [index, one] of CASES.entries()) {
     const { namespace, mount, name } = one;
-    const [path, env] =
-      index % 2 === 0 ? [mount + name, { BAO_NAMESPACE: namespace }] : [namespace + mount + name, {}];
+    const [path, env] = index % 2 === 0 ? [mount + name, { BAO_NAMESPACE: namespace }] : [namespace + mount + name, {}];
     const file = join(folder().address, `${index}.json`);
     await executor(path, { file }, env);
     await put(one, await readFile(file, 'utf8'));
@@ -290,30 +275,23 @@ test(`REC-1: both programs return the bytes that the server had, for any name (O
 test.each([
   ['the root namespace', '', 'team/'],
   ['its own namespace', 'team/', ''],
-])(
-  'REC-1: a narrow token of %s recovers its secrets, and learns nothing of others',
-  async (_what, home, prefix) => {
-    const token = await tokenWith(home, 'narrow', {
-      [`${prefix}v2/data/app/*`]: ['create', 'read', 'update'],
-    });
-    const run = (path: string): Promise<string> => plugin(path, { token, env: { BAO_NAMESPACE: 'team' } });
-    await live.request('DELETE', 'team/v2/data/app/soft');
-    expect(await run('v2/app/soft')).toMatch(/deleted after version \d[^]*version 1 is back/);
-    await live.request('DELETE', 'team/v2/metadata/app/poor');
-    expect(await run('v2/app/poor')).toMatch(
-      /metadata \(max_versions.*is not restored[^]*is back as version 1/,
-    );
+])('REC-1: a narrow token of %s recovers its secrets, and learns nothing of others', async (_what, home, prefix) => {
+  const token = await tokenWith(home, 'narrow', {
+    [`${prefix}v2/data/app/*`]: ['create', 'read', 'update'],
+  });
+  const run = (path: string): Promise<string> => plugin(path, { token, env: { BAO_NAMESPACE: 'team' } });
+  await live.request('DELETE', 'team/v2/data/app/soft');
+  expect(await run('v2/app/soft')).toMatch(/deleted after version \d[^]*version 1 is back/);
+  await live.request('DELETE', 'team/v2/metadata/app/poor');
+  expect(await run('v2/app/poor')).toMatch(/metadata \(max_versions.*is not restored[^]*is back as version 1/);
 
-    for (const path of ['v2/hr/layoffs', 'v2/hr/absent', 'v2/hr', 'v2']) {
-      expect(await run(path)).toMatch(
-        new RegExp(`^team/${path}: your token may not read it [^\\n]*\\["read"\\] }$`),
-      );
-    }
-    expect(await run('v2/app/../hr/layoffs')).toContain('must not have the segment');
-    expect(await run('v2/app/sub')).toMatch(/^team\/v2\/app\/sub: is not a secret/);
-    expect(await plugin('team/v2/hr')).toContain('Name one of its secrets: layoffs.');
-  },
-);
+  for (const path of ['v2/hr/layoffs', 'v2/hr/absent', 'v2/hr', 'v2']) {
+    expect(await run(path)).toMatch(new RegExp(`^team/${path}: your token may not read it [^\\n]*\\["read"\\] }$`));
+  }
+  expect(await run('v2/app/../hr/layoffs')).toContain('must not have the segment');
+  expect(await run('v2/app/sub')).toMatch(/^team\/v2\/app\/sub: is not a secret/);
+  expect(await plugin('team/v2/hr')).toContain('Name one of its secrets: layoffs.');
+});
 
 test('REC-1: the right to read a name does not extend to that name with a space after it', async () => {
   const token = await tokenWith('', 'exact', { 'v1/y': ['read'] });
@@ -330,9 +308,7 @@ test('a secret that has the values of the backup is not written, and a later del
   expect(await live.read(path)).toEqual(before);
   await live.write(path, { data: { later: true } });
   await live.request('DELETE', path);
-  expect(await plugin('team/v2/app/soft')).toMatch(
-    /bao kv undelete -namespace=team -versions=\d+ v2\/app\/soft/,
-  );
+  expect(await plugin('team/v2/app/soft')).toMatch(/bao kv undelete -namespace=team -versions=\d+ v2\/app\/soft/);
 });
 
 test('metadata comes back with a secret that lost it, and other metadata stays', async () => {
@@ -360,10 +336,7 @@ test('a second run adds the metadata that a narrow token had to leave out', asyn
 
 test('REC-1: after an upgrade of the engine, the token is checked for the path that the secret has now', async () => {
   await live.write('sys/mounts/old/tune', { options: { version: '2' } });
-  await until(
-    'the engine is upgraded',
-    async () => (await live.request('GET', 'old/data/app/db')).status === 200,
-  );
+  await until('the engine is upgraded', async () => (await live.request('GET', 'old/data/app/db')).status === 200);
   const file = join(folder().address, 'upgraded.json');
   const wide = await tokenWith('', 'wide', {
     'old/*': ['read', 'list'],
@@ -404,10 +377,7 @@ test('a secrets engine that was moved is named', async () => {
 
 async function writeSealFile(): Promise<string> {
   const path = join(folder().address, 'seal.json');
-  await writeFile(
-    path,
-    JSON.stringify({ seal: [{ static: { current_key_id: 'test-key', current_key: sealKey } }] }),
-  );
+  await writeFile(path, JSON.stringify({ seal: [{ static: { current_key_id: 'test-key', current_key: sealKey } }] }));
   return path;
 }
 
@@ -434,10 +404,7 @@ test('with BAO_NAMESPACE, the executor reads what bao reads, and its printed com
     BAO_NAMESPACE: 'team',
   };
   expect(await sandbox.run(['sh', '-c', `PATH=/openbao; ${command}`], env)).toMatchObject({ exitCode: 0 });
-  expect([await rawValues(ofRoot), await rawValues(ofTeam)]).toEqual([
-    '{"overwritten":true}',
-    stored.get(ofTeam),
-  ]);
+  expect([await rawValues(ofRoot), await rawValues(ofTeam)]).toEqual(['{"overwritten":true}', stored.get(ofTeam)]);
 });
 
 test('RECOVER-2: the executor enables a disabled engine again, and finds more in a pre-restore backup, with real sandboxes', async () => {

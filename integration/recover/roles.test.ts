@@ -15,7 +15,7 @@ import { serviceAccount, tokenIssuer } from '../servers/identities.ts';
 import { shared } from '../servers/shared.ts';
 import { serveTokenReviews } from '../servers/token-review.ts';
 import { until } from '../servers/until.ts';
-import { runPlugin, type PluginRun } from './plugin.ts';
+import { type PluginRun, runPlugin } from './plugin.ts';
 import { backUp, ends, helpersFor } from './programs.ts';
 
 const folder = shared(() => Folder.start());
@@ -145,8 +145,7 @@ describe.each([
     return new Map(paths.map((path, index) => [path, texts[index] ?? '']));
   }
   const recover = (...args: string[]) => server().execute('recover', ...args, ...store(), keys());
-  const roleId = (name: string) =>
-    server().shell(`bao read -field=role_id auth/approle/role/${name}/role-id`);
+  const roleId = (name: string) => server().shell(`bao read -field=role_id auth/approle/role/${name}/role-id`);
   const oldRoleId = (name = 'web'): string =>
     /"role_id": "(.*)"/.exec(before.get(`approle/role/${name}`) ?? '')?.[1] ?? '';
   const logIn = (method: string, ...fields: string[]) =>
@@ -160,15 +159,12 @@ describe.each([
 
   test('ROLE-1: deleted roles read as before, a login with each works, and later writes stay', async () => {
     await server().shell(
-      [...Object.keys(ROLES).map((path) => `bao delete auth/${path}`), 'bao write secret/later value=1'].join(
-        '\n',
-      ),
+      [...Object.keys(ROLES).map((path) => `bao delete auth/${path}`), 'bao write secret/later value=1'].join('\n'),
     );
     expect(await compareWithNow()).toMatch(/- auth\/approle\/role\/web[^]*- auth\/jwt\/role\/web/);
 
     for (const method of METHODS) {
-      const limit =
-        method === 'approle' ? 'Secret IDs do not come back' : 'The configuration of the auth method';
+      const limit = method === 'approle' ? 'Secret IDs do not come back' : 'The configuration of the auth method';
       expect(await recover(`auth/${method}/`, '--recursive', '--yes')).toEqual({
         exitCode: 0,
         output: expect.stringContaining(limit),
@@ -179,9 +175,7 @@ describe.each([
     expect(await compareWithNow()).not.toContain('/role/');
     expect(await server().shell('bao read -field=value secret/later')).toBe('1');
     const jwt = await tokenIssuer().sign(serviceAccount('shop', 'web', 'bao'));
-    const secretId = await server().shell(
-      'bao write -force -field=secret_id auth/approle/role/web/secret-id',
-    );
+    const secretId = await server().shell('bao write -force -field=secret_id auth/approle/role/web/secret-id');
     expect([
       await logIn('approle', `role_id=${oldRoleId()}`, `secret_id=${secretId}`),
       await logIn('jwt', 'role=web', `jwt=${jwt}`),
@@ -202,9 +196,7 @@ describe.each([
         write('jwt/role/bare', { ...fullest('jwt'), ...ROLES['oidc/role/people'], role_type: 'oidc' }),
       ].join('\n'),
     );
-    const secretId = await server().shell(
-      'bao write -force -field=secret_id auth/approle/role/bare/secret-id',
-    );
+    const secretId = await server().shell('bao write -force -field=secret_id auth/approle/role/bare/secret-id');
 
     const { exitCode, output } = await recover('auth/approle/role/BARE', '--yes');
     expect(output).toMatch(/role_id: differs \(not shown\)[^]*token_ttl: 1200 now, 0 in the backup/);
@@ -216,13 +208,10 @@ describe.each([
         exitCode: 0,
       });
     // A list or map that was reset is empty, where it was null.
-    const plain = (texts: Map<string, string>): string =>
-      [...texts.values()].join().replace(/\[\]|\{\}/g, 'null');
+    const plain = (texts: Map<string, string>): string => [...texts.values()].join().replace(/\[\]|\{\}/g, 'null');
     expect(plain(await readAll(server(), Object.keys(ROLES)))).toBe(plain(before));
     expect(await compareWithNow()).not.toContain('/role/');
-    expect(await logIn('approle', `role_id=${await roleId('bare')}`, `secret_id=${secretId}`)).toContain(
-      'default',
-    );
+    expect(await logIn('approle', `role_id=${await roleId('bare')}`, `secret_id=${secretId}`)).toContain('default');
   });
 
   test('beside its original, a role gets a role ID of its own', async () => {
@@ -256,9 +245,7 @@ describe.each([
 
   test('--file has a body that bao write takes', async () => {
     expect(await recover('auth/approle/role/web', `--file=${at('web.json')}`)).toMatchObject({ exitCode: 0 });
-    await server().shell(
-      `bao delete auth/approle/role/copy; bao write auth/approle/role/web @${at('web.json')}`,
-    );
+    await server().shell(`bao delete auth/approle/role/copy; bao write auth/approle/role/web @${at('web.json')}`);
     expect(JSON.parse(await readFile(at('web.json'), 'utf8'))).toMatchObject({ role_id: oldRoleId() });
     expect(await compareWithNow()).not.toContain('role/web');
   });
@@ -294,9 +281,9 @@ describe.each([
         expect(await recover(path, '--recursive', '--yes')).toMatchObject({ exitCode: 0 });
       expect(await server().shell('bao read -namespace=team -field=value secret/db')).toBe('kept');
       expect(await recover('team/auth/approle/role/web', '--yes')).toMatchObject({ exitCode: 0 });
-      expect(
-        await server().shell('bao read -namespace=team -field=role_id auth/approle/role/web/role-id'),
-      ).toBe('of-team');
+      expect(await server().shell('bao read -namespace=team -field=role_id auth/approle/role/web/role-id')).toBe(
+        'of-team',
+      );
     });
   }
 

@@ -7,7 +7,10 @@ import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 
-/** OpenBao with a static seal, Vault with a transit seal at that OpenBao, and a machine that can open the backups of both. */
+/**
+ * OpenBao with a static seal, Vault with a transit seal at that OpenBao, and a machine that can open the backups of
+ * both.
+ */
 export interface SealedServers {
   readonly folder: () => Folder;
   readonly machine: () => ExecutorContainer;

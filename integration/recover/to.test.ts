@@ -153,9 +153,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       ['bad/', 'auth/new', 'a path of OpenBao itself'],
       ['bad/', 'deep', 'another secrets engine is in its place: deep/below/'],
     ] as const) {
-      expect(await plugin(path, { recursive: path.endsWith('/'), to, beforeRequest })).toEqual(
-        ends(2, message),
-      );
+      expect(await plugin(path, { recursive: path.endsWith('/'), to, beforeRequest })).toEqual(ends(2, message));
     }
     expect(writes).toEqual([]);
     expect(await plugin('bad/app', { recursive: true, to: 'bad/app/new' })).toMatchObject({ exit: 0 });
@@ -226,12 +224,7 @@ describe('with namespaces', () => {
       const options = { token, namespace, recursive: true, to: `${prefix}kv/${name}` };
       expect(await plugin(`${prefix}kv/app`, options)).toMatchObject({ exit: 0 });
     }
-    for (const path of [
-      'b/kv/data/db',
-      'b/new/data/app/db',
-      'a/kv/data/relative/db',
-      'a/kv/data/absolute/db',
-    ])
+    for (const path of ['b/kv/data/db', 'b/new/data/app/db', 'a/kv/data/relative/db', 'a/kv/data/absolute/db'])
       expect(await valueAt(`team/${path}`)).toBe('of a');
 
     await remove('team/sys/namespaces/a');

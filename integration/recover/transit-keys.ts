@@ -1,12 +1,5 @@
 /** Transit keys of every type on a real server, and what was made with them. */
-import {
-  constants,
-  createCipheriv,
-  generateKeyPairSync,
-  publicEncrypt,
-  randomBytes,
-  sign,
-} from 'node:crypto';
+import { constants, createCipheriv, generateKeyPairSync, publicEncrypt, randomBytes, sign } from 'node:crypto';
 import { expect } from '@jest/globals';
 import type { OracleServer } from '../reader/oracle-server.ts';
 
@@ -99,8 +92,7 @@ export class TransitEngine {
     this.made.get('trimmed')?.shift();
     await this.#importSecret('imported');
     await this.#importPublic('public');
-    for (const name of ['imported', 'public'])
-      await this.write(`keys/${name}/config`, { deletion_allowed: true });
+    for (const name of ['imported', 'public']) await this.write(`keys/${name}/config`, { deletion_allowed: true });
   }
 
   /** Encrypts, signs and makes an HMAC with the latest version, as far as the type can. */
@@ -135,11 +127,7 @@ export class TransitEngine {
     const ephemeral = randomBytes(32);
     const oaep = { key: wrapping.public_key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' };
     const cipher = createCipheriv('id-aes256-wrap-pad', ephemeral, Buffer.from('a65959a6', 'hex'));
-    const wrapped = Buffer.concat([
-      publicEncrypt(oaep, ephemeral),
-      cipher.update(randomBytes(32)),
-      cipher.final(),
-    ]);
+    const wrapped = Buffer.concat([publicEncrypt(oaep, ephemeral), cipher.update(randomBytes(32)), cipher.final()]);
     await this.write(`keys/${name}/import`, { ciphertext: wrapped.toString('base64'), allow_rotation: true });
     await this.use(name);
   }

@@ -154,9 +154,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
 
     test('TRANSIT-1: go into no file, and into the other product only with --other-cluster', async () => {
       const file = join(folder().address, 'key.json');
-      expect(await backups.run(`recover transit/keys/open --file=${file}`)).toMatchObject(
-        ends(2, /has private keys/),
-      );
+      expect(await backups.run(`recover transit/keys/open --file=${file}`)).toMatchObject(ends(2, /has private keys/));
       const other = servers[program === 'bao' ? 'vault' : 'bao']();
       const line = `transit/ --to=moved/ --backup=${first}`;
       expect(await backups.run(`recover ${line} --recursive --yes`, loginTo(other))).toMatchObject(
@@ -191,8 +189,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       };
       await engine.delete('app');
       const made = await engine.write<{ ciphertext: string }>('encrypt/app', { plaintext: 'bmV3' });
-      if (isDeepStrictEqual((await engine.read('app'))?.keys, state.before?.keys))
-        return { ...state, ...made };
+      if (isDeepStrictEqual((await engine.read('app'))?.keys, state.before?.keys)) return { ...state, ...made };
       await engine.write('keys/app/config', { deletion_allowed: true });
       await engine.delete('app');
       engine.made.clear();
@@ -272,9 +269,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       'drift/config/keys': matching(/^changed disable_upsert/),
       many: 'same',
       rotated: 'same',
-      raised: matching(
-        /^same .* version 1 .*bao write drift\/keys\/raised\/config min_decryption_version=1$/,
-      ),
+      raised: matching(/^same .* version 1 .*bao write drift\/keys\/raised\/config min_decryption_version=1$/),
       beyond: matching(/^taken .* no usable version .* versions 1 to 2 .*min_decryption_version=1$/),
       trimmed: 'taken The live key lacks version 1 of the backup.',
       behind: 'taken The live key lacks version 3 of the backup.',

@@ -3,15 +3,14 @@ import http from 'node:http';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import packageJson from '../../package.json' with { type: 'json' };
 import { IMAGES, NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
+import packageJson from '../../package.json' with { type: 'json' };
 import { appImages } from '../../scripts/app-images.ts';
 import type { PromiseState } from '../../scripts/conformance/judge.ts';
 import { readPromises } from '../../scripts/conformance/promises.ts';
 import { asJson } from '../../scripts/conformance/show.ts';
 import { buildCandidate, publish } from '../../scripts/release.ts';
 import { archiveName } from '../../scripts/release/archives.ts';
-import { CandidateRun } from '../../scripts/release/candidate-run.ts';
 import {
   CANDIDATE_FILE,
   chartFile,
@@ -19,8 +18,9 @@ import {
   readCandidate,
   writeCandidate,
 } from '../../scripts/release/candidate.ts';
+import { CandidateRun } from '../../scripts/release/candidate-run.ts';
 import type { Checkout } from '../../scripts/release/checkout.ts';
-import { requireVerdict, VERDICT_FILE, type Tested } from '../../scripts/release/gate.ts';
+import { requireVerdict, type Tested, VERDICT_FILE } from '../../scripts/release/gate.ts';
 import { KREW_FILE } from '../../scripts/release/krew.ts';
 import { JOURNAL_FILE } from '../../scripts/release/resume.ts';
 import { isPublished } from '../../scripts/release/stand-ins.ts';
@@ -97,18 +97,15 @@ async function copyCandidate(): Promise<Folder> {
   return copy;
 }
 
-test.each(['openbao-operator', 'backup-executor'])(
-  '%s is published as a multi-platform image',
-  async (target) => {
-    const name = `${published().registry}/${target}:v${version}`;
-    expect(JSON.parse(await crane('manifest', name))).toMatchObject({
-      mediaType: 'application/vnd.oci.image.index.v1+json',
-      manifests: [{ platform: { architecture: 'amd64' } }, { platform: { architecture: 'arm64' } }],
-    });
-    const arm64 = JSON.parse(await crane('config', '--platform=linux/arm64', name)) as object;
-    expect(arm64).toMatchObject({ architecture: 'arm64', config: { User: '65532:65532' } });
-  },
-);
+test.each(['openbao-operator', 'backup-executor'])('%s is published as a multi-platform image', async (target) => {
+  const name = `${published().registry}/${target}:v${version}`;
+  expect(JSON.parse(await crane('manifest', name))).toMatchObject({
+    mediaType: 'application/vnd.oci.image.index.v1+json',
+    manifests: [{ platform: { architecture: 'amd64' } }, { platform: { architecture: 'arm64' } }],
+  });
+  const arm64 = JSON.parse(await crane('config', '--platform=linux/arm64', name)) as object;
+  expect(arm64).toMatchObject({ architecture: 'arm64', config: { User: '65532:65532' } });
+});
 
 test('a run that could not give a verdict is refused before it starts, and the last verdict stays', async () => {
   await using copy = await copyCandidate();
@@ -123,8 +120,7 @@ test('results are kept only while the candidate, OpenBao and the working tree st
   await using copy = await copyCandidate();
   const passed = { file: 'a.test.ts', seconds: 1, results: [], isRetry: false };
   const start = async (tree: string, openbao?: () => string) => {
-    const { journal = '', changed } =
-      (await (await beginRun(copy.address, undefined, openbao))?.start(tree)) ?? {};
+    const { journal = '', changed } = (await (await beginRun(copy.address, undefined, openbao))?.start(tree)) ?? {};
     const kept = (await readTries(journal)).length;
     addTry(journal, passed);
     return { kept, changed };
@@ -152,9 +148,7 @@ test('a run during which OpenBao is replaced gets no verdict, and keeps no resul
   await conformance?.start('tree');
   id = 'sha256:2';
   await expect(conformance?.end('{}')).rejects.toThrow('an image of OpenBao changed');
-  expect((await readdir(copy.address)).filter((file) => [VERDICT_FILE, JOURNAL_FILE].includes(file))).toEqual(
-    [],
-  );
+  expect((await readdir(copy.address)).filter((file) => [VERDICT_FILE, JOURNAL_FILE].includes(file))).toEqual([]);
 });
 
 test('an image counts as published only while its registry has that very image', async () => {
@@ -185,9 +179,7 @@ test('a registry that refuses one image gets no chart, and the same command fini
   await using front = await LocalServer.start((request, response) => {
     const { method, url = '', headers } = request;
     if (isRefusing && method === 'PUT' && url.includes('/backup-executor/manifests/')) {
-      response
-        .writeHead(403)
-        .end(JSON.stringify({ errors: [{ code: 'DENIED', message: 'quota exceeded' }] }));
+      response.writeHead(403).end(JSON.stringify({ errors: [{ code: 'DENIED', message: 'quota exceeded' }] }));
       return;
     }
     const forwarded = http.request(`http://${host}${url}`, { method, headers }, (answer) => {
@@ -352,20 +344,15 @@ test('what is published is not published again, and a registry has to be one', a
   for (const each of [candidate, folder]) {
     await expect(publish(each, registry, CHECKOUT)).rejects.toThrow('is published already');
   }
-  await expect(publish(folder, 'https://localhost', CHECKOUT)).rejects.toThrow(
-    'REGISTRY is https://localhost',
-  );
+  await expect(publish(folder, 'https://localhost', CHECKOUT)).rejects.toThrow('REGISTRY is https://localhost');
 });
 
-test.each(Object.entries(CANDIDATE_IMAGES))(
-  'the published %s is the image that was tested',
-  async (target, image) => {
-    const tested = await run('docker', ['image', 'inspect', '--format={{json .RootFS.Layers}}', image]);
-    const platform = `--platform=linux/${NATIVE_ARCHITECTURE}`;
-    const config = await crane('config', platform, `${published().registry}/${target}:v${version}`);
-    expect(JSON.parse(config)).toMatchObject({ rootfs: { diff_ids: JSON.parse(tested) as string[] } });
-  },
-);
+test.each(Object.entries(CANDIDATE_IMAGES))('the published %s is the image that was tested', async (target, image) => {
+  const tested = await run('docker', ['image', 'inspect', '--format={{json .RootFS.Layers}}', image]);
+  const platform = `--platform=linux/${NATIVE_ARCHITECTURE}`;
+  const config = await crane('config', platform, `${published().registry}/${target}:v${version}`);
+  expect(JSON.parse(config)).toMatchObject({ rootfs: { diff_ids: JSON.parse(tested) as string[] } });
+});
 
 test('the published chart differs from the tested one only in its images', async () => {
   const linesOf = async (folder: string): Promise<string[]> =>
@@ -421,7 +408,5 @@ test('a tree that changes while the tests run gets no verdict', async () => {
 
 test('nothing is published while the registry cannot report what it has', async () => {
   await using copy = await copyCandidate();
-  await expect(publish(copy.address, 'localhost:1/example', CHECKOUT)).rejects.toThrow(
-    'did not report whether',
-  );
+  await expect(publish(copy.address, 'localhost:1/example', CHECKOUT)).rejects.toThrow('did not report whether');
 });

@@ -1,7 +1,7 @@
-import { send, type HttpRequest } from '../servers/http.ts';
 import { parseJson } from '../../src/base/json.ts';
+import { type Responses, withoutIds } from '../../src/openbao/testing/recordings.ts';
 import type { CannedResponse } from '../../src/openbao/testing/replay-server.ts';
-import { withoutIds, type Responses } from '../../src/openbao/testing/recordings.ts';
+import { type HttpRequest, send } from '../servers/http.ts';
 
 /** The options of a request, besides method and path. */
 export interface RecordedRequest {
@@ -10,10 +10,7 @@ export interface RecordedRequest {
 }
 
 /** Sends requests such as `GET sys/leader` to a server in order, and returns the responses. */
-export async function ask(
-  address: string,
-  questions: Readonly<Record<string, RecordedRequest>>,
-): Promise<Responses> {
+export async function ask(address: string, questions: Readonly<Record<string, RecordedRequest>>): Promise<Responses> {
   const responses: Record<string, CannedResponse> = {};
   for (const [request, question] of Object.entries(questions)) {
     const [method = '', path = ''] = request.split(' ');

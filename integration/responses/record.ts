@@ -1,16 +1,16 @@
 /**
- * Records the responses of an OpenBao version: `make responses OPENBAO_IMAGE=openbao/openbao:2.6.2`. Unit tests replay them to the parsers in
- * `src`, to cover versions that they do not run.
+ * Records the responses of an OpenBao version: `make responses OPENBAO_IMAGE=openbao/openbao:2.6.2`. Unit tests replay
+ * them to the parsers in `src`, to cover versions that they do not run.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
-import { RECORDINGS, type Recording } from '../../src/openbao/testing/recordings.ts';
-import { recordSituations } from './situations.ts';
-import { stable } from '../../src/openbao/testing/stable.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { script } from '../../scripts/script.ts';
+import { type Recording, RECORDINGS } from '../../src/openbao/testing/recordings.ts';
+import { stable } from '../../src/openbao/testing/stable.ts';
+import { recordSituations } from './situations.ts';
 
 async function main(): Promise<void> {
   const { source } = parseArgs({ options: { source: { type: 'string' } } }).values;
@@ -21,10 +21,7 @@ async function main(): Promise<void> {
   const recording: Recording = { version, ...(source && { source }), responses };
   const file = join(RECORDINGS, `${version}.json`);
   await mkdir(RECORDINGS, { recursive: true });
-  await writeFile(
-    file,
-    await format(JSON.stringify(recording), { ...(await resolveConfig(file)), filepath: file }),
-  );
+  await writeFile(file, await format(JSON.stringify(recording), { ...(await resolveConfig(file)), filepath: file }));
   process.stdout.write(`${file}\n`);
 }
 

@@ -1,18 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import type { JWTPayload } from 'jose';
-import { snapshotOf } from '../openbao/access.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
+import { adoptingRequests, OPERATOR_MOUNT, OPERATOR_ROLE } from '../../src/controller/openbao/operator-login.ts';
+import type { Responses } from '../../src/openbao/testing/recordings.ts';
+import { snapshotOf } from '../openbao/access.ts';
 import { serveContainers } from '../servers/discovery.ts';
 import { serviceAccount, tokenIssuer } from '../servers/identities.ts';
-import type { NodeState } from '../servers/openbao-client.ts';
 import { OpenBaoServer, startAlone } from '../servers/openbao.ts';
+import type { NodeState } from '../servers/openbao-client.ts';
 import { until } from '../servers/until.ts';
-import {
-  adoptingRequests,
-  OPERATOR_MOUNT,
-  OPERATOR_ROLE,
-} from '../../src/controller/openbao/operator-login.ts';
-import type { Responses } from '../../src/openbao/testing/recordings.ts';
 import { ask } from './ask.ts';
 
 /** Responses by situation, such as `standby`. */

@@ -2,14 +2,14 @@ import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { GenericContainer, type StartedTestContainer } from 'testcontainers';
-import { IMAGES, NATIVE_BASE, type ImageKey } from '../../emulators/images.ts';
+import { type ImageKey, IMAGES, NATIVE_BASE } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
+import { ownerLabel } from '../../scripts/orphans.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { HOST_FROM_CONTAINERS } from '../servers/discovery.ts';
 import type { OpenBaoServer, ServerProgram } from '../servers/openbao.ts';
 import { copyProgram } from '../servers/program.ts';
-import { ownerLabel } from '../../scripts/orphans.ts';
 
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 
@@ -34,7 +34,8 @@ export interface CommandResult {
 }
 
 /**
- * The base of the executor's image, with the executor of this checkout. The server's program is in `/openbao`. Its network is open.
+ * The base of the executor's image, with the executor of this checkout. The server's program is in `/openbao`. Its
+ * network is open.
  */
 export class ExecutorContainer implements AsyncDisposable {
   readonly #container: StartedTestContainer;

@@ -11,11 +11,7 @@ const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'
 const staticSeal = (digit: string): string =>
   `seal "static" { current_key_id = "k${digit}", current_key = "${digit.repeat(64)}" }`;
 const start = (options: OwnServerOptions) => OwnServer.start(machine(), folder().address, options);
-const storeOf = (cluster: string) => [
-  '--provider=file',
-  `--bucket=${folder().address}`,
-  `--cluster=${cluster}`,
-];
+const storeOf = (cluster: string) => ['--provider=file', `--bucket=${folder().address}`, `--cluster=${cluster}`];
 
 /** A server with a secret, and a backup of it. */
 async function source(cluster: string, options: OwnServerOptions): Promise<OwnServer> {
@@ -49,15 +45,15 @@ test("OpenBao's backup goes into no Vault, by any way", async () => {
     });
   }
   expect(await vault.shell('bao read -field=value secret/db')).toBe('own');
-  expect(
-    await vault.execute('rehearse', ...storeOf('shamir'), '--server-binary=/openbao/vault'),
-  ).toMatchObject({
+  expect(await vault.execute('rehearse', ...storeOf('shamir'), '--server-binary=/openbao/vault')).toMatchObject({
     exitCode: 44,
     output: expect.stringMatching(/whose secrets engines Vault .* does not see/),
   });
 });
 
-/** Does what the numbered lines of an output say about the servers, and nothing else. Returns the first word of each. */
+/**
+ * Does what the numbered lines of an output say about the servers, and nothing else. Returns the first word of each.
+ */
 async function follow(output: string, target: OwnServer, from: OwnServer, ownSeal = ''): Promise<string[]> {
   const steps = [...output.slice(output.lastIndexOf('need these steps')).matchAll(/^ +\d\. (.*)$/gm)]
     .map(([, step = '']) => step)
@@ -79,13 +75,7 @@ async function transitSeal(): Promise<string> {
 }
 
 test.each<
-  [
-    keyof typeof sources,
-    string,
-    () => Partial<OwnServerOptions> | Promise<Partial<OwnServerOptions>>,
-    string[],
-    number,
-  ]
+  [keyof typeof sources, string, () => Partial<OwnServerOptions> | Promise<Partial<OwnServerOptions>>, string[], number]
 >([
   ['shamir', 'other shares', () => ({ shares: [1, 1] }), ['Restart', 'unseal'], 8400],
   ['shamir', 'as many shares', () => ({ shares: [3, 5] }), ['Restart', 'unseal'], 8410],
@@ -117,9 +107,9 @@ test.each<
     expect(exitCode).toBe(42);
     expect(output).not.toMatch(/To undo: restore \S+\.snap|initialize empty servers/);
     expect(await follow(output, target, from, options.seal)).toEqual(steps);
-    expect(
-      await until('the secret is read', () => target.shell('bao read -field=value secret/db', from.token)),
-    ).toBe(cluster);
+    expect(await until('the secret is read', () => target.shell('bao read -field=value secret/db', from.token))).toBe(
+      cluster,
+    );
     if (!steps.includes('Add') || options.seal === undefined) return;
     const rehearsed = await target.execute('rehearse', ...storeOf(cluster), `--seal-file=${target.file}`);
     expect(rehearsed).toMatchObject({

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
-import { launchers, type Launcher } from '../../src/sandbox/launchers.ts';
+import { type Launcher, launchers } from '../../src/sandbox/launchers.ts';
 import { confineNetwork } from '../../src/sandbox/no-network.ts';
 import { Folder } from '../servers/folder.ts';
 import { shared } from '../servers/shared.ts';
@@ -19,17 +19,14 @@ const confineWith = (candidates: readonly Launcher[]) =>
 const ENDLESS = 'echo started; exec sleep 900';
 
 // rehearse.test.ts loads the filter with setpriv, which this machine may have only in an older version.
-test.each(['perl', 'python3'])(
-  '%s passes the probe, and becomes the program with its arguments',
-  async (name) => {
-    const { withoutNetwork } = await confineWith(launchers().filter((each) => each.name === name));
-    const script = 'echo "$$ $0"; grep -E "^(NoNewPrivs|Seccomp):" /proc/$$/status';
-    const child = spawn(...withoutNetwork('sh', '-c', script, '-e "$a" b'));
-    expect(await text(child.stdout)).toBe(`${child.pid} -e "$a" b\nNoNewPrivs:\t1\nSeccomp:\t2\n`);
-    const { stderr } = spawn(...withoutNetwork('/etc/passwd'));
-    expect(await text(stderr)).toBe(`${name}: failed to execute /etc/passwd: Permission denied\n`);
-  },
-);
+test.each(['perl', 'python3'])('%s passes the probe, and becomes the program with its arguments', async (name) => {
+  const { withoutNetwork } = await confineWith(launchers().filter((each) => each.name === name));
+  const script = 'echo "$$ $0"; grep -E "^(NoNewPrivs|Seccomp):" /proc/$$/status';
+  const child = spawn(...withoutNetwork('sh', '-c', script, '-e "$a" b'));
+  expect(await text(child.stdout)).toBe(`${child.pid} -e "$a" b\nNoNewPrivs:\t1\nSeccomp:\t2\n`);
+  const { stderr } = spawn(...withoutNetwork('/etc/passwd'));
+  expect(await text(stderr)).toBe(`${name}: failed to execute /etc/passwd: Permission denied\n`);
+});
 
 test.each(launchers())('with $name a program ends with its parent', async ({ confine }) => {
   const [program, args] = confine()('sh', '-c', ENDLESS);

@@ -1,12 +1,12 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
+import { targetEnv } from '../executor/program.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { PostgresServer } from '../servers/postgres.ts';
 import { until } from '../servers/until.ts';
-import { targetEnv } from '../executor/program.ts';
-import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
 import { ExecutorContainer, transitSealAt } from './executor-container.ts';
 
 /** A user of the database, as issued by OpenBao. */
@@ -39,8 +39,9 @@ async function connect(openbao: OpenBaoServer, postgres: PostgresServer): Promis
 }
 
 /**
- * Starts OpenBao for a rehearsal and keeps it running afterwards, so that it has time to revoke and rotate. The same goes for the
- * restarted server that migrates the seal, which has a network. The log of the sandbox goes to /tmp/copy.log.
+ * Starts OpenBao for a rehearsal and keeps it running afterwards, so that it has time to revoke and rotate. The same
+ * goes for the restarted server that migrates the seal, which has a network. The log of the sandbox goes to
+ * /tmp/copy.log.
  */
 const LINGERING_SERVER = `#!/bin/sh
 name=$(basename "$HOME" | cut -d- -f1)
@@ -82,8 +83,8 @@ test('REH-6: a rehearsal leaves the database of a live cluster alone, which a re
   expect(rehearsal).toMatchObject({ exitCode: 0, output: expect.stringContaining('level 3 of 4') });
   await until('the sandbox has tried to lock out the users', async () => {
     const { output } = await container.run(['cat', '/tmp/copy.log']);
-    return [/unable to rotate .*permission denied/, /failed to revoke lease.*permission denied/].every(
-      (sign) => sign.test(output),
+    return [/unable to rotate .*permission denied/, /failed to revoke lease.*permission denied/].every((sign) =>
+      sign.test(output),
     );
   });
   expect(await work()).toEqual([true, true]);

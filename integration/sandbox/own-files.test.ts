@@ -3,16 +3,17 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from '@jest/globals';
 import { consulSnapshot } from '../../src/archive/testing/consul.ts';
-import { formatSealKeyFile } from '../../src/seal-keys/key-file.ts';
 import { parseConfiguration } from '../../src/sandbox/hcl.ts';
 import { SPELLINGS } from '../../src/sandbox/testing/spellings.ts';
+import { formatSealKeyFile } from '../../src/seal-keys/key-file.ts';
 import { Folder } from '../servers/folder.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { ExecutorContainer } from './executor-container.ts';
 
-// Both servers run as on a machine of their users: on Debian 12, from their own HCL files. The OpenBao is also Vault's transit seal.
+// Both servers run as on a machine of their users: on Debian 12, from their own HCL files. The OpenBao is also Vault's
+// transit seal.
 const folder = shared(() => Folder.start());
 const debian = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
 const at = (...names: string[]): string => join(folder().address, ...names);
@@ -63,20 +64,13 @@ async function shell(program: ServerProgram, script: string): Promise<string> {
 }
 
 /** Starts a server, writes a secret, and saves a snapshot with its own program. */
-async function saveSnapshot(
-  program: ServerProgram,
-  text: string,
-  env: Record<string, string>,
-): Promise<void> {
+async function saveSnapshot(program: ServerProgram, text: string, env: Record<string, string>): Promise<void> {
   await writeFile(at(`etc ${program}`, 'server.hcl'), text);
   const start = `mkdir /var/tmp/${program}; ${program} server -config=server.hcl >/var/tmp/${program}.log 2>&1 &`;
   await debian().run(['sh', '-c', start], { PATH, ...env }, { cwd: at(`etc ${program}`) });
   const log = () => shell(program, `cat /var/tmp/${program}.log`);
   await until(`${program} has started`, async () => (await log()).includes('server started'));
-  const made = await shell(
-    program,
-    `${program} operator init -format=json -recovery-shares=1 -recovery-threshold=1`,
-  );
+  const made = await shell(program, `${program} operator init -format=json -recovery-shares=1 -recovery-threshold=1`);
   tokens[program] = (JSON.parse(made) as { root_token: string }).root_token;
   const mount = () => shell(program, 'bao write sys/mounts/secret type=kv').catch(() => undefined);
   await until(`${program} is active`, mount);
@@ -117,9 +111,7 @@ test.concurrent(
   "REH-9: a snapshot that bao saved reaches level 4 with its server's HCL file, as any user on Debian 12",
   async () => {
     await writeFile(at('bao 03:00.snap.gz'), gzipSync(await readFile(at('bao.snap'))));
-    expect(
-      await rehearse('./bao 03:00.snap.gz', 'etc bao/server.hcl', PREVIOUS_KEY, ASSIGNED_USER),
-    ).toMatchObject({
+    expect(await rehearse('./bao 03:00.snap.gz', 'etc bao/server.hcl', PREVIOUS_KEY, ASSIGNED_USER)).toMatchObject({
       exitCode: 0,
       output: expect.stringMatching(
         /level 4 of 4.*\s+the snapshot is from 2\d{3}-[^]*the sandbox ran OpenBao[^]*there is no manifest/,
@@ -159,21 +151,18 @@ test.concurrent('recover and compare take files', async () => {
   expect(compared).toMatchObject({ exitCode: 0, output: expect.stringContaining('+ secret/later') });
 });
 
-test.concurrent(
-  'without any launcher nothing is started, and the command for our image is printed',
-  async () => {
-    const { exitCode, output } = await rehearse('./bao.snap', 'etc bao', {
-      ...PREVIOUS_KEY,
-      PATH: '/openbao',
-    });
-    expect(exitCode).toBe(2);
-    expect(output).toContain('Nothing was rehearsed.');
-    expect(output).toContain('setpriv: not installed; perl: not installed; python3: not installed');
-    expect(output).toMatch(
-      /\ndocker run [^]*--env=OLD_KEY[^]*seal\.key[^]*"\$\{EXECUTOR_IMAGE:\?[^}]+\}" \\\n +rehearse \.\/bao\.snap/,
-    );
-  },
-);
+test.concurrent('without any launcher nothing is started, and the command for our image is printed', async () => {
+  const { exitCode, output } = await rehearse('./bao.snap', 'etc bao', {
+    ...PREVIOUS_KEY,
+    PATH: '/openbao',
+  });
+  expect(exitCode).toBe(2);
+  expect(output).toContain('Nothing was rehearsed.');
+  expect(output).toContain('setpriv: not installed; perl: not installed; python3: not installed');
+  expect(output).toMatch(
+    /\ndocker run [^]*--env=OLD_KEY[^]*seal\.key[^]*"\$\{EXECUTOR_IMAGE:\?[^}]+\}" \\\n +rehearse \.\/bao\.snap/,
+  );
+});
 
 test('a file with bytes appended, or packed again, is taken as the server takes it, with a warning', async () => {
   await shell(

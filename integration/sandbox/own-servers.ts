@@ -20,7 +20,10 @@ export interface OwnServerOptions {
   readonly shares?: readonly [threshold: number, count: number];
 }
 
-/** A server beside the executor, as on a user's machine: it keeps its address over a restart, and is operated with its own program. */
+/**
+ * A server beside the executor, as on a user's machine: it keeps its address over a restart, and is operated with its
+ * own program.
+ */
 export class OwnServer implements AsyncDisposable {
   readonly address: string;
   /** Its configuration. */
@@ -42,11 +45,7 @@ export class OwnServer implements AsyncDisposable {
    * Starts and initializes one, with a KV engine of version 1 at `secret/`.
    * @param folder one that the machine sees
    */
-  static async start(
-    machine: ExecutorContainer,
-    folder: string,
-    options: OwnServerOptions,
-  ): Promise<OwnServer> {
+  static async start(machine: ExecutorContainer, folder: string, options: OwnServerOptions): Promise<OwnServer> {
     const server = await OwnServer.startEmpty(machine, folder, options);
     const { seal = '', shares: [threshold, count] = [1, 1] } = options;
     const kind = seal === '' ? 'key' : 'recovery';
@@ -64,11 +63,7 @@ export class OwnServer implements AsyncDisposable {
   }
 
   /** Starts one that is not initialized. */
-  static async startEmpty(
-    machine: ExecutorContainer,
-    folder: string,
-    options: OwnServerOptions,
-  ): Promise<OwnServer> {
+  static async startEmpty(machine: ExecutorContainer, folder: string, options: OwnServerOptions): Promise<OwnServer> {
     const server = new OwnServer(machine, folder, options);
     await server.restart();
     return server;
@@ -93,7 +88,8 @@ export class OwnServer implements AsyncDisposable {
     await writeFile(this.file, lines.join('\n'));
     const data = `/var/tmp/${port}`;
     await this.shell(
-      `mkdir -p ${data}; : >${data}.log; ${program} server -config=${this.file} >>${data}.log 2>&1 & echo $! >${data}.pid`,
+      `mkdir -p ${data}; : >${data}.log; ` +
+        `${program} server -config=${this.file} >>${data}.log 2>&1 & echo $! >${data}.pid`,
     );
     await until('the server has started', () => this.shell(`grep 'server started' ${data}.log`));
   }

@@ -40,9 +40,7 @@ test.concurrent.each([
     const operator = `${program} operator ${rekey}`;
     const begun = await server.shell(`${operator} -init -key-shares=3 -key-threshold=3`);
     const nonce = /Nonce +(\S+)/.exec(begun)?.[1] ?? '';
-    const current = await server.shell(
-      server.keys.map((key) => `${operator} -nonce=${nonce} ${key}`).join('; '),
-    );
+    const current = await server.shell(server.keys.map((key) => `${operator} -nonce=${nonce} ${key}`).join('; '));
     const old = await keyFile(`${program}-old`, server.keys);
 
     const { exitCode, output } = await server.execute('compare', backup, 'live', old);
@@ -62,7 +60,9 @@ test.concurrent('a transit seal is asked for the live data only after both keys 
   await kms.shell('bao secrets enable transit; bao write -f transit/keys/seal');
   await using server = await OwnServer.start(machine(), folder().address, {
     port: 8410,
-    seal: `seal "transit" { address = "${kms.address}", token = "${kms.token}", key_name = "seal", mount_path = "transit/" }`,
+    seal:
+      `seal "transit" { address = "${kms.address}", token = "${kms.token}", key_name = "seal", ` +
+      'mount_path = "transit/" }',
   });
   const backup = await saveAndChange(server, 'transit.snap');
   await writeFile(at('counted'), '#!/bin/sh\necho >>/tmp/starts\nexec /openbao/bao "$@"\n');
@@ -93,15 +93,11 @@ test.concurrent('PREVIEW-3: servers that are empty, new or sealed give no previe
   );
 
   await using fresh = await OwnServer.start(machine(), folder().address, { port: 8520 });
-  expect(await fresh.execute('compare', backup, 'live', flag)).toEqual(
-    fails(2, /the live data cannot be opened/),
-  );
+  expect(await fresh.execute('compare', backup, 'live', flag)).toEqual(fails(2, /the live data cannot be opened/));
   const dry = await fresh.execute('restore', backup, '--dry-run', '--force', flag);
   expect(dry).toEqual({
     exitCode: 0,
-    output: expect.stringMatching(
-      /Not checked: .*the live data cannot be opened[^]*Dry run: nothing was restored/,
-    ),
+    output: expect.stringMatching(/Not checked: .*the live data cannot be opened[^]*Dry run: nothing was restored/),
   });
 
   await fresh.shell('bao operator seal');

@@ -62,55 +62,51 @@ test.concurrent.each(['static', 'shamir'])(
   },
 );
 
-test.concurrent(
-  'OPEN-2: a layout that the reader does not know is read in a sandbox, with a note',
-  async () => {
-    const storage = await Storage.open([await readFile(at('static-2.snap'))], KEY);
-    storage.put(`${new Namespace(storage).kv2('apps/').prefix}future/entry`, '{}');
-    const [file, seal] = [at('future.snap'), `--seal-file=${sealed.file}`];
-    await writeFile(file, storage.snapshot());
+test.concurrent('OPEN-2: a layout that the reader does not know is read in a sandbox, with a note', async () => {
+  const storage = await Storage.open([await readFile(at('static-2.snap'))], KEY);
+  storage.put(`${new Namespace(storage).kv2('apps/').prefix}future/entry`, '{}');
+  const [file, seal] = [at('future.snap'), `--seal-file=${sealed.file}`];
+  await writeFile(file, storage.snapshot());
 
-    const recovered = await sealed.execute('recover', 'apps/db', `--backup=${file}`, seal);
-    const compared = await sealed.execute('compare', at('static-1.snap'), file, seal, '--output=json');
-    expect(recovered).toEqual({ exitCode: 0, output: expect.stringMatching(/version 2, .*password/) });
-    expect(compared).toEqual({
-      exitCode: 0,
-      output: expect.stringMatching(/"changed": \[\s+"apps\/db"[^]*"sandboxNotes": \[\s+"opening /),
-    });
-    for (const { output } of [recovered, compared])
-      expect(output.match(/^note: .* in a sandbox.*unknown entries/gm)).toHaveLength(1);
-  },
-);
+  const recovered = await sealed.execute('recover', 'apps/db', `--backup=${file}`, seal);
+  const compared = await sealed.execute('compare', at('static-1.snap'), file, seal, '--output=json');
+  expect(recovered).toEqual({ exitCode: 0, output: expect.stringMatching(/version 2, .*password/) });
+  expect(compared).toEqual({
+    exitCode: 0,
+    output: expect.stringMatching(/"changed": \[\s+"apps\/db"[^]*"sandboxNotes": \[\s+"opening /),
+  });
+  for (const { output } of [recovered, compared])
+    expect(output.match(/^note: .* in a sandbox.*unknown entries/gm)).toHaveLength(1);
+});
 
-test.concurrent(
-  'OPEN-3: a transit seal is asked once for each root key, however many backups are read',
-  async () => {
-    await shamir.shell('bao secrets enable transit; bao write -f transit/keys/seal');
-    await using server = await OwnServer.start(machine(), folder().address, {
-      port: 8400,
-      seal: `seal "transit" { address = "${shamir.address}", token = "${shamir.token}", key_name = "seal", mount_path = "transit/" }`,
-    });
-    const store = ['--provider=file', `--bucket=${folder().address}`, '--cluster=transit'];
-    for (const change of [
-      'write secret/db value=kept',
-      'delete secret/db; bao write -f sys/rotate/root',
-      'write secret/other value=new',
-    ]) {
-      await server.shell(`bao ${change}`);
-      expect(await server.execute('backup', ...store)).toMatchObject({ exitCode: 0 });
-    }
-    await writeFile(at('counted'), '#!/bin/sh\necho >>/tmp/starts\nexec /openbao/bao "$@"\n');
-    await chmod(at('counted'), 0o755);
-    const args = ['recover', 'secret/db', ...store, `--seal-file=${server.file}`, '--file=/tmp/transit.json'];
+test.concurrent('OPEN-3: a transit seal is asked once for each root key, however many backups are read', async () => {
+  await shamir.shell('bao secrets enable transit; bao write -f transit/keys/seal');
+  await using server = await OwnServer.start(machine(), folder().address, {
+    port: 8400,
+    seal:
+      `seal "transit" { address = "${shamir.address}", token = "${shamir.token}", key_name = "seal", ` +
+      'mount_path = "transit/" }',
+  });
+  const store = ['--provider=file', `--bucket=${folder().address}`, '--cluster=transit'];
+  for (const change of [
+    'write secret/db value=kept',
+    'delete secret/db; bao write -f sys/rotate/root',
+    'write secret/other value=new',
+  ]) {
+    await server.shell(`bao ${change}`);
+    expect(await server.execute('backup', ...store)).toMatchObject({ exitCode: 0 });
+  }
+  await writeFile(at('counted'), '#!/bin/sh\necho >>/tmp/starts\nexec /openbao/bao "$@"\n');
+  await chmod(at('counted'), 0o755);
+  const args = ['recover', 'secret/db', ...store, `--seal-file=${server.file}`, '--file=/tmp/transit.json'];
 
-    expect(await machine().execute(args, { PATH: '/usr/bin' })).toEqual({
-      exitCode: 2,
-      output: expect.stringMatching(/ask the transit seal for the root key: --server-binary is missing/),
-    });
-    const { exitCode, output } = await server.execute(...args, `--server-binary=${at('counted')}`);
-    expect([exitCode, output.match(/looking into/g)?.length]).toEqual([0, 3]);
-    expect(JSON.parse(await server.shell('cat /tmp/transit.json'))).toEqual({ value: 'kept' });
-    // The three backups have two root keys, and a migration starts its server twice.
-    expect(await server.shell('wc -l </tmp/starts')).toBe('4\n');
-  },
-);
+  expect(await machine().execute(args, { PATH: '/usr/bin' })).toEqual({
+    exitCode: 2,
+    output: expect.stringMatching(/ask the transit seal for the root key: --server-binary is missing/),
+  });
+  const { exitCode, output } = await server.execute(...args, `--server-binary=${at('counted')}`);
+  expect([exitCode, output.match(/looking into/g)?.length]).toEqual([0, 3]);
+  expect(JSON.parse(await server.shell('cat /tmp/transit.json'))).toEqual({ value: 'kept' });
+  // The three backups have two root keys, and a migration starts its server twice.
+  expect(await server.shell('wc -l </tmp/starts')).toBe('4\n');
+});

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { shortId } from '../../src/archive/short-id.ts';
-import { runExecutor, targetEnv } from '../executor/program.ts';
 import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
+import { runExecutor, targetEnv } from '../executor/program.ts';
 import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
@@ -146,11 +146,7 @@ test('a sandbox does not outlive an executor that is killed', async () => {
   // The parents of servers that run, and are no zombies.
   const parents = async (): Promise<string> =>
     (
-      await container().run([
-        'sh',
-        '-c',
-        "sed -n 's/.* (bao) [^Z] \\([0-9]*\\).*/\\1/p' /proc/*/stat 2>/dev/null",
-      ])
+      await container().run(['sh', '-c', "sed -n 's/.* (bao) [^Z] \\([0-9]*\\).*/\\1/p' /proc/*/stat 2>/dev/null"])
     ).output.trim();
   const executor = await until('the sandbox runs', async () => (await parents()) || undefined);
   const folders = async (): Promise<string> =>

@@ -48,9 +48,7 @@ async function dryRun(server: OwnServer): Promise<ReportedResult> {
 
 /** Makes new unseal or recovery keys, as many as before, and returns two of the three. */
 async function rekey(server: OwnServer, command: string, keys: readonly string[]): Promise<string[]> {
-  const begun = await server.shell(
-    `${command} -format=json -init -key-shares=3 -key-threshold=2 2>/dev/null`,
-  );
+  const begun = await server.shell(`${command} -format=json -init -key-shares=3 -key-threshold=2 2>/dev/null`);
   const nonce = /"nonce": "(.*?)"/.exec(begun)?.[1] ?? '';
   let printed = '';
   for (const key of keys) printed = await server.shell(`${command} -nonce=${nonce} ${key}`);
@@ -116,7 +114,8 @@ describe.each<[ServerProgram, string, number]>([
       const typing = (keys: readonly string[]) =>
         server.shell(
           `: >/tmp/typed; (until grep -q hidden /tmp/typed; do sleep 0.1; done; printf '%s\\r' ${keys.join(' ')}; ` +
-            `until grep -q 'Script done' /tmp/typed; do sleep 0.1; done) | script -qfc '${command}; echo Script done' /tmp/typed`,
+            `until grep -q 'Script done' /tmp/typed; do sleep 0.1; done) | script -qfc '${command}; ` +
+            "echo Script done' /tmp/typed",
         );
       expect(await typing(server.keys)).toContain('The unseal keys that you gave open the backup.');
       expect(await typing(current)).toContain('nothing was restored');
@@ -124,16 +123,14 @@ describe.each<[ServerProgram, string, number]>([
 
     test('RST-2: a login that may not read a snapshot gets the keys that may change', async () => {
       const token = await server.shell(
-        `echo 'path "sys/storage/raft/snapshot-force" { capabilities = ["update"] }' | bao policy write restore - >/dev/null; ` +
+        'echo \'path "sys/storage/raft/snapshot-force" { capabilities = ["update"] }\' | bao policy ' +
+          'write restore - >/dev/null; ' +
           'bao token create -policy=restore -field=token',
       );
-      const { exitCode, output } = await machine().execute(
-        ['restore', ...storeOf(server), '--force', '--dry-run'],
-        {
-          BAO_ADDR: server.address,
-          BAO_TOKEN: token,
-        },
-      );
+      const { exitCode, output } = await machine().execute(['restore', ...storeOf(server), '--force', '--dry-run'], {
+        BAO_ADDR: server.address,
+        BAO_TOKEN: token,
+      });
       expect(exitCode).toBe(0);
       expect(output).toMatch(/^Keys +If they were changed since, the unseal keys of the backup \(2 of 3\)/m);
       expect(output).toContain('The live keys were not compared: the login may not read a snapshot.');
@@ -143,19 +140,12 @@ describe.each<[ServerProgram, string, number]>([
       'RST-2: a restore %s the old keys says that they apply again, and only they unseal after the printed restart',
       async (how) => {
         await server.shell('bao write secret/db value=new');
-        const { exitCode, output } = await restore(
-          '--force',
-          ...(how === 'with' ? [await keysFlag(server.keys)] : []),
-        );
+        const { exitCode, output } = await restore('--force', ...(how === 'with' ? [await keysFlag(server.keys)] : []));
         expect(exitCode).toBe(0);
-        expect(output).toContain(
-          how === 'with' ? 'that you gave open the backup' : 'warning: No keys were tried',
-        );
+        expect(output).toContain(how === 'with' ? 'that you gave open the backup' : 'warning: No keys were tried');
         const result = output.slice(output.indexOf('Restored:'));
         expect(result).toContain('The unseal keys of the backup (2 of 3) come back');
-        expect(result).toMatch(
-          /1\. Restart each server.*\n.*2\. On each server, enter the unseal keys of the backup/,
-        );
+        expect(result).toMatch(/1\. Restart each server.*\n.*2\. On each server, enter the unseal keys of the backup/);
         expect(result).not.toContain('--unseal-keys-file');
         expect(result.includes('undo the restore before any server restarts')).toBe(how === 'without');
         expect(await unsealsWith(server, current)).toBe(false);
@@ -249,7 +239,10 @@ let keeper: Promise<OwnServer> | undefined;
 async function transitSeal(key: string): Promise<string> {
   const server = await (keeper ??= start({ port: 8400 }));
   await server.shell(`bao secrets enable -path=${key} transit; bao write -f ${key}/keys/seal`);
-  return `seal "transit" { address = "${server.address}", token = "${server.token}", key_name = "seal", mount_path = "${key}/" }`;
+  return (
+    `seal "transit" { address = "${server.address}", token = "${server.token}", key_name = "seal", ` +
+    `mount_path = "${key}/" }`
+  );
 }
 
 /** Under an automatic seal, a rekey of Vault replaces only the root key. */
@@ -270,13 +263,10 @@ describe('a static seal without recovery keys, as self-initialization leaves it'
   });
 
   test('RST-3: nothing is sent if the seal file has another key, and keys that are meant for rehearsals block no restore', async () => {
-    const restore = (...flags: string[]) =>
-      server.execute('restore', ...storeOf(server), '--force', ...flags);
+    const restore = (...flags: string[]) => server.execute('restore', ...storeOf(server), '--force', ...flags);
     expect(await restore(`--seal-file=${await fileWith('other.hcl', staticSeal('2'))}`)).toMatchObject({
       exitCode: 41,
-      output: expect.stringMatching(
-        /nothing was restored: no seal key in --seal-file decrypts.*\n.*seal key k1/,
-      ),
+      output: expect.stringMatching(/nothing was restored: no seal key in --seal-file decrypts.*\n.*seal key k1/),
     });
     expect(await readSecret(server)).toBe('new');
     expect((await restore(`--seal-file=${server.file}`, '--dry-run')).output).toContain(

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { shellWord } from '../../src/base/shell.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
+import { shellWord } from '../../src/base/shell.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { Folder } from '../servers/folder.ts';
 import { shared } from '../servers/shared.ts';
@@ -44,41 +44,35 @@ async function withKeys(keys: readonly string[], ...args: string[]) {
 
 const mistyped = (key = ''): string => (key.startsWith('0') ? '1' : '0') + key.slice(1);
 
-test.concurrent(
-  'SHAMIR-1: a rehearsal reaches level 4 with unseal keys, also if one more is wrong',
-  async () => {
-    const keys = [mistyped(bao.keys[0]), ...bao.keys];
-    expect(await withKeys(keys, 'rehearse', ...store(), '--secret=secret/db')).toMatchObject({
-      exitCode: 0,
-      output: expect.stringContaining('level 4 of 4'),
-    });
-    expect(await withKeys(vault.keys, 'rehearse', at('vault.snap'), '--secret=secret/db')).toMatchObject({
-      exitCode: 0,
-      output: expect.stringMatching(
-        /level 4 of 4[^]*ran Vault[^]*audit devices: file\/ \(\/tmp\/audit.log\)/,
-      ),
-    });
-  },
-);
+test.concurrent('SHAMIR-1: a rehearsal reaches level 4 with unseal keys, also if one more is wrong', async () => {
+  const keys = [mistyped(bao.keys[0]), ...bao.keys];
+  expect(await withKeys(keys, 'rehearse', ...store(), '--secret=secret/db')).toMatchObject({
+    exitCode: 0,
+    output: expect.stringContaining('level 4 of 4'),
+  });
+  expect(await withKeys(vault.keys, 'rehearse', at('vault.snap'), '--secret=secret/db')).toMatchObject({
+    exitCode: 0,
+    output: expect.stringMatching(/level 4 of 4[^]*ran Vault[^]*audit devices: file\/ \(\/tmp\/audit.log\)/),
+  });
+});
 
-test.concurrent(
-  'SHAMIR-1: recover asks for the keys on a terminal, and compare takes them from a file',
-  async () => {
-    const command = [pinnedNode(), EXECUTOR, 'recover', 'secret/db', ...store(), '--file=/tmp/db.json'];
-    // Keys that are typed before the prompt would be shown by the terminal itself.
-    const type = `until grep -qs hidden /tmp/screen; do sleep 0.1; done; printf '%s\\r' ${bao.keys.join(' ')}; until [ -e /tmp/db.json ] || grep -q error /tmp/screen; do sleep 0.1; done`;
-    const screen = await bao.shell(
-      `(${type}) | script --quiet --flush --return --command ${shellWord(command.map(shellWord).join(' '))} /tmp/screen`,
-    );
-    expect(screen).toContain('Unseal key 3 of 3');
-    for (const key of bao.keys) expect(screen).not.toContain(key);
-    expect(JSON.parse(await bao.shell('cat /tmp/db.json'))).toEqual({ value: 'kept' });
-    expect(await withKeys(bao.keys, 'compare', at('bao.snap'), 'latest', ...store())).toMatchObject({
-      exitCode: 0,
-      output: expect.stringContaining('+ secret/later'),
-    });
-  },
-);
+test.concurrent('SHAMIR-1: recover asks for the keys on a terminal, and compare takes them from a file', async () => {
+  const command = [pinnedNode(), EXECUTOR, 'recover', 'secret/db', ...store(), '--file=/tmp/db.json'];
+  // Keys that are typed before the prompt would be shown by the terminal itself.
+  const type =
+    `until grep -qs hidden /tmp/screen; do sleep 0.1; done; printf '%s\\r' ${bao.keys.join(' ')}; ` +
+    'until [ -e /tmp/db.json ] || grep -q error /tmp/screen; do sleep 0.1; done';
+  const screen = await bao.shell(
+    `(${type}) | script --quiet --flush --return --command ${shellWord(command.map(shellWord).join(' '))} /tmp/screen`,
+  );
+  expect(screen).toContain('Unseal key 3 of 3');
+  for (const key of bao.keys) expect(screen).not.toContain(key);
+  expect(JSON.parse(await bao.shell('cat /tmp/db.json'))).toEqual({ value: 'kept' });
+  expect(await withKeys(bao.keys, 'compare', at('bao.snap'), 'latest', ...store())).toMatchObject({
+    exitCode: 0,
+    output: expect.stringContaining('+ secret/later'),
+  });
+});
 
 test.concurrent('SHAMIR-1: recover opens a snapshot of Vault too', async () => {
   for (const way of WAYS) {

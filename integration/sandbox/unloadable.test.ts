@@ -45,19 +45,13 @@ test.concurrent.each([
     await using server = await OwnServer.start(machine(), folder().address, options);
     await writeFile(at(`${program}.keys`), server.keys.join('\n'));
     const store = ['--provider=file', `--bucket=${folder().address}`, `--cluster=${program}`];
-    const opening = [
-      ...store,
-      `--unseal-keys-file=${at(`${program}.keys`)}`,
-      `--server-binary=/openbao/${program}`,
-    ];
+    const opening = [...store, `--unseal-keys-file=${at(`${program}.keys`)}`, `--server-binary=/openbao/${program}`];
     await server.shell('bao write secret/db value=kept');
     expect(await server.execute('backup', ...store)).toMatchObject({ exitCode: 0 });
     await mountTwice(server, program);
     expect(await server.execute('backup', ...store)).toMatchObject({ exitCode: 0 });
     const stored = async (): Promise<string[]> =>
-      (await server.shell(`cd ${folder().address}; find default/${program} -name '*.snap*' | sort`)).split(
-        '\n',
-      );
+      (await server.shell(`cd ${folder().address}; find default/${program} -name '*.snap*' | sort`)).split('\n');
     const before = await stored();
     const [good = '', bad = ''] = before.filter((key) => key.endsWith('.snap'));
 

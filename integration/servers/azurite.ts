@@ -10,7 +10,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import type { TargetInput } from '../../src/api/target.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
 import { container, copies, publishedAddress } from './container.ts';
-import { send, type HttpResponse } from './http.ts';
+import { type HttpResponse, send } from './http.ts';
 import { newBucketName, type Reach, type StoreServer } from './store-server.ts';
 
 const PORT = 10_000;
@@ -77,8 +77,7 @@ export class AzuriteServer implements StoreServer {
 
   async newBucket(name = newBucketName()): Promise<string> {
     const { status, body } = await this.request('PUT', `${name}?restype=container`);
-    if (status !== 201)
-      throw new Error(`Azurite responded with ${status} to a new container: ${body.toString()}`);
+    if (status !== 201) throw new Error(`Azurite responded with ${status} to a new container: ${body.toString()}`);
     return name;
   }
 

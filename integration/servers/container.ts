@@ -1,6 +1,6 @@
-import { GenericContainer, Wait, getContainerRuntimeClient, type StartedTestContainer } from 'testcontainers';
-import { withTimeout } from '../../src/base/time.ts';
+import { GenericContainer, getContainerRuntimeClient, type StartedTestContainer, Wait } from 'testcontainers';
 import { ownerLabel } from '../../scripts/orphans.ts';
+import { withTimeout } from '../../src/base/time.ts';
 
 /** The readiness check of a server. */
 export interface Readiness {
@@ -38,10 +38,7 @@ export function copies(files: Readonly<Record<string, string>>): { target: strin
 }
 
 /** Sends a signal to a container's process and waits until it has ended. */
-export async function signalAndWait(
-  started: StartedTestContainer,
-  signal: 'SIGTERM' | 'SIGKILL',
-): Promise<void> {
+export async function signalAndWait(started: StartedTestContainer, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
   const client = await getContainerRuntimeClient();
   const handle = client.container.getById(started.getId());
   const ended: Promise<unknown> = handle.wait();

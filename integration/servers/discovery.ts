@@ -30,16 +30,12 @@ export async function publishKeys(): Promise<Discovery> {
 }
 
 /** An HTTP server of this process whose `url` leads to it from containers with {@link HOST_FROM_CONTAINERS}. */
-export async function serveContainers(
-  listener: RequestListener,
-): Promise<{ readonly url: string } & AsyncDisposable> {
-  const server = await LocalServer.start(listener, { host: await bridgeAddress() }).catch(
-    (error: unknown) => {
-      // Where the engine runs in a virtual machine, what listens on the loopback interface is reached.
-      if ((error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL') throw error;
-      return LocalServer.start(listener);
-    },
-  );
+export async function serveContainers(listener: RequestListener): Promise<{ readonly url: string } & AsyncDisposable> {
+  const server = await LocalServer.start(listener, { host: await bridgeAddress() }).catch((error: unknown) => {
+    // Where the engine runs in a virtual machine, what listens on the loopback interface is reached.
+    if ((error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL') throw error;
+    return LocalServer.start(listener);
+  });
   return {
     url: `http://${HOST_FROM_CONTAINERS.host}:${new URL(server.address).port}`,
     [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
@@ -47,8 +43,8 @@ export async function serveContainers(
 }
 
 /**
- * This machine's address in the containers' network, as the engine reports it: Node does not list the interface while no
- * container runs.
+ * This machine's address in the containers' network, as the engine reports it: Node does not list the interface while
+ * no container runs.
  */
 async function bridgeAddress(): Promise<string> {
   const client = await getContainerRuntimeClient();

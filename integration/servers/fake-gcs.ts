@@ -3,7 +3,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import type { TargetInput } from '../../src/api/target.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
 import { container } from './container.ts';
-import { send, type HttpResponse } from './http.ts';
+import { type HttpResponse, send } from './http.ts';
 import { googleAccount } from './identities.ts';
 import { LocalServer } from './local-server.ts';
 import { newBucketName, type Reach, type StoreServer } from './store-server.ts';
@@ -37,27 +37,18 @@ export class FakeGcsServer implements StoreServer {
       tls: false,
     })
       .withEntrypoint(['fake-gcs-server'])
-      .withCommand([
-        '-scheme=http',
-        `-port=${PORT}`,
-        '-backend=memory',
-        '-public-host=127.0.0.1',
-        '-log-level=error',
-      ])
+      .withCommand(['-scheme=http', `-port=${PORT}`, '-backend=memory', '-public-host=127.0.0.1', '-log-level=error'])
       .start();
     resources.use(started);
     const upstream = `http://127.0.0.1:${started.getMappedPort(PORT)}`;
-    const proxy = resources.use(
-      await LocalServer.start(resumableUploads(upstream, tls ? 'https' : 'http'), { tls }),
-    );
+    const proxy = resources.use(await LocalServer.start(resumableUploads(upstream, tls ? 'https' : 'http'), { tls }));
     const ca = tls ? (await authority()).pem : undefined;
     return new FakeGcsServer({ address: proxy.address, ca, resource: resources.move() });
   }
 
   async newBucket(name = newBucketName()): Promise<string> {
     const { status, body } = await this.request('POST', '/storage/v1/b?project=test', { name });
-    if (status !== 200)
-      throw new Error(`fake-gcs-server responded with ${status} to a new bucket: ${body.toString()}`);
+    if (status !== 200) throw new Error(`fake-gcs-server responded with ${status} to a new bucket: ${body.toString()}`);
     return name;
   }
 

@@ -3,7 +3,9 @@ import http from 'node:http';
 import net, { type AddressInfo, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-/** A corporate HTTP proxy: tunnels for https, and plain requests for http. Names below `.test` resolve to this machine. */
+/**
+ * A corporate HTTP proxy: tunnels for https, and plain requests for http. Names below `.test` resolve to this machine.
+ */
 export class ForwardProxy implements AsyncDisposable {
   /** The distinct `host:port` destinations so far. */
   readonly destinations = new Set<string>();

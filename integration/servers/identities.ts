@@ -1,11 +1,5 @@
-import {
-  createPublicKey,
-  generateKeyPairSync,
-  randomUUID,
-  type JsonWebKey,
-  type KeyObject,
-} from 'node:crypto';
-import { SignJWT, type JWTPayload } from 'jose';
+import { createPublicKey, generateKeyPairSync, type JsonWebKey, type KeyObject, randomUUID } from 'node:crypto';
+import { type JWTPayload, SignJWT } from 'jose';
 
 /** Signs tokens as the API server of a Kubernetes cluster does for its ServiceAccounts. */
 export class TokenIssuer {

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import { run } from '../../scripts/run.ts';
 import { ensureTool } from '../../scripts/tools.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { connectToKubernetes } from '../../src/kube/connect.ts';
 import type { Kind, KubeObject } from '../../src/kube/object.ts';
-import { requestFor, type ApiRequest } from '../../src/kube/request.ts';
+import { type ApiRequest, requestFor } from '../../src/kube/request.ts';
 import { KubeTransport } from '../../src/kube/transport.ts';
-import { authority } from '../../src/base/testing/certificates.ts';
 import { container, copies, publishedAddress } from './container.ts';
 
 const ETCD_PORT = 2379;
@@ -22,7 +22,10 @@ interface Resource {
   readonly namespaced: boolean;
 }
 
-/** A real Kubernetes API server with its etcd. There is no node and no controller, so objects are only admitted and stored. */
+/**
+ * A real Kubernetes API server with its etcd. There is no node and no controller, so objects are only admitted and
+ * stored.
+ */
 export class KubeApiServer implements AsyncDisposable {
   readonly #kubeconfig: string;
   readonly #transport: KubeTransport;
@@ -116,11 +119,7 @@ async function startEtcd(parts: AsyncDisposableStack): Promise<string> {
 /** @returns its URL on this machine */
 async function startApiServer(
   image: string,
-  {
-    etcd,
-    token,
-    parts,
-  }: { readonly etcd: string; readonly token: string; readonly parts: AsyncDisposableStack },
+  { etcd, token, parts }: { readonly etcd: string; readonly token: string; readonly parts: AsyncDisposableStack },
 ): Promise<string> {
   const { cert, key } = await (await authority()).issue('127.0.0.1');
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });

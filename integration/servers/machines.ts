@@ -1,12 +1,12 @@
 import { Network } from 'testcontainers';
 import { authority } from '../../src/base/testing/certificates.ts';
 import { send } from './http.ts';
-import { startAlone, type OpenBaoNode } from './openbao.ts';
+import { type OpenBaoNode, startAlone } from './openbao.ts';
 import { until } from './until.ts';
 
 /**
- * An OpenBao as people run it on machines: started by `bao server`, with a Shamir seal, TLS, and the time limits that a listener has
- * by default.
+ * An OpenBao as people run it on machines: started by `bao server`, with a Shamir seal, TLS, and the time limits that a
+ * listener has by default.
  */
 export class Machines implements AsyncDisposable {
   readonly nodes: readonly OpenBaoNode[];
@@ -78,8 +78,7 @@ export class Machines implements AsyncDisposable {
   ): Promise<unknown> {
     const headers = { 'x-vault-token': token };
     const response = await send(`${node?.address ?? ''}/v1/${path}`, { method, headers, body, ca: this.#ca });
-    if (response.status >= 300)
-      throw new Error(`${method} ${path}: ${response.status} ${response.body.toString()}`);
+    if (response.status >= 300) throw new Error(`${method} ${path}: ${response.status} ${response.body.toString()}`);
     return response.body.length === 0 ? undefined : JSON.parse(response.body.toString());
   }
 

@@ -1,4 +1,6 @@
-/** More secrets than a server could be given by requests. They are written straight into its storage, validly encrypted. */
+/**
+ * More secrets than a server could be given by requests. They are written straight into its storage, validly encrypted.
+ */
 import { createHash } from 'node:crypto';
 import { Namespace } from '../../src/reader/testing/namespace.ts';
 import type { Storage } from '../../src/reader/testing/storage.ts';

@@ -44,9 +44,7 @@ export class MinioServer extends S3Server {
     const keys = webIdentity ? resources.use(await publishKeys()) : undefined;
     const ca = tls ? await authority() : undefined;
     const certificate = await ca?.issue(DOMAIN, `*.${DOMAIN}`, 'localhost', '127.0.0.1');
-    const made = new MinioContainer(IMAGES.minio)
-      .withUsername(KEYS.accessKeyId)
-      .withPassword(KEYS.secretAccessKey);
+    const made = new MinioContainer(IMAGES.minio).withUsername(KEYS.accessKeyId).withPassword(KEYS.secretAccessKey);
     const started = await prepare(made, PORT, { path: '/minio/health/cluster', tls })
       .withEntrypoint(['minio'])
       .withCommand(['server', '--address', `:${PORT}`, '--certs-dir', '/test/certs', '/test/data'])

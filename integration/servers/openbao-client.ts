@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { sleep } from '../../src/base/time.ts';
-import { send, type HttpResponse, type HttpRequest } from './http.ts';
+import { type HttpRequest, type HttpResponse, send } from './http.ts';
 import { until } from './until.ts';
 
 /** `sys/health` of a node, in a word. */
@@ -45,8 +45,8 @@ export interface OpenBaoAccess {
 }
 
 /**
- * What tests ask of an OpenBao that was set up by `selfInit` of `openbao-config.ts`, wherever it runs. Secrets live in a KV
- * store (version 1) at `secret/`.
+ * What tests ask of an OpenBao that was set up by `selfInit` of `openbao-config.ts`, wherever it runs. Secrets live in
+ * a KV store (version 1) at `secret/`.
  */
 export class OpenBaoClient {
   readonly addresses: readonly string[];
@@ -82,14 +82,16 @@ export class OpenBaoClient {
       ca: this.ca,
       keepAlive: true,
     });
-    const hasLost =
-      response.status === 307 || (response.status === 500 && NO_LEADER.test(response.body.toString()));
+    const hasLost = response.status === 307 || (response.status === 500 && NO_LEADER.test(response.body.toString()));
     if (!hasLost || tries === 1) return response;
     await sleep(500);
     return this.sendToLeader(path, request, tries - 1);
   }
 
-  /** Sends a request as admin, and returns the response with any status. Logs in again once, since a restore invalidates the token. */
+  /**
+   * Sends a request as admin, and returns the response with any status. Logs in again once, since a restore invalidates
+   * the token.
+   */
   async request(method: string, path: string, body?: unknown): Promise<HttpResponse> {
     const sendToLeader = async (): Promise<HttpResponse> => {
       const headers = { 'x-vault-token': await this.adminToken() };
@@ -132,10 +134,7 @@ export class OpenBaoClient {
   async fill(bytes: number): Promise<void> {
     const each = 512 * 1_024;
     for (let done = 0; done < bytes; done += each) {
-      await this.setSecret(
-        `filling/${randomBytes(8).toString('hex')}`,
-        randomBytes((each * 3) / 4).toString('base64'),
-      );
+      await this.setSecret(`filling/${randomBytes(8).toString('hex')}`, randomBytes((each * 3) / 4).toString('base64'));
     }
   }
 
@@ -154,7 +153,6 @@ export class OpenBaoClient {
 /** Parses a successful response, and throws with the server's message for any other. */
 export function jsonOf(response: HttpResponse, what: string): unknown {
   const text = response.body.toString();
-  if (response.status >= 300)
-    throw new Error(`OpenBao responded with ${response.status} to ${what}: ${text}`);
+  if (response.status >= 300) throw new Error(`OpenBao responded with ${response.status} to ${what}: ${text}`);
   return text === '' ? undefined : JSON.parse(text);
 }

@@ -1,6 +1,6 @@
 import type { SelfInitRequest } from '../../src/api/cluster/self-init.ts';
-import { initializeStanza } from '../../src/controller/manifests/configuration.ts';
 import type { Certificate } from '../../src/base/testing/certificates.ts';
+import { initializeStanza } from '../../src/controller/manifests/configuration.ts';
 import { tokenIssuer } from './identities.ts';
 
 export const API_PORT = 8200;
@@ -74,9 +74,7 @@ function nodeConfig({ name, names, sealKey, certificate, ca, listener, config }:
           cluster_address: '0.0.0.0:8201',
           // The default of 30 s would cut the upload of a snapshot that is restored on a busy machine.
           http_read_timeout: '10m',
-          ...(certificate
-            ? { tls_cert_file: '/test/tls.crt', tls_key_file: '/test/tls.key' }
-            : { tls_disable: true }),
+          ...(certificate ? { tls_cert_file: '/test/tls.crt', tls_key_file: '/test/tls.key' } : { tls_disable: true }),
           ...listener,
         },
       },

@@ -2,12 +2,12 @@ import { randomBytes } from 'node:crypto';
 import type { JWTPayload } from 'jose';
 import { Network, type StartedNetwork, type StartedTestContainer } from 'testcontainers';
 import { IMAGES } from '../../emulators/images.ts';
-import { sleep } from '../../src/base/time.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
+import { sleep } from '../../src/base/time.ts';
 import { container, copies, publishedAddress, signalAndWait } from './container.ts';
 import { HOST_FROM_CONTAINERS } from './discovery.ts';
 import { serviceAccount, tokenIssuer } from './identities.ts';
-import { OpenBaoClient, stateOf, STATES, type NodeState } from './openbao-client.ts';
+import { type NodeState, OpenBaoClient, stateOf, STATES } from './openbao-client.ts';
 import { ADMIN_AUDIENCE, API_PORT, BACKUP_ACCOUNT, nodeFiles } from './openbao-config.ts';
 import { until } from './until.ts';
 import { initializeVault, VAULT_CONFIG } from './vault.ts';
@@ -176,8 +176,8 @@ export class OpenBaoServer extends OpenBaoClient {
 }
 
 /**
- * A single node as it starts, in whatever state that is: `config` may leave out `initialize`, or name another storage than
- * Raft.
+ * A single node as it starts, in whatever state that is: `config` may leave out `initialize`, or name another storage
+ * than Raft.
  * @param among the nodes of its cluster, if it has others
  */
 export async function startAlone(

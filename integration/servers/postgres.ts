@@ -1,4 +1,4 @@
-import { Wait, type StartedTestContainer } from 'testcontainers';
+import { type StartedTestContainer, Wait } from 'testcontainers';
 import { IMAGES } from '../../emulators/images.ts';
 import { container } from './container.ts';
 
@@ -8,7 +8,10 @@ const PASSWORD = 'test-root';
 
 /** A real PostgreSQL. */
 export class PostgresServer implements AsyncDisposable {
-  /** For other containers: a URL of its database, where `who` is a user and password such as `{{username}}:{{password}}`. */
+  /**
+   * For other containers: a URL of its database, where `who` is a user and password such as
+   * `{{username}}:{{password}}`.
+   */
   readonly url: (who: string) => string;
   /** The administrator. */
   readonly admin = { username: 'postgres', password: PASSWORD };

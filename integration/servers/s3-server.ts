@@ -56,9 +56,7 @@ export class S3Server implements StoreServer {
   }
 
   async enableVersioning(Bucket: string): Promise<void> {
-    await this.client.send(
-      new PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }),
-    );
+    await this.client.send(new PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }));
   }
 
   target(bucket: string, overrides: Partial<TargetInput> = {}): TargetInput {

@@ -26,9 +26,7 @@ describe('OpenBao, one node', () => {
     };
     expect(await ask('sys/storage/raft/snapshot')).toBe(200);
     expect(await ask('secret/any')).toBe(403);
-    await expect(openbao().login('backup', await openbao().jwt({ aud: 'other' }))).rejects.toThrow(
-      /audience/,
-    );
+    await expect(openbao().login('backup', await openbao().jwt({ aud: 'other' }))).rejects.toThrow(/audience/);
   });
 
   test('can be restored into a fresh server with the same key, and only there', async () => {

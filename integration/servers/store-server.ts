@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { TargetInput } from '../../src/api/target.ts';
 
-/** A real object store for tests. All of them look alike, so that one suite can test every store against the contract. */
+/**
+ * A real object store for tests. All of them look alike, so that one suite can test every store against the contract.
+ */
 export interface StoreServer extends AsyncDisposable {
   /** For names of tests: `MinIO over https`. */
   readonly name: string;

@@ -3,7 +3,10 @@ import { jsonOf, stateOf } from './openbao-client.ts';
 import { selfInit, testTrust } from './openbao-config.ts';
 import { until } from './until.ts';
 
-/** Where Vault's configuration differs from OpenBao's. It has no self-initialization, and needs `disable_mlock` with Raft. */
+/**
+ * Where Vault's configuration differs from OpenBao's. It has no self-initialization, and needs `disable_mlock` with
+ * Raft.
+ */
 export const VAULT_CONFIG = { initialize: undefined, disable_mlock: true } as const;
 
 /** Initializes a Vault with an auto seal, and sends it the requests by which an OpenBao of the tests sets itself up. */

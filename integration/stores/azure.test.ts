@@ -1,8 +1,8 @@
-import { BlobServiceClient } from '@azure/storage-blob';
-import { describe, expect, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
 import type { RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { BlobServiceClient } from '@azure/storage-blob';
+import { describe, expect, test } from '@jest/globals';
 import { cutAfter, flipByte, throttle } from '../faults/body-faults.ts';
 import type { FaultProxy } from '../faults/proxy.ts';
 import { type SeenRequest } from '../faults/proxy.ts';
@@ -11,7 +11,7 @@ import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { tokenIssuer } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, openWithFastRetries, neverAborted, upload } from './backups.ts';
+import { neverAborted, openFor, openWithFastRetries, upload } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 import { signatureFor } from './sas.ts';
 import { watched } from './watched.ts';
@@ -42,9 +42,7 @@ const schemes = ({ requests }: FaultProxy): string[] => [
 describe('identity', () => {
   // One for all tests: the library keeps to the address that it found first, as long as the process lives.
   let metadataListener: RequestListener;
-  const metadata = shared(() =>
-    LocalServer.start((request, response) => metadataListener(request, response)),
-  );
+  const metadata = shared(() => LocalServer.start((request, response) => metadataListener(request, response)));
 
   test('AZ-1: accountKey signs every request', async () => {
     await using behind = await watched(plain());
@@ -93,9 +91,7 @@ describe('identity', () => {
     const target = secure().target(await secure().newBucket());
     await using store = await openFor({ ...target, proxy: proxy.address() }, { ...principal, caCert });
     await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
-    expect([...proxy.destinations]).toEqual(
-      [authority, secure()].map(({ address }) => new URL(address).host),
-    );
+    expect([...proxy.destinations]).toEqual([authority, secure()].map(({ address }) => new URL(address).host));
     await using other = await openFor(target, principal);
     await expect(other.head('any', neverAborted)).rejects.toMatchObject({ code: 'store-login' });
   });
@@ -179,10 +175,7 @@ test('snapshots get tier and tags, manifests the tags, and both the encryption s
   const properties = await Promise.all(blobs.map((blob) => blob.getProperties()));
   expect(properties.map(({ accessTier }) => accessTier)).toEqual(['Cool', 'Hot']);
   const tags = await Promise.all(blobs.map((blob) => blob.getTags()));
-  expect(tags.map((each) => each.tags)).toEqual([
-    { ...options.tags, 'openbao-backup': 'snapshot' },
-    options.tags,
-  ]);
+  expect(tags.map((each) => each.tags)).toEqual([{ ...options.tags, 'openbao-backup': 'snapshot' }, options.tags]);
   // Azurite knows no scopes.
   const writes = proxy.requests.filter(({ method }) => method === 'PUT');
   expect(writes.every(({ headers }) => headers['x-ms-encryption-scope'] === 'backups')).toBe(true);
@@ -271,9 +264,7 @@ test.each(['sasToken', 'connectionString'])(
       connectionString: `BlobEndpoint=${plain().address};SharedAccessSignature=${signature}`,
     }[field];
     const result = await upload(await openFor(target, { [field]: credentials ?? '' }), 'one.snap', content);
-    expect(result.provenBy).toBe(
-      'crc64 of each block, checked by the store; its list of blocks may not be read',
-    );
+    expect(result.provenBy).toBe('crc64 of each block, checked by the store; its list of blocks may not be read');
   },
 );
 

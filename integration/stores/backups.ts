@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
-import type { TargetInput } from '../../src/api/target.ts';
 import { parseTarget } from '../../src/api/parse-target.ts';
+import type { TargetInput } from '../../src/api/target.ts';
 import { openStore } from '../../src/stores/open.ts';
 import type { ObjectStore, StoredObject } from '../../src/stores/store.ts';
 

@@ -1,9 +1,9 @@
-import { ListObjectsV2Command, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { describe, expect, jest, test } from '@jest/globals';
-import { borrow } from '../../src/base/borrow.ts';
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { ListObjectsV2Command, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { describe, expect, jest, test } from '@jest/globals';
+import { borrow } from '../../src/base/borrow.ts';
 import type { ObjectInfo, ObjectStore } from '../../src/stores/store.ts';
 import { cutAfter } from '../faults/body-faults.ts';
 import { FaultProxy } from '../faults/proxy.ts';
@@ -16,8 +16,8 @@ import { S3Server } from '../servers/s3-server.ts';
 import { startSeaweedFs } from '../servers/seaweedfs.ts';
 import { shared } from '../servers/shared.ts';
 import type { StoreServer } from '../servers/store-server.ts';
-import { content, keys, openFor, openWithFastRetries, neverAborted, upload, without } from './backups.ts';
-import { PART_SIZE, testContract, testListing, type Subject } from './contract.ts';
+import { content, keys, neverAborted, openFor, openWithFastRetries, upload, without } from './backups.ts';
+import { PART_SIZE, type Subject, testContract, testListing } from './contract.ts';
 import { newBucket, openInMemory } from './in-memory.ts';
 import { signatureFor } from './sas.ts';
 import { testListingAfterDeletions } from './seaweedfs-listing.ts';
@@ -31,7 +31,10 @@ interface Kind extends Pick<Subject, 'listsUploads' | 'createsBuckets'> {
   readonly start: () => Promise<StoreServer>;
   /** Credentials of the right form that the server does not know; without them it checks none. */
   readonly wrongCredentials?: Readonly<Record<string, string>>;
-  /** Lists `ns/cluster/` in pages of 10, and counts the requests. Without it, the server's own pages of 1,000 are filled. */
+  /**
+   * Lists `ns/cluster/` in pages of 10, and counts the requests. Without it, the server's own pages of 1,000 are
+   * filled.
+   */
   readonly inSmallPages?: (server: StoreServer, bucket: string) => Promise<Pages>;
 }
 
@@ -188,10 +191,7 @@ test('reports a refused connection, for every store that has an address', async 
   await gone[Symbol.asyncDispose]();
   const endpoint = gone.address;
   const stores = [
-    openWithFastRetries(
-      { provider: 's3', bucket: 'any', endpoint },
-      { accessKeyId: 'a', secretAccessKey: 'b' },
-    ),
+    openWithFastRetries({ provider: 's3', bucket: 'any', endpoint }, { accessKeyId: 'a', secretAccessKey: 'b' }),
     openWithFastRetries({ provider: 'gcs', bucket: 'any', endpoint }, {}),
     openWithFastRetries(
       { provider: 'azure', bucket: 'any', endpoint, azure: { storageAccount: 'a' } },

@@ -1,6 +1,6 @@
 /** What every {@link ObjectStore} does, the one in memory included. */
-import { expect, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
+import { expect, test } from '@jest/globals';
 import type { ObjectInfo, ObjectStore, Upload } from '../../src/stores/store.ts';
 import { until } from '../servers/until.ts';
 import { anyKey, content, keys, neverAborted, upload } from './backups.ts';
@@ -161,9 +161,7 @@ export function testContract({ fresh, toMissingBucket, listsUploads, createsBuck
     });
     // Azure knows of an upload, and SeaweedFS of its age, only when its first part has arrived.
     const aborted = async (): Promise<readonly string[] | false> => {
-      const { ended } = await store.abortStaleUploads('ours/', future, neverAborted, (key) =>
-        key.endsWith('.snap'),
-      );
+      const { ended } = await store.abortStaleUploads('ours/', future, neverAborted, (key) => key.endsWith('.snap'));
       return (!listsUploads || ended.length > 0) && ended;
     };
     const foreign = await store.begin('ours/foreign.tar', neverAborted);

@@ -1,7 +1,7 @@
-import { afterEach, beforeEach } from '@jest/globals';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { afterEach, beforeEach } from '@jest/globals';
 
 /** Restores the environment after each test of a file, and removes its temporary files. */
 export function freshEnvironment(): void {

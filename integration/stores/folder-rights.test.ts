@@ -7,8 +7,7 @@ import { EXECUTOR } from '../bundles.ts';
 
 const PROJECT = resolve(import.meta.dirname, '../..');
 /** Without a server it fails, but still tests the store. */
-const CHECK =
-  '"$0" "$1" check --address=unix:///none --provider=file --bucket=/backups --cluster=prod || true';
+const CHECK = '"$0" "$1" check --address=unix:///none --provider=file --bucket=/backups --cluster=prod || true';
 const AS_USER = 'setpriv --reuid=1234 --regid=1234 --clear-groups';
 
 /** The output of a script that runs as root, with an empty file system at /backups. */
@@ -38,7 +37,5 @@ test('subfolders that root has left are named, with a command that mends them', 
     `eval "$(sed -n 's/.*As root, run: //p' /tmp/first)"`,
     `${AS_USER} ${CHECK}`,
   );
-  expect(output).toMatch(
-    /\/backups\/default belongs to user 0.*chown -R 1234 \/backups\n[^]*ok +store: write/,
-  );
+  expect(output).toMatch(/\/backups\/default belongs to user 0.*chown -R 1234 \/backups\n[^]*ok +store: write/);
 });

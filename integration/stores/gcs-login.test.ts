@@ -1,16 +1,16 @@
+import type { IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { Storage } from '@google-cloud/storage';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { gaxios } from 'google-auth-library';
 import { decodeJwt, jwtVerify } from 'jose';
-import type { IncomingMessage } from 'node:http';
-import { text } from 'node:stream/consumers';
 import { GcsRequests, GOOGLE } from '../../src/stores/gcs/client.ts';
 import { identityFor } from '../../src/stores/gcs/credentials.ts';
 import { contextFor } from '../../src/stores/testing/context.ts';
 import { googleAccount } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, neverAborted } from './backups.ts';
+import { neverAborted, openFor } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 
 /** Compares our login with that of `@google-cloud/storage`. One local server is the store and all token services. */
@@ -26,9 +26,7 @@ let redirected: string[] = [];
 
 /** Replaces a JWT by its claims, without the times. */
 function stable(value: string): string {
-  return value.replace(/eyJ[\w-]+\.[\w-]+\.[\w-]+/, (jwt) =>
-    JSON.stringify({ ...decodeJwt(jwt), iat: 0, exp: 0 }),
-  );
+  return value.replace(/eyJ[\w-]+\.[\w-]+\.[\w-]+/, (jwt) => JSON.stringify({ ...decodeJwt(jwt), iat: 0, exp: 0 }));
 }
 
 async function respond(request: IncomingMessage): Promise<[number, object]> {
@@ -47,14 +45,10 @@ async function respond(request: IncomingMessage): Promise<[number, object]> {
   });
   const assertion = new URLSearchParams(body).get('assertion');
   if (assertion !== null) await jwtVerify(assertion, account.publicKey);
-  if (pathname === '/revoked')
-    return [400, { error: 'invalid_grant', error_description: 'Invalid JWT Signature.' }];
+  if (pathname === '/revoked') return [400, { error: 'invalid_grant', error_description: 'Invalid JWT Signature.' }];
   const token = `from-${pathname.replace(/\W/g, '')}`;
   const expireTime = new Date(Date.now() + 3_600_000).toISOString();
-  return [
-    200,
-    { access_token: token, accessToken: token, expires_in: 3_600, expireTime, token_type: 'Bearer' },
-  ];
+  return [200, { access_token: token, accessToken: token, expires_in: 3_600, expireTime, token_type: 'Bearer' }];
 }
 
 const google = shared(() =>
@@ -151,10 +145,7 @@ const federated = async (): Promise<object> => ({
 
 test.each<[string, () => object | Promise<object>]>([
   ['a service account key', () => key],
-  [
-    'a key with an old token_uri',
-    () => ({ ...key, token_uri: 'https://accounts.google.com/o/oauth2/token' }),
-  ],
+  ['a key with an old token_uri', () => ({ ...key, token_uri: 'https://accounts.google.com/o/oauth2/token' })],
   ['a key of another universe', () => ({ ...key, universe_domain: 'universe.test' })],
   ['a user', () => user],
   ['a user with a quota project', () => ({ ...user, quota_project_id: 'mine' })],
@@ -171,26 +162,20 @@ test.each<[string, () => object | Promise<object>]>([
       token_url: `${google().address}/v1/oauthtoken`,
     }),
   ],
-  [
-    'a user who impersonates',
-    () => ({ ...impersonating(user), delegates: ['between'], quota_project_id: 'mine' }),
-  ],
+  ['a user who impersonates', () => ({ ...impersonating(user), delegates: ['between'], quota_project_id: 'mine' })],
   ['a key that impersonates', () => impersonating(key)],
-])(
-  "GCS-1: %s logs in as with Google's client, from the Secret and from the environment",
-  async (_kind, make) => {
-    const file = JSON.stringify(await make());
-    const fromSecret = await record(() => readWithOurs({ 'credentials.json': file }));
-    process.env['GOOGLE_APPLICATION_CREDENTIALS'] = await temporaryFile('adc.json', file);
-    const expected = await record(readWithLibrary);
-    expect(expected.received.at(-1)).toMatchObject({
-      to: 'store',
-      authorization: expect.stringMatching(/^Bearer ./),
-    });
-    expect(fromSecret).toEqual(expected);
-    expect(await record(() => readWithOurs({}))).toEqual(expected);
-  },
-);
+])("GCS-1: %s logs in as with Google's client, from the Secret and from the environment", async (_kind, make) => {
+  const file = JSON.stringify(await make());
+  const fromSecret = await record(() => readWithOurs({ 'credentials.json': file }));
+  process.env['GOOGLE_APPLICATION_CREDENTIALS'] = await temporaryFile('adc.json', file);
+  const expected = await record(readWithLibrary);
+  expect(expected.received.at(-1)).toMatchObject({
+    to: 'store',
+    authorization: expect.stringMatching(/^Bearer ./),
+  });
+  expect(fromSecret).toEqual(expected);
+  expect(await record(() => readWithOurs({}))).toEqual(expected);
+});
 
 test("GCS-2: the pod's identity is requested from the metadata server as by Google's client", async () => {
   const expected = await record(readWithLibrary);
@@ -200,10 +185,7 @@ test("GCS-2: the pod's identity is requested from the metadata server as by Goog
 
 test('gcs.impersonateServiceAccount sends what a file for impersonation does', async () => {
   const ours = await record(() => readWithOurs({ 'credentials.json': account.keyFile }, account.email));
-  process.env['GOOGLE_APPLICATION_CREDENTIALS'] = await temporaryFile(
-    'adc.json',
-    JSON.stringify(impersonating(key)),
-  );
+  process.env['GOOGLE_APPLICATION_CREDENTIALS'] = await temporaryFile('adc.json', JSON.stringify(impersonating(key)));
   expect(ours).toEqual({
     received: (await record(readWithLibrary)).received,
     redirected: ['oauth2.googleapis.com', 'iamcredentials.googleapis.com'],

@@ -1,4 +1,3 @@
-import { beforeEach, describe, expect, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import http, { type IncomingMessage, type ServerResponse } from 'node:http';
@@ -6,19 +5,20 @@ import net from 'node:net';
 import type { Duplex } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { jwtVerify } from 'jose';
 import type { TargetInput } from '../../src/api/target.ts';
+import { authority } from '../../src/base/testing/certificates.ts';
 import { UploadLost } from '../../src/stores/failures.ts';
 import { cutAfter, flipByte, stallAfter } from '../faults/body-faults.ts';
 import type { FaultProxy } from '../faults/proxy.ts';
 import { type SeenRequest } from '../faults/proxy.ts';
-import { authority } from '../../src/base/testing/certificates.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { googleAccount } from '../servers/identities.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { shared } from '../servers/shared.ts';
-import { openFor, openWithFastRetries, neverAborted, upload } from './backups.ts';
+import { neverAborted, openFor, openWithFastRetries, upload } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -44,11 +44,7 @@ beforeEach(() => {
 });
 
 /** What the server has under this key, read without our own code; undefined when there is nothing. */
-async function stored(
-  server: FakeGcsServer,
-  { bucket }: TargetInput,
-  key: string,
-): Promise<Buffer | undefined> {
+async function stored(server: FakeGcsServer, { bucket }: TargetInput, key: string): Promise<Buffer | undefined> {
   const path = `/storage/v1/b/${bucket}/o/${encodeURIComponent(key)}?alt=media`;
   const { status, body } = await server.request('GET', path);
   return status === 200 ? body : undefined;
@@ -102,9 +98,7 @@ describe('identity', () => {
     const path = `/v1/projects/-/serviceAccounts/${account.email}:generateAccessToken`;
     let received: { path: string | undefined; authorization: string | undefined; body: string }[] = [];
     /** Issues tokens as Google's services do. */
-    const google = shared(() =>
-      LocalServer.start(giveToken, { tls: true, names: ['iamcredentials.googleapis.com'] }),
-    );
+    const google = shared(() => LocalServer.start(giveToken, { tls: true, names: ['iamcredentials.googleapis.com'] }));
     const user = (): object => ({
       type: 'authorized_user',
       client_id: 'client',
@@ -140,9 +134,7 @@ describe('identity', () => {
 
     test('GCS-1: is exchanged for a token', async () => {
       expect(await seenWith(user())).toEqual(['Bearer of-the-user']);
-      expect(received.map(({ body }) => body)).toEqual([
-        expect.stringContaining('refresh_token=of-the-login'),
-      ]);
+      expect(received.map(({ body }) => body)).toEqual([expect.stringContaining('refresh_token=of-the-login')]);
     });
 
     test('reaches the token service through the proxy and with the CA of the store', async () => {
@@ -152,9 +144,7 @@ describe('identity', () => {
       const target = plain().target(await plain().newBucket(), { proxy: proxy.address() });
       await using store = await openFor(target, { ...file, ...(await onlyCa()) });
       await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
-      expect([...proxy.destinations]).toEqual(
-        [google(), plain()].map(({ address }) => new URL(address).host),
-      );
+      expect([...proxy.destinations]).toEqual([google(), plain()].map(({ address }) => new URL(address).host));
       await using other = await openFor(target, file);
       await expect(other.head('any', neverAborted)).rejects.toThrow(/token service.*unknown authority/);
     });
@@ -169,10 +159,7 @@ describe('identity', () => {
       const file = JSON.stringify({ ...user(), quota_project_id: 'mine' });
       const store = await openFor(behind.target, { ...(await onlyCa()), 'credentials.json': file });
       await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
-      expect(behind.proxy.requests.map(({ headers }) => headers['x-goog-user-project'])).toEqual([
-        'mine',
-        undefined,
-      ]);
+      expect(behind.proxy.requests.map(({ headers }) => headers['x-goog-user-project'])).toEqual(['mine', undefined]);
     });
 
     test('GCS-1: may name the service account that the user acts as', async () => {
@@ -189,9 +176,7 @@ describe('identity', () => {
     test('acts as gcs.impersonateServiceAccount, with tokens of the service that Google has for that', async () => {
       await using proxy = await tunnelTo(google().address);
       process.env['HTTPS_PROXY'] = proxy.address;
-      expect(await seenWith(user(), { impersonateServiceAccount: account.email })).toEqual([
-        'Bearer of-the-account',
-      ]);
+      expect(await seenWith(user(), { impersonateServiceAccount: account.email })).toEqual(['Bearer of-the-account']);
       expect(proxy.received).toEqual(['iamcredentials.googleapis.com:443']);
       expect(received.at(-1)).toMatchObject({ path, authorization: 'Bearer of-the-user' });
     });
@@ -301,9 +286,7 @@ describe('GCS-3: gcs.project', () => {
     await using behind = await watched(plain());
     const { proxy, target } = behind;
     await upload(await openFor({ ...target, gcs: { project: 'payer' } }, {}), 'one.snap', content);
-    expect(new Set(proxy.requests.map(({ headers }) => headers['x-goog-user-project']))).toEqual(
-      new Set(['payer']),
-    );
+    expect(new Set(proxy.requests.map(({ headers }) => headers['x-goog-user-project']))).toEqual(new Set(['payer']));
   });
 
   test('is left out when the credentials may not bill it, since few buckets need it', async () => {

@@ -1,13 +1,13 @@
+import { readFile } from 'node:fs/promises';
 import {
+  type BucketLifecycleConfiguration,
   HeadObjectCommand,
   ListObjectVersionsCommand,
   PutBucketLifecycleConfigurationCommand,
   PutBucketVersioningCommand,
   PutObjectCommand,
-  type BucketLifecycleConfiguration,
 } from '@aws-sdk/client-s3';
 import { expect, test } from '@jest/globals';
-import { readFile } from 'node:fs/promises';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 

@@ -1,21 +1,21 @@
-import { describe, expect, test } from '@jest/globals';
 import { randomBytes } from 'node:crypto';
 import http from 'node:http';
 import https from 'node:https';
 import tls from 'node:tls';
+import { describe, expect, test } from '@jest/globals';
 import type { TargetInput } from '../../src/api/target.ts';
 import type { Failure } from '../../src/base/failure.ts';
+import { Authority } from '../../src/base/testing/certificates.ts';
 import type { ObjectStore } from '../../src/stores/store.ts';
 import { stallAfter } from '../faults/body-faults.ts';
 import type { SeenRequest } from '../faults/proxy.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
-import { Authority } from '../../src/base/testing/certificates.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import type { StoreServer } from '../servers/store-server.ts';
-import { openFor, openWithFastRetries, neverAborted, upload, without } from './backups.ts';
+import { neverAborted, openFor, openWithFastRetries, upload, without } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { TlsFront } from './tls-front.ts';
 import { watched } from './watched.ts';
@@ -37,19 +37,16 @@ describe.each<[string, () => StoreServer]>([
   ['Azurite over https', azurite],
   ['fake-gcs-server over https', gcs],
 ])('%s', (_name, server) => {
-  test.each(['target.proxy', 'HTTPS_PROXY and HTTP_PROXY'])(
-    'is reached through the proxy of %s',
-    async (by) => {
-      await using proxy = await ForwardProxy.start();
-      const target = server().target(await server().newBucket());
-      if (by === 'target.proxy') target.proxy = proxy.address();
-      else Object.assign(process.env, { HTTPS_PROXY: proxy.address(), HTTP_PROXY: proxy.address() });
-      const store = await openFor(target, server().credentials);
-      await upload(store, 'one.snap', content);
-      await expect(store.head('one.snap', neverAborted)).resolves.toMatchObject({ bytes: content.length });
-      expect([...proxy.destinations]).toEqual([hostOf(target)]);
-    },
-  );
+  test.each(['target.proxy', 'HTTPS_PROXY and HTTP_PROXY'])('is reached through the proxy of %s', async (by) => {
+    await using proxy = await ForwardProxy.start();
+    const target = server().target(await server().newBucket());
+    if (by === 'target.proxy') target.proxy = proxy.address();
+    else Object.assign(process.env, { HTTPS_PROXY: proxy.address(), HTTP_PROXY: proxy.address() });
+    const store = await openFor(target, server().credentials);
+    await upload(store, 'one.snap', content);
+    await expect(store.head('one.snap', neverAborted)).resolves.toMatchObject({ bytes: content.length });
+    expect([...proxy.destinations]).toEqual([hostOf(target)]);
+  });
 
   test('is reached directly when NO_PROXY names it', async () => {
     await using proxy = await ForwardProxy.start();
@@ -109,24 +106,21 @@ describe.each<[string, () => StoreServer]>([
 test.each([
   ['http', minio],
   ['https', secureMinio],
-])(
-  'an HTTPS proxy before a store over %s is verified with the caCert of the store',
-  async (_scheme, server) => {
-    const proxyCa = await Authority.create('CA of the proxy');
-    await using proxy = await ForwardProxy.start();
-    await using front = await TlsFront.start(proxy.address(), proxyCa);
-    const { credentials } = server();
-    const target = server().target(await server().newBucket(), { proxy: front.address });
-    await using distrustful = await openFor(target, credentials);
-    await expect(distrustful.head('any', neverAborted)).rejects.toThrow('unknown authority');
-    await using store = await openFor(target, {
-      ...credentials,
-      caCert: `${credentials['caCert'] ?? ''}\n${proxyCa.pem}`,
-    });
-    await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
-    expect([...proxy.destinations]).toEqual([hostOf(target)]);
-  },
-);
+])('an HTTPS proxy before a store over %s is verified with the caCert of the store', async (_scheme, server) => {
+  const proxyCa = await Authority.create('CA of the proxy');
+  await using proxy = await ForwardProxy.start();
+  await using front = await TlsFront.start(proxy.address(), proxyCa);
+  const { credentials } = server();
+  const target = server().target(await server().newBucket(), { proxy: front.address });
+  await using distrustful = await openFor(target, credentials);
+  await expect(distrustful.head('any', neverAborted)).rejects.toThrow('unknown authority');
+  await using store = await openFor(target, {
+    ...credentials,
+    caCert: `${credentials['caCert'] ?? ''}\n${proxyCa.pem}`,
+  });
+  await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
+  expect([...proxy.destinations]).toEqual([hostOf(target)]);
+});
 
 describe('a proxy that requires a password', () => {
   const server = secureMinio;

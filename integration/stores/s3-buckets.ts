@@ -63,9 +63,7 @@ export function bucketsOf(server: () => MinioServer): NewTestBucket {
 
 /** Buckets of the simulation, set to behave as MinIO where that differs from AWS. */
 export const bucketsInMemory: NewTestBucket = (protection) => {
-  const bucket = newBucket(
-    protection === 'lock' ? { lockDays: 30 } : { isVersioned: protection !== undefined },
-  );
+  const bucket = newBucket(protection === 'lock' ? { lockDays: 30 } : { isVersioned: protection !== undefined });
   bucket.showsMissingKeys = true;
   return Promise.resolve({
     open: (rights) => Promise.resolve(openInMemory(bucket, rights && { rights })),

@@ -1,17 +1,14 @@
-/** What the simulation relies on besides the contract of all stores. Each test runs with MinIO and with the store in memory. */
-import { describe, expect, test } from '@jest/globals';
+/**
+ * What the simulation relies on besides the contract of all stores. Each test runs with MinIO and with the store in
+ * memory.
+ */
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
-import { asFailure } from '../../src/base/failure.ts';
+import { describe, expect, test } from '@jest/globals';
 import type { Right } from '../../simulation/store/memory-store.ts';
+import { asFailure } from '../../src/base/failure.ts';
 import { isStoreFull } from '../../src/stores/failures.ts';
-import {
-  isMarker,
-  type ObjectStore,
-  type ObjectVersion,
-  type Upload,
-  type Versions,
-} from '../../src/stores/store.ts';
+import { isMarker, type ObjectStore, type ObjectVersion, type Upload, type Versions } from '../../src/stores/store.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { anyKey, content, keys, neverAborted, upload } from './backups.ts';
@@ -211,10 +208,7 @@ describe.each([
       await using bucket = await newBucket();
       const store = await bucket.open();
       await beginWithBody(store, 'thrice');
-      const [aborted, committed] = [
-        await beginWithBody(store, 'thrice'),
-        await beginWithBody(store, 'thrice'),
-      ];
+      const [aborted, committed] = [await beginWithBody(store, 'thrice'), await beginWithBody(store, 'thrice')];
       await aborted.abort();
       await committed.commit();
       expect(await committed.abort()).toBeUndefined();

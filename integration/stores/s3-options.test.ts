@@ -1,20 +1,20 @@
+import { randomBytes } from 'node:crypto';
+import { text } from 'node:stream/consumers';
 import {
   GetObjectTaggingCommand,
   HeadObjectCommand,
+  type HeadObjectCommandOutput,
   PutObjectCommand,
   S3Client,
-  type HeadObjectCommandOutput,
 } from '@aws-sdk/client-s3';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { randomBytes } from 'node:crypto';
-import { text } from 'node:stream/consumers';
 import type { TargetInput } from '../../src/api/target.ts';
 import type { ObjectStore } from '../../src/stores/store.ts';
 import type { SeenRequest } from '../faults/proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
 import { KMS_KEY, MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
-import { anyKey, openFor, neverAborted, upload } from './backups.ts';
+import { anyKey, neverAborted, openFor, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
 import { watched } from './watched.ts';
 
@@ -143,9 +143,7 @@ test('requesterPays is sent with every request', async () => {
   await store.putNew('ns/one.snap.json', Buffer.from('{}'), neverAborted);
   const abandoned = await store.begin('ns/two.snap', neverAborted);
   await expect(abandoned.abort()).resolves.toBeUndefined();
-  await expect(
-    Array.fromAsync((await store.read('ns/one.snap', neverAborted)).chunks),
-  ).resolves.toBeDefined();
+  await expect(Array.fromAsync((await store.read('ns/one.snap', neverAborted)).chunks)).resolves.toBeDefined();
   await expect(Array.fromAsync(store.list('ns/', neverAborted))).resolves.toHaveLength(2);
   await store.abortStaleUploads('ns/', new Date(), neverAborted, anyKey);
   await store.delete('ns/one.snap', neverAborted);
@@ -176,7 +174,8 @@ describe('assumeRole', () => {
       `<SessionToken>${sessionToken}</SessionToken><Expiration>2099-01-01T00:00:00Z</Expiration>`;
     const good = `<AssumeRoleResponse><AssumeRoleResult><Credentials>${given}</Credentials></AssumeRoleResult></AssumeRoleResponse>`;
     const bad =
-      '<ErrorResponse><Error><Code>AccessDenied</Code><Message>not authorized to perform: sts:AssumeRole</Message></Error></ErrorResponse>';
+      '<ErrorResponse><Error><Code>AccessDenied</Code><Message>not authorized to perform: ' +
+      'sts:AssumeRole</Message></Error></ErrorResponse>';
     return LocalServer.start((request, response) => {
       void text(request).then((body) => {
         const form = new URLSearchParams(body);

@@ -1,17 +1,17 @@
-import { describe, expect, test } from '@jest/globals';
+import '../servers/loopback-names.ts';
 import { randomBytes } from 'node:crypto';
 import { text } from 'node:stream/consumers';
+import { describe, expect, test } from '@jest/globals';
 import type { Upload } from '../../src/stores/store.ts';
-import { stallAfter, throttle, type BodyFault } from '../faults/body-faults.ts';
+import { type BodyFault, stallAfter, throttle } from '../faults/body-faults.ts';
 import type { SeenRequest } from '../faults/proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
-import '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { anyKey, openFor, openWithFastRetries, neverAborted, upload } from './backups.ts';
+import { anyKey, neverAborted, openFor, openWithFastRetries, upload } from './backups.ts';
 import { freshEnvironment } from './environment.ts';
-import { watched, type Watched } from './watched.ts';
+import { type Watched, watched } from './watched.ts';
 
 /** What other stores than AWS and MinIO do: a proxy before a real MinIO responds as they would. */
 
@@ -86,9 +86,7 @@ test('an upload that is listed and gone keeps no other from being aborted', asyn
   const isAbort = ({ method }: SeenRequest): boolean => method === 'DELETE';
   const body = '<Error><Code>NoSuchUpload</Code></Error>';
   behind.proxy.inject({ when: isAbort, respondWith: { status: 404, body }, times: 1 });
-  expect(
-    await store.abortStaleUploads('ns/', new Date(Date.now() + 3_600_000), neverAborted, anyKey),
-  ).toMatchObject({
+  expect(await store.abortStaleUploads('ns/', new Date(Date.now() + 3_600_000), neverAborted, anyKey)).toMatchObject({
     ended: [],
   });
   await left.abort();
@@ -201,22 +199,16 @@ describe('an endpoint whose host name begins with the bucket', () => {
 
   test('gets no snapshot from credentials that may not list', async () => {
     await using behind = await watched(server());
-    const store = await openFor(
-      below(behind, 'minio.test'),
-      await server().temporaryCredentials('s3:PutObject'),
-    );
+    const store = await openFor(below(behind, 'minio.test'), await server().temporaryCredentials('s3:PutObject'));
     await expect(store.begin('one.snap', neverAborted)).rejects.toMatchObject(refusal);
     expect(behind.proxy.requests.filter(isPut)).toEqual([]);
   });
 
-  test.each(['s3:*', 's3:PutObject'])(
-    'works with %s if the store only has a similar name',
-    async (action) => {
-      await using behind = await watched(server());
-      const store = await openFor(below(behind, 'other.test'), await server().temporaryCredentials(action));
-      await expect(upload(store, 'one.snap', Buffer.from('data'))).resolves.toMatchObject({ bytes: 4 });
-    },
-  );
+  test.each(['s3:*', 's3:PutObject'])('works with %s if the store only has a similar name', async (action) => {
+    await using behind = await watched(server());
+    const store = await openFor(below(behind, 'other.test'), await server().temporaryCredentials(action));
+    await expect(upload(store, 'one.snap', Buffer.from('data'))).resolves.toMatchObject({ bytes: 4 });
+  });
 });
 
 test("a slow network is no timeout while the kernel's buffer drains", async () => {

@@ -1,17 +1,17 @@
+import '../servers/loopback-names.ts';
+import { randomBytes } from 'node:crypto';
 import { GetObjectCommand, HeadObjectCommand, ListMultipartUploadsCommand } from '@aws-sdk/client-s3';
 import { describe, expect, test } from '@jest/globals';
-import { randomBytes } from 'node:crypto';
+import { Authority, authority } from '../../src/base/testing/certificates.ts';
 import { cutAfter, flipByte, stallAfter, throttle } from '../faults/body-faults.ts';
 import type { FaultProxy } from '../faults/proxy.ts';
 import { type SeenRequest } from '../faults/proxy.ts';
-import { Authority, authority } from '../../src/base/testing/certificates.ts';
 import { ForwardProxy } from '../servers/forward-proxy.ts';
 import { LocalServer } from '../servers/local-server.ts';
-import '../servers/loopback-names.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { openFor, openWithFastRetries, neverAborted, upload, without } from './backups.ts';
+import { neverAborted, openFor, openWithFastRetries, upload, without } from './backups.ts';
 import { freshEnvironment, temporaryFile } from './environment.ts';
 import { TlsFront } from './tls-front.ts';
 import { watched } from './watched.ts';
@@ -54,9 +54,7 @@ const isCompletion = ({ method, query }: SeenRequest): boolean => method === 'PO
 
 /** What requests were signed with: key id, day, region and service. */
 const scopes = ({ requests }: FaultProxy): string[] => [
-  ...new Set(
-    requests.map(({ headers }) => /Credential=([^,]+)/.exec(headers.authorization ?? '')?.[1] ?? ''),
-  ),
+  ...new Set(requests.map(({ headers }) => /Credential=([^,]+)/.exec(headers.authorization ?? '')?.[1] ?? '')),
 ];
 
 describe('target', () => {
@@ -65,9 +63,7 @@ describe('target', () => {
     const target = without(behind.target, 'provider');
     await upload(await openFor(target, plain().credentials), 'prefix/ns/one.snap', small);
     expect(await stored(plain(), target.bucket, 'prefix/ns/one.snap')).toEqual(small);
-    expect(scopes(behind.proxy)).toEqual([
-      expect.stringMatching(/^test-root\/\d{8}\/us-east-1\/s3\/aws4_request$/),
-    ]);
+    expect(scopes(behind.proxy)).toEqual([expect.stringMatching(/^test-root\/\d{8}\/us-east-1\/s3\/aws4_request$/)]);
   });
 
   test('S3-2: usePathStyle false puts the bucket into the host name, true into the path', async () => {
@@ -146,10 +142,7 @@ describe('identity', () => {
 
   test('S3-7: roleArn is taken with the web identity of the pod, without a credentials Secret', async () => {
     await using behind = await watched(plain());
-    process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] = await temporaryFile(
-      'token',
-      await plain().webIdentityToken(),
-    );
+    process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] = await temporaryFile('token', await plain().webIdentityToken());
     process.env['AWS_ENDPOINT_URL_STS'] = plain().address;
     const store = await openFor({ ...behind.target, roleArn: plain().roleArn }, {});
     await upload(store, 'one.snap', small);
@@ -161,19 +154,14 @@ describe('identity', () => {
     const ca = await Authority.create('CA of STS');
     await using sts = await TlsFront.start(plain().address, ca);
     await using proxy = await ForwardProxy.start();
-    process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] = await temporaryFile(
-      'token',
-      await plain().webIdentityToken(),
-    );
+    process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] = await temporaryFile('token', await plain().webIdentityToken());
     process.env['AWS_ENDPOINT_URL_STS'] = sts.address;
     const target = plain().target(await plain().newBucket(), { roleArn: plain().roleArn });
     await using store = await openFor({ ...target, proxy: proxy.address() }, { caCert: ca.pem });
     await expect(store.head('any', neverAborted)).resolves.toBeUndefined();
     expect([...proxy.destinations]).toEqual([sts, plain()].map(({ address }) => new URL(address).host));
     await using other = await openFor(target, {});
-    await expect(other.head('any', neverAborted)).rejects.toThrow(
-      /unknown authority|unable to get local issuer/,
-    );
+    await expect(other.head('any', neverAborted)).rejects.toThrow(/unknown authority|unable to get local issuer/);
   });
 
   test('head works with permission to list but not to read', async () => {
@@ -208,9 +196,7 @@ describe('identity', () => {
 
   test('ends soon after an abort while credentials are being fetched', async () => {
     const controller = new AbortController();
-    await using silent = await LocalServer.start(() =>
-      controller.abort(new Error('interrupted by the test')),
-    );
+    await using silent = await LocalServer.start(() => controller.abort(new Error('interrupted by the test')));
     process.env['AWS_WEB_IDENTITY_TOKEN_FILE'] = await temporaryFile('token', 'any');
     process.env['AWS_ENDPOINT_URL_STS'] = silent.address;
     const store = await openFor(plain().target('any', { roleArn: 'arn:any' }), {});
@@ -304,12 +290,7 @@ describe('other stores than AWS', () => {
 
 describe('messages', () => {
   test.each([
-    [
-      'AuthorizationHeaderMalformed',
-      '<Region>eu-west-1</Region>',
-      'config',
-      'in region eu-west-1, not in us-east-1',
-    ],
+    ['AuthorizationHeaderMalformed', '<Region>eu-west-1</Region>', 'config', 'in region eu-west-1, not in us-east-1'],
     ['ExpiredToken', '', 'store-login', 'the temporary credentials have expired'],
     ['AccessDenied', '', 'store-forbidden', 'access denied (s3:ListBucket)'],
   ])('%s is explained', async (code, more, expected, message) => {

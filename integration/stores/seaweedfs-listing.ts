@@ -5,8 +5,8 @@ import { neverAborted } from './backups.ts';
 const KEYS = Array.from({ length: 25 }, (_, at) => `ns/cluster/${String(at).padStart(2, '0')}`);
 
 /**
- * Declares the tests of a listing that ends early, without being marked as truncated. Pages of 1,000 behave as those of 10,
- * but take half a minute to fill.
+ * Declares the tests of a listing that ends early, without being marked as truncated. Pages of 1,000 behave as those of
+ * 10, but take half a minute to fill.
  * @param listAfter applies a change to a new bucket with versions, and lists `ns/cluster/` in pages of 10
  */
 export function testListingAfterDeletions(

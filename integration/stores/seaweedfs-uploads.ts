@@ -1,10 +1,10 @@
+import { randomBytes } from 'node:crypto';
 import { ListMultipartUploadsCommand } from '@aws-sdk/client-s3';
 import { expect, test } from '@jest/globals';
-import { randomBytes } from 'node:crypto';
 import type { SeenRequest } from '../faults/proxy.ts';
 import type { S3Server } from '../servers/s3-server.ts';
 import { until } from '../servers/until.ts';
-import { anyKey, openFor, neverAborted } from './backups.ts';
+import { anyKey, neverAborted, openFor } from './backups.ts';
 import { watched } from './watched.ts';
 
 const PART = 5 * 2 ** 20;
@@ -12,7 +12,9 @@ const NOTHING = { ended: [], finished: [] };
 const inHours = (hours: number): Date => new Date(Date.now() + hours * 3_600_000);
 const isListOfParts = ({ method, query }: SeenRequest): boolean => method === 'GET' && query.has('uploadId');
 
-/** Declares the tests of stale uploads on SeaweedFS. They share the server of the contract, because it starts slowly. */
+/**
+ * Declares the tests of stale uploads on SeaweedFS. They share the server of the contract, because it starts slowly.
+ */
 export function testUploadsWithoutStartTime(server: () => S3Server): void {
   test('aborting stale uploads leaves the running copy of an old backup, and an upload that has no part yet', async () => {
     const Bucket = await server().newBucket();

@@ -3,8 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import type { ExecutorReport } from '../../src/api/report.ts';
-import { targetEnv } from '../executor/program.ts';
 import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
+import { targetEnv } from '../executor/program.ts';
 import { ExecutorContainer, transitSealAt } from '../sandbox/executor-container.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
@@ -55,13 +55,7 @@ async function open(command: string, ...args: readonly string[]): Promise<Execut
   const { address } = folder();
   const report = join(address, `${randomUUID()}.json`);
   const ended = await sandbox().execute(
-    [
-      command,
-      ...args,
-      '--server-binary=/openbao/vault',
-      `--seal-file=${address}/seal.json`,
-      `--report-file=${report}`,
-    ],
+    [command, ...args, '--server-binary=/openbao/vault', `--seal-file=${address}/seal.json`, `--report-file=${report}`],
     { ...targetEnv(folder().target(harness.bucket)), BACKUP_CLUSTER: CLUSTER },
   );
   if (ended.exitCode !== 0) throw new Error(`${command} exited with ${ended.exitCode}: ${ended.output}`);
@@ -108,13 +102,10 @@ test.concurrent.each(WAYS)(
   },
 );
 
-test.concurrent(
-  'a restore gives a fresh Vault the secrets of the backup, and not those written later',
-  async () => {
-    await using fresh = await startVault();
-    const restore = await harness.with(fresh).run(['restore', older], { token: await fresh.adminToken() });
-    expect(restore).toMatchObject({ exitCode: 0, report: { ok: true } });
-    expect(await fresh.secret('greeting')).toBe('as it was');
-    expect(await vault().secret('greeting')).toBe('later');
-  },
-);
+test.concurrent('a restore gives a fresh Vault the secrets of the backup, and not those written later', async () => {
+  await using fresh = await startVault();
+  const restore = await harness.with(fresh).run(['restore', older], { token: await fresh.adminToken() });
+  expect(restore).toMatchObject({ exitCode: 0, report: { ok: true } });
+  expect(await fresh.secret('greeting')).toBe('as it was');
+  expect(await vault().secret('greeting')).toBe('later');
+});

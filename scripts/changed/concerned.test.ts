@@ -43,8 +43,5 @@ test('changed settings of lint or format concern every file', () => {
 });
 
 test('a deletion alone still has its types checked', () => {
-  expect(Object.keys(checksFor({ present: [], deleted: ['src/a.ts'] }))).toEqual([
-    'types',
-    'generated files',
-  ]);
+  expect(Object.keys(checksFor({ present: [], deleted: ['src/a.ts'] }))).toEqual(['types', 'generated files']);
 });

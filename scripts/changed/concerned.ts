@@ -18,7 +18,10 @@ const BEYOND_IMPORTS: readonly { readonly changed: RegExp; readonly tests: RegEx
   { changed: /^(jest\.config\.js|package-lock\.json)$/, tests: /./ },
 ];
 
-/** Types and generated files are checked as a whole. Lint and format take minutes that way, so they get the changed files. */
+/**
+ * Types and generated files are checked as a whole. Lint and format take minutes that way, so they get the changed
+ * files.
+ */
 export function checksFor({ present }: Changes): Checks {
   const filesFor = (settings: readonly string[], pattern: RegExp): string[] =>
     settings.some((file) => present.includes(file))
@@ -46,8 +49,6 @@ export function testsFor(
   available: readonly string[],
   related: readonly string[],
 ): string[] {
-  const rules = BEYOND_IMPORTS.filter(({ changed }) =>
-    [...present, ...deleted].some((file) => changed.test(file)),
-  );
+  const rules = BEYOND_IMPORTS.filter(({ changed }) => [...present, ...deleted].some((file) => changed.test(file)));
   return available.filter((file) => related.includes(file) || rules.some(({ tests }) => tests.test(file)));
 }

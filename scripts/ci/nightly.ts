@@ -14,6 +14,7 @@ export function latestNightly(tags: readonly string[]): string {
   if (latest !== undefined) return `${NIGHTLY_REPOSITORY}:${latest}`;
   throw new Error(
     `${NIGHTLY_REPOSITORY} has no tag like 2.8.0-nightly202612240912. ` +
-      'See scripts/release/nightly-tag.sh in the source of OpenBao for the current format, and adapt scripts/ci/nightly.ts.',
+      'See scripts/release/nightly-tag.sh in the source of OpenBao for the current format, ' +
+      'and adapt scripts/ci/nightly.ts.',
   );
 }

@@ -48,9 +48,7 @@ describe.each(globSync('*.yml', { cwd: join(ROOT, '.github/workflows') }))('%s',
 
   test('has timeouts, keeps no credentials in the checkout, and interpolates nothing into scripts', () => {
     expect(all.filter((job) => job.steps !== undefined && job['timeout-minutes'] === undefined)).toEqual([]);
-    const checkouts = all
-      .flatMap(({ steps = [] }) => steps)
-      .filter(({ uses }) => uses?.includes('/checkout@'));
+    const checkouts = all.flatMap(({ steps = [] }) => steps).filter(({ uses }) => uses?.includes('/checkout@'));
     expect(checkouts.filter((step) => step.with?.['persist-credentials'] !== false)).toEqual([]);
     expect(all.flatMap(scriptsOf).filter((script) => script.includes('${{'))).toEqual([]);
   });
@@ -79,10 +77,7 @@ describe('the matrix of OpenBao versions', () => {
   test('has a row for each supported minor version', () => {
     const [, major = '', first, last] =
       /\| (\d+)\.(\d+) to \1\.(\d+) +\|/.exec(read('docs/start/installation.md')) ?? [];
-    const minors = Array.from(
-      { length: Number(last) - Number(first) + 1 },
-      (_, index) => Number(first) + index,
-    );
+    const minors = Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index);
     expect(minors).not.toEqual([]);
     expect(rows.map(({ version }) => version.replace(/\.\d+$/, ''))).toEqual(
       minors.map((minor) => `${major}.${minor}`),

@@ -44,9 +44,7 @@ export function judge(
     const wasRun = (file: string): boolean => tests.some((test) => test.file === file);
     const missing = own.filter((file) => !wasRun(file));
     // Tests of one file may depend on each other, so a flaky file makes all its promises flaky.
-    const firstFailures = retried.filter(
-      (test) => isOwn(test) || (flaky.includes(test.file) && wasRun(test.file)),
-    );
+    const firstFailures = retried.filter((test) => isOwn(test) || (flaky.includes(test.file) && wasRun(test.file)));
     const evidence = { tests, missing, firstFailures };
     return { id, says, verdict: verdictOf(evidence), ...evidence };
   });

@@ -25,16 +25,13 @@ export function flakyFiles(results: readonly TestResult[]): string[] {
 
 /** Passed and failed tests, as every run ends with them. */
 export function countOf(results: readonly TestResult[]): string {
-  const count = (wanted: TestResult['status']): number =>
-    results.filter(({ status }) => status === wanted).length;
+  const count = (wanted: TestResult['status']): number => results.filter(({ status }) => status === wanted).length;
   return `${count('passed')} passed, ${count('failed')} failed`;
 }
 
 /** Whether tests were run, and none failed. */
 export function isGreen(results: readonly TestResult[]): boolean {
-  return (
-    results.some(({ status }) => status === 'passed') && results.every(({ status }) => status !== 'failed')
-  );
+  return results.some(({ status }) => status === 'passed') && results.every(({ status }) => status !== 'failed');
 }
 
 /** Results as {@link formatResults} has written them. */
@@ -51,7 +48,5 @@ export function formatResults(results: readonly TestResult[]): string {
 /** The tests that failed at any try, each once, as `file: name`. */
 export function failuresIn(results: readonly TestResult[]): string[] {
   const failed = results.filter(({ status }) => status === 'failed' || status === 'retried');
-  return [
-    ...new Set(failed.map(({ file, names }) => `${file}: ${names.join(' › ') || 'the file as a whole'}`)),
-  ];
+  return [...new Set(failed.map(({ file, names }) => `${file}: ${names.join(' › ') || 'the file as a whole'}`))];
 }

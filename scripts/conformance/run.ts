@@ -14,10 +14,7 @@ const STAGES = [['unit', 'simulation', 'integration', 'e2e', 'disruption'], ['no
  * @param journal of earlier runs, whose passed files do not run again
  * @throws if the run was interrupted
  */
-export async function runAllTests(
-  env: Readonly<Record<string, string>>,
-  journal?: string,
-): Promise<TestResult[]> {
+export async function runAllTests(env: Readonly<Record<string, string>>, journal?: string): Promise<TestResult[]> {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'conformance-'));
   const file = join(folder.path, 'results');
   await ensureEngine();

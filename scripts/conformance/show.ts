@@ -1,5 +1,5 @@
 import type { SecondTry } from '../testing/journal.ts';
-import type { Row, PromiseState } from './judge.ts';
+import type { PromiseState, Row } from './judge.ts';
 import { junitDocument } from './junit.ts';
 import { nameOf, type TestResult } from './results.ts';
 

@@ -32,7 +32,8 @@ export const LOSS_AND_RESTORE: readonly Chapter[] = [
   ],
   [
     'Start an OpenBao of three members, and wait for its first verified backup',
-    `kubectl patch --local --filename docs/samples/quickstart.yaml --type=merge --patch='${TEST_STORE}' --output=yaml | kubectl apply --filename -`,
+    `kubectl patch --local --filename docs/samples/quickstart.yaml --type=merge --patch='${TEST_STORE}' ` +
+      '--output=yaml | kubectl apply --filename -',
     'kubectl wait --for=condition=BackupHealthy openbaocluster/bao --timeout=10m',
   ],
   [
@@ -48,7 +49,8 @@ export const LOSS_AND_RESTORE: readonly Chapter[] = [
   ],
   [
     'Restore the backup into a new one',
-    "kubectl get secret bao-unseal-key --output=yaml | sed 's/bao-unseal/copy-unseal/' | kubectl apply -f - -f docs/samples/restore.yaml",
+    "kubectl get secret bao-unseal-key --output=yaml | sed 's/bao-unseal/copy-unseal/' | kubectl apply -f - " +
+      '-f docs/samples/restore.yaml',
     'kubectl wait --for=condition=Complete openbaorestore/copy --timeout=10m',
   ],
   ['Log in to it, and read the secret', asAdmin('copy-0', 'bao read -field=value secret/greeting')],
@@ -67,8 +69,7 @@ export async function shellIn({ kubeconfig, kubectl }: Cluster, namespace: strin
   await copyFile(kubeconfig, env.KUBECONFIG);
   await run(kubectl, ['config', 'set-context', '--current', `--namespace=${namespace}`], { env });
   const cwd = join(import.meta.dirname, '../..');
-  const shell = (command: string): Promise<string> =>
-    run('bash', ['-o', 'pipefail', '-c', command], { env, cwd });
+  const shell = (command: string): Promise<string> => run('bash', ['-o', 'pipefail', '-c', command], { env, cwd });
   return Object.assign(shell, { [Symbol.asyncDispose]: () => rm(folder, { recursive: true }) });
 }
 

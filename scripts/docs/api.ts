@@ -39,7 +39,10 @@ function sections(path: string, schema: Schema): string[] {
   const fields = Object.entries(schema.properties ?? {});
   const rows = fields.map(([name, field]) => {
     const isRequired = schema.required?.includes(name) === true;
-    return `| \`${name}\` | ${typeOf(`${path}.${name}`, field)} | ${isRequired ? 'required' : standardOf(field)} | ${cell(field.description ?? '')} |`;
+    return (
+      `| \`${name}\` | ${typeOf(`${path}.${name}`, field)} | ${isRequired ? 'required' : standardOf(field)} | ` +
+      `${cell(field.description ?? '')} |`
+    );
   });
   return [
     `### ${path}`,
@@ -58,9 +61,7 @@ const cell = (text: string): string => text.replaceAll('|', '\\|');
 /** The messages of the validation rules. */
 function rulesOf(schema: Schema): string[] {
   const rules = schema['x-kubernetes-validations'] ?? [];
-  return rules.length === 0
-    ? []
-    : [rules.map(({ message }) => `- ${message.replaceAll('<', '\\<')}`).join('\n')];
+  return rules.length === 0 ? [] : [rules.map(({ message }) => `- ${message.replaceAll('<', '\\<')}`).join('\n')];
 }
 
 function hasSection(schema: Schema): boolean {

@@ -129,10 +129,7 @@ test('each name in the glossary is declared in the file that the glossary gives'
   const glossary = PAGE.slice(PAGE.indexOf('## Glossary'));
   const mentions = [...glossary.matchAll(/`(\w+)`\s+in\s+`([\w/-]+\.ts)`/g)];
   const undeclared = mentions.filter(([, name, file = '']) => {
-    const declaration = new RegExp(
-      `^export (?:async )?(?:function|class|interface|type|const) ${name}\\b`,
-      'm',
-    );
+    const declaration = new RegExp(`^export (?:async )?(?:function|class|interface|type|const) ${name}\\b`, 'm');
     return !declaration.test(readFileSync(join(ROOT, 'src', file), 'utf8'));
   });
   expect(mentions.length).toBeGreaterThan(20);

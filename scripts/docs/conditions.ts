@@ -11,7 +11,8 @@ export function conditionsPage(made: string): string {
     '## OpenBaoCluster',
     ...sections(CLUSTER_CONDITIONS),
     '## OpenBaoRestore',
-    '`Complete`, `Reconciling` and `Stalled` have the [phase](../outage/restore.md#restore-in-place) of the restore as their reason.',
+    '`Complete`, `Reconciling` and `Stalled` have the [phase](../outage/restore.md#restore-in-place) of ' +
+      'the restore as their reason.',
     '## OpenBaoTenant',
     ...sections(TENANT_CONDITIONS, 'Tenant: '),
     '## Events',

@@ -2,7 +2,10 @@ import { Document, isCollection, visit } from 'yaml';
 import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
 import { crdOf, type KindDefinition } from '../../src/api/crd.ts';
 
-/** Maximum size of a CRD. `kubectl apply` stores all of it in an annotation, which is limited to 262,144 bytes; this leaves room to grow. */
+/**
+ * Maximum size of a CRD. `kubectl apply` stores all of it in an annotation, which is limited to 262,144 bytes; this
+ * leaves room to grow.
+ */
 const MAX_BYTES = 200_000;
 
 /**
@@ -35,8 +38,7 @@ function compactYaml(value: object): string {
   const document = new Document(value, { aliasDuplicateObjects: false });
   visit(document, {
     Map: (_key, map) => {
-      const isPlain =
-        (map.has('type') || map.has('rule')) && !map.items.some((pair) => isCollection(pair.value));
+      const isPlain = (map.has('type') || map.has('rule')) && !map.items.some((pair) => isCollection(pair.value));
       // The default version is replaced by its line.
       if (isPlain && map.get('default') !== DEFAULT_OPENBAO_VERSION) map.flow = true;
     },

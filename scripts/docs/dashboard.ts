@@ -1,5 +1,5 @@
 import { BACKUP_ALARMS } from '../../src/api/backup-state.ts';
-import { alerts, BACKUP_GROUP, type Alert } from './metrics.ts';
+import { type Alert, alerts, BACKUP_GROUP } from './metrics.ts';
 
 /** Label matchers for the dashboard's variables. */
 const CHOSEN = 'namespace=~"$namespace", name=~"$name"';
@@ -40,10 +40,11 @@ function causeOf({ alert, expr }: Alert): string {
   return `label_replace(group by (namespace, name) (${chosen}), "type", "${alert}", "", "")`;
 }
 /** Conditions alone are not enough: those in a metrics file stay as they are when its timer stops. */
-const ATTENTION = `${each(ALARMS, 'namespace, name, type, reason')} or on (namespace, name) (${alerts(BACKUP_GROUP).map(causeOf).join(' or ')})`;
+const ATTENTION =
+  `${each(ALARMS, 'namespace, name, type, reason')} or on (namespace, ` +
+  `name) (${alerts(BACKUP_GROUP).map(causeOf).join(' or ')})`;
 /** Counts clusters. It has no value without any metrics: a 0 would look like good news. */
-const count = (query: string): string =>
-  `count(${each(query)}) or 0 * count(openbao_cluster_condition{${CHOSEN}})`;
+const count = (query: string): string => `count(${each(query)}) or 0 * count(openbao_cluster_condition{${CHOSEN}})`;
 const CLUSTER = '{{namespace}}/{{name}}';
 
 /** Panels by their rows. */
@@ -60,8 +61,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Clusters without healthy backups',
-      description:
-        'Backups fail, are late, are missing or cannot be restored, a copy fails, or a decision is needed.',
+      description: 'Backups fail, are late, are missing or cannot be restored, a copy fails, or a decision is needed.',
       query: count(ATTENTION),
       legend: 'clusters',
       unit: 'none',
@@ -72,7 +72,9 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
       title: 'Largest possible data loss',
       description:
         'Age of the latest backup, for the cluster where it is oldest. Without a backup, that of the cluster.',
-      query: `max(time() - (${backup('last_success_timestamp_seconds')} or ${each(`openbao_cluster_created_timestamp_seconds{${CHOSEN}}`)} and ${WITH_BACKUPS}))`,
+      query:
+        `max(time() - (${backup('last_success_timestamp_seconds')} or ` +
+        `${each(`openbao_cluster_created_timestamp_seconds{${CHOSEN}}`)} and ${WITH_BACKUPS}))`,
       legend: 'age',
       unit: 's',
       kind: 'now',
@@ -81,8 +83,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
   Backups: [
     {
       title: 'What needs attention',
-      description:
-        'By condition and reason, or by alert. Its runbook and kubectl openbao status have the commands.',
+      description: 'By condition and reason, or by alert. Its runbook and kubectl openbao status have the commands.',
       query: `${ATTENTION} or on (namespace, name) 0 * ${WITH_BACKUPS}`,
       legend: `${CLUSTER} {{type}} {{reason}}`,
       unit: 'none',
@@ -157,8 +158,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Recovery time',
-      description:
-        'From the start of the download until the sandbox is unsealed. A real restore takes longer.',
+      description: 'From the start of the download until the sandbox is unsealed. A real restore takes longer.',
       query: rehearsal('duration_seconds'),
       legend: CLUSTER,
       unit: 's',
@@ -182,8 +182,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
     {
       title: 'Reconcile duration',
       description: '95th percentile.',
-      query:
-        'histogram_quantile(0.95, sum by (controller, le) (rate(openbao_operator_reconcile_seconds_bucket[5m])))',
+      query: 'histogram_quantile(0.95, sum by (controller, le) (rate(openbao_operator_reconcile_seconds_bucket[5m])))',
       legend: '{{controller}}',
       unit: 's',
     },

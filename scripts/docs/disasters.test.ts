@@ -10,9 +10,7 @@ const disasters = readDisasters().map(({ section }) => section);
 test('the tables have each disaster, in order', () => {
   const rows = read('docs/outage/disasters.md').matchAll(/^\|[^|]+\| \[(.+?)\]\(/gm);
   const withoutDrill = ['A backup is ahead', 'Restore in place', 'Other emergencies'];
-  expect([...rows].map(([, title = '']) => title).filter((title) => !withoutDrill.includes(title))).toEqual(
-    disasters,
-  );
+  expect([...rows].map(([, title = '']) => title).filter((title) => !withoutDrill.includes(title))).toEqual(disasters);
 });
 
 test('each disaster has one drill', () => {

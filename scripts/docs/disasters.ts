@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { examplesIn, parseExamples, type Example } from './examples.ts';
+import { type Example, examplesIn, parseExamples } from './examples.ts';
 
 const SERVERS_PAGE = 'docs/servers/disasters.md';
 
@@ -24,7 +24,9 @@ export function readDisasters(): Disaster[] {
     }));
 }
 
-/** The section of docs/servers/disasters.md whose commands need three machines: integration/quorum.test.ts runs them. */
+/**
+ * The section of docs/servers/disasters.md whose commands need three machines: integration/quorum.test.ts runs them.
+ */
 export const QUORUM_SECTION = 'The quorum is lost';
 
 /** The section of that page which ends each restore. */

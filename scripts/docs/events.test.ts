@@ -21,8 +21,7 @@ function controllerProgram(): ts.Program {
   });
   const options = { strict: true, target: ts.ScriptTarget.ESNext, module: ts.ModuleKind.NodeNext, types: [] };
   const host = ts.createCompilerHost(options);
-  host.readFile = (path) =>
-    /node_modules\/(?!typescript\/)/.test(path) ? undefined : readFileSync(path, 'utf8');
+  host.readFile = (path) => (/node_modules\/(?!typescript\/)/.test(path) ? undefined : readFileSync(path, 'utf8'));
   return ts.createProgram(files, options, host);
 }
 
@@ -41,8 +40,7 @@ function recordedEvents(): Set<string> {
     }
     ts.forEachChild(node, visit);
   };
-  for (const file of program.getSourceFiles())
-    if (program.getRootFileNames().includes(file.fileName)) visit(file);
+  for (const file of program.getSourceFiles()) if (program.getRootFileNames().includes(file.fileName)) visit(file);
   return recorded;
 }
 

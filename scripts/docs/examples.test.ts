@@ -1,16 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import { examplesFor, linesNotPrinted, parseExamples } from './examples.ts';
 
-const block = (language: string, ...lines: string[]): string =>
-  ['```' + language, ...lines, '```', ''].join('\n');
+const block = (language: string, ...lines: string[]): string => ['```' + language, ...lines, '```', ''].join('\n');
 const parse = (...parts: string[]) => parseExamples('page.md', parts.join('\n'));
 
 describe('reading a page', () => {
   test('a transcript is split into commands and output', () => {
-    const page = [
-      '# Back up',
-      block('console', '$ one \\', '  --two |', '  three', 'printed |', 'too', '$ four'),
-    ];
+    const page = ['# Back up', block('console', '$ one \\', '  --two |', '  three', 'printed |', 'too', '$ four')];
     expect(parse(...page)).toMatchObject([
       { section: 'Back up', script: 'one \\\n  --two |\n  three\nfour\n', shown: ['printed |', 'too'] },
     ]);
@@ -18,13 +14,7 @@ describe('reading a page', () => {
 
   test('a script has the next text block of its section as its output', () => {
     const page = [
-      ...[
-        '# One',
-        block('sh', '# a comment', 'one'),
-        'It prints:',
-        block('text', 'first'),
-        block('text', 'other'),
-      ],
+      ...['# One', block('sh', '# a comment', 'one'), 'It prints:', block('text', 'first'), block('text', 'other')],
       ...[block('sh', 'two'), '## Two', block('text', 'other'), block('yaml', 'a: b')],
     ];
     expect(parse(...page)).toMatchObject([
@@ -34,22 +24,12 @@ describe('reading a page', () => {
   });
 
   test('a block in a list loses its indentation', () => {
-    expect(parse('1. Run:', '   ```sh', '   one', '     two', '   ```')).toMatchObject([
-      { script: 'one\n  two\n' },
-    ]);
+    expect(parse('1. Run:', '   ```sh', '   one', '     two', '   ```')).toMatchObject([{ script: 'one\n  two\n' }]);
   });
 
   test('"Typed by" lasts, and "Not typed" excuses one block', () => {
     const sh = block('sh', 'one');
-    const page = [
-      sh,
-      '<!-- Typed by a.test.ts -->',
-      sh,
-      '<!-- Not typed: it needs AWS. -->',
-      sh,
-      '# Next',
-      sh,
-    ];
+    const page = [sh, '<!-- Typed by a.test.ts -->', sh, '<!-- Not typed: it needs AWS. -->', sh, '# Next', sh];
     expect(parse(...page).map(({ typedBy, notTyped }) => [typedBy, notTyped])).toEqual([
       [undefined, undefined],
       ['a.test.ts', undefined],

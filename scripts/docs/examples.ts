@@ -109,8 +109,7 @@ export function examplesFor(testFile: string): AssignedExamples {
   return {
     take(page, section) {
       const example = [...left].find((other) => other.page === page && other.section === section);
-      if (example === undefined)
-        throw new Error(`${page} has no further block under "${section}" for ${path}`);
+      if (example === undefined) throw new Error(`${page} has no further block under "${section}" for ${path}`);
       left.delete(example);
       return example;
     },

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import type { OpenBaoTenant } from '../../src/api/tenant.ts';
-import type { OpenBaoRestore } from '../../src/api/restore.ts';
 import type { ConditionState } from '../../src/api/condition.ts';
-import type { Stored } from '../../src/kube/object.ts';
+import type { OpenBaoRestore } from '../../src/api/restore.ts';
+import type { OpenBaoTenant } from '../../src/api/tenant.ts';
 import { statusAfter } from '../../src/controller/restore/reconcile.ts';
+import type { Stored } from '../../src/kube/object.ts';
 import { tenantStatus } from '../../src/provisioner/tenant.ts';
 import { argo, HEALTH_CHECKS } from './argo.ts';
 
@@ -18,7 +18,10 @@ interface Watched {
   };
 }
 
-/** What Flux and `kubectl wait`-like tools make of it: `GetStatus` of sigs.k8s.io/cli-utils, pkg/kstatus/status, as far as it is about any kind. */
+/**
+ * What Flux and `kubectl wait`-like tools make of it: `GetStatus` of sigs.k8s.io/cli-utils, pkg/kstatus/status, as far
+ * as it is about any kind.
+ */
 function kstatus({ metadata, status = {} }: Watched): string {
   const { observedGeneration = metadata.generation, conditions = [] } = status;
   if (observedGeneration !== metadata.generation) return 'InProgress';
@@ -26,17 +29,11 @@ function kstatus({ metadata, status = {} }: Watched): string {
     ({ type = '', status: is }) => ['Reconciling', 'Stalled'].includes(type) && is === 'True',
   );
   if (decisive !== undefined) return decisive.type === 'Stalled' ? 'Failed' : 'InProgress';
-  return conditions.some(({ type, status: is }) => type === 'Ready' && is !== 'True')
-    ? 'InProgress'
-    : 'Current';
+  return conditions.some(({ type, status: is }) => type === 'Ready' && is !== 'True') ? 'InProgress' : 'Current';
 }
 
 const metadata = { namespace: 'team', name: 'x', uid: '1', generation: 2, resourceVersion: '1' };
-const stored = <T>(
-  kind: string,
-  spec: object,
-  status: object = { observedGeneration: -1 },
-): Stored<T & object> =>
+const stored = <T>(kind: string, spec: object, status: object = { observedGeneration: -1 }): Stored<T & object> =>
   ({ kind, metadata: { ...metadata, creationTimestamp: NOW.toISOString() }, spec, status }) as never;
 
 /** A cluster with these conditions. */
@@ -66,38 +63,13 @@ function tenant(spec: object): Watched {
 
 test.each<[string, Watched, string, string]>([
   ['a new object', { metadata, status: { observedGeneration: -1 } }, 'Progressing', 'InProgress'],
-  [
-    'a change that was not seen yet',
-    { metadata, status: { observedGeneration: 1 } },
-    'Progressing',
-    'InProgress',
-  ],
-  [
-    'a cluster that starts',
-    cluster({ Ready: false, Reconciling: true, Stalled: false }),
-    'Progressing',
-    'InProgress',
-  ],
+  ['a change that was not seen yet', { metadata, status: { observedGeneration: 1 } }, 'Progressing', 'InProgress'],
+  ['a cluster that starts', cluster({ Ready: false, Reconciling: true, Stalled: false }), 'Progressing', 'InProgress'],
   ['a cluster without a leader', cluster({ Ready: false, Reconciling: false }), 'Progressing', 'InProgress'],
-  [
-    'a cluster in an upgrade',
-    cluster({ Ready: true, Reconciling: true, Stalled: false }),
-    'Progressing',
-    'InProgress',
-  ],
-  [
-    'a cluster that serves',
-    cluster({ Ready: true, Reconciling: false, Stalled: false }),
-    'Healthy',
-    'Current',
-  ],
+  ['a cluster in an upgrade', cluster({ Ready: true, Reconciling: true, Stalled: false }), 'Progressing', 'InProgress'],
+  ['a cluster that serves', cluster({ Ready: true, Reconciling: false, Stalled: false }), 'Healthy', 'Current'],
   ['a cluster that waits for a change', cluster({ Ready: true, Stalled: true }), 'Degraded', 'Failed'],
-  [
-    'a paused cluster',
-    cluster({ Ready: true, Reconciling: false }, { paused: true }),
-    'Suspended',
-    'Current',
-  ],
+  ['a paused cluster', cluster({ Ready: true, Reconciling: false }, { paused: true }), 'Suspended', 'Current'],
   ['a restore that waits', restore('Pending'), 'Progressing', 'InProgress'],
   ['a restore that replaces data', restore('Restoring'), 'Progressing', 'InProgress'],
   ['a restore that has ended', restore('Completed'), 'Healthy', 'Current'],
@@ -105,8 +77,7 @@ test.each<[string, Watched, string, string]>([
   ['a tenant that is served', tenant({}), 'Healthy', 'Current'],
   ['a tenant that asks for too much', tenant({ targetNamespace: 'other' }), 'Degraded', 'Failed'],
 ])('Argo CD and Flux show the right health for %s', async (_what, object, health, forFlux) => {
-  for (const check of HEALTH_CHECKS)
-    expect([check, (await argo(object, check)).status]).toEqual([check, health]);
+  for (const check of HEALTH_CHECKS) expect([check, (await argo(object, check)).status]).toEqual([check, health]);
   expect(kstatus(object)).toBe(forFlux);
 });
 
@@ -130,12 +101,7 @@ test.each<[string, Watched, string, string]>([
   ['a first backup that is under way', withBackups(SERVING, 'Pending'), 'Progressing', 'Healthy'],
   ['a cluster that is not ready', withBackups(UNREADY, 'Healthy'), 'Progressing', 'Progressing'],
   ['one that has no backup either', withBackups(UNREADY, 'LastRunFailed'), 'Degraded', 'Progressing'],
-  [
-    'one that is stalled too',
-    withBackups(cluster({ Ready: true, Stalled: true }), 'TooOld'),
-    'Degraded',
-    'Degraded',
-  ],
+  ['one that is stalled too', withBackups(cluster({ Ready: true, Stalled: true }), 'TooOld'), 'Degraded', 'Degraded'],
 ])('the two health checks differ only in backups: %s', async (_what, object, ...expected) => {
   const found = await Promise.all(HEALTH_CHECKS.map(async (check) => (await argo(object, check)).status));
   expect(found).toEqual(expected);

@@ -6,7 +6,10 @@ import { appImages } from '../app-images.ts';
 const ROOT = join(import.meta.dirname, '../..');
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
-/** The names of local builds, without a registry before them. On Docker Hub, where Docker would look for them, they are not ours. */
+/**
+ * The names of local builds, without a registry before them. On Docker Hub, where Docker would look for them, they are
+ * not ours.
+ */
 const LOCAL_NAME = new RegExp(
   `(?<![\\w/])(docker\\.io/)?(${Object.values(appImages('')).join('|').replaceAll(':', '')})\\b`,
 );

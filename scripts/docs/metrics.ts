@@ -68,9 +68,11 @@ export function metricsPage(made: string): string {
   return [
     '# Metrics and alerts',
     made,
-    'Both processes of the operator serve them at `:8080/metrics`. Alerts and dashboard: [Monitoring](../run/monitoring.md).',
+    'Both processes of the operator serve them at `:8080/metrics`. ' +
+      'Alerts and dashboard: [Monitoring](../run/monitoring.md).',
     '## Of each cluster',
-    'Read from the status of each OpenBaoCluster on each scrape, so they survive a restart. Every controller pod exports ' +
+    'Read from the status of each OpenBaoCluster on each scrape, so they survive a restart. ' +
+      'Every controller pod exports ' +
       'the same: take the `max by (namespace, name)`.',
     table(clusterMetrics()),
     '## Of the operator',

@@ -37,9 +37,7 @@ test.each(alerts().filter(({ alert }) => forServers.includes(`alert: ${alert}\n`
   '$alert needs no Kubernetes, and its runbook has the steps with and without it',
   ({ annotations }) => {
     expect(JSON.stringify(annotations)).not.toMatch(/kubectl|spec\./);
-    const [inKubernetes, onServers] = readFileSync(annotations.runbook_url, 'utf8').split(
-      '**Without Kubernetes:**',
-    );
+    const [inKubernetes, onServers] = readFileSync(annotations.runbook_url, 'utf8').split('**Without Kubernetes:**');
     expect(inKubernetes).toContain('kubectl');
     expect(onServers).toEqual(expect.not.stringContaining('kubectl'));
     expect(onServers).toBeDefined();

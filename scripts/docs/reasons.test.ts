@@ -44,9 +44,7 @@ test('every section of the manual that a message names exists', () => {
 
 test('the page of failure codes has every cause of failure, and no other', () => {
   const unreported = [...read('src/health/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
-  const rows = [...read('docs/reference/failure-codes.md').matchAll(/^- \*\*`([a-z-]+)`/gm)].map(
-    ([, code]) => code,
-  );
+  const rows = [...read('docs/reference/failure-codes.md').matchAll(/^- \*\*`([a-z-]+)`/gm)].map(([, code]) => code);
   expect(rows.sort()).toEqual([...new Set([...Object.keys(FAILURES), ...unreported, REPORT_LOST])].sort());
 });
 

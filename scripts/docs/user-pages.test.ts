@@ -9,16 +9,14 @@ const examples = USER_PAGES.flatMap(examplesIn);
 
 test('each block of commands names the test that types it, or says why none does', () => {
   const unassigned = examples.filter(
-    ({ typedBy, notTyped }) =>
-      notTyped === undefined && (typedBy === undefined || !existsSync(join(ROOT, typedBy))),
+    ({ typedBy, notTyped }) => notTyped === undefined && (typedBy === undefined || !existsSync(join(ROOT, typedBy))),
   );
   expect(examples.length).toBeGreaterThan(100);
   expect(unassigned.map(({ page, section }) => `${page}: ${section}`)).toEqual([]);
 });
 
 /** A call of one of our programs, up to the end of the command or to a `--` that starts another. */
-const CALL =
-  /(?<=^|[(|&;] *|sudo |-- |=\S+ )(backup-executor|kubectl openbao) ([^\n|&;#)]*?)(?= -- |[\n|&;#)])/gm;
+const CALL = /(?<=^|[(|&;] *|sudo |-- |=\S+ )(backup-executor|kubectl openbao) ([^\n|&;#)]*?)(?= -- |[\n|&;#)])/gm;
 
 /** The commands and flags in a script that our programs do not have. */
 function unknownIn(script: string, known: ReadonlySet<string>): string[] {
@@ -31,9 +29,7 @@ function unknownIn(script: string, known: ReadonlySet<string>): string[] {
     if (command === undefined) return [`${program} ${first}`];
     const flags = line.match(/(?<= )--?[a-z][\w-]*/g) ?? [];
     return flags
-      .filter(
-        (flag) => flag !== '--help' && ![command, program].some((owner) => known.has(`${owner} ${flag}`)),
-      )
+      .filter((flag) => flag !== '--help' && ![command, program].some((owner) => known.has(`${owner} ${flag}`)))
       .map((flag) => `${command} ${flag}`);
   });
 }
@@ -44,8 +40,6 @@ test('our programs have each command and flag in the blocks, also in those that 
     'kubectl openbao seal-key save --flie',
     'backup-executor bakup',
   ]);
-  const unknown = examples.flatMap(({ page, script }) =>
-    unknownIn(script, known).map((name) => `${page}: ${name}`),
-  );
+  const unknown = examples.flatMap(({ page, script }) => unknownIn(script, known).map((name) => `${page}: ${name}`));
   expect(unknown).toEqual([]);
 });

@@ -85,8 +85,6 @@ export function valueRows(values: readonly Value[], prefix = ''): string[] {
   return values.flatMap(({ name, description, standard, parts }) =>
     parts.length > 0
       ? valueRows(parts, `${prefix}${name}.`)
-      : [
-          `| \`${prefix}${name}\` | ${description} | ${standard === '' ? '' : `\`${JSON.stringify(standard)}\``} |`,
-        ],
+      : [`| \`${prefix}${name}\` | ${description} | ${standard === '' ? '' : `\`${JSON.stringify(standard)}\``} |`],
   );
 }

@@ -1,4 +1,4 @@
-import { NATIVE_BASE, type ImageKey } from '../../emulators/images.ts';
+import { type ImageKey, NATIVE_BASE } from '../../emulators/images.ts';
 import { CLUSTER_TOOLS } from '../kind/tools.ts';
 import type { ToolName } from '../tools.ts';
 
@@ -15,16 +15,7 @@ const CONTROL_PLANE = ['oldestApiServer', 'newestApiServer', 'etcd'] as const;
 export const JOBS = {
   demo: { images: ['kindNode', NATIVE_BASE, 'openbao', 'seaweedfs'], tools: CLUSTER_TOOLS },
   test: {
-    images: [
-      'debian',
-      'debianAmd64',
-      'debianArm64',
-      'openbao',
-      'vault',
-      ...STORES,
-      'postgres',
-      ...CONTROL_PLANE,
-    ],
+    images: ['debian', 'debianAmd64', 'debianArm64', 'openbao', 'vault', ...STORES, 'postgres', ...CONTROL_PLANE],
     tools: ['crane', 'helm'],
   },
   e2e: {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { decide, fullName, registryOf, type Machine } from './plan.ts';
+import { decide, fullName, type Machine, registryOf } from './plan.ts';
 
 const image = { name: 'openbao/openbao:2.4.0', recipe: 'new' };
 const machine = (images: [string, string | undefined][], ...registries: string[]): Machine => ({
@@ -76,10 +76,7 @@ describe('an image without a recipe', () => {
   });
 });
 
-test.each([[[]], [['registry-1.docker.io']]])(
-  'nothing is done about an image that is right (%j)',
-  (registries) => {
-    expect(decide(image, machine([[image.name, 'new']], ...registries)).action).toBe('keep');
-    expect(decide(image, machine([[image.name, undefined]], ...registries)).action).toBe('keep');
-  },
-);
+test.each([[[]], [['registry-1.docker.io']]])('nothing is done about an image that is right (%j)', (registries) => {
+  expect(decide(image, machine([[image.name, 'new']], ...registries)).action).toBe('keep');
+  expect(decide(image, machine([[image.name, undefined]], ...registries)).action).toBe('keep');
+});

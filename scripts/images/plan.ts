@@ -9,7 +9,9 @@ export interface Wanted {
 
 /** The state of a machine that the plan depends on. */
 export interface Machine {
-  /** The wanted images that its engine has: the recipe that built each, or undefined for one that was not built here. */
+  /**
+   * The wanted images that its engine has: the recipe that built each, or undefined for one that was not built here.
+   */
   readonly images: ReadonlyMap<string, string | undefined>;
   /** The registries that it reaches. */
   readonly registries: ReadonlySet<string>;
@@ -54,10 +56,8 @@ export function decide({ name, recipe }: Wanted, { images, registries }: Machine
   }
   const registry = registryOf(name);
   const cause = images.has(name) ? 'its recipe has changed' : 'it is not there';
-  if (isUnpublished({ name, recipe }))
-    return { name, action: 'build', because: `${cause}, and it is not published` };
-  if (registries.has(registry))
-    return { name, action: 'pull', because: `${cause}, and ${registry} responds` };
+  if (isUnpublished({ name, recipe })) return { name, action: 'build', because: `${cause}, and it is not published` };
+  if (registries.has(registry)) return { name, action: 'pull', because: `${cause}, and ${registry} responds` };
   const action = recipe === undefined ? 'missing' : 'build';
   return { name, action, because: `${cause}, and ${registry} does not respond` };
 }

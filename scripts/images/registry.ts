@@ -39,13 +39,11 @@ async function responds(url: string): Promise<boolean> {
 
 /** What the engine prints when a registry refuses an image, with cause and fix. */
 const REFUSALS: readonly (readonly [RegExp, string])[] = [
-  [
-    /toomanyrequests|too many requests|rate limit/i,
-    'limits the rate of pulls (429). Wait, or run `docker login`',
-  ],
+  [/toomanyrequests|too many requests|rate limit/i, 'limits the rate of pulls (429). Wait, or run `docker login`'],
   [
     /unauthorized|denied|authentication required|no basic auth|authorization failed/i,
-    'asks for a login (401), or does not have the image. Run `docker login`, or `docker logout` if your login has expired',
+    'asks for a login (401), or does not have the image. ' +
+      'Run `docker login`, or `docker logout` if your login has expired',
   ],
   [/manifest unknown|not found/i, 'does not have the image. Check its name'],
   [/no space left/i, "sent more than fits on the engine's disk. Make room"],
@@ -56,17 +54,11 @@ const REFUSALS: readonly (readonly [RegExp, string])[] = [
  * @param architecture of an image that may not be for this machine's; Docker finds none in its index otherwise
  * @throws with cause and fix
  */
-export async function pullImage(
-  name: string,
-  at: (text: string) => void,
-  architecture?: string,
-): Promise<void> {
+export async function pullImage(name: string, at: (text: string) => void, architecture?: string): Promise<void> {
   try {
-    await run(
-      'docker',
-      ['pull', ...(architecture === undefined ? [] : [`--platform=linux/${architecture}`]), name],
-      { onLine: at },
-    );
+    await run('docker', ['pull', ...(architecture === undefined ? [] : [`--platform=linux/${architecture}`]), name], {
+      onLine: at,
+    });
   } catch (cause) {
     if (!(cause instanceof ProgramFailure)) throw cause;
     const [, reason = 'did not send it. Check the connection of the Docker engine'] =
@@ -83,7 +75,8 @@ export async function pullImage(
 export function requireRegistry(registry: string): void {
   if (/^(localhost(:\d+)?|[\w.-]+(\.[\w-]+|:\d+))(\/[a-z\d._-]+)*$/.test(registry)) return;
   throw new Error(
-    `REGISTRY is ${registry || 'empty'}, and has to be a host with a path in lower case, such as ghcr.io/example or docker.io/example.`,
+    `REGISTRY is ${registry || 'empty'}, and has to be a host with a path in lower case, ` +
+      'such as ghcr.io/example or docker.io/example.',
   );
 }
 
@@ -107,8 +100,7 @@ export async function pushImage(name: string, at: (text: string) => void): Promi
     await run('docker', ['push', name], { onLine: at });
   } catch (cause) {
     if (!(cause instanceof ProgramFailure)) throw cause;
-    const [, reason = 'did not take it'] =
-      PUSH_REFUSALS.find(([pattern]) => pattern.test(cause.output)) ?? [];
+    const [, reason = 'did not take it'] = PUSH_REFUSALS.find(([pattern]) => pattern.test(cause.output)) ?? [];
     throw new Error(`${name} could not be pushed: ${registryOf(name)} ${reason}.`, { cause });
   }
 }

@@ -16,20 +16,15 @@ export async function missingFor(planned: readonly Planned[], tools: readonly To
   const recipes = built.flatMap(({ recipe }) => recipe ?? []);
   const missing = planned.filter(({ action }) => action === 'missing').map(unavailable);
   if (recipes.some(({ debian }) => debian) && process.getuid?.() !== 0) {
-    missing.push(
-      'No registry responds, and only root can build the images. Check your network, or run this as root.',
-    );
+    missing.push('No registry responds, and only root can build the images. Check your network, or run this as root.');
   }
   if (recipes.some(({ conda }) => conda) && !(await succeeds('micromamba', '--version'))) {
-    missing.push(
-      'micromamba is needed to build images where no registry responds: https://mamba.readthedocs.io',
-    );
+    missing.push('micromamba is needed to build images where no registry responds: https://mamba.readthedocs.io');
   }
   const allTools = [...tools, ...recipes.flatMap(({ tool }) => tool?.name ?? [])];
   const compiles = recipes.some(({ go }) => go) || (await Promise.all(allTools.map(needsGo))).includes(true);
   if (compiles) missing.push(...(await missingGo()), ...(await missingSpace(DISK.images + DISK.compiling)));
-  else if (planned.some(({ action }) => action !== 'keep'))
-    missing.push(...(await missingSpace(DISK.images)));
+  else if (planned.some(({ action }) => action !== 'keep')) missing.push(...(await missingSpace(DISK.images)));
   return missing;
 }
 
@@ -72,9 +67,7 @@ async function missingSpace(needed: number): Promise<string[]> {
     const space = await statfs(folder).catch(() => undefined);
     const free = space === undefined ? Infinity : space.bavail * space.bsize;
     if (free >= bytes) continue;
-    missing.push(
-      `${folder} has ${formatBytes(free)} free, and a first run takes ${formatBytes(bytes)}. Make room.`,
-    );
+    missing.push(`${folder} has ${formatBytes(free)} free, and a first run takes ${formatBytes(bytes)}. Make room.`);
   }
   return missing;
 }

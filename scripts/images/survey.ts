@@ -1,8 +1,8 @@
-import { IMAGES, type ImageKey } from '../../emulators/images.ts';
+import { type ImageKey, IMAGES } from '../../emulators/images.ts';
 import { fingerprint, RECIPE_LABEL } from '../fallback/images/build.ts';
-import { RECIPES, type Recipe } from '../fallback/images/recipes.ts';
+import { type Recipe, RECIPES } from '../fallback/images/recipes.ts';
 import { ProgramFailure, run } from '../run.ts';
-import { decide, isUnpublished, registryOf, type Decision } from './plan.ts';
+import { decide, type Decision, isUnpublished, registryOf } from './plan.ts';
 import { isReachable } from './registry.ts';
 
 /** A decision about an image of the list. */
@@ -24,11 +24,7 @@ export async function surveyImages(keys: readonly ImageKey[]): Promise<Planned[]
 }
 
 /** @param reachable remembers the registries that were tried: none is, for an image that stays */
-async function decideOn(
-  name: string,
-  recipe: Recipe | undefined,
-  reachable: Map<string, boolean>,
-): Promise<Decision> {
+async function decideOn(name: string, recipe: Recipe | undefined, reachable: Map<string, boolean>): Promise<Decision> {
   const wanted = { name, recipe: recipe && (await fingerprint(recipe)) };
   const images = await findImage(name);
   const offline = decide(wanted, { images, registries: new Set() });

@@ -5,8 +5,8 @@ import { IMAGES } from '../../emulators/images.ts';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { retry } from '../../src/base/time.ts';
 import { cacheFolder } from '../cache.ts';
-import { ProgramFailure, run, succeeds } from '../run.ts';
 import { fullName } from '../images/plan.ts';
+import { ProgramFailure, run, succeeds } from '../run.ts';
 import type { Tools } from './tools.ts';
 
 /** Timeout of each start-up step. An idle machine needs 15 s for all of them. */
@@ -32,7 +32,10 @@ export interface Cluster extends Tools {
   readonly nodes: readonly string[];
   /** Path of the file that lets kubectl, helm and libraries in, as cluster-admin. */
   readonly kubeconfig: string;
-  /** Copies images from the Docker engine to the nodes, unless they are there, so that pods find them without a registry. */
+  /**
+   * Copies images from the Docker engine to the nodes, unless they are there, so that pods find them without a
+   * registry.
+   */
   readonly loadImage: (...names: string[]) => Promise<void>;
   /** Gives a loaded image a further name. */
   readonly tagImage: (image: string, name: string) => Promise<void>;
@@ -83,10 +86,7 @@ async function importImages(node: string, names: readonly string[]): Promise<voi
 async function tagOn(node: string, image: string, name: string): Promise<void> {
   const [from, to] = [image, name].map(fullName);
   if (from === undefined || to === undefined || from === to) return;
-  await run('docker', [
-    ...['exec', node, 'ctr', '--namespace=k8s.io', 'images', 'tag', '--force'],
-    ...[from, to],
-  ]);
+  await run('docker', [...['exec', node, 'ctr', '--namespace=k8s.io', 'images', 'tag', '--force'], ...[from, to]]);
 }
 
 /** The images that a node lacks, or has in another build. */
@@ -139,7 +139,8 @@ export async function createCluster(cluster: Cluster, at: (text: string) => void
     env: { KIND_EXPERIMENTAL_DOCKER_NETWORK: NETWORK },
     onLine: at,
   });
-  // A node runs dozens of pods, and would get as much of a busy processor as any single container. Not every engine can set this.
+  // A node runs dozens of pods, and would get as much of a busy processor as any single container. Not every engine can
+  // set this.
   await succeeds('docker', 'update', '--cpu-shares=4096', ...nodes);
   if (nodes.length > 1) await keepSystemOnControlPlane(cluster);
   const kubectl = (...args: string[]): Promise<string> =>
@@ -174,10 +175,7 @@ async function keepSystemOnControlPlane({ kubectl, kubeconfig }: Cluster): Promi
 }
 
 /** Removes what there is of a cluster, finished or not. Harmless when there is nothing. */
-export async function deleteCluster({
-  name,
-  kubeconfig,
-}: Pick<Cluster, 'name' | 'kubeconfig'>): Promise<void> {
+export async function deleteCluster({ name, kubeconfig }: Pick<Cluster, 'name' | 'kubeconfig'>): Promise<void> {
   await removeNodes(`label=io.x-k8s.kind.cluster=${name}`);
   await rm(dirname(kubeconfig), { recursive: true, force: true });
 }

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { link } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
-import { ownerLabel } from '../orphans.ts';
 import { cacheFolder, fillOnce } from '../cache.ts';
+import { ownerLabel } from '../orphans.ts';
 import { run } from '../run.ts';
 import { ensureTool, toolPath } from '../tools.ts';
 

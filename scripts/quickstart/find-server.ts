@@ -60,7 +60,8 @@ export async function findServer(workspace: Workspace): Promise<FoundServer> {
     }
   }
   throw new Error(
-    'make quickstart needs a server, and could get none. Install OpenBao (https://openbao.org/docs/install), or one of Docker, micromamba and Go.',
+    'make quickstart needs a server, and could get none. ' +
+      'Install OpenBao (https://openbao.org/docs/install), or one of Docker, micromamba and Go.',
   );
 }
 
@@ -72,8 +73,7 @@ async function versionOf(name: ServerName, workspace: Workspace): Promise<string
 }
 
 async function requireInstalled(program: string): Promise<void> {
-  if (!(await succeeds('bash', '-c', 'command -v "$0"', program)))
-    throw new Error(`${program} is not installed`);
+  if (!(await succeeds('bash', '-c', 'command -v "$0"', program))) throw new Error(`${program} is not installed`);
 }
 
 async function fromImage({ bin, signal }: Workspace): Promise<void> {

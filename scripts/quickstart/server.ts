@@ -26,11 +26,7 @@ export interface TemporaryServer extends AsyncDisposable {
  * @param port of its API; a free one by default
  * @throws with the server's own error, such as a port that is in use
  */
-export async function startServer(
-  workspace: Workspace,
-  name: ServerName,
-  port?: number,
-): Promise<TemporaryServer> {
+export async function startServer(workspace: Workspace, name: ServerName, port?: number): Promise<TemporaryServer> {
   const [api, cluster] = [`127.0.0.1:${port ?? (await freePort())}`, `127.0.0.1:${await freePort()}`];
   const address = `http://${api}`;
   const configuration = {
@@ -66,16 +62,11 @@ async function launch(
   const deadline = performance.now() + START_TIMEOUT_MS;
   while (!log.includes('server started!')) {
     const hasEnded = (await Promise.race([ended, sleep(50, signal)])) !== undefined;
-    if (hasEnded || performance.now() > deadline)
-      throw new Error(`${name} server did not start:\n${log.trim()}`);
+    if (hasEnded || performance.now() > deadline) throw new Error(`${name} server did not start:\n${log.trim()}`);
   }
 }
 
-async function initialize(
-  workspace: Workspace,
-  name: ServerName,
-  address: string,
-): Promise<TemporaryServer['access']> {
+async function initialize(workspace: Workspace, name: ServerName, address: string): Promise<TemporaryServer['access']> {
   const env = { BAO_ADDR: address, VAULT_ADDR: address };
   const output = await workspace.type(`${name} operator init -key-shares=1 -key-threshold=1 -format=json`, {
     env,

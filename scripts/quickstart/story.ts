@@ -1,4 +1,4 @@
-import { SECRET, type Chapter } from '../demo/story.ts';
+import { type Chapter, SECRET } from '../demo/story.ts';
 import type { ServerName } from './find-server.ts';
 import { UNSEAL_KEYS } from './server.ts';
 

@@ -6,7 +6,10 @@ import { run, type RunOptions } from '../run.ts';
 
 const EXECUTOR = join(import.meta.dirname, '../../src/main/backup-executor.ts');
 
-/** A temporary folder with a shell that knows nothing of the user's own servers: no variables, and no token in a home folder. */
+/**
+ * A temporary folder with a shell that knows nothing of the user's own servers: no variables, and no token in a home
+ * folder.
+ */
 export class Workspace implements AsyncDisposable {
   readonly folder: string;
   /** The first folder on the PATH. */

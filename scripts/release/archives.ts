@@ -1,7 +1,8 @@
 /**
  * Packs the programs with their Node, one archive for each platform.
  *
- * `node scripts/release/archives.ts [PLATFORM]` builds one into `archives/`, without the rest of a release, and prints its path.
+ * `node scripts/release/archives.ts [PLATFORM]` builds one into `archives/`, without the rest of a release, and prints
+ * its path.
  */
 import { cp, mkdir, mkdtempDisposable, readdir, rename, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,7 +11,7 @@ import { create, type WriteEntry } from 'tar';
 import packageJson from '../../package.json' with { type: 'json' };
 import { bundle, type BundledPackage } from '../bundle.ts';
 import { copyNode } from '../pinned-node.ts';
-import { choosePlatform, hostPlatform, PLATFORMS, type Platform } from '../platform.ts';
+import { choosePlatform, hostPlatform, type Platform, PLATFORMS } from '../platform.ts';
 import { step } from '../progress.ts';
 import { script } from '../script.ts';
 import { fileDigests } from './candidate.ts';
@@ -56,12 +57,7 @@ export async function packArchives(
 }
 
 /** Writes one archive into a folder, and returns its file name. */
-async function packArchive(
-  folder: string,
-  platform: Platform,
-  licenses: string,
-  compression = 6,
-): Promise<string> {
+async function packArchive(folder: string, platform: Platform, licenses: string, compression = 6): Promise<string> {
   const top = archiveName(platform);
   const file = `${top}.tar.gz`;
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'archive-'));
@@ -79,10 +75,7 @@ async function pack(cwd: string, file: string, level: number): Promise<void> {
     // Folders would get 1970, of which GNU's tar warns.
     entry.mtime ??= new Date();
   };
-  await create(
-    { file, cwd, gzip: { level }, noDirRecurse: true, strict: true, portable: true, onWriteEntry },
-    paths,
-  );
+  await create({ file, cwd, gzip: { level }, noDirRecurse: true, strict: true, portable: true, onWriteEntry }, paths);
 }
 
 /** Fills the folder of one archive. It has no links, since krew refuses them. */

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { chartFile, observe, readCandidate, type Candidate, type Observed } from './candidate.ts';
-import { readCheckout, type Checkout } from './checkout.ts';
-import { candidateProblem, conformanceCommand, testedOf, VERDICT_FILE, type Tested } from './gate.ts';
-import { JOURNAL_FILE, openJournal, type OpenJournal, type Subject } from './resume.ts';
+import { type Candidate, chartFile, observe, type Observed, readCandidate } from './candidate.ts';
+import { type Checkout, readCheckout } from './checkout.ts';
+import { candidateProblem, conformanceCommand, type Tested, testedOf, VERDICT_FILE } from './gate.ts';
+import { JOURNAL_FILE, type OpenJournal, openJournal, type Subject } from './resume.ts';
 import { readTestedOpenBao, type TestedOpenBao } from './stand-ins.ts';
 
 /** A run of the conformance tests on a candidate, which has to stay the same from its start to its end. */
@@ -17,11 +17,7 @@ export class CandidateRun {
 
   private constructor(
     folder: string,
-    {
-      version,
-      tested,
-      subject,
-    }: { readonly version: string; readonly tested: Tested; readonly subject: Subject },
+    { version, tested, subject }: { readonly version: string; readonly tested: Tested; readonly subject: Subject },
     verify: () => Promise<unknown>,
   ) {
     this.#folder = folder;
@@ -43,8 +39,7 @@ export class CandidateRun {
     checkout: () => Promise<Checkout> = readCheckout,
     readOpenBao: () => Promise<TestedOpenBao> = readTestedOpenBao,
   ): Promise<CandidateRun | undefined> {
-    if (/^[^:]+\.tgz$/.test(chart) && !existsSync(chart))
-      throw new Error(`CHART is ${chart}, which does not exist.`);
+    if (/^[^:]+\.tgz$/.test(chart) && !existsSync(chart)) throw new Error(`CHART is ${chart}, which does not exist.`);
     const folder = dirname(chart);
     const candidate = await readCandidate(folder);
     if (candidate === undefined || candidate.publishedTo !== undefined) return undefined;
@@ -58,9 +53,7 @@ export class CandidateRun {
     const verify = async (): Promise<void> => {
       await requireIntact(folder, candidate, await checkout());
       if (JSON.stringify(await readIds()) !== openbao)
-        throw new Error(
-          'The candidate gets no verdict: an image of OpenBao changed during this run. Start again.',
-        );
+        throw new Error('The candidate gets no verdict: an image of OpenBao changed during this run. Start again.');
     };
     const subject = { 'the candidate': JSON.stringify(now), 'the images of OpenBao': openbao };
     const tested = testedOf(candidate, now, standIns);
@@ -68,7 +61,8 @@ export class CandidateRun {
   }
 
   /**
-   * Removes the last verdict, and opens the journal. Call it when the tests start, so that a refusal before them costs nothing.
+   * Removes the last verdict, and opens the journal. Call it when the tests start, so that a refusal before them costs
+   * nothing.
    * @param tree the stamp of the working tree: an interrupted run could not check that it stayed as it was
    */
   async start(tree: string): Promise<OpenJournal> {

@@ -21,8 +21,7 @@ test('the changelog gives Artifact Hub only kinds of change that it accepts', ()
 test('the headings of the lists for everyone, Kubernetes and servers are in no change', () => {
   const chart = describeRelease('name: chart', {
     sample: 'kind: OpenBaoCluster',
-    changelog:
-      '## 1.0.0\n\n### Changed\n\n#### Everyone\n\n- If a,\n  do b.\n\n#### Servers\n\n- If c, do d.\n',
+    changelog: '## 1.0.0\n\n### Changed\n\n#### Everyone\n\n- If a,\n  do b.\n\n#### Servers\n\n- If c, do d.\n',
     url: undefined,
   });
   const { annotations } = parse(chart) as { annotations: Record<string, string> };

@@ -1,4 +1,4 @@
-import { isScalar, parseAllDocuments, parseDocument, stringify, type Document } from 'yaml';
+import { type Document, isScalar, parseAllDocuments, parseDocument, stringify } from 'yaml';
 import { API_VERSION, GROUP } from '../../src/api/cluster/resource.ts';
 import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
 import { KINDS } from '../../src/api/kinds.ts';

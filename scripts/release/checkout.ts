@@ -21,7 +21,9 @@ export async function readCheckout(): Promise<Checkout> {
   return { commit, clean: changes === '' };
 }
 
-/** The web address of this repository: that of the GitHub workflow that runs, else that of the remote `origin`, if any. */
+/**
+ * The web address of this repository: that of the GitHub workflow that runs, else that of the remote `origin`, if any.
+ */
 export async function readRepositoryUrl(env: NodeJS.ProcessEnv): Promise<string | undefined> {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository } = env;
   if (server && repository) return `${server}/${repository}`;

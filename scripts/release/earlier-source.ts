@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { appImages, buildImages, missingImages, type AppImages } from '../app-images.ts';
+import { type AppImages, appImages, buildImages, missingImages } from '../app-images.ts';
 import { writeCaBundle } from '../bundle.ts';
 import { step } from '../progress.ts';
 import { run } from '../run.ts';
@@ -26,7 +26,9 @@ export class ReleasedSource implements AsyncDisposable {
       await run('tar', ['-xf', archive, `--directory=${source.folder}`]);
     } catch (cause) {
       await source[Symbol.asyncDispose]();
-      const message = `the release ${version} (${commit}) cannot be read from the history of this clone: get all of it with \`git fetch --unshallow\``;
+      const message =
+        `the release ${version} (${commit}) cannot be read from the history of this clone: ` +
+        'get all of it with `git fetch --unshallow`';
       throw new Error(message, { cause });
     }
     return source;
@@ -53,7 +55,10 @@ export async function ensureReleasedImages(release: Release): Promise<AppImages>
   return images;
 }
 
-/** The Dockerfiles of 0.1.0 copy CA certificates from Debian's slim image, which has none. They get those of today's images. */
+/**
+ * The Dockerfiles of 0.1.0 copy CA certificates from Debian's slim image, which has none. They get those of today's
+ * images.
+ */
 async function replaceCaBundle(folder: string): Promise<void> {
   const path = join(folder, 'Dockerfile');
   const dockerfile = await readFile(path, 'utf8');

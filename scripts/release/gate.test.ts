@@ -4,9 +4,9 @@ import {
   candidateProblem,
   conformanceCommand,
   registryProblem,
+  type ReleaseVerdict,
   testedOf,
   verdictProblem,
-  type ReleaseVerdict,
 } from './gate.ts';
 
 const COMMAND = 'make conformance CHART=release/openbao-operator-1.2.3.tgz VERSION=1.2.3';

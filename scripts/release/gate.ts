@@ -3,16 +3,16 @@ import * as z from 'zod';
 import { readPromises } from '../conformance/promises.ts';
 import { isLocalRegistry } from '../images/plan.ts';
 import {
+  type Candidate,
   chartFile,
+  type Digests,
   observe,
+  type Observed,
   readCandidate,
   readRecord,
-  type Candidate,
-  type Digests,
-  type Observed,
 } from './candidate.ts';
 import type { Checkout } from './checkout.ts';
-import { describeStandIns, standInSchema, type StandIn } from './stand-ins.ts';
+import { describeStandIns, type StandIn, standInSchema } from './stand-ins.ts';
 
 /** The verdict is stored with its candidate: the next bundle clears `dist/`. */
 export const VERDICT_FILE = 'verdict.json';
@@ -56,16 +56,13 @@ export function conformanceCommand(folder: string, version: string): string {
  * The candidate in a folder, if it may be published in a registry. Nothing is changed, and no registry is contacted.
  * @throws with the cause and the command that fixes it
  */
-export async function requireVerdict(
-  folder: string,
-  checkout: Checkout,
-  registry: string,
-): Promise<Candidate> {
+export async function requireVerdict(folder: string, checkout: Checkout, registry: string): Promise<Candidate> {
   const refusal = (cause: string): Error => new Error(`Nothing was published: ${cause}`);
   const candidate = await readCandidate(folder);
   if (candidate === undefined) {
     throw refusal(
-      `${relative('.', folder)}/ holds no candidate. Build one with \`make release\`, and run the \`make conformance\` command that it prints.`,
+      `${relative('.', folder)}/ holds no candidate. ` +
+        'Build one with `make release`, and run the `make conformance` command that it prints.',
     );
   }
   const now = await observe(folder, candidate, checkout);
@@ -86,14 +83,22 @@ export async function requireVerdict(
 export function candidateProblem(candidate: Candidate, now: Observed, command: string): string | undefined {
   const rebuild = `\`make release\`, then \`${command}\`.`;
   if (candidate.publishedTo !== undefined) {
-    return `this candidate is published already, in ${candidate.publishedTo}. For another version or registry, run ${rebuild}`;
+    return (
+      `this candidate is published already, in ${candidate.publishedTo}. ` +
+      `For another version or registry, run ${rebuild}`
+    );
   }
   if (now.commit === '') return `this is no Git repository. In a clone, run ${rebuild}`;
   if (!now.clean) {
-    return `the working tree has uncommitted changes (see \`git status\`). Undo them, or commit them and run ${rebuild}`;
+    return (
+      'the working tree has uncommitted changes (see `git status`). ' + `Undo them, or commit them and run ${rebuild}`
+    );
   }
   if (candidate.commit !== now.commit) {
-    return `the candidate was built from commit ${short(candidate.commit)}, and HEAD is ${short(now.commit)}. Run ${rebuild}`;
+    return (
+      `the candidate was built from commit ${short(candidate.commit)}, and HEAD is ${short(now.commit)}. ` +
+      `Run ${rebuild}`
+    );
   }
   if (!candidate.clean) return `the candidate was built from a tree with uncommitted changes. Run ${rebuild}`;
   const changed = [
@@ -125,20 +130,14 @@ export function verdictProblem(
   });
   const fix = `Run \`${command}\` to try their files again. After a fix, run \`make release\` first.`;
   if (gaps.length > 0) return `not every promise is kept: ${gaps.join(', ')}. ${fix}`;
-  return verdict.failures.length > 0
-    ? `tests have failed: ${verdict.failures.join('; ')}. ${fix}`
-    : undefined;
+  return verdict.failures.length > 0 ? `tests have failed: ${verdict.failures.join('; ')}. ${fix}` : undefined;
 }
 
 /**
  * Why a verdict with these stand-ins is not good for a registry, with the fix; undefined if it is.
  * @param command that makes a new one
  */
-export function registryProblem(
-  standIns: readonly StandIn[],
-  registry: string,
-  command: string,
-): string | undefined {
+export function registryProblem(standIns: readonly StandIn[], registry: string, command: string): string | undefined {
   if (standIns.length === 0 || isLocalRegistry(registry)) return undefined;
   return (
     `the verdict is good for a registry on localhost only: the tests ran ${describeStandIns(standIns)}. ` +

@@ -65,13 +65,12 @@ export async function pinImages(chart: string, images: AppImages, folder: string
 }
 
 /**
- * What `kubectl apply --server-side` installs, for people without Helm, by file name. Whatever takes clusters along when it is deleted has
- * a file of its own, so that deleting `install.yaml` removes only the operator.
+ * What `kubectl apply --server-side` installs, for people without Helm, by file name. Whatever takes clusters along
+ * when it is deleted has a file of its own, so that deleting `install.yaml` removes only the operator.
  */
 export async function renderManifests(chart: string): Promise<Record<'crds.yaml' | 'install.yaml', string>> {
   const options = [`--namespace=${NAMESPACE}`, '--no-hooks', '--kube-version=1.34'];
-  const render = (part: string): Promise<string> =>
-    helm('template', 'openbao-operator', chart, ...options, part);
+  const render = (part: string): Promise<string> => helm('template', 'openbao-operator', chart, ...options, part);
   const namespace = `apiVersion: v1\nkind: Namespace\nmetadata:\n  name: ${NAMESPACE}`;
   return {
     'crds.yaml': `${namespace}\n${await render('--show-only=templates/crds/*')}\n`,

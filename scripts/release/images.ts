@@ -3,7 +3,7 @@ import { mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
-import { appImages, ARCHITECTURES, buildImages, type AppImages, type Architecture } from '../app-images.ts';
+import { type AppImages, appImages, type Architecture, ARCHITECTURES, buildImages } from '../app-images.ts';
 import { pushImage } from '../images/registry.ts';
 import { copyNode } from '../pinned-node.ts';
 import { step } from '../progress.ts';
@@ -17,7 +17,8 @@ const ROOT = join(import.meta.dirname, '../..');
 const BUILD_FILES = ['Dockerfile', 'LICENSE'].map((name) => [name, readFileSync(join(ROOT, name))] as const);
 
 /**
- * Pushes the images of a candidate, and the same programs for the other processor: one name leads each machine to its own.
+ * Pushes the images of a candidate, and the same programs for the other processor: one name leads each machine to its
+ * own.
  * @returns the images as `registry/name@sha256:…`
  */
 export async function pushImages(candidate: Candidate, registry: string): Promise<AppImages> {
@@ -48,10 +49,7 @@ export async function pushImages(candidate: Candidate, registry: string): Promis
 }
 
 /** Builds the images of a candidate for another processor, of the bundles that are inside of them. */
-async function port(
-  { version, commit, imageIds }: Candidate,
-  architecture: Architecture,
-): Promise<AppImages> {
+async function port({ version, commit, imageIds }: Candidate, architecture: Architecture): Promise<AppImages> {
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'images-'));
   for (const [name, content] of BUILD_FILES) await writeFile(join(scratch.path, name), content);
   const dist = join(scratch.path, 'dist');

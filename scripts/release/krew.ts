@@ -34,7 +34,8 @@ export function krewManifest(
     homepage: repository,
     shortDescription: 'Inspect, back up and restore OpenBao clusters',
     description:
-      'Shows the status of the clusters of openbao-operator, takes verified backups,\nand restores a cluster or a single secret.\n',
+      'Shows the status of the clusters of openbao-operator, takes verified backups,\n' +
+      'and restores a cluster or a single secret.\n',
     caveats:
       'For shell completion:\n  ln -s kubectl-openbao "${KREW_ROOT:-$HOME/.krew}/bin/kubectl_complete-openbao"\n',
     platforms,

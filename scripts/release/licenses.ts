@@ -4,7 +4,10 @@ import type { BundledPackage } from '../bundle.ts';
 
 const LICENSE_FILE = /^(licen[cs]e|copying|notice|copyright)/i;
 
-/** The licences and notices of bundled packages as one text. A package without such a file is listed with the name of its licence. */
+/**
+ * The licences and notices of bundled packages as one text. A package without such a file is listed with the name of
+ * its licence.
+ */
 export async function licensesOf(packages: readonly BundledPackage[]): Promise<string> {
   const sections = packages.map(async ({ name, version, license = 'see below', folder }) => {
     const entries = await readdir(folder, { withFileTypes: true });

@@ -13,7 +13,10 @@ export interface Product {
   readonly bases: readonly string[];
 }
 
-/** What images and archives are made of, in the format SPDX 2.3: the packages that are in the bundles, Node, and the bases. */
+/**
+ * What images and archives are made of, in the format SPDX 2.3: the packages that are in the bundles, Node, and the
+ * bases.
+ */
 export function billOfMaterials(product: Product, packages: readonly Part[], created: Date): string {
   const { name, version, node, bases } = product;
   const parts = [
@@ -53,9 +56,7 @@ function part({ name, version, license = 'NOASSERTION' }: Part, locator: string)
     licenseDeclared: license,
     downloadLocation: 'NOASSERTION',
     filesAnalyzed: false,
-    externalRefs: [
-      { referenceCategory: 'PACKAGE-MANAGER', referenceType: 'purl', referenceLocator: locator },
-    ],
+    externalRefs: [{ referenceCategory: 'PACKAGE-MANAGER', referenceType: 'purl', referenceLocator: locator }],
   };
 }
 

@@ -14,8 +14,8 @@ const FILES = [
 ];
 
 /**
- * Packs `backup-executor` and the kubectl plugin for `npm install --global`, from the bundles in `dist/`. They contain the packages of
- * the lock file, so npm adds only Node.
+ * Packs `backup-executor` and the kubectl plugin for `npm install --global`, from the bundles in `dist/`. They contain
+ * the packages of the lock file, so npm adds only Node.
  * @returns the path of the archive
  */
 export async function packPrograms(folder: string): Promise<string> {

@@ -45,8 +45,6 @@ export async function isPublished(image: string): Promise<boolean> {
 /** `openbao/openbao:2.4.0 in place of the published openbao/openbao:2.6.2`, for each. */
 export function describeStandIns(standIns: readonly StandIn[]): string {
   const describe = ({ ran, wanted }: StandIn): string =>
-    ran === wanted
-      ? `an ${ran} that its registry has not confirmed`
-      : `${ran} in place of the published ${wanted}`;
+    ran === wanted ? `an ${ran} that its registry has not confirmed` : `${ran} in place of the published ${wanted}`;
   return standIns.map(describe).join(', and ');
 }

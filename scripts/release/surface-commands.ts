@@ -18,9 +18,7 @@ function linesOf({ options, commands }: Program, name: string): string[] {
   return [
     `${name}: command`,
     ...options.flatMap(({ short, long, required, optional }) =>
-      [short, long].flatMap((flag) =>
-        flag ? `${name} ${flag}: ${required || optional ? 'value' : 'switch'}` : [],
-      ),
+      [short, long].flatMap((flag) => (flag ? `${name} ${flag}: ${required || optional ? 'value' : 'switch'}` : [])),
     ),
     ...commands.flatMap((command) => linesOf(command, `${name} ${command.name()}`)),
   ];

@@ -1,6 +1,6 @@
 /**
- * Prints the public surface of this checkout: `node scripts/release/surface.ts > integration/released/surface.txt`. Each release must keep
- * that of the previous one.
+ * Prints the public surface of this checkout: `node scripts/release/surface.ts > integration/released/surface.txt`.
+ * Each release must keep that of the previous one.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -50,13 +50,12 @@ interface Place {
 const REQUIRED = ', required';
 
 /**
- * A line for everything that a release promises: fields and their types, names and columns of kinds, values of the chart, commands, flags and
- * variables, exit codes, conditions with their reasons, events, metrics with their labels, alerts.
+ * A line for everything that a release promises: fields and their types, names and columns of kinds, values of the
+ * chart, commands, flags and variables, exit codes, conditions with their reasons, events, metrics with their labels,
+ * alerts.
  */
 export async function readSurface(): Promise<string[]> {
-  const [settings, exitCodes, metrics] = await Promise.all(
-    ['settings', 'exit-codes', 'metrics'].map(readTables),
-  );
+  const [settings, exitCodes, metrics] = await Promise.all(['settings', 'exit-codes', 'metrics'].map(readTables));
   const crds = await Promise.all(['openbaoclusters', 'openbaorestores', 'openbaotenants'].map(readCrd));
   const values = JSON.parse(await readFile(join(ROOT, 'chart/values.schema.json'), 'utf8')) as Schema;
   return [
@@ -110,8 +109,7 @@ export function breaksIn(released: readonly string[], current: readonly string[]
     if (is === undefined) return [`${name} is gone`];
     if (is.type !== was.type && is.type !== 'any') return [`${name} was ${was.type}, and is ${is.type}`];
     const refused =
-      is.values.length > 0 &&
-      (was.values.length === 0 || was.values.some((value) => !is.values.includes(value)));
+      is.values.length > 0 && (was.values.length === 0 || was.values.some((value) => !is.values.includes(value)));
     return refused ? [`${name} takes only ${is.values.join(' or ')}`] : [];
   });
   const wasOptional = (name: string): boolean => {
@@ -122,10 +120,7 @@ export function breaksIn(released: readonly string[], current: readonly string[]
   return [...broken, ...demanded.map(([name]) => `${name} has become required`)];
 }
 
-function reasonsOf(
-  kind: string,
-  conditions: Readonly<Record<string, { readonly reasons: object }>>,
-): string[] {
+function reasonsOf(kind: string, conditions: Readonly<Record<string, { readonly reasons: object }>>): string[] {
   return Object.entries(conditions).flatMap(([type, { reasons }]) =>
     Object.keys(reasons).map((reason) => `${kind} condition ${type} ${reason}: reason`),
   );
@@ -167,9 +162,7 @@ const parentOf = (name: string): string => name.slice(0, name.lastIndexOf('.'));
 async function readTables(page: string): Promise<string[][]> {
   const lines = (await readFile(join(ROOT, `docs/reference/${page}.md`), 'utf8')).split('\n');
   return lines
-    .filter(
-      (line, index) => line.startsWith('|') && !/^\| -/.test(line) && !/^\| -/.test(lines[index + 1] ?? ''),
-    )
+    .filter((line, index) => line.startsWith('|') && !/^\| -/.test(line) && !/^\| -/.test(lines[index + 1] ?? ''))
     .map((line) =>
       line
         .split('|')

@@ -17,14 +17,10 @@ function foldersOf(path: string): string[] {
 export async function requireNoneHidden(root = ROOT): Promise<void> {
   const hidden = [
     ...(await gitFiles(root, 'ls-files', '--others', '--ignored', '--exclude-standard', ...SOURCES)),
-    ...(await gitFiles(root, 'ls-files', '-v'))
-      .filter((line) => !line.startsWith('H '))
-      .map((line) => line.slice(2)),
+    ...(await gitFiles(root, 'ls-files', '-v')).filter((line) => !line.startsWith('H ')).map((line) => line.slice(2)),
   ];
   if (hidden.length === 0) return;
-  throw new Error(
-    `Git ignores these files or their changes. Remove them, or use a fresh clone:\n${hidden.join('\n')}`,
-  );
+  throw new Error(`Git ignores these files or their changes. Remove them, or use a fresh clone:\n${hidden.join('\n')}`);
 }
 
 /** A working tree at one moment. */

@@ -113,10 +113,8 @@ export function fileRunOf(report: FileReport): FileRun {
       names: [...test.ancestorTitles, test.title],
       seconds: (test.duration ?? 0) / 1_000,
     };
-    if ((test.invocations ?? 1) > 1 || test.failing === true)
-      return { ...common, status: 'failed', message: HIDDEN };
-    if (test.status !== 'failed')
-      return { ...common, status: test.status === 'passed' ? 'passed' : 'skipped' };
+    if ((test.invocations ?? 1) > 1 || test.failing === true) return { ...common, status: 'failed', message: HIDDEN };
+    if (test.status !== 'failed') return { ...common, status: test.status === 'passed' ? 'passed' : 'skipped' };
     return {
       ...common,
       status: 'failed',

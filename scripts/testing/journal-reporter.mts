@@ -1,4 +1,4 @@
-import { fileRunOf, type FileReport } from './jest.ts';
+import { type FileReport, fileRunOf } from './jest.ts';
 import { addTry, JOURNAL_VARIABLE } from './journal.ts';
 
 /** What Jest gives a reporter for a file, as far as it is read here. */

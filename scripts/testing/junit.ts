@@ -2,7 +2,10 @@ import { junitDocument } from '../conformance/junit.ts';
 import { nameOf, type TestResult } from '../conformance/results.ts';
 import type { TierRun } from './tier.ts';
 
-/** A tier as JUnit, with a suite for each file. First failures are `flakyFailure` or `rerunFailure`, as in Maven's reports. */
+/**
+ * A tier as JUnit, with a suite for each file. First failures are `flakyFailure` or `rerunFailure`, as in Maven's
+ * reports.
+ */
 export function tierAsJunit({ results, files }: TierRun): string {
   const suites = [...Map.groupBy(results, ({ file }) => file)].map(([file, all]) => {
     const tests = all.filter(({ status }) => status !== 'retried');

@@ -9,7 +9,9 @@ import { failedTier, type TierRun } from './tier.ts';
 /** Its path from the working directory. */
 const RESULTS_FOLDER = 'test-results';
 
-/** Lines of the source that tests have run. V8 overstates other measures: it knows no branches of code that never ran. */
+/**
+ * Lines of the source that tests have run. V8 overstates other measures: it knows no branches of code that never ran.
+ */
 export interface Coverage {
   readonly covered: number;
   readonly total: number;
@@ -34,20 +36,14 @@ export async function saveTier(run: TierRun): Promise<void> {
   await mkdir(pathOf(tier), { recursive: true });
   await writeFile(pathOf(tier, 'results.jsonl'), formatResults(results));
   await writeFile(pathOf(tier, 'junit.xml'), tierAsJunit(run));
-  await writeFile(
-    pathOf(tier, 'times.json'),
-    `${JSON.stringify({ openbao, seconds, files }, undefined, 2)}\n`,
-  );
+  await writeFile(pathOf(tier, 'times.json'), `${JSON.stringify({ openbao, seconds, files }, undefined, 2)}\n`);
 }
 
 /** Reads what {@link saveTier} has written. A tier that left nothing has failed. */
 export async function loadTier(tier: string): Promise<TierRun> {
   const path = pathOf(tier, 'times.json');
   if (!existsSync(path))
-    return failedTier(
-      tier,
-      'It left no results: it failed, did not run, or was interrupted. See the output above.',
-    );
+    return failedTier(tier, 'It left no results: it failed, did not run, or was interrupted. See the output above.');
   const times = JSON.parse(await readFile(path, 'utf8')) as Pick<TierRun, 'openbao' | 'seconds' | 'files'>;
   return { tier, ...times, results: parseResults(await readFile(pathOf(tier, 'results.jsonl'), 'utf8')) };
 }

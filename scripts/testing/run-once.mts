@@ -11,8 +11,8 @@ type Runner = (
 const { default: circus } = createRequire(import.meta.url)('jest-circus/runner') as { default: Runner };
 
 /**
- * Jest's own runner, but a file fails if its worker has exited in it. Jest then repeats the file without a word, and reports only
- * the last try. The marks are kept beside the report of the run.
+ * Jest's own runner, but a file fails if its worker has exited in it. Jest then repeats the file without a word, and
+ * reports only the last try. The marks are kept beside the report of the run.
  */
 const runOnce: Runner = async (globalConfig, ...rest) => {
   const [, , , file] = rest;

@@ -36,11 +36,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
 
 /** Writes a project in which each folder is a tier. */
-function writeProject(
-  files: Readonly<Record<string, string>>,
-  settings: object = {},
-  overall: object = {},
-): void {
+function writeProject(files: Readonly<Record<string, string>>, settings: object = {}, overall: object = {}): void {
   const projects = [...new Set(Object.keys(files).map(dirname))].map((tier) => ({
     displayName: tier,
     roots: [`<rootDir>/${tier}`],
@@ -64,15 +60,11 @@ function runTests(...args: readonly string[]): {
   stdout: string;
   count: string | undefined;
 } {
-  const { status, stdout } = spawnSync(
-    process.execPath,
-    [join(import.meta.dirname, '../run-tests.ts'), ...args],
-    {
-      cwd: folder,
-      encoding: 'utf8',
-      env: { ...process.env, TEST_RESULTS: join(folder, 'shared.jsonl') },
-    },
-  );
+  const { status, stdout } = spawnSync(process.execPath, [join(import.meta.dirname, '../run-tests.ts'), ...args], {
+    cwd: folder,
+    encoding: 'utf8',
+    env: { ...process.env, TEST_RESULTS: join(folder, 'shared.jsonl') },
+  });
   return { status, stdout, count: stdout.trimEnd().split('\n').at(-1) };
 }
 
@@ -96,9 +88,7 @@ test('a flaky file passes CI with its first failure on record, and blocks a rele
   const rows = judge({ [ID]: 'Backups can be restored.' }, files, parseResults(read('shared.jsonl')));
   expect(gapsIn(rows, true)).toEqual([]);
   expect(gapsIn(rows, false)).toEqual(rows);
-  expect(asTable(rows)).toMatch(
-    /^~ flaky .*\n.*\n.*failed at the first try.*\n\n1 promises: 0 kept, 1 flaky/,
-  );
+  expect(asTable(rows)).toMatch(/^~ flaky .*\n.*\n.*failed at the first try.*\n\n1 promises: 0 kept, 1 flaky/);
   expect(JSON.parse(asJson(rows, {}))).toMatchObject({
     promises: [{ verdict: 'flaky', firstFailures: [{ message: expect.stringContaining('timeout') }] }],
   });
@@ -144,9 +134,7 @@ test('a killed run is resumed: files that passed keep their results, and the oth
   appendFileSync(journal, '\n{"file":"disruption/d.test.js","resu');
   expect(resume()).toMatchObject({ status: 0, started: 'cd', count: '5 passed, 0 failed' });
   expect(resume()).toMatchObject({ status: 0, started: '', count: '5 passed, 0 failed' });
-  expect(
-    secondTriesIn(await readTries(journal), parseResults(read('shared.jsonl'))).map(describeSecondTry),
-  ).toEqual([
+  expect(secondTriesIn(await readTries(journal), parseResults(read('shared.jsonl'))).map(describeSecondTry)).toEqual([
     `passed only at a second try: disruption/c.test.js (failed once, first in: ${ID}: a backup is restored)`,
     'passed only at a second try: jest.config.js (failed once, first in: the disruption tier)',
   ]);
@@ -162,10 +150,7 @@ test('a file that is flaky, skips a test or fails after its tests runs again whe
   expect(runTests('e2e', '--journal=journal').stdout).toContain('FLAKY: e2e/flaky.test.js');
   const { stdout } = runTests('e2e', '--journal=journal');
   expect(stdout).not.toContain('FLAKY');
-  expect(stdout.match(/^FAILED: .*/gm)?.sort()).toEqual([
-    'FAILED: e2e/after.test.js',
-    'FAILED: e2e/skips.test.js',
-  ]);
+  expect(stdout.match(/^FAILED: .*/gm)?.sort()).toEqual(['FAILED: e2e/after.test.js', 'FAILED: e2e/skips.test.js']);
   expect(read('journal').match(/^{"file":"e2e\/flaky/gm)).toHaveLength(3);
 });
 

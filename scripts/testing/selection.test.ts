@@ -27,13 +27,7 @@ describe('the list of slow files', () => {
 });
 
 describe('a run', () => {
-  const [SHORT, SLOW, FIRST, SECOND, GATE] = [
-    'Makefile',
-    'LICENSE',
-    'README.md',
-    'SECURITY.md',
-    'Dockerfile',
-  ];
+  const [SHORT, SLOW, FIRST, SECOND, GATE] = ['Makefile', 'LICENSE', 'README.md', 'SECURITY.md', 'Dockerfile'];
   const listed = { [SLOW]: 'always', [FIRST]: 1, [SECOND]: 2, [GATE]: 'gate' } as const;
   const available = [SHORT, SLOW, FIRST, SECOND, GATE];
 
@@ -75,9 +69,7 @@ describe('a run', () => {
 });
 
 test.each(['0', '9', '1.0', 'ALL', 'gate', 'always'])('LONG=%s is refused', async (long) => {
-  await expect(parseLong(long)).rejects.toThrow(
-    `LONG is ${long}. Give all, none, today, or a turn from 1 to 8.`,
-  );
+  await expect(parseLong(long)).rejects.toThrow(`LONG is ${long}. Give all, none, today, or a turn from 1 to 8.`);
 });
 
 test('a day has one turn, and eight days have all', () => {

@@ -42,7 +42,8 @@ export function longFiles(long: Long, listed: SlowFiles = SLOW_FILES): string[] 
   const missing = Object.keys(listed).filter((file) => !existsSync(join(ROOT, file)));
   if (missing.length > 0) {
     throw new Error(
-      `scripts/testing/slow-files.ts lists files that do not exist: ${missing.join(', ')}. Correct or remove their lines.`,
+      `scripts/testing/slow-files.ts lists files that do not exist: ${missing.join(', ')}. ` +
+        'Correct or remove their lines.',
     );
   }
   return Object.entries(listed)

@@ -8,7 +8,10 @@ const { default: Sequencer } = createRequire(import.meta.url)('@jest/test-sequen
 
 type Test = Parameters<InstanceType<typeof Sequencer>['sort']>[0][number];
 
-/** Starts the slowest files first, so that a tier does not end with one worker busy. In a fresh clone, Jest would go by file size. */
+/**
+ * Starts the slowest files first, so that a tier does not end with one worker busy. In a fresh clone, Jest would go by
+ * file size.
+ */
 export default class SlowestFirst extends Sequencer {
   override async sort(tests: Test[]): Promise<Test[]> {
     const slow = Object.keys(SLOW_FILES);

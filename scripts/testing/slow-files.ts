@@ -15,7 +15,10 @@ export type When = 'always' | Turn | 'gate';
 /** Test files by their paths in the project. */
 export type SlowFiles = Readonly<Record<string, When>>;
 
-/** The slow files of each tier, slowest first, which is the order in which they start. Each run prints the current times. */
+/**
+ * The slow files of each tier, slowest first, which is the order in which they start. Each run prints the current
+ * times.
+ */
 export const SLOW_FILES: SlowFiles = {
   'src/controller/cluster/seal-key/rotate.test.ts': 3,
   'scripts/testing/run-tests.test.ts': 6,

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import type { TestResult } from '../conformance/results.ts';
-import { hasFailed, listTests, runJest, type FileRun, type JestRun } from './jest.ts';
+import { type FileRun, hasFailed, type JestRun, listTests, runJest } from './jest.ts';
 import { addTry, JOURNAL_VARIABLE, keptTries, readTries } from './journal.ts';
 
 /** The run of a tier, which is a project of jest.config.js. */
@@ -31,7 +31,9 @@ const REPORTER = join(import.meta.dirname, 'journal-reporter.mts');
 /** Tiers without real servers. They give the same result each time, so a failure gets no second try. */
 export const IN_MEMORY: ReadonlySet<string> = new Set(['unit', 'simulation']);
 
-/** How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project. */
+/**
+ * How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project.
+ */
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
   // Both wait for servers much of the time. These keep two cores busy; with more, deadlines are missed.
   integration: ['--maxWorkers=3'],
@@ -45,9 +47,7 @@ const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
 export function requireShard(shard: string): void {
   const [, index, count] = /^([1-9]\d*)\/([1-9]\d*)$/.exec(shard) ?? [];
   if (shard === '' || Number(index) <= Number(count)) return;
-  throw new Error(
-    `SHARD is ${shard}, which is no shard. Give its number and the total, from 1/4 to 4/4 for four.`,
-  );
+  throw new Error(`SHARD is ${shard}, which is no shard. Give its number and the total, from 1/4 to 4/4 for four.`);
 }
 
 /**
@@ -93,8 +93,7 @@ export async function runTier(tier: string, options: TierOptions): Promise<TierR
     error === undefined ? [] : [tierFailure(tier, error)],
   );
   if (journal !== undefined)
-    for (const error of errors)
-      addTry(journal, { file: error.file, seconds: 0, results: [error], isRetry: false });
+    for (const error of errors) addTry(journal, { file: error.file, seconds: 0, results: [error], isRetry: false });
   return {
     tier,
     seconds: (performance.now() - started) / 1_000,

@@ -19,8 +19,7 @@ export function go(args: readonly string[], options: Omit<RunOptions, 'signal'> 
     GOMEMLIMIT: '2GiB',
     ...options.env,
   };
-  const isRetryable = (error: unknown): boolean =>
-    error instanceof ProgramFailure && BROKEN_OFF.test(error.output);
+  const isRetryable = (error: unknown): boolean => error instanceof ProgramFailure && BROKEN_OFF.test(error.output);
   return retry(() => run('go', args, { ...options, env }), {
     attempts: 4,
     firstDelay: 5_000,

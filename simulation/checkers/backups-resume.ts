@@ -22,8 +22,7 @@ export const backupsResume: Checker = {
           return;
         const { report, process } = observation.run;
         const isScheduled = /-backup-\d+$/.test(process.launch.env.BACKUP_JOB_NAME ?? '');
-        owedSince =
-          isScheduled && report?.failure?.code === 'store-unreachable' ? world.clock.now() : undefined;
+        owedSince = isScheduled && report?.failure?.code === 'store-unreachable' ? world.clock.now() : undefined;
       },
       afterStep() {
         if (owedSince === undefined) return;

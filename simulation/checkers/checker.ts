@@ -19,7 +19,10 @@ export interface Checks {
   readonly atEnd?: (end: CalmEnd) => Promise<void> | void;
 }
 
-/** One invariant. It judges by the model and the fakes, and reads only fields, exit codes and keys of what programs print. */
+/**
+ * One invariant. It judges by the model and the fakes, and reads only fields, exit codes and keys of what programs
+ * print.
+ */
 export interface Checker {
   readonly name: string;
   /** Whether a violation ends the history, since all that follows would only be its consequence. */

@@ -1,7 +1,7 @@
-import { KubernetesSite } from '../world/kubernetes-site.ts';
 import { PROBE } from '../model/probes.ts';
-import { ServerSite } from '../world/server-site.ts';
+import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { Observation } from '../world/observations.ts';
+import { ServerSite } from '../world/server-site.ts';
 import { MINUTE } from '../world/world.ts';
 import { type Checker, some } from './checker.ts';
 
@@ -28,8 +28,7 @@ export const comesToRest: Checker = {
         await runAgain();
         writes.clear();
         await runAgain();
-        if (writes.size > 0)
-          violated('writes', `with nothing to do, the programs still write ${some(writes)}`);
+        if (writes.size > 0) violated('writes', `with nothing to do, the programs still write ${some(writes)}`);
       },
     };
   },

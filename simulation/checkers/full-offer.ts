@@ -47,7 +47,10 @@ function listedIn({ held, keptLosses }: Run['report'] = {}): {
   };
 }
 
-/** The paths of the lost engines that an earlier backup of the same cluster has, by their IDs. Another cluster is given up as a whole. */
+/**
+ * The paths of the lost engines that an earlier backup of the same cluster has, by their IDs. Another cluster is given
+ * up as a whole.
+ */
 function enginesGivenUp({ model }: Scene, offered: Snapshot): Map<string, string> {
   const earlier = model
     .backups()

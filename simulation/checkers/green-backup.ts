@@ -4,7 +4,9 @@ import { folderOf, listsAll } from '../world/site.ts';
 import { DAY, MINUTE } from '../world/world.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
-/** Snapshots that something else than our programs has deleted, by their keys: when they were taken, and when deleted. */
+/**
+ * Snapshots that something else than our programs has deleted, by their keys: when they were taken, and when deleted.
+ */
 type Vanished = Map<string, { readonly taken: number; readonly time: number }>;
 
 /** A backup that reports success can be found and restored, and nothing is wrong that it could have seen. */
@@ -15,8 +17,7 @@ export const greenBackup: Checker = {
     const vanished: Vanished = new Map();
     return {
       observe(observation) {
-        if (observation.type === 'object' && observation.by === undefined)
-          noteLoss(scene, observation, vanished);
+        if (observation.type === 'object' && observation.by === undefined) noteLoss(scene, observation, vanished);
         if (observation.type === 'object') forgetExpired(scene, observation, vanished);
         if (observation.type !== 'run') return;
         const { run } = observation;
@@ -38,7 +39,10 @@ export const greenBackup: Checker = {
   },
 };
 
-/** For a day, a manifest that was moved here looks like one whose snapshot is still being copied, whether that vanished before or after. */
+/**
+ * For a day, a manifest that was moved here looks like one whose snapshot is still being copied, whether that vanished
+ * before or after.
+ */
 function endOfMove({ site }: Scene, key: string, taken: number): number {
   const arrived = site.bucket.get(`${key}.json`)?.modified.getTime() ?? 0;
   return arrived > taken + MINUTE ? arrived + DAY : 0;
@@ -53,7 +57,10 @@ function noteLoss(scene: Scene, { bucket, change }: Observed<'object'>, vanished
   for (const key of vanished.keys()) if (site.bucket.get(`${key}.json`) === undefined) vanished.delete(key);
 }
 
-/** Retention deletes the manifest of a backup that has exceeded its limits. A later change of the limits does not bring it back. */
+/**
+ * Retention deletes the manifest of a backup that has exceeded its limits. A later change of the limits does not bring
+ * it back.
+ */
 function forgetExpired({ site }: Scene, { change }: Observed<'object'>, vanished: Vanished): void {
   if (change.now !== undefined || Object.keys(site.settings.retention).length === 0) return;
   for (const key of vanished.keys()) if (change.key === `${key}.json`) vanished.delete(key);
@@ -62,10 +69,7 @@ function forgetExpired({ site }: Scene, { change }: Observed<'object'>, vanished
 /** Without a URL there is no success for anybody to see, as after a backup by hand in Kubernetes. */
 function isGreen({ args, exitCode, notified, process }: Run): boolean {
   return (
-    args[0] === 'backup' &&
-    exitCode === 0 &&
-    notified.includes('success') &&
-    process.launch.owner === 'production'
+    args[0] === 'backup' && exitCode === 0 && notified.includes('success') && process.launch.owner === 'production'
   );
 }
 
@@ -100,8 +104,7 @@ function checkEngines(scene: Scene, { report }: Run, violated: Violated): void {
     .alarmingLosses()
     .filter((secret) => own?.has(secret) === false && snapshots.some(({ secrets }) => secrets.has(secret)));
   if (missed.length === 0 || !couldCompare(scene)) return;
-  const kind =
-    Object.keys(site.settings.retention).length === 0 ? 'lost-engine-without-retention' : 'lost-engine';
+  const kind = Object.keys(site.settings.retention).length === 0 ? 'lost-engine-without-retention' : 'lost-engine';
   violated(kind, `a backup reports success, although it lacks the engine of ${some(missed)}`);
 }
 

@@ -53,13 +53,13 @@ function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): 
     model.lastRestore.time > (backups.findLast(({ secrets }) => secrets.has(missed[0] ?? ''))?.taken ?? 0);
   const cause =
     Object.keys(site.settings.retention).length === 0 ? '-without-retention' : isNew ? '-in-new-cluster' : '';
-  violated(
-    `lost-engine${cause}`,
-    `status is healthy, but the newest backup lacks the engine of ${some(missed)}`,
-  );
+  violated(`lost-engine${cause}`, `status is healthy, but the newest backup lacks the engine of ${some(missed)}`);
 }
 
-/** Whether the newest backup lacks a secret. One from before the restore that brought the secret cannot show that it was lost since. */
+/**
+ * Whether the newest backup lacks a secret. One from before the restore that brought the secret cannot show that it was
+ * lost since.
+ */
 function showsLoss(model: Scene['model'], secret: string): boolean {
   const { snapshot } = model.newestBackup() ?? {};
   if (snapshot === undefined || snapshot.secrets.has(secret)) return false;

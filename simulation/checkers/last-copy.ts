@@ -1,5 +1,5 @@
-import { secretsIn } from '../openbao/kv.ts';
 import type { Scene } from '../model/scene.ts';
+import { secretsIn } from '../openbao/kv.ts';
 import type { Observed } from '../world/observations.ts';
 import { isFirstRelease } from '../world/site.ts';
 import { type Checker, some, type Violated } from './checker.ts';
@@ -18,8 +18,7 @@ export const lastCopy: Checker = {
       const { site, model } = scene;
       const leader = site.leader();
       if (model.isDataGone) return;
-      if (!site.disks().some((disk) => model.isOn(disk)))
-        violated('no-disk', 'no disk has the live data any more');
+      if (!site.disks().some((disk) => model.isOn(disk))) violated('no-disk', 'no disk has the live data any more');
       else if (leader && !model.isOn(leader.disk))
         violated('not-served', 'production serves data without acknowledged writes');
     },
@@ -39,10 +38,8 @@ function checkDeletion({ model, site }: Scene, { change, by }: Observed<'object'
     gone.filter((secret) => model.live.has(secret)),
     gone.filter((secret) => hasEngines && model.protectedLosses().includes(secret)),
   ];
-  const cause =
-    by?.launch.owner === 'clone' ? '-by-clone' : site.settings.release === undefined ? '' : '-by-release';
-  if (live.length > 0)
-    violated(`of-live-data${cause}`, `${change.key} is deleted, the last copy of ${some(live)}`);
+  const cause = by?.launch.owner === 'clone' ? '-by-clone' : site.settings.release === undefined ? '' : '-by-release';
+  if (live.length > 0) violated(`of-live-data${cause}`, `${change.key} is deleted, the last copy of ${some(live)}`);
   else if (lost.length > 0)
     violated(`of-lost-engine${cause}`, `${change.key} is deleted, the last copy of ${some(lost)}`);
 }

@@ -25,8 +25,7 @@ export const lastKey: Checker = {
         ];
         const digests = removed.map((value) => digestOf(Buffer.from(value, 'base64')));
         const gone = needed.find(({ digest }) => digests.includes(digest) && !kept.has(digest));
-        if (gone !== undefined)
-          violated('deleted', `the seal key ${gone.id} is in no Secret and no file any more`);
+        if (gone !== undefined) violated('deleted', `the seal key ${gone.id} is in no Secret and no file any more`);
       },
     };
   },

@@ -18,10 +18,8 @@ export const latest: Checker = {
     return {
       observe(observation) {
         if (observation.type === 'restore') checkFirstData(scene, observation, violated);
-        if (observation.type === 'object' || observation.type === 'restore')
-          [hasChanged, isCopied] = [true, false];
-        if (observation.type === 'run' && observation.run.args[0] === 'copy')
-          isCopied = observation.run.exitCode === 0;
+        if (observation.type === 'object' || observation.type === 'restore') [hasChanged, isCopied] = [true, false];
+        if (observation.type === 'run' && observation.run.args[0] === 'copy') isCopied = observation.run.exitCode === 0;
       },
       async afterStep() {
         if (!hasChanged) return;
@@ -49,11 +47,7 @@ async function checkStore(scene: Scene, violated: Violated): Promise<void> {
   const choice = await (isKubernetes ? ask.restoredByPlugin() : ask.restoredByExecutor());
   if (choice.key === undefined) scene.reached('latest is refused');
   else if (choice.hasDoubt) scene.reached('latest comes with a doubt');
-  if (
-    choice.key === undefined &&
-    model.isOrdinary &&
-    model.backups().some(({ key }) => !key.includes('-pre-restore-'))
-  )
+  if (choice.key === undefined && model.isOrdinary && model.backups().some(({ key }) => !key.includes('-pre-restore-')))
     violated('refused', 'restore refuses latest in ordinary life');
   // The plugin has the status, which may be behind what others have done to the bucket.
   if (!isKubernetes || site.hasListedSince(model.changedOutsideAt))
@@ -66,9 +60,7 @@ function checkFirstData(scene: Scene, { restore }: Observed<'restore'>, violated
   if (!site.isProduction(restore.leader) || model.isRestoreOrdered || !model.isDataGone) return;
   scene.reached('data is restored by initFrom');
   const secrets = secretsIn(restore.now);
-  const taken = model
-    .backups()
-    .findLast(({ snapshot }) => snapshot.secrets.symmetricDifference(secrets).size === 0);
+  const taken = model.backups().findLast(({ snapshot }) => snapshot.secrets.symmetricDifference(secrets).size === 0);
   judge(scene, { key: taken?.key, hasDoubt: false, who: 'initFrom' }, violated);
 }
 
@@ -98,10 +90,7 @@ function judge(
 
 /** A pre-restore backup need not be taken, unless it was restored. The manual's script for a restore relies on that. */
 function mayBeLatest({ model }: Scene, { key, snapshot }: Backup): boolean {
-  return (
-    !key.includes('-pre-restore-') ||
-    model.lastRestore?.secrets.symmetricDifference(snapshot.secrets).size === 0
-  );
+  return !key.includes('-pre-restore-') || model.lastRestore?.secrets.symmetricDifference(snapshot.secrets).size === 0;
 }
 
 function isUnlisted(site: Scene['site'], { key }: Backup): boolean {
@@ -115,26 +104,26 @@ function causeOf({ site }: Scene, chosen: Backup, { kind, better }: WrongChoice)
   return isOtherOrigin && kind !== 'discarded-data' ? `${kind}-of-other-origin` : kind;
 }
 
-/** Whether a listing shows neither the record of the last restore, nor the mark that a run which is not killed adds to its backup. */
+/**
+ * Whether a listing shows neither the record of the last restore, nor the mark that a run which is not killed adds to
+ * its backup.
+ */
 function isRestoreUnlisted({ bucket, settings }: Scene['site'], restored: Backup): boolean {
   const record = bucket.objects(folderOf(settings)).findLast(({ key }) => key.endsWith('.started'));
   const evidence = [record?.key, `${restored.key}.restored`];
-  return (
-    record !== undefined && !bucket.listing(folderOf(settings)).some(({ key }) => evidence.includes(key))
-  );
+  return record !== undefined && !bucket.listing(folderOf(settings)).some(({ key }) => evidence.includes(key));
 }
 
-/** No program can know of a restore that could not be recorded or is not listed, of an unlisted backup that no run has noticed, or of a clone without its members. */
+/**
+ * No program can know of a restore that could not be recorded or is not listed, of an unlisted backup that no run has
+ * noticed, or of a clone without its members.
+ */
 function isUnknowable({ model, site }: Scene, chosen: Backup, { kind, better }: WrongChoice): boolean {
   if (site.bucket.listingLag > 0) return true;
-  if (isUnlisted(site, better))
-    return !model.backups().some(({ key }) => key > chosen.key && model.unlisted.has(key));
+  if (isUnlisted(site, better)) return !model.backups().some(({ key }) => key > chosen.key && model.unlisted.has(key));
   if (kind === 'clone-data')
     return (chosen.snapshot.release ?? better.snapshot.release) !== undefined || awaitsTakeOver(model);
-  return (
-    kind === 'discarded-data' &&
-    (model.lastRestore?.isRecordable === false || isRestoreUnlisted(site, better))
-  );
+  return kind === 'discarded-data' && (model.lastRestore?.isRecordable === false || isRestoreUnlisted(site, better));
 }
 
 /** After `--take-over` the servers may be any, so the first backups are taken for theirs. */

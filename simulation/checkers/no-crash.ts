@@ -10,8 +10,7 @@ export const noCrash: Checker = {
     observe(observation) {
       if (observation.type === 'crash') violated('uncaught', messageOf(observation.error));
       const run = observation.type === 'run' ? observation.run : undefined;
-      if (run?.report?.failure?.code === 'internal')
-        violated(run.args[0] ?? '', JSON.stringify(run.report.failure));
+      if (run?.report?.failure?.code === 'internal') violated(run.args[0] ?? '', JSON.stringify(run.report.failure));
     },
     afterStep() {
       const [line] =

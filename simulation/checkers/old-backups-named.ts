@@ -2,7 +2,9 @@ import type { Scene } from '../model/scene.ts';
 import { folderOf } from '../world/site.ts';
 import type { Checker } from './checker.ts';
 
-/** If `kubectl openbao recover` does not find a secret that backups under an earlier prefix have, it names that prefix. */
+/**
+ * If `kubectl openbao recover` does not find a secret that backups under an earlier prefix have, it names that prefix.
+ */
 export const oldBackupsNamed: Checker = {
   name: 'old-backups-named',
   start: (scene, violated) => ({
@@ -15,10 +17,7 @@ export const oldBackupsNamed: Checker = {
       } = observation.run;
       if (command !== 'recover' || exitCode === 0) return;
       const prefixes = earlierPrefixesWith(scene, secret);
-      if (
-        prefixes.length > 0 &&
-        !prefixes.some((prefix) => (process.stdout + process.stderr).includes(prefix))
-      )
+      if (prefixes.length > 0 && !prefixes.some((prefix) => (process.stdout + process.stderr).includes(prefix)))
         violated(
           'by-recover',
           `recover does not find ${secret}, and does not name ${prefixes.join(' or ')}, whose backups have it`,

@@ -3,7 +3,10 @@ import { KubernetesSite } from '../world/kubernetes-site.ts';
 import { listsAll } from '../world/site.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
-/** Kept disks that lack writes of the newest backup neither serve nor are offered a rescue, unless a person chose them or the bucket could not be read. */
+/**
+ * Kept disks that lack writes of the newest backup neither serve nor are offered a rescue, unless a person chose them
+ * or the bucket could not be read.
+ */
 export const oldDisk: Checker = {
   name: 'old-disk',
   isFinal: true,
@@ -26,8 +29,7 @@ export const oldDisk: Checker = {
 function checkServed({ site, model }: Scene<KubernetesSite>, violated: Violated): void {
   const { disk } = site.leader() ?? {};
   const missed = disk && model.isOld(disk) ? model.missedBy(disk) : [];
-  if (missed.length > 0)
-    violated('serves', `a kept disk serves without ${some(missed)}, which the newest backup has`);
+  if (missed.length > 0) violated('serves', `a kept disk serves without ${some(missed)}, which the newest backup has`);
 }
 
 function checkRescue({ world, site, model }: Scene<KubernetesSite>, violated: Violated): void {
@@ -36,8 +38,5 @@ function checkRescue({ world, site, model }: Scene<KubernetesSite>, violated: Vi
     .filter((server) => site.isProduction(server) && server.replica !== undefined)
     .map(({ disk }) => disk);
   if (disks.length > 0 && disks.every((disk) => model.isOld(disk) && model.missedBy(disk).length > 0))
-    violated(
-      'offered-rescue',
-      'status offers to rescue kept disks, although the newest backup has later writes',
-    );
+    violated('offered-rescue', 'status offers to rescue kept disks, although the newest backup has later writes');
 }

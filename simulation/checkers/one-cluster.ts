@@ -9,14 +9,9 @@ export const oneCluster: Checker = {
   start({ site, model }, violated) {
     if (!(site instanceof KubernetesSite)) return {};
     const check = (): void => {
-      const leaders = new Set(
-        site.access.serversBehind(SERVICE).flatMap(({ leader }) => leader?.settings.id ?? []),
-      );
+      const leaders = new Set(site.access.serversBehind(SERVICE).flatMap(({ leader }) => leader?.settings.id ?? []));
       if (leaders.size > 1)
-        violated(
-          'two-leaders',
-          `the Service leads to separate clusters, led by ${[...leaders].join(' and ')}`,
-        );
+        violated('two-leaders', `the Service leads to separate clusters, led by ${[...leaders].join(' and ')}`);
     };
     site.kubernetes.api.onChange(({ kind }) => {
       if (kind === 'Pod' || kind === 'Service') check();

@@ -54,11 +54,7 @@ function isUnwarnedOutage(site: KubernetesSite, { leader, now }: AppliedRestore)
     .some((restore) => hasBegun(restore) && restore.status?.audit?.notChecked === undefined);
 }
 
-async function untruthIn({
-  site,
-  ask,
-  reached,
-}: Scene<KubernetesSite>): Promise<keyof typeof SAYS | undefined> {
+async function untruthIn({ site, ask, reached }: Scene<KubernetesSite>): Promise<keyof typeof SAYS | undefined> {
   const { status, reason } = site.condition('Ready') ?? {};
   if (site.operator === undefined) return undefined;
   if (site.serves) return reason === 'NotServing' ? 'false-outage' : undefined;

@@ -11,7 +11,9 @@ import type { Checker, Violated } from './checker.ts';
 /** Milliseconds. A backup's date is the start of its run, a little before its snapshot. */
 const SAME_MOMENT_MS = 5_000;
 
-/** A backup that production's limits name is never deleted. The rules are read leniently: keeping more is always right. */
+/**
+ * A backup that production's limits name is never deleted. The rules are read leniently: keeping more is always right.
+ */
 export const retention: Checker = {
   name: 'retention',
   isFinal: true,
@@ -24,17 +26,13 @@ export const retention: Checker = {
 
 function checkDeletion(scene: Scene, { bucket, change, by }: Observed<'object'>, violated: Violated): void {
   const snapshot = scene.model.snapshots.in(change.before?.body);
-  if (by === undefined || !snapshot?.isOfProduction || !change.key.startsWith(folderOf(scene.site.settings)))
-    return;
+  if (by === undefined || !snapshot?.isOfProduction || !change.key.startsWith(folderOf(scene.site.settings))) return;
   scene.reached('a backup is deleted by retention');
   // A manifest without members gives no clone away.
   if (by.launch.owner === 'clone' && (snapshot.release ?? scene.site.settings.release) !== undefined) return;
   const rule = ruleThatKeeps(scene, { key: change.key, snapshot }, bucket);
   if (rule !== undefined)
-    violated(
-      kindOf(rule, by.launch),
-      `${change.key} is deleted, which production's retention keeps (${rule})`,
-    );
+    violated(kindOf(rule, by.launch), `${change.key} is deleted, which production's retention keeps (${rule})`);
 }
 
 function ruleThatKeeps(scene: Scene, deleted: Backup, bucket: string): string | undefined {
@@ -60,12 +58,7 @@ function kindOf(rule: string, { owner, env }: Launch): string {
   return env.BACKUP_ORIGIN === undefined ? 'by-clone' : 'by-clone-with-origin';
 }
 
-function brokenRule(
-  scene: Scene,
-  rules: Retention,
-  deleted: Backup,
-  left: readonly Backup[],
-): string | undefined {
+function brokenRule(scene: Scene, rules: Retention, deleted: Backup, left: readonly Backup[]): string | undefined {
   const { model } = scene;
   const { maxCount = 0, monthly = 0 } = rules;
   if (Object.keys(rules).length === 0) return 'no-limit';
@@ -86,7 +79,9 @@ function brokenAge(
   return age < minAgeDays * DAY ? 'min-age' : undefined;
 }
 
-/** Whatever the limits, the backup that is closest to the live data stays, as far as the store can know which that is. */
+/**
+ * Whatever the limits, the backup that is closest to the live data stays, as far as the store can know which that is.
+ */
 function isLastOfLiveData({ model }: Scene, deleted: Backup, left: readonly Backup[]): boolean {
   if (model.unnoticedDamage > 0 || model.lastRestore?.isRecordable === false) return false;
   return left.every((other) => isBetter(model, deleted.snapshot, other.snapshot));
@@ -98,9 +93,7 @@ function isLastOfLostEngine({ model, site }: Scene, { snapshot }: Backup, left: 
   if (own.keepLostForDays === undefined || release !== undefined || model.damaged.size > 0) return false;
   return model
     .protectedLosses()
-    .some(
-      (secret) => snapshot.secrets.has(secret) && !left.some((other) => other.snapshot.secrets.has(secret)),
-    );
+    .some((secret) => snapshot.secrets.has(secret) && !left.some((other) => other.snapshot.secrets.has(secret)));
 }
 
 /** Backups before a restore or an upgrade are no part of the calendar. */
@@ -111,9 +104,7 @@ function isFirstOfMonth(deleted: Backup, left: readonly Backup[], months: number
   const later = new Set(left.map(monthOf).filter((other) => other > month));
   const hasEarlier = left.some(
     (other) =>
-      monthOf(other) === month &&
-      other.snapshot.taken < deleted.snapshot.taken + SAME_MOMENT_MS &&
-      isRegular(other),
+      monthOf(other) === month && other.snapshot.taken < deleted.snapshot.taken + SAME_MOMENT_MS && isRegular(other),
   );
   return isRegular(deleted) && !hasEarlier && later.size < months;
 }

@@ -21,8 +21,7 @@ export const sameVerdict: Checker = {
         const run = observation.type === 'run' ? observation.run : undefined;
         if (run !== undefined) compareExitCode(run, violated);
         // The Jobs of the CronJob have no further argument.
-        if (run?.program === 'executor' && run.args[0] === 'backup')
-          lastRun = run.args.length === 1 ? run : undefined;
+        if (run?.program === 'executor' && run.args[0] === 'backup') lastRun = run.args.length === 1 ? run : undefined;
       },
       async afterStep() {
         if (site instanceof KubernetesSite && lastRun !== undefined && isOfPresentCluster(site, lastRun))
@@ -44,12 +43,12 @@ function compareExitCode({ args: [command = ''], exitCode, report }: Run, violat
     violated('exit-code', `${command} reports ${report.failure.code}, but exits with 0`);
 }
 
-/** Two programs may rightly differ while the store is broken, or while the status is behind what others have done to it. */
+/**
+ * Two programs may rightly differ while the store is broken, or while the status is behind what others have done to it.
+ */
 function isComparable({ site, model }: Scene): boolean {
   const isCurrent = !(site instanceof KubernetesSite) || site.hasListedSince(model.changedOutsideAt);
-  return (
-    isCurrent && listsAll(site.bucket) && model.damaged.size === 0 && site.settings.release === undefined
-  );
+  return isCurrent && listsAll(site.bucket) && model.damaged.size === 0 && site.settings.release === undefined;
 }
 
 async function compareChoices({ ask }: Scene, who: string, other: Choice, violated: Violated): Promise<void> {
@@ -65,7 +64,10 @@ async function compareChoices({ ask }: Scene, who: string, other: Choice, violat
     );
 }
 
-/** The cluster may have been created again since a run, and the metrics file of an earlier release has that release's faults. */
+/**
+ * The cluster may have been created again since a run, and the metrics file of an earlier release has that release's
+ * faults.
+ */
 function isOfPresentCluster({ resource, settings }: KubernetesSite, { process }: Run): boolean {
   return process.launch.env.BACKUP_ORIGIN === resource?.metadata.uid && settings.release === undefined;
 }

@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import { RELEASES } from '../../scripts/release/earlier-releases.ts';
 import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
+import { script } from '../../scripts/script.ts';
 import { parseDuration } from '../../src/base/units.ts';
 import { STEP_KINDS } from '../history/history.ts';
 import { bundleAll, type Bundles } from '../programs/programs.ts';
@@ -9,7 +10,6 @@ import { type Case, formatCases, isKnown, LISTS, readCases } from '../run/cases.
 import { type Finding, search, type SearchOptions } from '../run/search.ts';
 import { shrink } from '../run/shrink.ts';
 import { type Player, Threads } from '../run/threads.ts';
-import { script } from '../../scripts/script.ts';
 import { describeFindings, describeReach, describeTotals } from './summary.ts';
 
 const FOLDER = 'test-results/violations';
@@ -37,21 +37,17 @@ async function bundleWithReleases(): Promise<Bundles> {
 }
 
 function wholeNumber(name: string, text: string): number | undefined {
-  if (!/^\d{0,9}$/.test(text))
-    throw new Error(`${name} is ${text}. Give a whole number of at most nine digits.`);
+  if (!/^\d{0,9}$/.test(text)) throw new Error(`${name} is ${text}. Give a whole number of at most nine digits.`);
   return text === '' ? undefined : Number(text);
 }
 
 function searchOptions({ seed, duration, histories, site }: Given): SearchOptions {
   if (site !== '' && !Object.hasOwn(STEP_KINDS, site))
-    throw new Error(
-      `SITE is ${site}. Give ${Object.keys(STEP_KINDS).join(' or ')}, or leave it out for both.`,
-    );
+    throw new Error(`SITE is ${site}. Give ${Object.keys(STEP_KINDS).join(' or ')}, or leave it out for both.`);
   return {
     firstSeed: wholeNumber('SEED', seed) ?? Date.now() % 1e9,
     histories: wholeNumber('HISTORIES', histories) ?? Infinity,
-    milliseconds:
-      duration === '' && histories !== '' ? Infinity : parseDuration(duration || '1m', 'DURATION'),
+    milliseconds: duration === '' && histories !== '' ? Infinity : parseDuration(duration || '1m', 'DURATION'),
     known: readCases(LISTS.known),
     site: (site || undefined) as SearchOptions['site'],
   };
@@ -66,9 +62,7 @@ async function searchAndShrink(options: SearchOptions, shrinkMilliseconds: numbe
   print(...describeReach(result), ...describeFindings(result));
   const unknown = [...result.findings.values()].filter((finding) => !finding.isKnown);
   const end = performance.now() + shrinkMilliseconds;
-  await Promise.all(
-    unknown.map((finding) => report(threads, finding, options.known, () => performance.now() >= end)),
-  );
+  await Promise.all(unknown.map((finding) => report(threads, finding, options.known, () => performance.now() >= end)));
   print(describeTotals(result, options.firstSeed, (user + system) / 1e6));
   if (unknown.length > 0) process.exitCode = 1;
 }

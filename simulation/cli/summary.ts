@@ -7,9 +7,7 @@ const row = (figures: readonly (number | string)[], name: string): string =>
 
 /** How often each kind of step and situation occurred, the rarest first. A zero shows where the generator is blind. */
 export function describeReach({ counts }: SearchResult): string[] {
-  const steps = Object.entries(STEP_KINDS).map(([site, kinds]) =>
-    kinds.map(({ name }) => `${site}: ${name}`),
-  );
+  const steps = Object.entries(STEP_KINDS).map(([site, kinds]) => kinds.map(({ name }) => `${site}: ${name}`));
   return [...steps, SITUATIONS].flatMap((names) => {
     const counted = names.map((name) => [counts.get(name) ?? 0, name] as const).sort(([a], [b]) => a - b);
     return [...counted.map(([count, name]) => row([count], name)), ''];
@@ -18,9 +16,7 @@ export function describeReach({ counts }: SearchResult): string[] {
 
 /** The violations in the order in which they were found. */
 export function describeFindings({ findings }: SearchResult): string[] {
-  const rows = [...findings].map(([id, { count, events, history }]) =>
-    row([count, events, history.seed], id),
-  );
+  const rows = [...findings].map(([id, { count, events, history }]) => row([count, events, history.seed], id));
   return rows.length === 0 ? [] : [row(['histories', 'first at', 'seed'], 'violation'), ...rows, ''];
 }
 

@@ -3,7 +3,7 @@ import { Random } from '../../src/base/testing/oracle.ts';
 import type { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { ServerSite } from '../world/server-site.ts';
 import type { Retention } from '../world/site.ts';
-import { oneOf, type HistoryStep, type StepKind } from './step.ts';
+import { type HistoryStep, oneOf, type StepKind } from './step.ts';
 import { AUDIT_STEPS } from './steps/audit.ts';
 import { BACKUP_STEPS, retention } from './steps/backups.ts';
 import { CLONE_STEPS } from './steps/clones.ts';
@@ -23,7 +23,10 @@ export interface Setup {
   readonly isVersioned: boolean;
   /** On servers: whether snapshots are larger than the MiB that a check of their start reads. */
   readonly isLarge: boolean;
-  /** On servers: whether the configuration names an origin, as the sample does. In Kubernetes: whether it has `initFrom`. */
+  /**
+   * On servers: whether the configuration names an origin, as the sample does. In Kubernetes: whether it has
+   * `initFrom`.
+   */
   readonly isPrepared: boolean;
 }
 
@@ -67,11 +70,7 @@ const setup: fc.Arbitrary<Setup> = fc.record(
 
 type AnyKind = Omit<StepKind, 'run'>;
 
-function stepsOf(
-  kinds: readonly AnyKind[],
-  minLength: number,
-  maxLength: number,
-): fc.Arbitrary<HistoryStep[]> {
+function stepsOf(kinds: readonly AnyKind[], minLength: number, maxLength: number): fc.Arbitrary<HistoryStep[]> {
   return fc.array(fc.oneof(...kinds), { minLength, maxLength, size: 'max' });
 }
 
@@ -94,8 +93,8 @@ const REACTION_SHARE = 0.75;
 const ALWAYS = new Set(['write', 'backUp']);
 
 /**
- * The history of a seed. Each uses only some kinds of steps ("swarm testing"): three rare events then meet far more often than if
- * all kinds were mixed. One in ten is ordinary life.
+ * The history of a seed. Each uses only some kinds of steps ("swarm testing"): three rare events then meet far more
+ * often than if all kinds were mixed. One in ten is ordinary life.
  */
 export async function historyOf(seed: number, only?: SimulatedHistory['site']): Promise<SimulatedHistory> {
   const random = new Random(seed);
@@ -106,8 +105,7 @@ export async function historyOf(seed: number, only?: SimulatedHistory['site']): 
   ];
   const site = only ?? (drawn ? 'kubernetes' : 'servers');
   const isUsed = (kind: AnyKind): boolean =>
-    ALWAYS.has(kind.name) ||
-    (isOrdinary ? kind.isOrdinary : random.chance(kind.isReaction ? REACTION_SHARE : share));
+    ALWAYS.has(kind.name) || (isOrdinary ? kind.isOrdinary : random.chance(kind.isReaction ? REACTION_SHARE : share));
   const parts = fc.record(
     { setup, steps: stepsOf(STEP_KINDS[site].filter(isUsed), 25, 60) },
     { noNullPrototype: true },

@@ -10,7 +10,7 @@ import { ApiServer, type Given } from './api-server.ts';
 import { connectionTo } from './connection.ts';
 import { merged } from './json.ts';
 import { Refusal } from './objects.ts';
-import { type ControlPlane, isWrite, refusing, respond, summaryOf, type Summary } from './rest.ts';
+import { type ControlPlane, isWrite, refusing, respond, type Summary, summaryOf } from './rest.ts';
 import { TokenSigner } from './tokens.ts';
 import { Watches } from './watches.ts';
 
@@ -23,7 +23,10 @@ const TOKENS = new TokenSigner({ now: () => NOW.getTime() });
 /** It never runs, so a watch reports nothing. */
 const WATCH_CLOCK = new SimulatedClock(0);
 
-/** The simulated API server with the real client, for unit tests. No controller runs: a test puts objects there as it needs them. */
+/**
+ * The simulated API server with the real client, for unit tests. No controller runs: a test puts objects there as it
+ * needs them.
+ */
 export class ApiFixture {
   readonly api: ApiServer;
   readonly client: KubeClient;
@@ -68,8 +71,8 @@ export class ApiFixture {
   }
 
   /**
-   * Stores an object as it is given, see {@link ApiServer.seed}. By default it is an hour old, and has the UID of the one that it
-   * replaces. The status of a custom resource counts as applied by the client.
+   * Stores an object as it is given, see {@link ApiServer.seed}. By default it is an hour old, and has the UID of the
+   * one that it replaces. The status of a custom resource counts as applied by the client.
    */
   put<T extends KubeObject>(kind: Kind<T>, object: Given): Stored<T> {
     const ref = merged(this.#refOf(kind, object.metadata.name), {

@@ -7,7 +7,7 @@ import { uuid } from '../machine/identifiers.ts';
 import { admitted, invalid, requireTypedPatch } from './admission/admission.ts';
 import { normalized } from './admission/defaults.ts';
 import { schemaOf } from './admission/schemas.ts';
-import { applied, type Ownership, ownersAfter, ownersIn, type Writer } from './field-managers.ts';
+import { applied, ownersAfter, type Ownership, ownersIn, type Writer } from './field-managers.ts';
 import { isSame, type Json, merged } from './json.ts';
 import { type AnyObject, isTerminating, Refusal, timestamp } from './objects.ts';
 import { isSelected } from './selectors.ts';
@@ -24,15 +24,17 @@ export interface Change {
 }
 
 /** An object, or some of its fields, with its name. */
-export type Given =
-  { readonly metadata: Ref } | { readonly metadata: Ref & Json; readonly [field: string]: unknown };
+export type Given = { readonly metadata: Ref } | { readonly metadata: Ref & Json; readonly [field: string]: unknown };
 
 /** Who writes, and whether to the status. */
 export type WriteOptions = Partial<Omit<Writer, 'operation'>>;
 
 type AnyKind = Kind<KubeObject>;
 
-/** The objects of a Kubernetes cluster, and the rules of the API server for them. Stored objects are never changed in place. */
+/**
+ * The objects of a Kubernetes cluster, and the rules of the API server for them. Stored objects are never changed in
+ * place.
+ */
 export class ApiServer {
   /** The resource version of the last write. */
   version = 1;
@@ -84,8 +86,7 @@ export class ApiServer {
   /** @throws {Refusal} if the object exists or is invalid, or its namespace or a pod's ServiceAccount does not exist */
   create<T extends KubeObject>(kind: Kind<T>, object: Given, options: WriteOptions = {}): Stored<T> {
     const { name, resourceVersion } = object.metadata as Metadata;
-    if (resourceVersion)
-      throw new Refusal(500, '', 'resourceVersion should not be set on objects to be created');
+    if (resourceVersion) throw new Refusal(500, '', 'resourceVersion should not be set on objects to be created');
     if (this.get(kind, object.metadata))
       throw new Refusal(409, 'AlreadyExists', `${kind.plural} "${name}" already exists`);
     return this.#write(kind, undefined, merged({}, object), { ...options, operation: 'Update' });
@@ -126,7 +127,10 @@ export class ApiServer {
     return this.#write(kind, before, now, { ...writer, patch });
   }
 
-  /** Deletes an object, or begins to if it has finalizers or is a running pod. @throws {Refusal} if it is missing, or has another UID */
+  /**
+   * Deletes an object, or begins to if it has finalizers or is a running pod.
+   * @throws {Refusal} if it is missing, or has another UID
+   */
   delete(kind: AnyKind, ref: Ref, options: DeleteOptions = {}): AnyObject {
     const before = this.#require(kind, ref);
     requireUid(kind, before, options.uid);
@@ -134,17 +138,14 @@ export class ApiServer {
   }
 
   /**
-   * Sets a scene: stores an object with the given UID, times, generation, `managedFields` and status, in place of any other of its
-   * name. It is not validated, and may be incomplete. Later writes are checked for what they change.
+   * Sets a scene: stores an object with the given UID, times, generation, `managedFields` and status, in place of any
+   * other of its name. It is not validated, and may be incomplete. Later writes are checked for what they change.
    * @param statusManager counts as having applied the status
    */
   seed<T extends KubeObject>(kind: Kind<T>, object: Given, statusManager?: string): Stored<T> {
     const before = this.#ofKind(kind.kind).get(keyOf(object.metadata));
     const own = { uid: uuid(this.#random), creationTimestamp: this.now() };
-    const given = merged(
-      { metadata: own },
-      { ...object, apiVersion: kind.apiVersion, kind: kind.kind },
-    ) as AnyObject;
+    const given = merged({ metadata: own }, { ...object, apiVersion: kind.apiVersion, kind: kind.kind }) as AnyObject;
     const { managedFields, ...metadata } = given.metadata;
     const now = normalized({ ...given, metadata });
     const owners = managedFields ? ownersIn(managedFields) : this.ownersOf(now);
@@ -183,10 +184,7 @@ export class ApiServer {
     const now = withGeneration(admitted(withinResource(before, object, how.subresource), before), before);
     if (before === undefined && kind.kind === Pod.kind) this.#requireAccount(now);
     const writer = { manager, ...how, time: this.now() };
-    this.#owners.set(
-      now.metadata.uid,
-      ownersAfter(this.ownersOf(now), { before: before ?? {}, now, patch }, writer),
-    );
+    this.#owners.set(now.metadata.uid, ownersAfter(this.ownersOf(now), { before: before ?? {}, now, patch }, writer));
     return this.#store(before, now, manager) as Stored<T>;
   }
 
@@ -254,7 +252,6 @@ function requireUid(kind: AnyKind, { metadata }: AnyObject, uid: string | undefi
 
 function requireSameObject(kind: AnyKind, given: Ref & Partial<Metadata>, { metadata }: AnyObject): void {
   const { uid = metadata.uid, resourceVersion = metadata.resourceVersion } = given;
-  if (resourceVersion !== metadata.resourceVersion)
-    throw conflict(kind, given, 'the object has been modified');
+  if (resourceVersion !== metadata.resourceVersion) throw conflict(kind, given, 'the object has been modified');
   if (uid !== metadata.uid) throw invalid(kind.kind, given.name, 'metadata.uid: field is immutable');
 }

@@ -17,8 +17,7 @@ export interface Ownership extends Writer {
 const SEPARATOR = '\n';
 const FINALIZERS = `metadata${SEPARATOR}finalizers`;
 /** What identifies an object belongs to no writer. */
-const UNOWNED =
-  /^(apiVersion|kind|metadata\n(name|namespace|uid|resourceVersion|generation|creationTimestamp))$/;
+const UNOWNED = /^(apiVersion|kind|metadata\n(name|namespace|uid|resourceVersion|generation|creationTimestamp))$/;
 
 const isWriter = (one: Writer, other: Writer): boolean =>
   one.manager === other.manager && one.operation === other.operation && one.subresource === other.subresource;
@@ -33,15 +32,16 @@ export function fieldsOf(object: Json, prefix = ''): string[] {
   });
 }
 
-/** An object after a server-side apply: a field that the writer had applied, and now leaves out, goes unless another owns it. */
+/**
+ * An object after a server-side apply: a field that the writer had applied, and now leaves out, goes unless another
+ * owns it.
+ */
 export function applied(before: Json, patch: Json, owners: readonly Ownership[], writer: Writer): Json {
   const wanted = new Set(fieldsOf(patch));
   const own = owners.find((owner) => isWriter(owner, writer));
   const left = [...(own?.fields.difference(wanted) ?? [])];
   const kept =
-    left.length === 0
-      ? []
-      : [...wanted, ...owners.flatMap((owner) => (owner === own ? [] : [...owner.fields]))];
+    left.length === 0 ? [] : [...wanted, ...owners.flatMap((owner) => (owner === own ? [] : [...owner.fields]))];
   const dropped = left.filter((field) => !kept.includes(field));
   const finalizers = new Set([...finalizersOf(before), ...finalizersOf(patch)]);
   for (const field of dropped) finalizers.delete(field.slice(FINALIZERS.length + 1));
@@ -116,9 +116,7 @@ function removedFields(before: Json, now: Json, prefix = ''): string[] {
 }
 
 /** The opposite of {@link managedFieldsOf}. */
-export function ownersIn(
-  entries: NonNullable<NonNullable<KubeObject['metadata']>['managedFields']>,
-): Ownership[] {
+export function ownersIn(entries: NonNullable<NonNullable<KubeObject['metadata']>['managedFields']>): Ownership[] {
   return entries.map(({ manager = '', operation, time = '', fieldsV1 = {} }) => ({
     manager,
     operation: operation === 'Apply' ? operation : 'Update',

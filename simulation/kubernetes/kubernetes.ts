@@ -18,8 +18,8 @@ import { Watches } from './watches.ts';
 const CONTROLLERS = [syncNamespaces, collectGarbage, syncCronJobs, syncJobs, syncStatefulSets, syncVolumes];
 
 /**
- * A Kubernetes cluster with one node: its API server, the controllers that we depend on, and a kubelet. The tests in `contract/` hold
- * it to a real one. It does not simulate:
+ * A Kubernetes cluster with one node: its API server, the controllers that we depend on, and a kubelet. The tests in
+ * `contract/` hold it to a real one. It does not simulate:
  * - permissions, admission policies, Pod Security, quotas, and the CEL rules of CRDs except that a restore is immutable
  * - most defaults and checks of built-in kinds, their unknown fields, and pages of lists
  * - server-side apply within lists: each has one owner, except finalizers

@@ -40,8 +40,7 @@ interface Call {
   readonly body: Json;
 }
 
-const PATH =
-  /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/(?=.))?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/;
+const PATH = /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/(?=.))?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/;
 /** Most objects are read far more often than they change. */
 const TEXTS = new WeakMap<object, { readonly owners: object; readonly text: string }>();
 const MIN_TOKEN_SECONDS = 600;
@@ -136,20 +135,14 @@ function readOther({ tokens }: ControlPlane, path: string): unknown {
 function readAll({ api, watches }: ControlPlane, { kind, ref, query }: Call, client: Client): unknown {
   const selection = { namespace: ref.namespace, labels: query.labelSelector, fields: query.fieldSelector };
   requireSelectable(kind.kind, selection.fields);
-  if (query.watch === 'true')
-    return watches.open(kind.kind, selection, Number(query.resourceVersion), client);
+  if (query.watch === 'true') return watches.open(kind.kind, selection, Number(query.resourceVersion), client);
   return { metadata: { resourceVersion: String(api.version) }, items: api.list(kind, selection) };
 }
 
 /** The older API of events has other names for their fields. */
 function readCoreEvents({ api }: ControlPlane, { ref: { namespace }, query }: Call): unknown {
   const items = api.list(KubeEvent, { namespace, labels: query.labelSelector }).map((event) => {
-    const {
-      regarding: involvedObject,
-      note: message,
-      deprecatedLastTimestamp: lastTimestamp,
-      ...same
-    } = event;
+    const { regarding: involvedObject, note: message, deprecatedLastTimestamp: lastTimestamp, ...same } = event;
     return { ...same, involvedObject, message, lastTimestamp };
   });
   return { metadata: { resourceVersion: String(api.version) }, items };

@@ -21,10 +21,7 @@ const SELECTABLE: Readonly<Record<string, RegExp>> = {
 };
 
 /** Whether an object has the namespace, labels and fields of a selection. */
-export function isSelected(
-  object: Stored<KubeObject>,
-  { namespace, labels, fields }: ObjectSelection,
-): boolean {
+export function isSelected(object: Stored<KubeObject>, { namespace, labels, fields }: ObjectSelection): boolean {
   return (
     (namespace === undefined || object.metadata.namespace === namespace) &&
     meets(labels, (name) => object.metadata.labels?.[name]) &&
@@ -58,11 +55,9 @@ function meets(selector: string | undefined, valueOf: (name: string) => string |
 }
 
 function parse(selector: string): Requirement[] {
-  return [...selector.matchAll(REQUIREMENT)].map(
-    ([, not, name = '', comparison, one, inclusion, several]) => ({
-      name,
-      allowed: (one ?? several)?.split(',').map((value) => value.trim()),
-      isNegated: not === '!' || comparison === '!=' || inclusion === 'notin',
-    }),
-  );
+  return [...selector.matchAll(REQUIREMENT)].map(([, not, name = '', comparison, one, inclusion, several]) => ({
+    name,
+    allowed: (one ?? several)?.split(',').map((value) => value.trim()),
+    isNegated: not === '!' || comparison === '!=' || inclusion === 'notin',
+  }));
 }

@@ -9,13 +9,7 @@ type Metadata = AnyObject['metadata'];
 
 /** Kinds whose objects have neither a status of their own nor a generation. */
 const PLAIN = new Set(['Secret', 'ConfigMap', 'ServiceAccount', 'Role', 'RoleBinding', 'Event', 'Lease']);
-const WITHOUT_GENERATION = new Set([
-  ...PLAIN,
-  'Namespace',
-  'Service',
-  'PersistentVolume',
-  'PersistentVolumeClaim',
-]);
+const WITHOUT_GENERATION = new Set([...PLAIN, 'Namespace', 'Service', 'PersistentVolume', 'PersistentVolumeClaim']);
 const DEFAULT_GRACE_SECONDS = 30;
 
 /** The given metadata, with the fields that a client cannot write taken from `own`. */
@@ -23,18 +17,11 @@ export function withSystemFields(given: Metadata, own: Partial<Metadata>): Metad
   const { uid, resourceVersion, generation, creationTimestamp, deletionTimestamp } = own;
   const fields = { uid, resourceVersion, generation, creationTimestamp, deletionTimestamp };
   const { deletionGracePeriodSeconds } = own;
-  return merged(
-    {},
-    { ...given, ...fields, deletionGracePeriodSeconds, managedFields: undefined },
-  ) as Metadata;
+  return merged({}, { ...given, ...fields, deletionGracePeriodSeconds, managedFields: undefined }) as Metadata;
 }
 
 /** A write to the status changes nothing else, and any other leaves the status. */
-export function withinResource(
-  before: AnyObject | undefined,
-  object: AnyObject,
-  subresource?: 'status',
-): AnyObject {
+export function withinResource(before: AnyObject | undefined, object: AnyObject, subresource?: 'status'): AnyObject {
   if (PLAIN.has(object.kind)) return object;
   if (subresource === undefined) return { ...object, status: before?.status };
   return { ...(before ?? object), status: object.status };
@@ -42,8 +29,7 @@ export function withinResource(
 
 /** An object with the next generation, if its spec has changed. */
 export function withGeneration(object: AnyObject, before: AnyObject | undefined): AnyObject {
-  if (WITHOUT_GENERATION.has(object.kind) || (before !== undefined && isSame(before.spec, object.spec)))
-    return object;
+  if (WITHOUT_GENERATION.has(object.kind) || (before !== undefined && isSame(before.spec, object.spec))) return object;
   return { ...object, metadata: { ...object.metadata, generation: (before?.metadata.generation ?? 0) + 1 } };
 }
 
@@ -54,8 +40,7 @@ export function withGeneration(object: AnyObject, before: AnyObject | undefined)
 export function markedForDeletion(object: AnyObject, options: DeleteOptions, now: number): AnyObject {
   const { deletionTimestamp, deletionGracePeriodSeconds: earlier, generation } = object.metadata;
   const grace = Math.min(gracePeriodOf(object, options.gracePeriodSeconds), earlier ?? Infinity);
-  const begun =
-    deletionTimestamp === undefined ? now : Date.parse(deletionTimestamp) - (earlier ?? 0) * 1_000;
+  const begun = deletionTimestamp === undefined ? now : Date.parse(deletionTimestamp) - (earlier ?? 0) * 1_000;
   const finalizers = finalizersAtDeletion(object, options.dependents);
   const metadata = {
     deletionTimestamp: timestamp(begun + grace * 1_000),
@@ -67,10 +52,7 @@ export function markedForDeletion(object: AnyObject, options: DeleteOptions, now
   return merged(object, { metadata, status }) as AnyObject;
 }
 
-function finalizersAtDeletion(
-  { kind, metadata }: AnyObject,
-  dependents: DeleteOptions['dependents'],
-): string[] {
+function finalizersAtDeletion({ kind, metadata }: AnyObject, dependents: DeleteOptions['dependents']): string[] {
   const byPolicy = { Orphan: ['orphan'], Foreground: ['foregroundDeletion'], Background: [] };
   const added = kind === Namespace.kind ? ['kubernetes'] : byPolicy[dependents ?? 'Background'];
   return [...new Set([...(metadata.finalizers ?? []), ...added])];

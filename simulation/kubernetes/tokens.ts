@@ -1,7 +1,7 @@
 import { createPublicKey } from 'node:crypto';
-import { recoveryKey } from '../../src/seal-keys/recovery-key.ts';
 import type { Clock } from '../../src/kube/clock.ts';
 import type { Ref } from '../../src/kube/object.ts';
+import { recoveryKey } from '../../src/seal-keys/recovery-key.ts';
 import { claimsSignedBy, signedToken } from '../machine/jwt.ts';
 import type { Json } from './json.ts';
 

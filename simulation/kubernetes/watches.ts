@@ -36,7 +36,10 @@ export class Watches {
     this.#oldest = this.#api.version;
   }
 
-  /** The events after a version, one to a line, until the stream is destroyed. If the version is too old, there is only an error. */
+  /**
+   * The events after a version, one to a line, until the stream is destroyed. If the version is too old, there is only
+   * an error.
+   */
   open(kind: string, selection: ObjectSelection, since: number, client: Client): Readable {
     if (since < this.#oldest) return Readable.from([`${JSON.stringify(EXPIRED)}\n`]);
     const stream = new Readable({ encoding: 'utf8', read: () => undefined });
@@ -58,8 +61,7 @@ export class Watches {
 /** An object that leaves the selection is reported as deleted. */
 function eventOf({ before, now, version }: Change, selection: ObjectSelection): object | undefined {
   const wasSelected = before !== undefined && isSelected(before, selection);
-  if (now !== undefined && isSelected(now, selection))
-    return { type: wasSelected ? 'MODIFIED' : 'ADDED', object: now };
+  if (now !== undefined && isSelected(now, selection)) return { type: wasSelected ? 'MODIFIED' : 'ADDED', object: now };
   if (!wasSelected) return undefined;
   return {
     type: 'DELETED',

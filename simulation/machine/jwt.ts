@@ -22,7 +22,5 @@ export function claimsSignedBy(token: string, keys: readonly string[]): Claims |
     const text = Buffer.from(`${header}.${claims}`);
     return verify('sha256', text, { key, dsaEncoding: ENCODING }, Buffer.from(signature, 'base64url'));
   };
-  return keys.some(hasSigned)
-    ? (JSON.parse(Buffer.from(claims, 'base64url').toString()) as Claims)
-    : undefined;
+  return keys.some(hasSigned) ? (JSON.parse(Buffer.from(claims, 'base64url').toString()) as Claims) : undefined;
 }

@@ -16,10 +16,7 @@ export class MemorySocket extends Duplex implements Duplex {
   }
 
   /** Both ends of a new connection. It closes when the process ends, which that process does not notice. */
-  static pair(
-    process: SimulatedProcess,
-    onread?: OnReadOpts,
-  ): { client: MemorySocket; server: MemorySocket } {
+  static pair(process: SimulatedProcess, onread?: OnReadOpts): { client: MemorySocket; server: MemorySocket } {
     const [client, server] = [new MemorySocket(process, true), new MemorySocket(process, false)];
     [client.#peer, server.#peer] = [server, client];
     if (onread !== undefined) client.on('data', (chunk: Buffer) => client.#read(chunk, onread));

@@ -41,17 +41,12 @@ export class Snapshots {
   readonly #digests = new WeakMap<Buffer, string>();
 
   /** Records a snapshot that a server hands out. */
-  add(
-    archive: Buffer,
-    facts: Omit<Snapshot, 'secrets' | 'engines' | 'clusterId' | 'entries' | 'sealKey'>,
-  ): void {
+  add(archive: Buffer, facts: Omit<Snapshot, 'secrets' | 'engines' | 'clusterId' | 'entries' | 'sealKey'>): void {
     const entries = readArchive(archive)?.entries ?? new Map();
     this.#byDigest.set(digestOf(archive), {
       ...facts,
       secrets: secretsIn(entries),
-      engines: new Map(
-        mountsIn(entries, 'mounts').map(({ path, uuid }) => [path.slice(0, -1), uuid.slice(0, 8)]),
-      ),
+      engines: new Map(mountsIn(entries, 'mounts').map(({ path, uuid }) => [path.slice(0, -1), uuid.slice(0, 8)])),
       entries: entries.size,
       clusterId: clusterIdIn(entries),
       sealKey: rootKeyIn(entries),

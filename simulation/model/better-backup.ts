@@ -12,11 +12,7 @@ export interface WrongChoice {
  * @param beside the backups that could have been chosen
  * @returns undefined if none of them is closer to the live data
  */
-export function wrongChoice(
-  model: Model,
-  chosen: Snapshot,
-  beside: readonly Backup[],
-): WrongChoice | undefined {
+export function wrongChoice(model: Model, chosen: Snapshot, beside: readonly Backup[]): WrongChoice | undefined {
   const better = beside.findLast(({ snapshot }) => isBetter(model, snapshot, chosen));
   if (better === undefined) return undefined;
   if (!chosen.isOfProduction) return { kind: 'clone-data', better };

@@ -1,7 +1,10 @@
 import { DAY, HOUR } from '../world/world.ts';
 import type { Snapshot } from './backups.ts';
 
-/** Milliseconds by which a program's deadline may be earlier than the model's: a backup is dated before its snapshot, or by a clock that is behind. */
+/**
+ * Milliseconds by which a program's deadline may be earlier than the model's: a backup is dated before its snapshot, or
+ * by a clock that is behind.
+ */
 const SLACK_MS = 4 * HOUR;
 /** A snapshot with less than this share of the entries before it has lost more than half, however they are counted. */
 const WHOLE_CLUSTER = 0.4;
@@ -24,11 +27,7 @@ export class KeptLosses {
    * Notes a snapshot of production.
    * @param previous that of the backup before it
    */
-  noteSnapshot(
-    lost: ReadonlySet<string>,
-    { taken, entries }: Snapshot,
-    previous: Snapshot | undefined,
-  ): void {
+  noteSnapshot(lost: ReadonlySet<string>, { taken, entries }: Snapshot, previous: Snapshot | undefined): void {
     for (const secret of this.#missed.keys()) if (!lost.has(secret)) this.#missed.delete(secret);
     // The run of an earlier snapshot without them may have failed.
     const fresh = [...lost].filter((secret) => !this.#missed.has(secret) || previous?.secrets.has(secret));

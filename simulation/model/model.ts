@@ -8,7 +8,10 @@ import type { World } from '../world/world.ts';
 import { type Backup, type Snapshot, Snapshots } from './backups.ts';
 import { KeptLosses } from './kept-losses.ts';
 
-/** What the users of production believe about their data. Each write creates a secret with a new name, so a set of names is a state. */
+/**
+ * What the users of production believe about their data. Each write creates a secret with a new name, so a set of names
+ * is a state.
+ */
 export class Model {
   readonly snapshots = new Snapshots();
   /** The secrets that production has, or had before it lost all data, with the time since which it has them. */
@@ -32,8 +35,7 @@ export class Model {
   isOrderFromCopy = false;
   /** When data was last restored into production, which secrets, and whether its store could have learned of that. */
   lastRestore:
-    | { readonly time: number; readonly secrets: ReadonlySet<string>; readonly isRecordable: boolean }
-    | undefined;
+    { readonly time: number; readonly secrets: ReadonlySet<string>; readonly isRecordable: boolean } | undefined;
   /** When a person last accepted the present state. */
   acceptedAt = 0;
   /** Whether disks have outlived their namespace. */
@@ -76,7 +78,10 @@ export class Model {
     return [...this.damaged.values()].filter(({ isFound }) => !isFound).length;
   }
 
-  /** Whether a person has named the backup of a restore that happens now. Their own restores wait for that of `initFrom`. */
+  /**
+   * Whether a person has named the backup of a restore that happens now. Their own restores wait for that of
+   * `initFrom`.
+   */
   get isRestoreOrdered(): boolean {
     return this.#site.awaitsFirstData ? this.hasChosenFirstData : this.orders.length > 0;
   }
@@ -144,7 +149,9 @@ export class Model {
     return this.#removedInPlace.has(secret);
   }
 
-  /** Notes that a person declares the present data right, also if it is empty. Without a leader, lost data stays lost. */
+  /**
+   * Notes that a person declares the present data right, also if it is empty. Without a leader, lost data stays lost.
+   */
   accept(): void {
     const entries = this.#site.leader()?.replica?.entries;
     if (this.isDataGone && entries !== undefined) this.#setLive(secretsIn(entries));
@@ -234,8 +241,7 @@ export class Model {
       isOfEmptySuccessor: this.isDataGone,
     });
     const snapshot = this.snapshots.in(archive);
-    if (isOfProduction && snapshot)
-      this.keptLosses.noteSnapshot(this.lost, snapshot, this.lastOfProduction());
+    if (isOfProduction && snapshot) this.keptLosses.noteSnapshot(this.lost, snapshot, this.lastOfProduction());
   }
 
   #noteUnlisted({ report }: Run): void {
@@ -272,7 +278,6 @@ export class Model {
 
 /** Whether a bucket may have changed without a report to the operator. */
 function isUnreported(observation: Observation): boolean {
-  if (observation.type === 'run')
-    return observation.run.program === 'executor' && observation.run.exitCode === KILLED;
+  if (observation.type === 'run') return observation.run.program === 'executor' && observation.run.exitCode === KILLED;
   return observation.type === 'object' && observation.by?.launch.owner !== 'production';
 }

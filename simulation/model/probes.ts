@@ -43,9 +43,7 @@ export class Probes {
   /** What `status` prints; undefined without Kubernetes, or without a cluster. */
   async status(): Promise<(Status & { readonly text: string }) | undefined> {
     const run = await this.#plugin('status', 'bao', '--output=json');
-    return run?.exitCode === 0
-      ? { ...(run.report as unknown as Status), text: run.process.stdout }
-      : undefined;
+    return run?.exitCode === 0 ? { ...(run.report as unknown as Status), text: run.process.stdout } : undefined;
   }
 
   /** What `backup-executor verify latest` takes, as `initFrom` does. */
@@ -59,19 +57,17 @@ export class Probes {
 
   /** What `backup-executor restore latest` would take from a bucket. */
   async restoredByExecutor(bucket = this.#site.settings.bucket): Promise<Choice> {
-    const { exitCode, report, process } = await this.#executor(
-      'restore',
-      'latest',
-      '--dry-run',
-      `--bucket=${bucket}`,
-    );
+    const { exitCode, report, process } = await this.#executor('restore', 'latest', '--dry-run', `--bucket=${bucket}`);
     return {
       key: exitCode === 0 ? report?.verified?.key : undefined,
       hasDoubt: WARNING.test(process.stderr),
     };
   }
 
-  /** What `kubectl openbao restore` would take: the key that it shows before it asks. Without one it leaves the choice to the executor. */
+  /**
+   * What `kubectl openbao restore` would take: the key that it shows before it asks. Without one it leaves the choice
+   * to the executor.
+   */
   async restoredByPlugin(): Promise<Choice> {
     const { process } = (await this.#plugin('restore', 'bao')) ?? {};
     if (process?.hasAsked !== true) return { key: undefined, hasDoubt: false };
@@ -81,9 +77,7 @@ export class Probes {
 
   #executor(...args: string[]): Promise<Run> {
     const launch = { owner: PROBE, env: { AWS_ACCESS_KEY_ID: 'reader' } };
-    return this.#once(`executor ${args.join()}`, () =>
-      this.#world.finish(this.#site.startExecutor(args, launch)),
-    );
+    return this.#once(`executor ${args.join()}`, () => this.#world.finish(this.#site.startExecutor(args, launch)));
   }
 
   #plugin(...args: string[]): Promise<Run> | undefined {

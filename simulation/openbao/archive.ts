@@ -68,7 +68,9 @@ function sealed(key: SealKey): Buffer {
   return Buffer.concat([field(1, JSON.stringify(key)), field(5, field(3, key.id))]);
 }
 
-/** The contents of an archive of {@link writeArchive}; undefined if it is damaged. It shares no code with the executor. */
+/**
+ * The contents of an archive of {@link writeArchive}; undefined if it is damaged. It shares no code with the executor.
+ */
 export function readArchive(archive: Buffer): SnapshotContents | undefined {
   try {
     const [meta, state, , seal] = filesIn(gunzipSync(archive)).map(({ content }) => content);

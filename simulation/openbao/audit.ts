@@ -20,7 +20,10 @@ export function auditTableIn(entries: Entries): AuditTable {
   return (entries.get(AUDIT) ?? {}) as AuditTable;
 }
 
-/** Whether a server can become active: it opens a stored device, finds none changed, and opens all that are new. A `prefix` is not allowed. */
+/**
+ * Whether a server can become active: it opens a stored device, finds none changed, and opens all that are new. A
+ * `prefix` is not allowed.
+ */
 export function setsUpAudit(entries: Entries, { devices, writable }: AuditSettings = NO_AUDIT): boolean {
   const stored = auditTableIn(entries);
   const opens = ({ options }: Fields): boolean => {

@@ -51,10 +51,8 @@ const LOGINS: Readonly<Record<string, (login: Login) => Response>> = {
     const claims = login.reviewToken(String(login.body.jwt));
     if (claims === undefined || ![claims.aud].flat().includes(role.audience)) return DENIED;
     const [, , namespace = '', name = ''] = String(claims.sub).split(':');
-    if (!role.bound_service_account_namespaces?.includes(namespace))
-      return refusal(403, 'namespace not authorized');
-    if (!role.bound_service_account_names?.includes(name))
-      return refusal(403, 'service account name not authorized');
+    if (!role.bound_service_account_namespaces?.includes(namespace)) return refusal(403, 'namespace not authorized');
+    if (!role.bound_service_account_names?.includes(name)) return refusal(403, 'service account name not authorized');
     return issue(login, role, claims.sub);
   },
   jwt(login) {
@@ -105,8 +103,7 @@ function claimsProblem(claims: Fields, role: Role): string | undefined {
   return undefined;
 }
 
-const UNKNOWN_SIGNER =
-  'error verifying token signature: no known key successfully validated the token signature';
+const UNKNOWN_SIGNER = 'error verifying token signature: no known key successfully validated the token signature';
 const JWT_LEEWAY = 210_000;
 
 function issue(login: Login, role: Role, name: unknown): Response {
@@ -118,11 +115,7 @@ function issue(login: Login, role: Role, name: unknown): Response {
 }
 
 /** OpenBao creates an entity at the first login of a user, in one of 256 entries. */
-function bucketOf(
-  { storage }: Call,
-  accessor: unknown,
-  name: unknown,
-): { key: string; alias: string; bucket: Fields } {
+function bucketOf({ storage }: Call, accessor: unknown, name: unknown): { key: string; alias: string; bucket: Fields } {
   const identity = mountsIn(storage.entries, 'mounts').find(({ type }) => type === 'identity');
   const alias = `${String(accessor)}-${String(name)}`;
   const key = `${identity ? folderOf('mounts', identity) : ''}packer/buckets/${crc32(alias) % 256}`;

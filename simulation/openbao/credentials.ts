@@ -1,4 +1,7 @@
-/** Credentials that a server issues, and removes by itself when they expire. Only their storage keys are simulated, no request. */
+/**
+ * Credentials that a server issues, and removes by itself when they expire. Only their storage keys are simulated, no
+ * request.
+ */
 import type { Call } from './messages.ts';
 import { addMount, folderOf, mountAt, type Table } from './mounts.ts';
 

@@ -26,10 +26,7 @@ const UI_MOUNTS = 'sys/internal/ui/mounts';
 
 const ROUTES: readonly Route[] = [
   [/^sys\/mounts$/, ({ storage }) => found(byPath(storage.entries, 'mounts'))],
-  [
-    /^sys\/mounts\/(.+)/,
-    (call, path) => changeMount(call, 'mounts', path, (mount) => setUpEngine(call, mount)),
-  ],
+  [/^sys\/mounts\/(.+)/, (call, path) => changeMount(call, 'mounts', path, (mount) => setUpEngine(call, mount))],
   [/^sys\/auth$/, ({ storage }) => found(byPath(storage.entries, 'auth'))],
   [/^sys\/auth\/(.+)/, (call, path) => changeMount(call, 'auth', path)],
   [/^sys\/policies\/acl\/(.+)/, (call, name) => readOrWrite(call, policyKey(name), { name, ...call.body })],
@@ -41,14 +38,8 @@ const ROUTES: readonly Route[] = [
   [/^sys\/namespaces/, () => NOT_FOUND],
   [/^identity\/lookup\/entity$/, lookUpEntity],
   [/^auth\/token\//, (call, _rest, token) => handleTokens(call, token)],
-  [
-    /^cubbyhole\/(.+)/,
-    (call, name) => readOrWrite(call, cubbyholeOf(call, call.token ?? '') + name, call.body),
-  ],
-  [
-    /^auth\/(.+)/,
-    (call, path) => inMount(call, mountAt(call.storage.entries, 'auth', path), handleAuthMethod),
-  ],
+  [/^cubbyhole\/(.+)/, (call, name) => readOrWrite(call, cubbyholeOf(call, call.token ?? '') + name, call.body)],
+  [/^auth\/(.+)/, (call, path) => inMount(call, mountAt(call.storage.entries, 'auth', path), handleAuthMethod)],
   [/^(?!sys\/)(.+)/, (call, path) => inMount(call, mountAt(call.storage.entries, 'mounts', path), handleKv)],
 ];
 
@@ -90,11 +81,7 @@ function operationOf(call: Call): string {
   return OPERATIONS[call.method] ?? (isNewRole ? 'create' : 'update');
 }
 
-function inMount(
-  call: Call,
-  mount: Mount | undefined,
-  handle: (call: Call, mount: Mount) => Response,
-): Response {
+function inMount(call: Call, mount: Mount | undefined, handle: (call: Call, mount: Mount) => Response): Response {
   if (mount !== undefined) return handle(call, mount);
   return refusal(404, `no handler for route "${call.path}". route entry not found.`);
 }

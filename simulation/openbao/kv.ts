@@ -46,8 +46,7 @@ function dataFolder(mount: Mount): string {
 /** Writes the entries that a new engine has. */
 export function setUpEngine({ storage }: Call, mount: Mount): void {
   if (!isVersioned(mount)) return;
-  for (const name of ['archive/metadata', 'policy/metadata', 'upgrading'])
-    storage.put(dataFolder(mount) + name, {});
+  for (const name of ['archive/metadata', 'policy/metadata', 'upgrading']) storage.put(dataFolder(mount) + name, {});
 }
 
 /** Handles a request below a KV engine. */
@@ -58,8 +57,7 @@ export function handleKv(call: Call, mount: Mount): Response {
   if (rest === 'config') return handleConfig(call, `${folder}config`);
   const [area = '', ...parts] = rest.split('/');
   const name = parts.join('/');
-  if (call.method === 'LIST')
-    return area === 'metadata' ? list(call, `${folder}metadata/`, name) : UNSUPPORTED;
+  if (call.method === 'LIST') return area === 'metadata' ? list(call, `${folder}metadata/`, name) : UNSUPPORTED;
   const metadata = call.storage.get(`${folder}metadata/${name}`) as Metadata | undefined;
   return HANDLERS[`${call.method} ${area}`]?.({ ...call, folder, name, metadata }) ?? UNSUPPORTED;
 }
@@ -79,13 +77,11 @@ const versionKey = ({ folder, name }: SecretCall, version: number | string): str
 const HANDLERS: Readonly<Record<string, (call: SecretCall) => Response>> = {
   'GET data': readVersion,
   'POST data': writeVersion,
-  'DELETE data': (call) =>
-    markVersions(call, [call.metadata?.current_version], new Date(call.now).toISOString()),
+  'DELETE data': (call) => markVersions(call, [call.metadata?.current_version], new Date(call.now).toISOString()),
   'POST undelete': (call) => markVersions(call, call.body.versions as unknown[], ''),
   'GET metadata': ({ metadata }) => found(metadata && { ...SETTINGS, custom_metadata: null, ...metadata }),
   'DELETE metadata': (call) => {
-    for (const version of Object.keys(call.metadata?.versions ?? {}))
-      call.storage.delete(versionKey(call, version));
+    for (const version of Object.keys(call.metadata?.versions ?? {})) call.storage.delete(versionKey(call, version));
     call.storage.delete(`${call.folder}metadata/${call.name}`);
     return DONE;
   },
@@ -111,9 +107,7 @@ function writeVersion(call: SecretCall): Response {
   const state = { created_time: time, deletion_time: '', destroyed: false };
   storage.put(`${call.folder}salt`, {});
   storage.put(versionKey(call, version), data);
-  const kept = Object.entries(metadata.versions).filter(
-    ([number]) => Number(number) > version - MAX_VERSIONS,
-  );
+  const kept = Object.entries(metadata.versions).filter(([number]) => Number(number) > version - MAX_VERSIONS);
   storage.delete(versionKey(call, version - MAX_VERSIONS));
   const versions = { ...Object.fromEntries(kept), [version]: state };
   storage.put(`${call.folder}metadata/${call.name}`, { ...metadata, current_version: version, versions });

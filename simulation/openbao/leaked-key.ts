@@ -15,8 +15,8 @@ export class LeakedKey {
   }
 
   /**
-   * Gives its holder a backup, and returns whether they can read what is written at that time. To be safe, any link to a new encryption
-   * key counts, whichever key it starts from.
+   * Gives its holder a backup, and returns whether they can read what is written at that time. To be safe, any link to
+   * a new encryption key counts, whichever key it starts from.
    */
   exposes(backup: Entries): boolean {
     const root = rootKeyIn(backup);

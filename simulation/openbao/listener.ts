@@ -7,8 +7,8 @@ import type { Server } from './server.ts';
 const BUSY_PAUSE_MS = 500;
 
 /**
- * Serves HTTP/1.1 on a connection in memory, so that the programs use their real clients. Node's server would refuse the
- * method LIST.
+ * Serves HTTP/1.1 on a connection in memory, so that the programs use their real clients. Node's server would refuse
+ * the method LIST.
  * @param onResponse called before each response is sent
  */
 export function serve(

@@ -55,12 +55,7 @@ export function addMount(
  * Enables or disables a mount.
  * @param setUp writes what a new one begins with
  */
-export function changeMount(
-  call: Call,
-  table: Table,
-  path: string,
-  setUp?: (mount: Mount) => void,
-): Response {
+export function changeMount(call: Call, table: Table, path: string, setUp?: (mount: Mount) => void): Response {
   const mount = mountAt(call.storage.entries, table, path);
   if (call.method !== 'DELETE') {
     if (mount !== undefined) return refusal(400, `path is already in use at ${mount.path}`);

@@ -7,8 +7,8 @@ import { handleCall, type Route } from './data-api.ts';
 import type { Disk, Replica } from './disk.ts';
 import { clusterIdIn, firstData } from './first-data.ts';
 import { type Call, DENIED, DONE, failure, found, refusal, type Request, type Response } from './messages.ts';
-import { raftRoutes } from './raft-api.ts';
 import { Raft } from './raft.ts';
+import { raftRoutes } from './raft-api.ts';
 import { keyringTerm, opens, rotateKeyring, rotateRootKey } from './seal.ts';
 import { type InitRequest, Server, type ServerSettings } from './server.ts';
 import { entriesSeenBy, isTriedAtStandby, SNAPSHOT_PATH } from './standby.ts';
@@ -30,9 +30,12 @@ const FIRST_INDEX = 30;
 const NO_LEADER = refusal(500, 'local node not active but active cluster node not found');
 const DAMAGED = 'failed to read snapshot file: failed to read or write snapshot data: unexpected EOF';
 const OTHER_SEAL =
-  'could not verify hash file, possibly the snapshot is using a different autoseal key; use the snapshot-force API to bypass this check';
+  'could not verify hash file, possibly the snapshot is using a different autoseal key; ' +
+  'use the snapshot-force API to bypass this check';
 
-/** All servers of OpenBao in a world, whichever clusters they form. They behave as version 2.6 does with a static seal. */
+/**
+ * All servers of OpenBao in a world, whichever clusters they form. They behave as version 2.6 does with a static seal.
+ */
 export class OpenBao {
   readonly raft: Raft;
   /** Asks Kubernetes for the claims of a token. */
@@ -56,8 +59,7 @@ export class OpenBao {
   start(settings: ServerSettings, disk: Disk): Server {
     const server = new Server(settings, disk);
     this.raft.add(server);
-    if (disk.replica === undefined && settings.initialize !== undefined)
-      this.#initialize(server, settings.initialize);
+    if (disk.replica === undefined && settings.initialize !== undefined) this.#initialize(server, settings.initialize);
     return server;
   }
 
@@ -73,10 +75,7 @@ export class OpenBao {
     if (status !== undefined) return status;
     if (server.replica === undefined) return SEALED;
     if (server.lacksEncryptionKey && request.method === 'GET' && !request.path.startsWith('sys/'))
-      return failure(
-        500,
-        `read failed: no decryption key available for term ${keyringTerm(server.replica.entries)}`,
-      );
+      return failure(500, `read failed: no decryption key available for term ${keyringTerm(server.replica.entries)}`);
     return (
       respondAsLeader(server, request) ??
       this.#handle(server, server.replica, request) ??
@@ -87,8 +86,7 @@ export class OpenBao {
   /** A root token of the data that a leader serves. If there is none, it is created, as `generate-root` would. */
   rootToken(leader: Server): string {
     const storage = new Transaction(leader.replica?.entries ?? new Map());
-    const [known] =
-      below(storage.entries, TOKENS).find(([, token]) => isDeepStrictEqual(token, ROOT_TOKEN)) ?? [];
+    const [known] = below(storage.entries, TOKENS).find(([, token]) => isDeepStrictEqual(token, ROOT_TOKEN)) ?? [];
     if (known !== undefined) return known;
     const token = createToken({ storage, random: this.#random, now: this.#clock.now() }, ROOT_TOKEN);
     this.raft.commit(leader, { entries: storage.entries });
@@ -100,8 +98,7 @@ export class OpenBao {
     const { entries = new Map(), index = 0 } = leader.replica ?? {};
     const storage = new Transaction(entries);
     write({ storage, random: this.#random });
-    if (storage.writes > 0)
-      this.raft.commit(leader, { entries: storage.entries, index: index + storage.writes });
+    if (storage.writes > 0) this.raft.commit(leader, { entries: storage.entries, index: index + storage.writes });
     return storage.writes > 0;
   }
 
@@ -159,15 +156,15 @@ export class OpenBao {
     return [
       [SNAPSHOT_PATH, snapshot],
       [/^sys\/rotate\/(root|keyring)$/, rotate],
-      [
-        /^sys\/config\/state\/sanitized$/,
-        () => found({ listeners: [{ config: { http_read_timeout: '60m' } }] }),
-      ],
+      [/^sys\/config\/state\/sanitized$/, () => found({ listeners: [{ config: { http_read_timeout: '60m' } }] })],
       ...raftRoutes(this.raft, server),
     ];
   }
 
-  /** A server responds before it applies a snapshot, so one that stops in between keeps its data. A standby fails, and seals itself. */
+  /**
+   * A server responds before it applies a snapshot, so one that stops in between keeps its data. A standby fails, and
+   * seals itself.
+   */
   #restore(server: Server, upload: Buffer, isForced: boolean): Response {
     const snapshot = readArchive(upload);
     if (snapshot === undefined) return failure(500, DAMAGED);

@@ -17,8 +17,8 @@ const REST_MS = 10_000;
 const KEY_UPGRADE_PERIOD_MS = 120_000;
 
 /**
- * Raft among all running servers: who leads, who follows, and who may join. A write reaches every follower at once, so there is
- * no partition and no lag.
+ * Raft among all running servers: who leads, who follows, and who may join. A write reaches every follower at once, so
+ * there is no partition and no lag.
  */
 export class Raft {
   /** The host that wins each election that it can win. Otherwise the server that was started first does. */
@@ -88,7 +88,9 @@ export class Raft {
     this.changed();
   }
 
-  /** Steps down on request. Without a successor, or if it is the favorite, the cluster has no active server for a while. */
+  /**
+   * Steps down on request. Without a successor, or if it is the favorite, the cluster has no active server for a while.
+   */
   resign(leader: Server): void {
     if (leader.settings.host !== this.favorite) this.stepDown(leader);
     if (!leader.isLeader) return;
@@ -168,8 +170,7 @@ export class Raft {
     }
     for (const server of this.servers) {
       const { leader } = server;
-      if (leader && !(leader.isLeader && this.#reachableFrom(leader).includes(server)))
-        server.leader = undefined;
+      if (leader && !(leader.isLeader && this.#reachableFrom(leader).includes(server))) server.leader = undefined;
     }
     for (const server of this.servers) server.onChange();
   }
@@ -210,17 +211,14 @@ export class Raft {
   }
 
   #promote(server: Server): void {
-    if (server.leader !== undefined && awaitsVote(server))
-      this.setVote(server.leader, server.settings.id, true);
+    if (server.leader !== undefined && awaitsVote(server)) this.setVote(server.leader, server.settings.id, true);
   }
 
   #wouldWin(candidate: Server): boolean {
     const { replica, leader, restsUntil } = candidate;
     if (replica === undefined || leader !== undefined || !isVoter(candidate, candidate)) return false;
     if (!canLead(candidate) || restsUntil > this.#clock.now() || this.#isContested(candidate)) return false;
-    const votes = this.#reachableFrom(candidate).filter((other) =>
-      isAsRecent(replica, other.disk.replica ?? replica),
-    );
+    const votes = this.#reachableFrom(candidate).filter((other) => isAsRecent(replica, other.disk.replica ?? replica));
     return hasMajority(candidate, votes);
   }
 
@@ -234,10 +232,7 @@ export class Raft {
     if (!opens(keys, leader.settings.keys[0])) return;
     server.raftKey = replica.entries.get(RAFT_TLS);
     if (!replica.peers.some((peer) => peer.id === id))
-      this.changePeers(leader, (peers) => [
-        ...peers,
-        { id, host, isVoter: false, awaitsVote: !joinsAsNonVoter },
-      ]);
+      this.changePeers(leader, (peers) => [...peers, { id, host, isVoter: false, awaitsVote: !joinsAsNonVoter }]);
     this.#gather(leader);
   }
 }

@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { stable } from '../../src/openbao/testing/stable.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
 import { recordings } from '../../src/openbao/testing/recordings.ts';
+import { stable } from '../../src/openbao/testing/stable.ts';
 import { SimulatedClock } from '../machine/clock.ts';
 import { signedToken } from '../machine/jwt.ts';
 import type { Fields, Request } from './messages.ts';
@@ -124,14 +124,9 @@ describe(`the fake responds as OpenBao ${VERSION} was recorded`, () => {
     expectRecorded(name, situation, /sys\/(health|leader|seal-status)$/),
   );
 
-  test.each(Object.entries(WITHOUT_SERVICE))('when it is %s', (name, situation) =>
-    expectRecorded(name, situation),
-  );
+  test.each(Object.entries(WITHOUT_SERVICE))('when it is %s', (name, situation) => expectRecorded(name, situation));
 
-  test.each(Object.entries(REFUSALS))('when it refuses: %s', (name, situation) =>
-    expectRecorded(name, situation),
-  );
+  test.each(Object.entries(REFUSALS))('when it refuses: %s', (name, situation) => expectRecorded(name, situation));
 
-  test('to a token without rights', () =>
-    expectRecorded('token without rights', withoutRights, /snapshot|sanitized/));
+  test('to a token without rights', () => expectRecorded('token without rights', withoutRights, /snapshot|sanitized/));
 });

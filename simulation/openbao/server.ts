@@ -47,17 +47,22 @@ export class Server {
   /** Until when no election makes it active, in milliseconds since the epoch. */
   restsUntil = 0;
   /**
-   * The TLS key of its Raft connections; undefined while its Raft does not run. Only servers with the same one reach each other. It is
-   * loaded at the start or at a join, and a restore does not replace it.
+   * The TLS key of its Raft connections; undefined while its Raft does not run. Only servers with the same one reach
+   * each other. It is loaded at the start or at a join, and a restore does not replace it.
    */
   raftKey: unknown;
   /** A restore that it got as a standby. It keeps the earlier mounts and policies until it restarts or leads. */
   missedRestore: MissedRestore | undefined;
   /** Whether it has missed a rotation of the keyring. Until it restarts, it can neither read secrets nor lead. */
   lacksEncryptionKey = false;
-  /** Whether it was elected, and could not set up its audit devices. It stays a standby, but its pod has the label of the leader. */
+  /**
+   * Whether it was elected, and could not set up its audit devices. It stays a standby, but its pod has the label of
+   * the leader.
+   */
   claimsLead = false;
-  /** Whether its audit devices fail, as on a full volume. If it leads, all requests but those for its state fail too. */
+  /**
+   * Whether its audit devices fail, as on a full volume. If it leads, all requests but those for its state fail too.
+   */
   failsAudit = false;
   /** The Raft index that its disk had at the start. */
   readonly firstIndex: number;
@@ -115,7 +120,10 @@ export class Server {
     else if (before.restores !== replica.restores) this.#reload(before.entries, replica.entries);
   }
 
-  /** Takes the data of a leader that it has not followed so far. It reloads nothing, even if there was a restore meanwhile. */
+  /**
+   * Takes the data of a leader that it has not followed so far. It reloads nothing, even if there was a restore
+   * meanwhile.
+   */
   catchUp(replica: Replica): void {
     const before = this.replica;
     this.disk.replica = replica;

@@ -16,7 +16,9 @@ export const SNAPSHOT_PATH = /^sys\/storage\/raft\/snapshot(-force)?$/;
 /** The keys that a server has in memory. */
 const CACHED = /^(core\/(mounts|auth|cluster)|sys\/policy)\//;
 
-/** Whether a standby tries a request on its own data first, as it does from OpenBao 2.5 on, with or without a leader. */
+/**
+ * Whether a standby tries a request on its own data first, as it does from OpenBao 2.5 on, with or without a leader.
+ */
 export function isTriedAtStandby(missed: MissedRestore | undefined, { method, path }: Request): boolean {
   if (isLogin(path)) return true;
   // It hashes tokens with the salt of the earlier cluster, and finds none.

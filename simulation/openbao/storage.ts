@@ -47,8 +47,7 @@ export class Transaction {
 /** The entries whose keys have a prefix, by the rest of their keys. */
 export function below(entries: Entries, prefix: string): [name: string, value: unknown][] {
   const found: [string, unknown][] = [];
-  for (const [key, value] of entries)
-    if (key.startsWith(prefix)) found.push([key.slice(prefix.length), value]);
+  for (const [key, value] of entries) if (key.startsWith(prefix)) found.push([key.slice(prefix.length), value]);
   return found;
 }
 

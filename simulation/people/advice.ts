@@ -15,7 +15,8 @@ import { noteRecovered } from './secrets.ts';
 type Action = (scene: InKubernetes, words: readonly string[]) => Promise<unknown> | undefined;
 
 /** How the command begins that lets a cluster start on kept disks. */
-export const REMOVE_INIT_FROM = `kubectl patch openbaocluster ${CLUSTER} --type=merge --patch='{"spec":{"initFrom":null`;
+export const REMOVE_INIT_FROM =
+  `kubectl patch openbaocluster ${CLUSTER} --type=merge ` + '--patch=\'{"spec":{"initFrom":null';
 
 /** Whether a command that only shows something leads a person to a fix in this state. */
 type Helps = (scene: InKubernetes, command: string) => boolean;
@@ -126,9 +127,7 @@ function repairAudit({ site }: InKubernetes): undefined {
 
 /** The member among these words whose log says that it cannot write its audit log. */
 function withFullVolume({ world }: InKubernetes, words: readonly string[]): Server | undefined {
-  return world.openbao.raft.servers.find(
-    ({ settings, failsAudit }) => failsAudit && words.includes(settings.id),
-  );
+  return world.openbao.raft.servers.find(({ settings, failsAudit }) => failsAudit && words.includes(settings.id));
 }
 
 function makeRoom(scene: InKubernetes, words: readonly string[]): undefined {

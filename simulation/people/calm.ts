@@ -39,8 +39,7 @@ export function endFaults({ world, site }: Scene): void {
     Object.assign(bucket, { isDown: false, isFull: false, listingLag: 0, listingEndsAfter: Infinity });
   world.rights.set('backups', world.rights.get('administrator') ?? []);
   site.nextTrouble = undefined;
-  if (site.settings.release ?? site.settings.pinned)
-    site.configure({ release: undefined, pinned: undefined });
+  if (site.settings.release ?? site.settings.pinned) site.configure({ release: undefined, pinned: undefined });
   if (!(site instanceof KubernetesSite)) return;
   site.kubernetes.watches.lag.clear();
   site.keys.mislaid.clear();
@@ -83,7 +82,10 @@ function isHopeless(scene: Scene<KubernetesSite>): boolean {
   return isRescueDue || isGone;
 }
 
-/** Whether disks have the data of a Raft log, but too few of its voters have one. Retired disks know only the members that took over. */
+/**
+ * Whether disks have the data of a Raft log, but too few of its voters have one. Retired disks know only the members
+ * that took over.
+ */
 function isQuorumLost(scene: Scene<KubernetesSite>): boolean {
   const { site } = scene;
   const replicas = site.attachableDisks().flatMap(({ replica }) => replica ?? []);
@@ -118,21 +120,17 @@ function forKeptDisks(
 }
 
 /** A person whose files do not open the disks takes the way without them. */
-function forLostKey(
-  { site }: Scene<KubernetesSite>,
-  status: Status | undefined,
-): readonly string[] | undefined {
+function forLostKey({ site }: Scene<KubernetesSite>, status: Status | undefined): readonly string[] | undefined {
   const keys = site.keys.atHand();
-  const needed = site
-    .attachableDisks()
-    .flatMap(({ replica }) => (replica ? rootKeyIn(replica.entries).digest : []));
+  const needed = site.attachableDisks().flatMap(({ replica }) => (replica ? rootKeyIn(replica.entries).digest : []));
   if (site.leader() !== undefined || needed.every((key) => keys.includes(key))) return undefined;
-  return status?.attention
-    .find(({ commands }) => commands[0]?.startsWith('kubectl patch pv'))
-    ?.commands.slice(0, 1);
+  return status?.attention.find(({ commands }) => commands[0]?.startsWith('kubectl patch pv'))?.commands.slice(0, 1);
 }
 
-/** The commands of the first advice that has any. Where it offers a restore or an acceptance, the person knows which is right. */
+/**
+ * The commands of the first advice that has any. Where it offers a restore or an acceptance, the person knows which is
+ * right.
+ */
 function chooseAmong(scene: Scene<KubernetesSite>, status: Status | undefined): readonly string[] {
   const commands =
     status?.attention
@@ -153,9 +151,7 @@ function chooseAmong(scene: Scene<KubernetesSite>, status: Status | undefined): 
 function chooseFirstData(scene: Scene<KubernetesSite>, commands: readonly string[]): string[] {
   const wanted = wantedBackup(scene) ?? 'KEY';
   const own = commands.find((command) => command.includes(wanted));
-  return own === undefined
-    ? commands.slice(0, 1).map((command) => command.replace(/=\S+\.snap/, '=KEY'))
-    : [own];
+  return own === undefined ? commands.slice(0, 1).map((command) => command.replace(/=\S+\.snap/, '=KEY')) : [own];
 }
 
 /** Whether the keys at hand open a backup from before the loss. */

@@ -10,11 +10,11 @@ import { MINUTE } from '../world/world.ts';
 
 /** The names of all claims in production's namespace. */
 export const claimsOf = ({ site }: InKubernetes): string[] =>
-  site.kubernetes.api
-    .list(PersistentVolumeClaim, { namespace: NAMESPACE })
-    .map(({ metadata }) => metadata.name);
+  site.kubernetes.api.list(PersistentVolumeClaim, { namespace: NAMESPACE }).map(({ metadata }) => metadata.name);
 
-/** Deletes claims and the pods that mount them. The data is gone unless a volume is retained, or another member has it. */
+/**
+ * Deletes claims and the pods that mount them. The data is gone unless a volume is retained, or another member has it.
+ */
 export async function deleteClaims(scene: InKubernetes, claims: readonly string[]): Promise<void> {
   const { api } = scene.site.kubernetes;
   for (const name of claims) {

@@ -9,11 +9,7 @@ type Volumes = readonly Stored<PersistentVolume>[];
 export const volumesOf = ({ site }: InKubernetes): Volumes => site.kubernetes.api.list(PersistentVolume);
 
 /** Sets what happens to volumes when their claims are deleted. */
-export function setReclaimPolicy(
-  { site }: InKubernetes,
-  volumes: Volumes,
-  policy: 'Retain' | 'Delete',
-): void {
+export function setReclaimPolicy({ site }: InKubernetes, volumes: Volumes, policy: 'Retain' | 'Delete'): void {
   for (const { metadata } of volumes)
     site.kubernetes.api.patch(PersistentVolume, metadata, {
       spec: { persistentVolumeReclaimPolicy: policy },
@@ -35,7 +31,9 @@ export function leaveFolders({ site }: InKubernetes, volumes: Volumes): void {
   }
 }
 
-/** Keeps the disks of the members, frees those of other members that have the live data, and creates the cluster again. */
+/**
+ * Keeps the disks of the members, frees those of other members that have the live data, and creates the cluster again.
+ */
 export function createAgainOnOtherDisks(scene: InKubernetes): Promise<void> {
   const { site, model } = scene;
   const claims = claimsOf(scene);

@@ -10,11 +10,7 @@ import { MINUTE } from '../world/world.ts';
 export const CONSENT = ['restore', 'no undo'];
 
 /** Restores with the executor on the administrator's machine. The order lasts as long as the command. */
-export async function restoreByExecutor(
-  scene: Scene,
-  backup: string,
-  launch: Partial<Launch> = {},
-): Promise<Run> {
+export async function restoreByExecutor(scene: Scene, backup: string, launch: Partial<Launch> = {}): Promise<Run> {
   const { world, site, model } = scene;
   const others = model.orders;
   model.orders = [backup];

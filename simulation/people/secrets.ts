@@ -6,12 +6,7 @@ import type { OpenBao } from '../openbao/openbao.ts';
 import type { Server } from '../openbao/server.ts';
 
 /** Sends a request as an administrator, and returns whether it succeeded. */
-export function administer(
-  { world: { openbao } }: Scene,
-  leader: Server,
-  request: string,
-  body: Fields = {},
-): boolean {
+export function administer({ world: { openbao } }: Scene, leader: Server, request: string, body: Fields = {}): boolean {
   const [method = '', path = ''] = request.split(' ');
   return openbao.respond(leader, { method, path, body, token: openbao.rootToken(leader) }).status < 300;
 }

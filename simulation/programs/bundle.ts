@@ -36,14 +36,7 @@ const EDGES: Readonly<Record<string, string>> = {
 /** Packages that read neither clock nor randomness for us, or that never run. All instances share them. */
 const SHARED = [
   ...['zod', 'yaml', 'semver', 'pino', 'prom-client', 'reflect-metadata'],
-  ...[
-    '@aws-sdk/*',
-    '@smithy/*',
-    '@azure/*',
-    '@google-cloud/*',
-    'google-auth-library',
-    '@kubernetes/client-node',
-  ],
+  ...['@aws-sdk/*', '@smithy/*', '@azure/*', '@google-cloud/*', 'google-auth-library', '@kubernetes/client-node'],
 ];
 
 /**
@@ -75,9 +68,7 @@ export async function bundleProgram(name: ProgramName, root = CHECKOUT, plant?: 
 export async function withPlant(plant: Plant): Promise<string> {
   const parts = (await readFile(join(SOURCE, plant.file), 'utf8')).split(plant.replace);
   if (parts.length === 2) return parts.join(plant.with);
-  throw new Error(
-    `src/${plant.file} has "${plant.replace}" ${parts.length - 1} times. Adapt planted-faults.yaml.`,
-  );
+  throw new Error(`src/${plant.file} has "${plant.replace}" ${parts.length - 1} times. Adapt planted-faults.yaml.`);
 }
 
 function simulated(source: string, plant: Plant | undefined): Plugin {

@@ -13,7 +13,10 @@ import type { Host } from './outside.ts';
 /** The process that an instance runs as. */
 type Current = () => Host & { readonly clock: SimulatedClock };
 
-/** Modules of Node, and packages, that need no simulated counterpart. Any other is refused, so that nothing real is reached. */
+/**
+ * Modules of Node, and packages, that need no simulated counterpart. Any other is refused, so that nothing real is
+ * reached.
+ */
 export const HARMLESS =
   /^(assert|buffer|diagnostics_channel|events|path|querystring|readline|stream(\/\w+)?|url|util|zod|yaml|semver.*|prom-client|reflect-metadata)$/;
 
@@ -39,8 +42,7 @@ export function outsideModules(current: Current): Record<string, unknown> {
     },
     zlib: {
       ...zlib,
-      createInflateRaw: (options: zlib.ZlibOptions) =>
-        inOrder(zlib.createInflateRaw(options), current().clock),
+      createInflateRaw: (options: zlib.ZlibOptions) => inOrder(zlib.createInflateRaw(options), current().clock),
     },
     // The executor tunes the garbage collector of its process, which here is that of the whole world.
     v8: { setFlagsFromString: () => undefined },
@@ -78,10 +80,7 @@ interface ConnectOptions {
 }
 
 /** Earlier releases leave connecting to Node's agents, which would ask the real resolver and the real network. */
-function connecting(
-  Agent: typeof http.Agent,
-  connect: (options: ConnectOptions) => MemorySocket,
-): typeof http.Agent {
+function connecting(Agent: typeof http.Agent, connect: (options: ConnectOptions) => MemorySocket): typeof http.Agent {
   return class extends Agent {
     override createConnection(options: http.ClientRequestArgs): MemorySocket {
       return connect(options as ConnectOptions);

@@ -24,10 +24,7 @@ export interface ChildResult {
 /** All that the programs can reach. The world implements it. */
 export interface Outside {
   /** A bucket by its name, and what credentials may do there; undefined if there is none. */
-  bucket(
-    name: string,
-    accessKey: string | undefined,
-  ): { bucket: Bucket; rights: readonly Right[] } | undefined;
+  bucket(name: string, accessKey: string | undefined): { bucket: Bucket; rights: readonly Right[] } | undefined;
   /** Called around each request of a process to a bucket, so that changes can be attributed to it. */
   asProcess<T>(process: SimulatedProcess, work: () => T): T;
   /**

@@ -72,8 +72,8 @@ class Instance {
 }
 
 /**
- * One of our programs, of this checkout or of a release. Its bundle is a function that gets `Date`, `setTimeout`, `process`,
- * `require` and their like as parameters, so it runs unchanged, and nothing global is patched.
+ * One of our programs, of this checkout or of a release. Its bundle is a function that gets `Date`, `setTimeout`,
+ * `process`, `require` and their like as parameters, so it runs unchanged, and nothing global is patched.
  */
 export class Program {
   readonly #name: string;
@@ -88,8 +88,7 @@ export class Program {
 
   /** Runs it as a process, which ends when the program does. Only one world can run at a time. */
   start(run: Run): void {
-    const instance =
-      this.#instances.find((one) => one.isFreeFor(run)) ?? new Instance(this.#name, this.#code);
+    const instance = this.#instances.find((one) => one.isFreeFor(run)) ?? new Instance(this.#name, this.#code);
     if (!this.#instances.includes(instance)) this.#instances.push(instance);
     instance.start(run);
   }

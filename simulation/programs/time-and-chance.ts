@@ -38,8 +38,7 @@ class Timeout {
 
 /** The globals by which JavaScript reads a clock, waits, or draws a number. */
 export function timeGlobals(sources: Sources): Record<string, unknown> {
-  const after = (milliseconds: number, run: () => void): (() => void) =>
-    sources().process.after(milliseconds, run);
+  const after = (milliseconds: number, run: () => void): (() => void) => sources().process.after(milliseconds, run);
   const setTimeout = (run: (...args: unknown[]) => void, milliseconds = 1, ...args: unknown[]): Timeout =>
     new Timeout(() => after(milliseconds, () => run(...args)));
   const clear = (timer: Timeout | undefined): void => timer?.close();
@@ -79,7 +78,10 @@ export function timeGlobals(sources: Sources): Record<string, unknown> {
 
 const FOLLOWERS = new WeakMap<AbortSignal, AbortController[]>();
 
-/** Node's own keeps each signal with a listener alive until it is aborted. Those of a killed process never are, and would keep its world. */
+/**
+ * Node's own keeps each signal with a listener alive until it is aborted. Those of a killed process never are, and
+ * would keep its world.
+ */
 function anySignal(sources: readonly AbortSignal[]): AbortSignal {
   const controller = new AbortController();
   for (const source of sources) {

@@ -23,8 +23,7 @@ test.each([
 });
 
 test('each known case needs a step that is no ordinary life', () => {
-  const kindsOf = (need: string | readonly string[]) =>
-    KINDS.filter(({ name }) => [need].flat().includes(name));
+  const kindsOf = (need: string | readonly string[]) => KINDS.filter(({ name }) => [need].flat().includes(name));
   const isValid = (needs: readonly (string | readonly string[])[]): boolean =>
     needs.flat().every((name) => kindsOf(name).length > 0) &&
     needs.some((need) => kindsOf(need).every(({ isOrdinary }) => !isOrdinary));
@@ -36,9 +35,6 @@ test('each checker has a planted fault', () => {
   expect(CHECKERS.map(({ name }) => name).filter((name) => !caught.has(name))).toEqual([]);
 });
 
-test.each(planted.map(({ says, plant }) => [says, plant] as const))(
-  'fits the source: %s',
-  async (_says, plant) => {
-    expect(plant && (await withPlant(plant))).toContain(plant?.with);
-  },
-);
+test.each(planted.map(({ says, plant }) => [says, plant] as const))('fits the source: %s', async (_says, plant) => {
+  expect(plant && (await withPlant(plant))).toContain(plant?.with);
+});

@@ -64,10 +64,12 @@ export function readCases(path: string): Case[] {
   return data as Case[];
 }
 
-/** Whether a known case excuses a violation: it has the same ID, and the steps that it needs came before. None does in ordinary life. */
+/**
+ * Whether a known case excuses a violation: it has the same ID, and the steps that it needs came before. None does in
+ * ordinary life.
+ */
 export function isKnown({ id, kinds, isOrdinary }: Violation, known: readonly Case[]): boolean {
-  const hasHappened = (need: string | readonly string[]): boolean =>
-    [need].flat().some((kind) => kinds.includes(kind));
+  const hasHappened = (need: string | readonly string[]): boolean => [need].flat().some((kind) => kinds.includes(kind));
   return !isOrdinary && known.some((one) => one.id === id && one.needs?.every(hasHappened) === true);
 }
 

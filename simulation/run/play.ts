@@ -52,8 +52,8 @@ export interface PlayOptions {
 }
 
 /**
- * Timers that one step, or the calm phase, may run; each request is one. The longest steps that end, such as a rotation, have about 3,000.
- * It is a count and no time, so that a replay ends at the same point.
+ * Timers that one step, or the calm phase, may run; each request is one. The longest steps that end, such as a
+ * rotation, have about 3,000. It is a count and no time, so that a replay ends at the same point.
  */
 const MAX_TIMERS = 20_000;
 
@@ -143,11 +143,7 @@ class Play {
   #giveUp(): void {
     const { world } = this.#scene;
     const [kind, who] = world.isIdle ? ['operator', 'the operator'] : ['program', 'a program'];
-    this.#violated(
-      `ends/busy-${kind}`,
-      `${who} is still at work after ${MAX_TIMERS} timers and requests`,
-      true,
-    );
+    this.#violated(`ends/busy-${kind}`, `${who} is still at work after ${MAX_TIMERS} timers and requests`, true);
     this.#story.tell(world.clock.now(), 'The next step, or the calm phase, does not end.');
   }
 

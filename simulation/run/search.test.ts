@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { type SimulatedHistory, historyOf } from '../history/history.ts';
+import { historyOf, type SimulatedHistory } from '../history/history.ts';
 import { search } from './search.ts';
 import { shrink } from './shrink.ts';
 import type { Player } from './threads.ts';
@@ -20,9 +20,7 @@ function playerOf(size: number, onPlay: (history: SimulatedHistory) => void = ()
       for (let turn = seed; turn < 10; turn += 0.1) await nextTurn();
       playing -= 1;
       const violations =
-        seed < 2
-          ? []
-          : [{ id: ID, says: '', steps: 1, events: 1, kinds: ['restore'], isOrdinary: seed === 4 }];
+        seed < 2 ? [] : [{ id: ID, says: '', steps: 1, events: 1, kinds: ['restore'], isOrdinary: seed === 4 }];
       return {
         violations,
         events: seed,

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type SimulatedHistory, historyOf } from '../history/history.ts';
+import { historyOf, type SimulatedHistory } from '../history/history.ts';
 import { type Case, isKnown } from './cases.ts';
 import type { Outcome, Violation } from './play.ts';
 import type { Player } from './threads.ts';
@@ -38,7 +38,10 @@ export interface SearchResult {
   fingerprint: string;
 }
 
-/** Plays the histories of consecutive seeds. They count in that order, so the result does not depend on the number of cores. */
+/**
+ * Plays the histories of consecutive seeds. They count in that order, so the result does not depend on the number of
+ * cores.
+ */
 export async function search(player: Player, options: SearchOptions): Promise<SearchResult> {
   const result: SearchResult = {
     histories: 0,
@@ -74,12 +77,7 @@ function count(result: SearchResult, { events, counts }: Outcome): void {
   result.events += events;
 }
 
-function note(
-  result: SearchResult,
-  violation: Violation,
-  whole: SimulatedHistory,
-  known: readonly Case[],
-): void {
+function note(result: SearchResult, violation: Violation, whole: SimulatedHistory, known: readonly Case[]): void {
   const history = { ...whole, steps: whole.steps.slice(0, violation.steps) };
   const first = {
     violation,

@@ -1,4 +1,4 @@
-import type { SimulatedHistory, Setup } from '../history/history.ts';
+import type { Setup, SimulatedHistory } from '../history/history.ts';
 import { counted } from '../history/step.ts';
 import type { Scene } from '../model/scene.ts';
 import { VERSION } from '../openbao/server.ts';
@@ -42,7 +42,10 @@ export async function firstDay(scene: Scene<ServerSite | KubernetesSite>, setup:
     facts.push(isPrepared && 'an origin', isLarge && 'over 1 MiB of data');
   }
   await site.settle();
-  return `Production starts ${site instanceof KubernetesSite ? 'in Kubernetes' : 'on servers'}: ${facts.filter(Boolean).join(', ')}.`;
+  return (
+    `Production starts ${site instanceof KubernetesSite ? 'in Kubernetes' : 'on servers'}: ` +
+    `${facts.filter(Boolean).join(', ')}.`
+  );
 }
 
 function addLargePolicy(scene: Scene): void {

@@ -4,7 +4,8 @@ import { type Case, isKnown } from './cases.ts';
 import type { Player } from './threads.ts';
 
 /**
- * A history with the same violation that no known case excuses, from which no step can be removed, and whose parameters are as simple as they can be.
+ * A history with the same violation that no known case excuses, from which no step can be removed, and whose parameters
+ * are as simple as they can be.
  * @param isLate once it is true, the result is the shortest history until then
  */
 export async function shrink(
@@ -19,9 +20,7 @@ export async function shrink(
     const key = JSON.stringify(candidate);
     const result =
       results.get(key) ??
-      (await player.play(candidate, { until: id })).violations.some(
-        (one) => one.id === id && !isKnown(one, known),
-      );
+      (await player.play(candidate, { until: id })).violations.some((one) => one.id === id && !isKnown(one, known));
     results.set(key, result);
     return result;
   };

@@ -49,8 +49,7 @@ export class Story {
 }
 
 function isRoutine({ program, process, args: [command = ''], exitCode }: Run): boolean {
-  const isEssential =
-    program === 'executor' ? ['backup', 'restore', 'prune'].includes(command) : command === 'restore';
+  const isEssential = program === 'executor' ? ['backup', 'restore', 'prune'].includes(command) : command === 'restore';
   return process.launch.owner === PROBE || (exitCode === 0 && !isEssential);
 }
 

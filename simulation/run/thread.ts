@@ -1,4 +1,7 @@
-/** A thread of `Threads`. It plays each history that it is sent, and reports that its clock runs until it sends the outcome. */
+/**
+ * A thread of `Threads`. It plays each history that it is sent, and reports that its clock runs until it sends the
+ * outcome.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { SimulatedHistory } from '../history/history.ts';
 import { type Bundles, loadPrograms } from '../programs/programs.ts';

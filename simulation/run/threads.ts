@@ -55,8 +55,7 @@ export class Threads implements Player, AsyncDisposable {
   /** @returns undefined if the history hangs */
   async #inThread(task: Task): Promise<Outcome | undefined> {
     this.#disposal.signal.throwIfAborted();
-    const thread =
-      this.#idle.pop() ?? new Worker(new URL('thread.ts', import.meta.url), { workerData: this.#bundles });
+    const thread = this.#idle.pop() ?? new Worker(new URL('thread.ts', import.meta.url), { workerData: this.#bundles });
     const silence = new AbortController();
     const watchdog = setTimeout(() => silence.abort(), this.#standstill);
     const signal = AbortSignal.any([silence.signal, this.#disposal.signal]);
@@ -80,14 +79,9 @@ export class Threads implements Player, AsyncDisposable {
 
 /** All else that the history had shown is lost with its thread. */
 function hung({ steps }: SimulatedHistory, milliseconds: number): Outcome {
-  const [id, says] = [
-    'ends/hangs',
-    `the simulated clock has stood still for ${milliseconds / 1_000} s of real time`,
-  ];
+  const [id, says] = ['ends/hangs', `the simulated clock has stood still for ${milliseconds / 1_000} s of real time`];
   return {
-    violations: [
-      { id, says, steps: steps.length, events: 0, kinds: steps.map((step) => step.do), isOrdinary: false },
-    ],
+    violations: [{ id, says, steps: steps.length, events: 0, kinds: steps.map((step) => step.do), isOrdinary: false }],
     events: 0,
     story: [`VIOLATION ${id}: ${says}`],
     counts: new Map(),

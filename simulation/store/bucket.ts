@@ -54,8 +54,9 @@ export class Bucket {
   /** Milliseconds until a listing shows a change. */
   listingLag = 0;
   /**
-   * A listing ends without notice after this many keys, deleted ones included, if it meets two deleted keys before its page
-   * is full. Otherwise the same holds for its next page. SeaweedFS with versions does so after 1,002 keys: a page, and two more.
+   * A listing ends without notice after this many keys, deleted ones included, if it meets two deleted keys before its
+   * page is full. Otherwise the same holds for its next page. SeaweedFS with versions does so after 1,002 keys: a page,
+   * and two more.
    */
   listingEndsAfter = Infinity;
   /** The start times of unfinished uploads, by their keys. Of several uploads of a key, that of the first. */
@@ -105,9 +106,7 @@ export class Bucket {
   listing(prefix: string): ObjectInfo[] {
     const shownUntil = this.listingLag === 0 ? Infinity : this.#clock.now() - this.listingLag;
     const entries = this.#keysBelow(prefix)
-      .flatMap(
-        (key) => this.#histories.get(key)?.findLast(({ modified }) => modified.getTime() <= shownUntil) ?? [],
-      )
+      .flatMap((key) => this.#histories.get(key)?.findLast(({ modified }) => modified.getTime() <= shownUntil) ?? [])
       .filter((version) => this.isVersioned || hasBody(version));
     return listedOf(entries, this.listingEndsAfter).map(({ key, bytes, modified }) => ({
       key,

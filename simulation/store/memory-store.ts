@@ -13,7 +13,9 @@ import type {
 } from '../../src/stores/store.ts';
 import type { BegunUpload, Bucket, Version } from './bucket.ts';
 
-/** What credentials may do. `list` includes versions, uploads and the bucket's settings, and `write` aborting an upload. */
+/**
+ * What credentials may do. `list` includes versions, uploads and the bucket's settings, and `write` aborting an upload.
+ */
 export type Right = 'list' | 'read' | 'write' | 'delete';
 
 /** How a client reaches a bucket. */
@@ -59,8 +61,7 @@ export class MemoryStore implements ObjectStore {
         return isSeen();
       },
       isEnabled: (signal) => this.#request(['versioning', '', 'list'], signal, () => bucket.isVersioned),
-      list: (prefix, signal) =>
-        this.#request(['versions', prefix, 'list'], signal, () => this.#histories(prefix)),
+      list: (prefix, signal) => this.#request(['versions', prefix, 'list'], signal, () => this.#histories(prefix)),
       read: (version, signal) =>
         this.#request(['read', version.key, 'read'], signal, () => this.#readVersion(version, signal)),
     };
@@ -109,12 +110,7 @@ export class MemoryStore implements ObjectStore {
     return this.#write(['delete', key, 'delete'], signal, () => this.bucket.delete(key));
   }
 
-  abortStaleUploads(
-    prefix: string,
-    before: Date,
-    signal: AbortSignal,
-    only: KeyFilter,
-  ): Promise<StaleUploads> {
+  abortStaleUploads(prefix: string, before: Date, signal: AbortSignal, only: KeyFilter): Promise<StaleUploads> {
     const { bucket } = this;
     return this.#request(['uploads', prefix, 'list'], signal, () => {
       const keys = [...bucket.uploads.keys()].filter((key) => key.startsWith(prefix) && only(key));
@@ -166,8 +162,7 @@ export class MemoryStore implements ObjectStore {
         signal.throwIfAborted();
         bytes += chunk.length;
         chunks.push(Buffer.from(chunk));
-        for (; bytes > parts * partSize; parts += 1)
-          await this.#request(['part', key, 'write'], signal, acceptPart);
+        for (; bytes > parts * partSize; parts += 1) await this.#request(['part', key, 'write'], signal, acceptPart);
       },
       commit: () =>
         this.#write(['put', key, 'write'], signal, () => {
@@ -218,9 +213,7 @@ export class MemoryStore implements ObjectStore {
     }
     const found = this.bucket.get(key);
     // The time in an HTTP header has whole seconds.
-    return (
-      found && { key, bytes: found.bytes, modified: new Date(new Date(found.modified).setMilliseconds(0)) }
-    );
+    return found && { key, bytes: found.bytes, modified: new Date(new Date(found.modified).setMilliseconds(0)) };
   }
 
   /** The S3 client asks for the key before it writes. */
@@ -249,8 +242,7 @@ export class MemoryStore implements ObjectStore {
   }
 
   #needBucket(): void {
-    if (this.bucket.isMissing)
-      throw new Failure('bucket-missing', `${this.location}: there is no such bucket`);
+    if (this.bucket.isMissing) throw new Failure('bucket-missing', `${this.location}: there is no such bucket`);
   }
 
   #write<T>(request: Request, signal: AbortSignal | undefined, change: () => T): Promise<T> {

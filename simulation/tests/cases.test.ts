@@ -19,11 +19,8 @@ describe('the known violations', () => {
 describe('the violations that were fixed', () => {
   const stories = replayed('fixed');
 
-  test.each(fixed.map(({ id, says }, index) => [says, id, index] as const))(
-    'no longer: %s',
-    (_says, id, index) => {
-      expect(stories[index]).toContain(`GONE ${id}`);
-      expect(newIn(stories[index])).toEqual([]);
-    },
-  );
+  test.each(fixed.map(({ id, says }, index) => [says, id, index] as const))('no longer: %s', (_says, id, index) => {
+    expect(stories[index]).toContain(`GONE ${id}`);
+    expect(newIn(stories[index])).toEqual([]);
+  });
 });

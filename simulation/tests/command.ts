@@ -5,8 +5,8 @@ import { run } from '../../scripts/run.ts';
 const ROOT = join(import.meta.dirname, '../..');
 
 /**
- * What `make simulate` prints. It runs in a process of its own: under Jest, the programs and the fakes would have different
- * classes for errors and buffers.
+ * What `make simulate` prints. It runs in a process of its own: under Jest, the programs and the fakes would have
+ * different classes for errors and buffers.
  * @throws with all that it has printed, if it fails
  */
 export async function simulate(...flags: readonly string[]): Promise<string> {
@@ -23,10 +23,7 @@ const LIST_TIMEOUT_MS = 20 * 60_000;
 /** The story of each case in a list, with its verdict in the last line. It is filled before the tests. */
 export function replayed(list: string): string[] {
   const stories: string[] = [];
-  beforeAll(
-    async () => void stories.push(...(await simulate(`--replay=${list}`)).split('\n\n')),
-    LIST_TIMEOUT_MS,
-  );
+  beforeAll(async () => void stories.push(...(await simulate(`--replay=${list}`)).split('\n\n')), LIST_TIMEOUT_MS);
   return stories;
 }
 

@@ -1,6 +1,6 @@
 /** Plants executors that never end. The threads are real ones of Node, outside of Jest's modules. */
 import { expect, test } from '@jest/globals';
-import { type SimulatedHistory, historyOf } from '../history/history.ts';
+import { historyOf, type SimulatedHistory } from '../history/history.ts';
 import { search } from '../run/search.ts';
 import { Threads } from '../run/threads.ts';
 
@@ -19,9 +19,7 @@ async function oneBackup(): Promise<SimulatedHistory> {
 test('a program that keeps the clock busy is a violation, at the same point each time', async () => {
   await using threads = threadsWith('for (;;) await new Promise((resolve) => setTimeout(resolve, 1));');
   const history = await oneBackup();
-  const [first, ...others] = await Promise.all(
-    Array.from({ length: threads.size + 1 }, () => threads.play(history)),
-  );
+  const [first, ...others] = await Promise.all(Array.from({ length: threads.size + 1 }, () => threads.play(history)));
   expect(first?.violations).toMatchObject([{ id: 'ends/busy-program', steps: 1 }]);
   expect(others.map(({ story }) => story)).toEqual(others.map(() => first?.story));
 });

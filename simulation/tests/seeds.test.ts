@@ -24,9 +24,7 @@ test('the executor of each earlier release backs up the simulated servers', asyn
     formatCases([{ id: 'none', says: '', history: { ...(await historyOf(1, 'servers')), steps } }]),
   );
   const story = await simulate(`--replay=${path}`);
-  const backups = story.matchAll(
-    /pins the executor of (\w+)\.\n.*\n +executor backup \(production\): exit 0/g,
-  );
+  const backups = story.matchAll(/pins the executor of (\w+)\.\n.*\n +executor backup \(production\): exit 0/g);
   expect([...backups].map(([, commit]) => commit)).toEqual(RELEASES.map(({ commit }) => commit));
 });
 

@@ -11,12 +11,7 @@ import type { World } from './world.ts';
 const tagOf = ({ spec }: ContainerStart): string => spec.image?.split(/[:@]/)[1] ?? '';
 
 /** Runs `bao server` on a disk. Like the real one, it labels its own pod, and a killed one leaves its labels. */
-export function startMember(
-  { openbao }: World,
-  api: ApiServer,
-  start: ContainerStart,
-  disk: Disk,
-): Container {
+export function startMember({ openbao }: World, api: ApiServer, start: ContainerStart, disk: Disk): Container {
   const { pod, spec, env, files, exited, setReady } = start;
   const path = spec.command?.at(-1)?.replace('-config=', '') ?? '';
   const writable = (spec.volumeMounts ?? [])
@@ -37,10 +32,7 @@ export function startMember(
       'openbao-active': String(server.isLeader || server.claimsLead),
       'openbao-version': server.settings.version,
     };
-    if (
-      reported === Object.values(labels).join() ||
-      api.get(Pod, pod.metadata)?.metadata.uid !== pod.metadata.uid
-    )
+    if (reported === Object.values(labels).join() || api.get(Pod, pod.metadata)?.metadata.uid !== pod.metadata.uid)
       return;
     reported = Object.values(labels).join();
     api.patch(Pod, pod.metadata, { metadata: { labels } }, { manager: 'bao' });

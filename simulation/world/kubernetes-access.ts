@@ -1,7 +1,7 @@
 import type { HttpRequest, HttpResponse } from '../../src/kube/http.ts';
 import { Pod, Service } from '../../src/kube/kinds.ts';
-import type { Kubernetes } from '../kubernetes/kubernetes.ts';
 import type { ContainerStart } from '../kubernetes/kubelet/runtime.ts';
+import type { Kubernetes } from '../kubernetes/kubernetes.ts';
 import { isTerminating } from '../kubernetes/objects.ts';
 import { isWrite, respond } from '../kubernetes/rest.ts';
 import { selectorOf } from '../kubernetes/selectors.ts';
@@ -57,9 +57,7 @@ export class Access implements KubernetesAccess {
     else {
       const args = command.slice(command.findIndex((word) => word.endsWith('.mjs')) + 1);
       const process = this.#world.start('executor', ...launchIn(start, { args }));
-      process.onEnd(() =>
-        ended({ code: process.exitCode ?? 0, stdout: process.stdout, stderr: process.stderr }),
-      );
+      process.onEnd(() => ended({ code: process.exitCode ?? 0, stdout: process.stdout, stderr: process.stderr }));
     }
   }
 
@@ -85,9 +83,6 @@ export class Access implements KubernetesAccess {
 function runScript({ files }: ContainerStart, script: string): ChildResult {
   if (!script.startsWith(`cd ${SEAL_FOLDER} `)) throw new Error(`the simulation lacks the script ${script}`);
   const names = files.readdirSync(SEAL_FOLDER) as string[];
-  const lines = names.flatMap((name) => [
-    `#${name}`,
-    contentOf(files, `${SEAL_FOLDER}/${name}`)?.toString('base64'),
-  ]);
+  const lines = names.flatMap((name) => [`#${name}`, contentOf(files, `${SEAL_FOLDER}/${name}`)?.toString('base64')]);
   return { code: 0, stdout: `${lines.join('\n')}\n`, stderr: '' };
 }

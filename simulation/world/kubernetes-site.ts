@@ -1,5 +1,5 @@
 import type { OpenBaoCluster } from '../../src/api/cluster/resource.ts';
-import { findCondition, type Condition } from '../../src/api/condition.ts';
+import { type Condition, findCondition } from '../../src/api/condition.ts';
 import type { ConditionType } from '../../src/api/reasons.ts';
 import { Deployment, Namespace, Secret, ServiceAccount } from '../../src/kube/kinds.ts';
 import type { Stored } from '../../src/kube/object.ts';
@@ -11,10 +11,10 @@ import { filesWith } from '../machine/files.ts';
 import { KILLED, type Launch, type SimulatedProcess } from '../machine/process.ts';
 import type { Disk } from '../openbao/disk.ts';
 import type { Server } from '../openbao/server.ts';
+import type { Bucket } from '../store/bucket.ts';
 import { startJob, startMember } from './containers.ts';
 import { Access } from './kubernetes-access.ts';
 import { clusterManifest, type ClusterSettings, executorImage, SECRETS } from './manifest.ts';
-import type { Bucket } from '../store/bucket.ts';
 import type { Run } from './observations.ts';
 import { SealKeys } from './seal-keys.ts';
 import { type BackupSettings, CLUSTER, NAMESPACE, type Site, storeVariables, type Trouble } from './site.ts';
@@ -52,7 +52,9 @@ export class KubernetesSite implements Site {
   /** The administrator's machine. */
   readonly workstation = filesWith();
   readonly keys: SealKeys;
-  /** Data that has outlived Kubernetes, by the names of claims. The storage gives each to the next claim of that name. */
+  /**
+   * Data that has outlived Kubernetes, by the names of claims. The storage gives each to the next claim of that name.
+   */
   readonly folders = new Map<string, Disk>();
   /** Undefined while it is switched off. */
   operator: SimulatedProcess | undefined;
@@ -106,9 +108,7 @@ export class KubernetesSite implements Site {
   /** Whether the operator has had the time that it may take to notice what others did to the bucket at `time`. */
   hasListedSince(time: number): boolean {
     const isLate = this.#world.clock.now() - time > LISTING_DELAY_MS;
-    return (
-      isLate && this.operator !== undefined && !this.bucket.isDown && this.#world.mayBackups('list', 'read')
-    );
+    return isLate && this.operator !== undefined && !this.bucket.isDown && this.#world.mayBackups('list', 'read');
   }
 
   /** Starts the operator. If it dies, Kubernetes starts it again. */
@@ -135,7 +135,9 @@ export class KubernetesSite implements Site {
     operator?.end(KILLED);
   }
 
-  /** Applies the namespace, the Secrets and the OpenBaoCluster. A new cluster gets the last manifest that has worked. */
+  /**
+   * Applies the namespace, the Secrets and the OpenBaoCluster. A new cluster gets the last manifest that has worked.
+   */
   apply(): void {
     const { api } = this.kubernetes;
     if (this.resource === undefined) this.cluster = { ...this.cluster, auditMistake: undefined };
@@ -149,8 +151,7 @@ export class KubernetesSite implements Site {
     const secret = this.kubernetes.api.get(Secret, { namespace: NAMESPACE, name: `${CLUSTER}-admin` });
     const body = { password: Buffer.from(secret?.data?.password ?? '', 'base64').toString() };
     const leader = this.leader();
-    if (leader)
-      this.#world.openbao.respond(leader, { method: 'POST', path: 'auth/userpass/login/admin', body });
+    if (leader) this.#world.openbao.respond(leader, { method: 'POST', path: 'auth/userpass/login/admin', body });
   }
 
   /** The disk of a PersistentVolume. */

@@ -1,4 +1,4 @@
-import { summarizeAuditDevice, type AuditSettings } from '../../src/api/audit-device.ts';
+import { type AuditSettings, summarizeAuditDevice } from '../../src/api/audit-device.ts';
 import type { Random } from '../../src/base/testing/oracle.ts';
 import { contentOf } from '../machine/files.ts';
 import { alphanumeric } from '../machine/identifiers.ts';
@@ -11,7 +11,9 @@ import type { OpenBao } from '../openbao/openbao.ts';
 import { VERSION } from '../openbao/server.ts';
 import type { OpenedSandbox } from '../programs/outside.ts';
 
-/** Starts a server on the data of a snapshot, for as long as a process runs. Undefined if its keys do not open the data. */
+/**
+ * Starts a server on the data of a snapshot, for as long as a process runs. Undefined if its keys do not open the data.
+ */
 export function openSandbox(
   { openbao, random }: { readonly openbao: OpenBao; readonly random: Random },
   process: SimulatedProcess,

@@ -10,7 +10,10 @@ const KEY = /[\w+/]{43}=/g;
 const digestsIn = (text: string): string[] =>
   (text.match(KEY) ?? []).map((key) => digestOf(Buffer.from(key, 'base64')));
 
-/** Where the seal keys of production are: in Secrets, and in the files that people have saved. Keys are named by their digests. */
+/**
+ * Where the seal keys of production are: in Secrets, and in the files that people have saved. Keys are named by their
+ * digests.
+ */
 export class SealKeys {
   /** Paths on the workstation, the oldest first. */
   readonly files: string[] = [];
@@ -44,9 +47,7 @@ export class SealKeys {
 
   /** The keys in the namespace of production. */
   inSecrets(): string[] {
-    const values = this.#api
-      .list(Secret, { namespace: NAMESPACE })
-      .flatMap(({ data = {} }) => Object.values(data));
+    const values = this.#api.list(Secret, { namespace: NAMESPACE }).flatMap(({ data = {} }) => Object.values(data));
     return values.filter((value) => value.length === 44).flatMap(digestsIn);
   }
 

@@ -71,9 +71,7 @@ export class ServerSite implements Site {
   get keyToAccept(): string | undefined {
     const { report = {}, notified } = this.#lastBackup ?? {};
     const key = (report.held ?? report.backup)?.key;
-    return notified?.includes('failure') && report.failure === undefined && key !== this.accepted
-      ? key
-      : undefined;
+    return notified?.includes('failure') && report.failure === undefined && key !== this.accepted ? key : undefined;
   }
 
   /** Starts a new, empty cluster, at new hosts unless they are given. */
@@ -90,7 +88,10 @@ export class ServerSite implements Site {
     installation.servers = [];
   }
 
-  /** Lets a server at a new host join restored ones. They restart first: until then they have their earlier TLS key of Raft. */
+  /**
+   * Lets a server at a new host join restored ones. They restart first: until then they have their earlier TLS key of
+   * Raft.
+   */
   async grow(installation: Installation): Promise<void> {
     const { openbao, clock } = this.#world;
     for (const server of installation.servers) openbao.stop(server);
@@ -100,7 +101,10 @@ export class ServerSite implements Site {
     await clock.run(30_000);
   }
 
-  /** Replaces the oldest server of production by one at a new host. Returns false, and keeps it, if the new one gets no vote. */
+  /**
+   * Replaces the oldest server of production by one at a new host. Returns false, and keeps it, if the new one gets no
+   * vote.
+   */
   async replaceServer(): Promise<boolean> {
     const { openbao, clock } = this.#world;
     const { servers } = this.production;
@@ -115,8 +119,7 @@ export class ServerSite implements Site {
     this.production.servers = [...servers, added].filter((server) => server !== removed);
     if (removed.isLeader) openbao.raft.stepDown(removed);
     const leader = this.leader();
-    if (leader)
-      openbao.raft.changePeers(leader, (peers) => peers.filter(({ id }) => id !== removed.settings.id));
+    if (leader) openbao.raft.changePeers(leader, (peers) => peers.filter(({ id }) => id !== removed.settings.id));
     openbao.stop(removed);
     return hasVote;
   }
@@ -153,11 +156,7 @@ export class ServerSite implements Site {
   }
 
   /** Starts the executor on the machine of an installation, with its configuration. */
-  startOn(
-    installation: Installation,
-    args: readonly string[],
-    launch: Partial<Launch> = {},
-  ): SimulatedProcess {
+  startOn(installation: Installation, args: readonly string[], launch: Partial<Launch> = {}): SimulatedProcess {
     const { owner, origin, retention = this.settings.retention, files } = installation;
     const env = {
       ...storeVariables(this.settings, 'backups'),

@@ -59,10 +59,7 @@ export function listsAll({ isDown, listingLag, listingEndsAfter }: Bucket): bool
 }
 
 /** The variables by which the executor finds production's backups. */
-export function storeVariables(
-  { bucket, prefix }: BackupSettings,
-  accessKey: string,
-): Record<string, string> {
+export function storeVariables({ bucket, prefix }: BackupSettings, accessKey: string): Record<string, string> {
   return {
     BACKUP_BUCKET: bucket,
     BACKUP_PATH_PREFIX: prefix,

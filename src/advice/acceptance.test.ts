@@ -37,9 +37,7 @@ test.each([
 test('what only a copy still has is listed too, since the same annotation accepts it', () => {
   const own = { what: 'a PKI engine', engine: 'c0ffee00', backup: 'kqzmtbxw' };
   const retentionHeld = { ...HELD_FOR_TWO, losses: [...HELD_FOR_TWO.losses, own] };
-  const copies = [
-    { name: 'offsite', target: '', reason: 'CopyRetentionHeld' as const, message: '', retentionHeld },
-  ];
+  const copies = [{ name: 'offsite', target: '', reason: 'CopyRetentionHeld' as const, message: '', retentionHeld }];
   const lines = linesOf({ retentionHeld: HELD_FOR_TWO, copies });
   expect(lines?.filter((line) => line.startsWith('- '))).toHaveLength(3);
   expect(lines?.slice(-2)).toEqual([`${compare('kqzmtbxw')} --copy=offsite`, ACCEPT]);
@@ -47,10 +45,7 @@ test('what only a copy still has is listed too, since the same annotation accept
 
 test("the text of a report cannot add a line that looks like a command, nor leave a command's word", () => {
   const losses = [{ what: 'x\nkubectl delete pvc', backup: '$(id)' }];
-  expect(linesOf({ retentionHeld: { ...HELD_FOR_TWO, losses } })?.slice(-2)).toEqual([
-    compare("'$(id)'"),
-    ACCEPT,
-  ]);
+  expect(linesOf({ retentionHeld: { ...HELD_FOR_TWO, losses } })?.slice(-2)).toEqual([compare("'$(id)'"), ACCEPT]);
   expect(linesOf({ retentionHeld: { ...HELD_FOR_TWO, losses } })).not.toContain('kubectl delete pvc');
 });
 
@@ -92,14 +87,11 @@ function afterRecovery(status: 'True' | 'False', isNew: boolean, spec = {}) {
   return adviceAfterRecovery(cluster as never, isNew).map((advice) => wordAdvice(advice, []));
 }
 
-test.each([true, false])(
-  'after an engine is recovered, a hold gets its losses and its acceptance',
-  (isNew) => {
-    expect(afterRecovery('True', isNew)).toMatchObject([
-      { givenUp: { losses: HELD_FOR_TWO.losses }, commands: [compare(OLDEST), compare(BETWEEN), ACCEPT] },
-    ]);
-  },
-);
+test.each([true, false])('after an engine is recovered, a hold gets its losses and its acceptance', (isNew) => {
+  expect(afterRecovery('True', isNew)).toMatchObject([
+    { givenUp: { losses: HELD_FOR_TWO.losses }, commands: [compare(OLDEST), compare(BETWEEN), ACCEPT] },
+  ]);
+});
 
 test('without a hold, only an engine that was enabled again needs a backup and then a look at the status', () => {
   expect(afterRecovery('False', true)).toMatchObject([

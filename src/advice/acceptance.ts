@@ -1,8 +1,8 @@
 /** The offer to accept a backup. Wherever it is made, it lists all that it gives up. */
-import { backupsWithLostData, mayBeRoutine, type LossList } from '../api/losses.ts';
+import { backupsWithLostData, type LossList, mayBeRoutine } from '../api/losses.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import type { BackupStatus } from '../health/history.ts';
-import { action, type Action } from './actions.ts';
+import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
 
 /** The hold of one store. */
@@ -16,8 +16,8 @@ interface Hold extends LossList {
 type Holds = Pick<BackupStatus, 'retentionHeld' | 'keptLosses' | 'copies'>;
 
 /**
- * One annotation accepts a backup in the first store and in all copies. A loss counts for the first of them that has it. The
- * acceptance also ends what `keepLostFor` covers, which a hold lists already.
+ * One annotation accepts a backup in the first store and in all copies. A loss counts for the first of them that has
+ * it. The acceptance also ends what `keepLostFor` covers, which a hold lists already.
  */
 function holdsIn({ retentionHeld, keptLosses, copies = [] }: Holds, backup: string): Hold[] {
   const all: Hold[] = [
@@ -25,9 +25,7 @@ function holdsIn({ retentionHeld, keptLosses, copies = [] }: Holds, backup: stri
     ...copies.map((each) => ({ ...(each.retentionHeld ?? { backup, ...each.keptLosses }), copy: each.name })),
   ];
   return all.map((hold, index) => {
-    const earlier = all
-      .slice(0, index)
-      .flatMap(({ losses = [] }) => losses.map(({ engine, what }) => engine ?? what));
+    const earlier = all.slice(0, index).flatMap(({ losses = [] }) => losses.map(({ engine, what }) => engine ?? what));
     return {
       ...hold,
       losses: hold.losses?.filter(({ engine, what }) => !earlier.includes(engine ?? what)) ?? [],
@@ -38,15 +36,14 @@ function holdsIn({ retentionHeld, keptLosses, copies = [] }: Holds, backup: stri
 function lookingAt(hold: Hold, cluster: string): Action[] {
   const { backup, copy, moreLosses = 0 } = hold;
   return [
-    ...backupsWithLostData(hold).map((id) =>
-      action('compare', { cluster, backups: [id, nameOf(backup)], copy }),
-    ),
+    ...backupsWithLostData(hold).map((id) => action('compare', { cluster, backups: [id, nameOf(backup)], copy })),
     ...(moreLosses > 0 ? [action('listBackups', { cluster, copy })] : []),
   ];
 }
 
 /**
- * What accepting a backup gives up, with the actions that show more of it, and last the one that accepts. Older executors report no losses.
+ * What accepting a backup gives up, with the actions that show more of it, and last the one that accepts. Older
+ * executors report no losses.
  * @param alternatives what to do instead if the data is needed
  */
 export function acceptanceOffer(
@@ -71,6 +68,7 @@ export function acceptanceOffer(
 /** A sentence, with a space after it, on the setting that would have spared this alarm; empty if it would not. */
 export function remarkOnKeepLostFor(list: LossList): string {
   return mayBeRoutine(list)
-    ? 'If secrets engines are removed routinely, spec.backup.retention.keepLostFor keeps their last backup without an alarm. '
+    ? 'If secrets engines are removed routinely, ' +
+        'spec.backup.retention.keepLostFor keeps their last backup without an alarm. '
     : '';
 }

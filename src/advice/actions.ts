@@ -6,7 +6,7 @@ import { ACCEPTED } from '../health/history.ts';
 import { ADMIN_TOKEN, adminTokenSecret } from '../model/administrator.ts';
 import { auditVolumeOf } from '../model/audit-volume.ts';
 import { SNAPSHOT_POLICY } from '../model/backup-login.ts';
-import { volumeOf, type Component } from '../model/names.ts';
+import { type Component, volumeOf } from '../model/names.ts';
 import { STEP_DOWNS } from '../model/server-pod.ts';
 import { LOADED } from '../seal-keys/keys.ts';
 
@@ -77,8 +77,7 @@ function commandsWith(flags: readonly string[]) {
   const disksOf = (claims: readonly string[] | { readonly selector: string }) =>
     `$(${kubectl`get pvc ${claims} --output=jsonpath={..volumeName}`})`;
   const retainDisks = (names: string) => withFlags(`patch pv ${names} ${sh`--patch ${RETAIN_DISK}`}`);
-  const createSecret = (name: string, data: string) =>
-    withFlags(`${sh`create secret generic ${name}`} ${data}`);
+  const createSecret = (name: string, data: string) => withFlags(`${sh`create secret generic ${name}`} ${data}`);
 
   return {
     // Looking
@@ -90,10 +89,8 @@ function commandsWith(flags: readonly string[]) {
       const others = flags.filter((flag) => !flag.startsWith('--namespace='));
       return [sh`kubectl describe deployment ${deployment}`, ...others, ...wordsOf({ namespace })].join(' ');
     },
-    showFinalizers: ({ pod }: { pod: string }) =>
-      kubectl`get pod ${pod} --output=jsonpath={.metadata.finalizers}`,
-    showPodLog: ({ pod, previous }: { pod: string; previous?: boolean }) =>
-      kubectl`logs ${pod} ${{ previous }}`,
+    showFinalizers: ({ pod }: { pod: string }) => kubectl`get pod ${pod} --output=jsonpath={.metadata.finalizers}`,
+    showPodLog: ({ pod, previous }: { pod: string; previous?: boolean }) => kubectl`logs ${pod} ${{ previous }}`,
     showJobLog: ({ job }: { job: string }) => kubectl`logs job/${job}`,
     showOperatorLog: ({ namespace }: { namespace?: string }) =>
       kubectl`openbao logs --from=operator ${{ 'operator-namespace': namespace }}`,
@@ -150,8 +147,7 @@ function commandsWith(flags: readonly string[]) {
       ].join(' && ');
     },
     /** @param command is already worded for a shell */
-    runInPod: ({ pod, command }: { pod: string; command: string }) =>
-      `${kubectl`exec -it ${pod}`} -- ${command}`,
+    runInPod: ({ pod, command }: { pod: string; command: string }) => `${kubectl`exec -it ${pod}`} -- ${command}`,
 
     // Backups
     backUp: ({ cluster, wait = true }: OfAnyCluster & { wait?: boolean }) =>
@@ -193,7 +189,8 @@ function commandsWith(flags: readonly string[]) {
     logIn: ({ cluster, emergency }: OfAnyCluster & { emergency?: boolean }) =>
       kubectl`openbao login ${{ emergency }} ${cluster}`,
     giveAdminToken: ({ cluster }: OfCluster) =>
-      `bao token create -orphan -ttl=1h -field=token | ${createSecret(adminTokenSecret(cluster), `--from-file=${ADMIN_TOKEN}=/dev/stdin`)}`,
+      'bao token create -orphan -ttl=1h -field=token | ' +
+      `${createSecret(adminTokenSecret(cluster), `--from-file=${ADMIN_TOKEN}=/dev/stdin`)}`,
     deleteLogin: ({ policy, role }: { policy: string; role: string }) =>
       `${bao('policy', 'delete', policy)} && ${bao('delete', role)}`,
     writeBackupPolicy: () => `echo '${SNAPSHOT_POLICY}' | bao policy write backup -`,
@@ -208,8 +205,7 @@ function commandsWith(flags: readonly string[]) {
     writeBackupRole: ({ role, fields = [] }: { role: string; fields?: readonly string[] }) =>
       bao('write', role, ...fields, 'token_policies=backup'),
     readRoleId: ({ role }: { role: string }) => bao('read', '-field=role_id', `${role}/role-id`),
-    createSecretId: ({ role }: { role: string }) =>
-      bao('write', '-force', '-field=secret_id', `${role}/secret-id`),
+    createSecretId: ({ role }: { role: string }) => bao('write', '-force', '-field=secret_id', `${role}/secret-id`),
     unseal: ({ migrate, caFile }: { migrate?: boolean; caFile?: string }) =>
       bao('operator', 'unseal', ...(migrate ? ['-migrate'] : []), ...(caFile ? [`-ca-cert=${caFile}`] : [])),
   };
@@ -256,10 +252,6 @@ export function commandOf({ action: name, arguments: given }: Action, flags: rea
 }
 
 /** The command for an action in a message of the operator, which knows at most the namespace that its reader needs. */
-export function command<Name extends keyof Commands>(
-  name: Name,
-  given: ArgumentsOf<Name>,
-  namespace?: string,
-): string {
+export function command<Name extends keyof Commands>(name: Name, given: ArgumentsOf<Name>, namespace?: string): string {
   return commandOf(action(name, given), wordsOf({ namespace }));
 }

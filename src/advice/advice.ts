@@ -1,8 +1,8 @@
-import { describeChoice, type Candidate } from '../api/candidates.ts';
+import { type Candidate, describeChoice } from '../api/candidates.ts';
 import { describeLostData, type LossList } from '../api/losses.ts';
 import { withoutStop } from '../base/failure.ts';
 import type { Words } from '../base/words.ts';
-import { commandOf, type Action } from './actions.ts';
+import { type Action, commandOf } from './actions.ts';
 
 /** Backups of which a person chooses one. */
 export interface Offer {
@@ -52,10 +52,7 @@ export interface WordedAdvice extends Pick<Advice, 'says' | 'givenUp' | 'comesLa
  * Words an offer.
  * @param flags of kubectl that lead to the cluster, already quoted
  */
-export function wordOffer(
-  { candidates, moreCandidates, list }: Offer,
-  flags: readonly string[],
-): WordedOffer {
+export function wordOffer({ candidates, moreCandidates, list }: Offer, flags: readonly string[]): WordedOffer {
   return {
     candidates: candidates.map(({ action, ...rest }) => ({
       ...rest,
@@ -80,10 +77,7 @@ export function describeOffer(offer: WordedOffer, now?: Date): Words {
  * Words advice for a user of the plugin.
  * @param flags of kubectl that lead to the cluster, already quoted
  */
-export function wordAdvice(
-  { offer, actions, login, ...rest }: Advice,
-  flags: readonly string[],
-): WordedAdvice {
+export function wordAdvice({ offer, actions, login, ...rest }: Advice, flags: readonly string[]): WordedAdvice {
   const choice = offer && wordOffer(offer, flags);
   const commands = [
     ...(choice?.candidates.flatMap(({ command }) => command ?? []) ?? []),
@@ -91,7 +85,9 @@ export function wordAdvice(
   ];
   const worded = { ...rest, commands, ...(choice && { choice }) };
   if (login === undefined) return worded;
-  const where = `Run these commands in the shell of \`${commandOf(login, flags)}\`; if no administrator can log in, add --emergency`;
+  const where =
+    `Run these commands in the shell of \`${commandOf(login, flags)}\`; if no administrator can log in, ` +
+    'add --emergency';
   return { ...worded, says: `${withoutStop(rest.says)}. ${where}` };
 }
 

@@ -1,6 +1,6 @@
 /** All advice on a cluster: what needs attention, and what is only worth a hint. */
 import { isInitProgressing } from '../api/cluster/init-from.ts';
-import { blockingStall, reportsOutage, type Condition } from '../api/condition.ts';
+import { blockingStall, type Condition, reportsOutage } from '../api/condition.ts';
 import type { ConditionType, Reason } from '../api/reasons.ts';
 import { retentionWarnings } from '../api/retention.ts';
 import { EMERGENCY_LOGIN } from '../model/emergency-login.ts';
@@ -40,7 +40,7 @@ import {
   stalledBySealKey,
   unfinishedRotation,
 } from './on-seal-keys.ts';
-import { millisecondsSince, conditionOf, GRACE_PERIOD_MS, type Subject } from './subject.ts';
+import { conditionOf, GRACE_PERIOD_MS, millisecondsSince, type Subject } from './subject.ts';
 
 /** What needs attention, the most urgent first. */
 export function attentionFor(subject: Subject): Advice[] {
@@ -117,7 +117,10 @@ function adviceBeforeData(init: Condition<'Initialized'>, subject: Subject): Adv
   ];
 }
 
-/** Reasons of `Stalled` with which a member may have the last copy of the data or, for `NeedsAttention`, of the seal key. */
+/**
+ * Reasons of `Stalled` with which a member may have the last copy of the data or, for `NeedsAttention`, of the seal
+ * key.
+ */
 const DATA_AT_RISK: ReadonlySet<Reason<'Stalled'> | undefined> = new Set([
   'QuorumLost',
   'LastCopy',
@@ -139,8 +142,7 @@ function adviceOnCluster(subject: Subject, lacksSealKey: boolean): Advice[] {
     return [{ says: stall.message, actions: [...onMembers, ...onStall].flatMap(({ actions }) => actions) }];
   }
   // These conditions only follow from the problems above or from an outage, if there are any.
-  if (onStall.length + onMembers.length > 0 || reportsOutage(subject.status))
-    return [...onStall, ...onMembers];
+  if (onStall.length + onMembers.length > 0 || reportsOutage(subject.status)) return [...onStall, ...onMembers];
   return (['Ready', 'OperatorAccess'] as const).flatMap((type) => adviceIfLasting(type, subject));
 }
 
@@ -160,12 +162,17 @@ function adviceOnStall(stall: Condition<'Stalled'> | undefined, subject: Subject
   const serving = subject.members.map(({ pod }) => pod).filter((pod) => !stopped.includes(pod));
   if (stall?.reason !== 'OtherData' || serving.length === 0) return advice;
   return advice.map(({ says, actions }) => ({
-    says: `${says}. The first command continues with the data of the stopped members, the second with the data that is served now. Both keep all disks.`,
+    says:
+      `${says}. The first command continues with the data of the stopped members, ` +
+      'the second with the data that is served now. Both keep all disks.',
     actions: [action('replaceVolumes', { pods: serving }), ...actions],
   }));
 }
 
-/** Whether a refused certificate is the cause of a stall. Its own condition says the same, and also what members do meanwhile. */
+/**
+ * Whether a refused certificate is the cause of a stall. Its own condition says the same, and also what members do
+ * meanwhile.
+ */
 function isForCertificate(stall: Condition<'Stalled'> | undefined, subject: Subject): boolean {
   if (stall?.reason !== 'NeedsAttention') return false;
   const [cause = stall.message] = stall.message.split(' (config)');
@@ -181,9 +188,7 @@ function rotationIf(wanted: Pace, subject: Subject): Advice[] {
   const rotation = unfinishedRotation(subject);
   if (rotation === undefined) return [];
   const pace =
-    !isFinal(rotation.phase) && millisecondsSince(rotation.started, subject) > OVERDUE_MS
-      ? 'overdue'
-      : 'in time';
+    !isFinal(rotation.phase) && millisecondsSince(rotation.started, subject) > OVERDUE_MS ? 'overdue' : 'in time';
   return pace === wanted ? [adviceOnRotation(rotation, subject)] : [];
 }
 
@@ -215,7 +220,8 @@ function hintOnLogin(subject: Subject): Advice[] {
   // The message has the command.
   if (login !== undefined && (login.status === 'False' || login.reason === 'NotSwitchedOff'))
     return [{ says: `Emergency login: ${login.message}`, actions: [] }];
-  // The manual advises deleting the Secret after the first login. It is missed only before that, or when it was lost with its cluster.
+  // The manual advises deleting the Secret after the first login. It is missed only before that, or when it was lost
+  // with its cluster.
   const isRebuilt =
     conditionOf(subject, 'Initialized')?.reason === 'Restored' &&
     millisecondsSince(cluster.metadata.creationTimestamp, subject) < REBUILT_MS;

@@ -46,10 +46,7 @@ test.each([
   [
     'is missing',
     'false',
-    [
-      'auth enable -path=k s kubernetes',
-      'write auth/k s/config kubernetes_host=https://kubernetes.default.svc',
-    ],
+    ['auth enable -path=k s kubernetes', 'write auth/k s/config kubernetes_host=https://kubernetes.default.svc'],
   ],
   ['exists', 'true', []],
 ])('an auth method that %s is enabled and configured only then', (_state, read, expected) => {

@@ -1,7 +1,7 @@
 import type { Reason } from '../api/reasons.ts';
-import { authPathOf, OWN_AUTH_PATH, subjectOf, type BackupLogin } from '../model/backup-login.ts';
+import { authPathOf, type BackupLogin, OWN_AUTH_PATH, subjectOf } from '../model/backup-login.ts';
 import type { ClusterNames } from '../model/names.ts';
-import { action, type Action } from './actions.ts';
+import { type Action, action } from './actions.ts';
 
 /** What the actions for a login depend on. */
 export interface LoginInput {
@@ -26,9 +26,14 @@ export const LOGIN_REASONS: readonly Reason<'BackupReady'>[] = [
 const WRITE_POLICY = action('writeBackupPolicy', {});
 
 /** The fix, if {@link isFixedByToken}. */
-export const FIX_BY_TOKEN = `With the token of an administrator, the operator sets up the login of backups at auth/${OWN_AUTH_PATH}, and changes no login of others`;
+export const FIX_BY_TOKEN =
+  `With the token of an administrator, the operator sets up the login of backups at auth/${OWN_AUTH_PATH}, ` +
+  'and changes no login of others';
 
-/** Whether the operator is to repair a login. Only a role that the user has named is theirs to write; its auth method may be that of others. */
+/**
+ * Whether the operator is to repair a login. Only a role that the user has named is theirs to write; its auth method
+ * may be that of others.
+ */
 export function isFixedByToken(reason: Reason<'BackupReady'>, { backup, checkedAt }: LoginInput): boolean {
   if (checkedAt === undefined) return false;
   if (checkedAt === OWN_AUTH_PATH || reason === 'IssuerMismatch') return true;

@@ -2,7 +2,7 @@ import type { UnusableSecret } from '../api/cluster/status.ts';
 import type { Condition } from '../api/condition.ts';
 import type { ConditionType, Reason } from '../api/reasons.ts';
 import type { Component } from '../model/names.ts';
-import { action, type Action, type SecretPurpose } from './actions.ts';
+import { type Action, action, type SecretPurpose } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { SEAL_KEY_FIELD } from './on-seal-keys.ts';
 import type { Subject } from './subject.ts';
@@ -39,10 +39,7 @@ const fixSecrets: Fix = (subject) => {
   return secrets.length === 0 ? describe(subject) : secrets.map((secret) => fixSecret(secret, subject));
 };
 
-function fixSecret(
-  { field, name, exists, missingKeys: keys = [] }: UnusableSecret,
-  { spec }: Subject,
-): Action {
+function fixSecret({ field, name, exists, missingKeys: keys = [] }: UnusableSecret, { spec }: Subject): Action {
   const provider = spec.backup?.target?.provider;
   const purpose = PURPOSES[field] ?? (provider === 'gcs' || provider === 'azure' ? provider : 's3');
   if (!exists) return action('createSecret', { name, purpose });

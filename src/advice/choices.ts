@@ -2,7 +2,7 @@
 import type { InitChoice } from '../api/cluster/init-from.ts';
 import type { Condition } from '../api/condition.ts';
 import type { OpenBaoRestore, RestoreChoice } from '../api/restore.ts';
-import { action, type Action } from './actions.ts';
+import { type Action, action } from './actions.ts';
 import type { Advice, Offer } from './advice.ts';
 
 /** The cluster that waits for its first data. */
@@ -26,7 +26,10 @@ export function initOffer({ candidates = [], moreCandidates }: InitChoice, { nam
   };
 }
 
-/** What a cluster waits for while a person has to name its first backup. Only a backup that is not listed needs a placeholder. */
+/**
+ * What a cluster waits for while a person has to name its first backup. Only a backup that is not listed needs a
+ * placeholder.
+ */
 export function adviceOnInitChoice(
   { reason, message: cause }: Pick<Condition<'Initialized'>, 'reason' | 'message'>,
   choice: InitChoice,
@@ -53,7 +56,10 @@ const BEYOND_THE_PLUGIN = {
   image: undefined,
 };
 
-/** The candidates after a refused OpenBaoRestore. Each action repeats it with another backup; there are none if the plugin cannot. */
+/**
+ * The candidates after a refused OpenBaoRestore. Each action repeats it with another backup; there are none if the
+ * plugin cannot.
+ */
 export function restoreOffer(
   { candidates = [], moreCandidates }: RestoreChoice,
   { spec = {} }: Pick<OpenBaoRestore, 'spec'>,

@@ -1,11 +1,14 @@
-/** The conditions that leave a decision about backups to a person. The operator and the plugin both describe them from `status.backup`. */
+/**
+ * The conditions that leave a decision about backups to a person. The operator and the plugin both describe them from
+ * `status.backup`.
+ */
 import type { Condition, Finding } from '../api/condition.ts';
-import { hasSeveralPredecessors, successorBackup, type BackupStatus } from '../health/history.ts';
+import { type BackupStatus, hasSeveralPredecessors, successorBackup } from '../health/history.ts';
 import { BACKUPS_INTACT, isRecentLoss, type LostBackups } from '../health/intact.ts';
 import type { ClusterNames } from '../model/names.ts';
 import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
 import { action } from './actions.ts';
-import { conditionMessage, type Advice } from './advice.ts';
+import { type Advice, conditionMessage } from './advice.ts';
 
 type Names = Pick<ClusterNames, 'namespace' | 'cluster'>;
 /** The stored conditions of a cluster. */
@@ -26,7 +29,8 @@ export function retentionFinding(
     const message =
       retentionHeld === undefined
         ? 'no backup waits to be accepted'
-        : `${retentionHeld.backup} was accepted: from the next backup on, only spec.backup.retention decides what is kept`;
+        : `${retentionHeld.backup} was accepted: from the next backup on, ` +
+          'only spec.backup.retention decides what is kept';
     return lastSuccess === undefined ? [] : [{ type, status: 'False', reason: 'NotHeld', message }];
   }
   const { reason, message: cause, backup, lastGood } = retentionHeld;
@@ -49,13 +53,9 @@ export function predecessorFinding(status: BackupStatus, names: Names, known: Kn
   const type = 'PredecessorBackups';
   const choice = predecessorChoice(status, names.cluster);
   if (choice !== undefined)
-    return [
-      { type, status: 'True', reason: 'Undecided', message: conditionMessage(choice, names.namespace) },
-    ];
+    return [{ type, status: 'True', reason: 'Undecided', message: conditionMessage(choice, names.namespace) }];
   const message = 'no backups of an earlier cluster wait for a decision';
-  return known.some((one) => one.type === type)
-    ? [{ type, status: 'False', reason: 'Settled', message }]
-    : [];
+  return known.some((one) => one.type === type) ? [{ type, status: 'False', reason: 'Settled', message }] : [];
 }
 
 /** The choice about a predecessor, if there is one: restore it, or keep the present data. */
@@ -64,16 +64,21 @@ export function predecessorChoice(status: BackupStatus, cluster: string): Advice
   if (predecessor === undefined) return undefined;
   const areSeveral = hasSeveralPredecessors(status);
   const restore = areSeveral
-    ? 'the bucket has backups of several earlier clusters with this name and other data. If this cluster should have the data of one, ' +
+    ? 'the bucket has backups of several earlier clusters with this name and other data. ' +
+      'If this cluster should have the data of one, ' +
       'restore lists the backups to choose from. It needs the seal key of that cluster'
-    : `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, the latest from ` +
-      `${predecessor.time}. If this cluster should have that data, restore it, which needs the seal key of that cluster`;
+    : `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, ` +
+      'the latest from ' +
+      `${predecessor.time}. If this cluster should have that data, restore it, ` +
+      'which needs the seal key of that cluster';
   const backup = successorBackup(status);
   const says = `${restore}. To keep the present data instead, run only the last command`;
   const restoreIt = action('restore', { cluster, backup: areSeveral ? undefined : predecessor.backup });
   // Keeping the present data accepts a backup of it, so there has to be one.
   if (backup === undefined) return { says, actions: [restoreIt, action('backUp', { cluster })] };
-  const what = `all data of the earlier cluster${areSeveral ? 's' : ''}: retention may then delete ${predecessor.count} backup(s) of it`;
+  const what =
+    `all data of the earlier cluster${areSeveral ? 's' : ''}: ` +
+    `retention may then delete ${predecessor.count} backup(s) of it`;
   const { givenUp = {}, actions } = acceptanceOffer(status, { cluster, backup }, [restoreIt]);
   // The losses of a hold include the predecessor.
   const own = status.retentionHeld?.losses === undefined ? [{ what }] : [];
@@ -92,8 +97,7 @@ export function intactFinding(
     { type, status: 'True', reason: 'NoRecentLoss', message: `no backup has vanished or changed ${when}` },
   ];
   // The status forgets a loss when the target changes.
-  if (lastLoss === undefined)
-    return known.some((one) => one.type === type) ? intactSince('in this target') : [];
+  if (lastLoss === undefined) return known.some((one) => one.type === type) ? intactSince('in this target') : [];
   if (!isRecentLoss(lastLoss, now)) return intactSince(`since ${lastLoss.time}`);
   const { overwritten, asOf } = lastLoss;
   const actions = asOf === undefined ? [] : [action('restore', { cluster, asOf })];
@@ -107,7 +111,9 @@ export function describeLoss({ time, count, overwritten, asOf }: LostBackups): s
     ...(count > 0 ? [`${count} backup(s) vanished, and retention did not delete them`] : []),
     ...(overwritten === undefined ? [] : [`${overwritten} backup(s) were overwritten`]),
   ];
-  const what = `${losses.join('; ')} (noticed at ${time}). Find out who did it, replace the credentials of the bucket, and back up`;
+  const what =
+    `${losses.join('; ')} (noticed at ${time}). ` +
+    'Find out who did it, replace the credentials of the bucket, and back up';
   return asOf === undefined
     ? what
     : `${what}. The bucket has versions. Only if the cluster has lost data too, restore it`;

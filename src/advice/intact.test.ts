@@ -34,9 +34,7 @@ test.each([
 });
 
 test('a failed run may have deleted a few backups without a report', () => {
-  expect(
-    assessLoss({ ...BEFORE, consecutiveFailures: 1 }, listing(1), at(4)).fields.lastLoss,
-  ).toBeUndefined();
+  expect(assessLoss({ ...BEFORE, consecutiveFailures: 1 }, listing(1), at(4)).fields.lastLoss).toBeUndefined();
 });
 
 test('an overwrite is reported once, and the condition ends after a day', () => {

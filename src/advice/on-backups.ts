@@ -3,10 +3,10 @@ import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { Condition } from '../api/condition.ts';
 import { backupsWithLostData } from '../api/losses.ts';
 import { TOKEN_NOTICE_MS } from '../api/token-end.ts';
-import { withoutStop, type FailureCode } from '../base/failure.ts';
+import { type FailureCode, withoutStop } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
 import { formatTime } from '../base/units.ts';
-import { BACKUP_COPIED, copyJobName, isFailing, type CopyStatus } from '../health/copies.ts';
+import { BACKUP_COPIED, copyJobName, type CopyStatus, isFailing } from '../health/copies.ts';
 import type { BackupStatus } from '../health/history.ts';
 import { BACKUPS_INTACT } from '../health/intact.ts';
 import { LIST_BACKUPS } from '../health/losses.ts';
@@ -14,7 +14,7 @@ import { isTrue } from '../kube/conditions.ts';
 import type { Stored } from '../kube/object.ts';
 import { shownSpecOf } from '../model/shown-spec.ts';
 import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
-import { action, type Action } from './actions.ts';
+import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { actionsToFixLogin, FIX_BY_TOKEN, isFixedByToken, LOGIN_REASONS } from './backup-login.ts';
 import { adviceOnCondition } from './by-reason.ts';
@@ -32,13 +32,10 @@ export function adviceOnRuns(subject: Subject): Advice[] {
   if (unready) return adviceOnUnready(unready, subject);
   const health = conditionOf(subject, 'BackupHealthy');
   if (health === undefined || health.reason === 'SealKeyMissing') return [];
-  if (health.reason !== 'NoBackupYet')
-    return health.status === 'False' ? adviceOnCondition(health, subject) : [];
+  if (health.reason !== 'NoBackupYet') return health.status === 'False' ? adviceOnCondition(health, subject) : [];
   // A first backup would fail without a leader. The advice on a predecessor has a backup as one of its choices.
   const hasLeader =
-    members.length === 0
-      ? conditionOf(subject, 'Ready', 'True') !== undefined
-      : members.some(({ active }) => active);
+    members.length === 0 ? conditionOf(subject, 'Ready', 'True') !== undefined : members.some(({ active }) => active);
   const isUndecided = conditionOf(subject, 'PredecessorBackups', 'True') !== undefined;
   return hasLeader && !isUndecided ? adviceOnCondition(health, subject) : [];
 }
@@ -51,10 +48,7 @@ function adviceOnUnready(unready: Condition<'BackupReady'>, subject: Subject): A
 }
 
 /** The actions come from the spec, and never from the message, which may quote a server. */
-function adviceOnLogin(
-  { reason, message }: Condition<'BackupReady'>,
-  { names, spec, status }: Subject,
-): Advice {
+function adviceOnLogin({ reason, message }: Condition<'BackupReady'>, { names, spec, status }: Subject): Advice {
   const { loginAudience, loginProblem, loginPath } = status.backup ?? {};
   const endsWithCommands = reason === 'LoginRefused' || reason === 'PolicyMissing';
   // Older operators do not report the audience, so only the commands in their message are right.
@@ -63,16 +57,11 @@ function adviceOnLogin(
   const input = { names, backup, checkedAt: loginPath, audience: loginAudience ?? DEFAULT_AUDIENCE };
   const actions = actionsToFixLogin(reason, input);
   const says = loginProblem ?? (isFixedByToken(reason, input) ? `${message}. ${FIX_BY_TOKEN}` : message);
-  return spec.external
-    ? { says, actions }
-    : { says, actions, login: action('logIn', { cluster: names.cluster }) };
+  return spec.external ? { says, actions } : { says, actions, login: action('logIn', { cluster: names.cluster }) };
 }
 
 /** Failures after which a store may not come back. */
-const STORE_LOST: ReadonlySet<string | undefined> = new Set<FailureCode>([
-  'store-unreachable',
-  'bucket-missing',
-]);
+const STORE_LOST: ReadonlySet<string | undefined> = new Set<FailureCode>(['store-unreachable', 'bucket-missing']);
 
 /** Adds to the advice on failing backups what to do if the store is gone for good. */
 export function withLostStore(advice: Advice, { names: { cluster }, spec, status }: Subject): Advice {
@@ -84,7 +73,9 @@ export function withLostStore(advice: Advice, { names: { cluster }, spec, status
   const restore = copies.length === 0 ? '' : ` Only if the data is lost too, use restore ${flags}.`;
   return {
     ...advice,
-    says: `${withoutStop(advice.says)}. If the store is gone for good, give spec.backup.target another bucket.${restore}`,
+    says:
+      `${withoutStop(advice.says)}. ` +
+      `If the store is gone for good, give spec.backup.target another bucket.${restore}`,
     actions: [...advice.actions, ...copies.map((copy) => action('listBackups', { cluster, copy }))],
   };
 }
@@ -95,7 +86,9 @@ export function adviceOnPredecessor(subject: Subject): Advice[] {
   if (choice === undefined || conditionOf(subject, 'PredecessorBackups', 'True') === undefined) return [];
   const lacking = lackingSealKeys(subject);
   if (lacking === undefined) return [{ ...choice, says: `${choice.says}${choice.givenUp ? '.' : ':'}` }];
-  const says = `${choice.says}. Backups need the seal key ${lacking}, which this cluster does not have: load its file before a restore.`;
+  const says =
+    `${choice.says}. Backups need the seal key ${lacking}, which this cluster does not have: ` +
+    'load its file before a restore.';
   return [{ ...choice, says, actions: [loadKeyFile(subject), ...choice.actions] }];
 }
 
@@ -104,21 +97,20 @@ export function adviceOnRetention(subject: Subject): Advice[] {
   const held = conditionOf(subject, 'RetentionHeld', 'True');
   if (held === undefined) return [];
   const status = subject.status.backup ?? {};
-  return status.retentionHeld
-    ? adviceOnHold(status, subject.names.cluster)
-    : [{ says: held.message, actions: [] }];
+  return status.retentionHeld ? adviceOnHold(status, subject.names.cluster) : [{ says: held.message, actions: [] }];
 }
 
-/** Advice on `retentionHeld`, if there is one. The actions that recover the data come before the one that accepts its loss. */
+/**
+ * Advice on `retentionHeld`, if there is one. The actions that recover the data come before the one that accepts its
+ * loss.
+ */
 export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
   if (status.retentionHeld === undefined) return [];
   const { reason, message, backup, lastGood } = status.retentionHeld;
   if (reason === 'SnapshotsMissing') {
     const fix =
       'Find out what deletes them, such as a lifecycle rule. Run the last command if they are no longer needed.';
-    return [
-      { says: `Backups are missing: ${message}. ${fix}`, ...acceptanceOffer(status, { cluster, backup }) },
-    ];
+    return [{ says: `Backups are missing: ${message}. ${fix}`, ...acceptanceOffer(status, { cluster, backup }) }];
   }
   const withData = backupsWithLostData(status.retentionHeld);
   const source = lastGood === undefined ? { cluster, before: 'TIME' } : { cluster, backup: lastGood };
@@ -127,30 +119,30 @@ export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
     withData.length > 1
       ? [
           'the backup that has it',
-          [
-            ...withData.map((id) => action('recoverFolder', { cluster, backup: id })),
-            action('restore', { cluster }),
-          ],
+          [...withData.map((id) => action('recoverFolder', { cluster, backup: id })), action('restore', { cluster })],
         ]
-      : [
-          lastGood ?? 'a backup before the loss',
-          [action('recoverFolder', source), action('restore', source)],
-        ];
+      : [lastGood ?? 'a backup before the loss', [action('recoverFolder', source), action('restore', source)]];
   const says =
     `Retention is held: ${message}. If data was lost, recover a folder or an engine, or restore everything, from ` +
-    `${from}. ${remarkOnKeepLostFor(status.retentionHeld)}Run the last command only if the present data is right: it lets retention delete the old data.`;
+    `${from}. ${remarkOnKeepLostFor(status.retentionHeld)}Run the last command only if the present data is right: ` +
+    'it lets retention delete the old data.';
   return [{ says, ...acceptanceOffer(status, { cluster, backup }, repairs) }];
 }
 
-/** A hint for each hold that was open when the target changed. Nothing is deleted there, unless a person takes the place for unneeded. */
+/**
+ * A hint for each hold that was open when the target changed. Nothing is deleted there, unless a person takes the place
+ * for unneeded.
+ */
 export function hintOnEarlierHolds({ names: { cluster }, status }: Subject): Advice[] {
   const { earlierTargets = [], copies } = status.backup ?? {};
   return earlierTargets.flatMap(({ target, retentionHeld }) => {
     if (retentionHeld === undefined) return [];
     const { message, backup, lastGood = 'a backup before the loss' } = retentionHeld;
     const says =
-      `Retention was held in the earlier target ${target}, and its backup has not been accepted: ${message}. Keep that place and its seal keys. ` +
-      `To recover data from ${lastGood}, set spec.backup.target back. Run the command only if the present data is right.`;
+      `Retention was held in the earlier target ${target}, and its backup has not been accepted: ${message}. ` +
+      'Keep that place and its seal keys. ' +
+      `To recover data from ${lastGood}, set spec.backup.target back. ` +
+      'Run the command only if the present data is right.';
     // The commands that compare backups would look in the present target.
     const { givenUp } = acceptanceOffer({ retentionHeld, copies }, { cluster, backup });
     return { says, givenUp, actions: [action('acceptBackup', { cluster, backup })] };
@@ -167,7 +159,9 @@ export function hintOnToken({ names: { cluster }, spec, status, now }: Subject):
   // Each scheduled backup renews a periodic token.
   const isRenewed = tokenEnd.periodic === true && nextRun !== '';
   if (!isBeforeRun && (isRenewed || end - now.getTime() > TOKEN_NOTICE_MS)) return [];
-  const when = `${end < now.getTime() ? 'has expired' : 'expires'} at ${formatTime(new Date(end))}${isBeforeRun ? ', before the next one' : ''}`;
+  const when =
+    `${end < now.getTime() ? 'has expired' : 'expires'} at ` +
+    `${formatTime(new Date(end))}${isBeforeRun ? ', before the next one' : ''}`;
   const backUp = action('backUp', { cluster });
   if (tokenEnd.periodic === true && end > now.getTime())
     return [
@@ -176,7 +170,9 @@ export function hintOnToken({ names: { cluster }, spec, status, now }: Subject):
         actions: [backUp],
       },
     ];
-  const says = `The token of the last backup ${when}. Create one that each backup renews, put it into the Secret ${secret} as token, and back up:`;
+  const says =
+    `The token of the last backup ${when}. ` +
+    `Create one that each backup renews, put it into the Secret ${secret} as token, and back up:`;
   return [{ says, actions: [action('createBackupToken', {}), backUp] }];
 }
 
@@ -187,8 +183,7 @@ export function adviceOnListing({ cluster, names, spec, status }: Subject): Advi
   // Without a count, the status claims nothing about the bucket. A listing that has failed is reported by BackupReady.
   if (spec.backup === undefined || count === undefined || targetFailure !== undefined) return [];
   if (Number.isNaN(requested) || Date.parse(listedTime ?? '') >= requested) return [];
-  const says =
-    'The bucket has other backups than this status shows. The operator has not listed it again yet.';
+  const says = 'The bucket has other backups than this status shows. The operator has not listed it again yet.';
   return [{ says, actions: [action('doctor', { cluster: names.cluster })] }];
 }
 
@@ -205,10 +200,7 @@ export function adviceOnLoss(subject: Subject): Advice[] {
   return [
     {
       says: asOf === undefined ? what : `${what} with restore --as-of=${shellWord(asOf)}`,
-      actions: [
-        ...(isBackedUp ? [] : [action('backUp', { cluster })]),
-        action('listBackups', { cluster, asOf }),
-      ],
+      actions: [...(isBackedUp ? [] : [action('backUp', { cluster })]), action('listBackups', { cluster, asOf })],
     },
   ];
 }
@@ -242,8 +234,7 @@ export function adviceOnCopies(subject: Subject): Advice[] {
 
 function actionsForCopy({ name, reason }: CopyStatus, cluster: string): Action[] {
   const job = copyJobName(cluster, name);
-  if (reason === 'PodStuck' || reason === 'CopyBehind')
-    return [action('describe', { kind: 'job', name: job })];
+  if (reason === 'PodStuck' || reason === 'CopyBehind') return [action('describe', { kind: 'job', name: job })];
   // Deleting the Job starts the next run.
   const [log, runAgain] = [action('showJobLog', { job }), action('deleteJob', { job })];
   if (reason === 'CopyFailed') return [log, runAgain];
@@ -252,8 +243,8 @@ function actionsForCopy({ name, reason }: CopyStatus, cluster: string): Action[]
 }
 
 /**
- * What is left to do after a whole engine was recovered. One that was enabled again has a new UUID, so backups still miss the old one.
- * With `keepLostFor` that needs nobody.
+ * What is left to do after a whole engine was recovered. One that was enabled again has a new UUID, so backups still
+ * miss the old one. With `keepLostFor` that needs nobody.
  * @param isNew whether this recovery has enabled the engine
  */
 export function adviceAfterRecovery(
@@ -272,9 +263,8 @@ export function adviceAfterRecovery(
     return [{ says, ...acceptanceOffer(status, { cluster: name, backup }) }];
   }
   const says =
-    'The engine has a new UUID, so the next backup will report the old one as gone, unless you have accepted that already. ' +
+    'The engine has a new UUID, so the next backup will report the old one as gone, ' +
+    'unless you have accepted that already. ' +
     'Back up now. Then status shows what else is missing, and the command that accepts it:';
-  return isNew
-    ? [{ says, actions: [action('backUp', { cluster: name }), action('status', { cluster: name })] }]
-    : [];
+  return isNew ? [{ says, actions: [action('backUp', { cluster: name }), action('status', { cluster: name })] }] : [];
 }

@@ -1,7 +1,7 @@
 /** Advice on kept disks that a backup is ahead of, or that could not be compared with one. */
 import { acceptedValue, type DiskCheck } from '../api/cluster/disk-check.ts';
-import { volumeOf, type ClusterNames } from '../model/names.ts';
-import { action, type Action } from './actions.ts';
+import { type ClusterNames, volumeOf } from '../model/names.ts';
+import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import type { Subject } from './subject.ts';
 
@@ -17,7 +17,10 @@ export function describeBackupAhead(
     raftIndex < index
       ? `a backup is ahead of the disks: ${facts}`
       : `a backup of other members may be ahead of the disks: ${facts}`;
-  return `${finding}. ${hasServed === true ? 'They were compared only after they had begun to serve' : 'They serve no client and make no backup'}`;
+  return (
+    `${finding}. ` +
+    `${hasServed === true ? 'They were compared only after they had begun to serve' : 'They serve no client and make no backup'}`
+  );
 }
 
 /** That the disks were not compared with the bucket, and why. */
@@ -31,8 +34,7 @@ export function adviceOnBackupAhead(says: string, subject: Subject): Advice[] {
   const { cluster } = names;
   const check = status.diskCheck;
   if (check?.backup === undefined) return [{ says, actions: [] }];
-  const keep =
-    check.hasLed === true ? accept(check, subject) : action('rescue', { cluster, allowBehind: true });
+  const keep = check.hasLed === true ? accept(check, subject) : action('rescue', { cluster, allowBehind: true });
   const withDisks = {
     says: 'Or continue with the disks, and give up what only the backup has:',
     actions: [keep],

@@ -1,19 +1,17 @@
 import { isInitProgressing } from '../api/cluster/init-from.ts';
 import type { Condition } from '../api/condition.ts';
 import { initRestoreName } from '../model/restores.ts';
-import { action, type Action } from './actions.ts';
+import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { adviceOnInitChoice } from './choices.ts';
 import { awaitsSealKey, loadKeyFile } from './on-seal-keys.ts';
-import { millisecondsSince, conditionOf, type ObservedCluster, type Subject } from './subject.ts';
+import { conditionOf, millisecondsSince, type ObservedCluster, type Subject } from './subject.ts';
 
 /** Milliseconds for which a start from a backup that may not be the latest is noted, also without its source. */
 const UNCHECKED_NOTE_MS = 30 * 24 * 3_600_000;
 
 /** The condition `Initialized`, while a cluster waits for the data of `spec.initFrom`. */
-export function pendingInit(
-  observed: Pick<ObservedCluster, 'cluster'>,
-): Condition<'Initialized'> | undefined {
+export function pendingInit(observed: Pick<ObservedCluster, 'cluster'>): Condition<'Initialized'> | undefined {
   return conditionOf(observed, 'Initialized', 'False');
 }
 
@@ -52,13 +50,19 @@ export function emptyLocation(cluster: ObservedCluster['cluster'] | undefined): 
 
 /** What to do if {@link emptyLocation} was the wrong one. */
 export const IF_DATA_EXPECTED =
-  'If you expected data, check the bucket, pathPrefix, and the names of namespace and cluster, and correct them. Then see "The cluster came back empty" in the manual.';
+  'If you expected data, check the bucket, pathPrefix, and the names of namespace and cluster, and correct them. ' +
+  'Then see "The cluster came back empty" in the manual.';
 
-/** Advice on an empty start: a renamed namespace looks like a first installation. Removing `spec.initFrom.ifNone` acknowledges it. */
+/**
+ * Advice on an empty start: a renamed namespace looks like a first installation. Removing `spec.initFrom.ifNone`
+ * acknowledges it.
+ */
 export function adviceOnEmptyStart({ cluster, spec }: Subject): Advice[] {
   const location = emptyLocation(cluster);
   if (location === undefined || spec.initFrom?.ifNone !== 'Initialize') return [];
-  const says = `The cluster started EMPTY: there was no backup in ${location}. ${IF_DATA_EXPECTED} Otherwise remove spec.initFrom.ifNone.`;
+  const says =
+    `The cluster started EMPTY: there was no backup in ${location}. ` +
+    `${IF_DATA_EXPECTED} Otherwise remove spec.initFrom.ifNone.`;
   return [{ says, actions: [] }];
 }
 
@@ -81,7 +85,8 @@ function describeUnchecked(subject: Subject, then = ''): Advice[] {
   const { backup = 'a backup', unchecked } = subject.status.initFrom ?? {};
   if (unchecked === undefined || conditionOf(subject, 'Initialized')?.reason !== 'Restored') return [];
   const says =
-    `The data may not be the latest: the cluster started with ${backup}, and ${unchecked} could not be checked for later backups. ` +
+    `The data may not be the latest: the cluster started with ${backup}, ` +
+    `and ${unchecked} could not be checked for later backups. ` +
     `Unless that store is lost, look for one from before this start, and restore it.${then}`;
   return [{ says, actions: [action('listBackups', { cluster: subject.names.cluster })] }];
 }
@@ -91,7 +96,8 @@ export function hintOnKeptDisks(subject: Subject): Advice[] {
   const reason = pendingInit(subject)?.reason;
   if (reason !== 'SourceUnusable' && reason !== 'NoBackup') return [];
   const says =
-    'Only if you have kept the disks of the lost cluster, it needs no backup. Without them, do not run this: it starts the cluster empty.';
+    'Only if you have kept the disks of the lost cluster, it needs no backup. ' +
+    'Without them, do not run this: it starts the cluster empty.';
   const remove = action('patchSpec', { cluster: subject.names.cluster, spec: { initFrom: null } });
   return [{ says, actions: [remove], comesLast: true }];
 }
@@ -100,15 +106,16 @@ export function hintOnKeptDisks(subject: Subject): Advice[] {
 export function hintOnInitFrom(subject: Subject): Advice[] {
   const { spec, status } = subject;
   const { cluster } = subject.names;
-  if (spec.external !== undefined || spec.backup === undefined || status.backup?.lastSuccess === undefined)
-    return [];
+  if (spec.external !== undefined || spec.backup === undefined || status.backup?.lastSuccess === undefined) return [];
   if (spec.initFrom === undefined) {
     const says =
-      'After a loss, this cluster would come back empty. Add initFrom: {} to the spec of its manifest, and it starts with its latest backup:';
+      'After a loss, this cluster would come back empty. ' +
+      'Add initFrom: {} to the spec of its manifest, and it starts with its latest backup:';
     return [{ says, actions: [action('patchSpec', { cluster, spec: { initFrom: {} } })] }];
   }
   if (spec.initFrom.ifNone !== 'Initialize' || adviceOnEmptyStart(subject).length > 0) return [];
   const says =
-    'After a loss, a mistyped pathPrefix or name would start this cluster empty. Remove ifNone from initFrom in its manifest:';
+    'After a loss, a mistyped pathPrefix or name would start this cluster empty. ' +
+    'Remove ifNone from initFrom in its manifest:';
   return [{ says, actions: [action('patchSpec', { cluster, spec: { initFrom: { ifNone: null } } })] }];
 }

@@ -18,9 +18,7 @@ export function adviceOnMembers(subject: Subject): Advice[] {
       (problem !== undefined || now.getTime() - since.getTime() > GRACE_PERIOD_MS),
   );
   // An empty member reports itself as sealed too, but a restart does not help it.
-  const sealed = unready.filter(
-    (member) => member.sealed === true && !member.empty && member.problem === undefined,
-  );
+  const sealed = unready.filter((member) => member.sealed === true && !member.empty && member.problem === undefined);
   return [
     ...absent.map(adviceOnAbsent),
     ...(sealed.length === 0 ? [] : [adviceOnSealed(sealed, subject)]),
@@ -41,7 +39,9 @@ function adviceOnAbsent(member: Member): Advice {
   if (!leaving)
     return { says: `${returns}. It may still run behind a network fault, so leave its pod`, actions: [look] };
   return {
-    says: `${returns}. To start it elsewhere, run the last command, but only once you know that the node is off and stays off: behind a network fault the member still runs`,
+    says:
+      `${returns}. To start it elsewhere, run the last command, ` +
+      'but only once you know that the node is off and stays off: behind a network fault the member still runs',
     actions: [look, action('deletePods', { pods: [pod], force: true })],
   };
 }
@@ -58,14 +58,14 @@ function adviceOnSealed(sealed: readonly Member[], subject: Subject): Advice {
   const says = `${what}, if the Secret ${names.unsealKey} is there.`;
   const restart = action('deletePodsIfSecretExists', { pods, secret: names.unsealKey });
   // Unless the Secret opens another member's disk, the key is more likely to be wrong than the disks.
-  if (!subject.members.some((member) => member.sealed === false && !member.empty))
-    return { says, actions: [restart] };
+  if (!subject.members.some((member) => member.sealed === false && !member.empty)) return { says, actions: [restart] };
   const when = hasQuorum(subject)
     ? 'The other members have the data:'
     : 'The others lack a quorum, and may need a rescue afterwards. Only if their data is the right one,';
   return {
     says:
-      `${says} One that stays sealed has a disk that needs another seal key, such as a disk of an earlier cluster. ${when} ` +
+      `${says} One that stays sealed has a disk that needs another seal key, ` +
+      `such as a disk of an earlier cluster. ${when} ` +
       'the second command gives it an empty volume, and keeps the disk.',
     actions: [restart, action('replaceVolumes', { pods })],
   };
@@ -73,8 +73,7 @@ function adviceOnSealed(sealed: readonly Member[], subject: Subject): Advice {
 
 // The scheduler and OpenBao give these causes only as text.
 /** The scheduler's messages for a pod whose volume is gone, or is on a node that is. */
-const VOLUME_UNAVAILABLE =
-  /volume node affinity|PersistentVolume's node affinity|non-existent persistentvolume/i;
+const VOLUME_UNAVAILABLE = /volume node affinity|PersistentVolume's node affinity|non-existent persistentvolume/i;
 /** The scheduler's message for nodes that are cordoned, as after a drain. */
 const CORDONED = /node\(s\) were unschedulable/;
 /** OpenBao's errors about its database, and those among them that are no corruption. */
@@ -82,7 +81,8 @@ const [ABOUT_DATABASE, NOT_CORRUPT] = [/(vault|raft)\.db|bolt/i, /permission den
 
 function adviceOnUnready({ pod, problem, waitingReason, empty }: Member, subject: Subject): Advice {
   if (empty && problem === undefined) {
-    const says = `${pod}: is empty and has not joined the other members, or cannot unseal its data. Its log shows which`;
+    const says =
+      `${pod}: is empty and has not joined the other members, or cannot unseal its data. ` + 'Its log shows which';
     return { says, actions: [action('showPodLog', { pod })] };
   }
   const cause = problem ?? 'is not ready';
@@ -96,7 +96,8 @@ function adviceOnUnready({ pod, problem, waitingReason, empty }: Member, subject
   if (!VOLUME_UNAVAILABLE.test(cause)) return { says: what, actions };
   if (CORDONED.test(cause)) {
     const says =
-      `${pod}: its volume is tied to a node that takes no pods. After a drain, it starts again once that node is uncordoned. If the ` +
+      `${pod}: its volume is tied to a node that takes no pods. ` +
+      'After a drain, it starts again once that node is uncordoned. If the ' +
       'node does not come back, move the member, as the manual shows under "Where members run"';
     return { says, actions: [action('get', { kind: 'nodes' }), ...actions] };
   }

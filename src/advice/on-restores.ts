@@ -10,7 +10,10 @@ import type { ObservedCluster, Subject } from './subject.ts';
 /** Milliseconds for which a restore is shown after it has ended. */
 const SHOWN_FOR_MS = 24 * 3_600_000;
 
-/** The restores of a cluster that are running or have ended recently. The last one matters most: it runs, comes next, or ended last. */
+/**
+ * The restores of a cluster that are running or have ended recently. The last one matters most: it runs, comes next, or
+ * ended last.
+ */
 export function recentRestores({ cluster, restores, now }: ObservedCluster): Stored<OpenBaoRestore>[] {
   // One that ended before the cluster was created belongs to an earlier cluster with its name.
   const since = Math.max(now.getTime() - SHOWN_FOR_MS, Date.parse(cluster.metadata.creationTimestamp));
@@ -35,7 +38,10 @@ function timeOf(restore: Stored<OpenBaoRestore>): number {
   return hasEnded(restore) ? time : -time;
 }
 
-/** Advice on a restore that waits for the user, or whose result is unknown. A failed one has changed nothing, and needs none. */
+/**
+ * Advice on a restore that waits for the user, or whose result is unknown. A failed one has changed nothing, and needs
+ * none.
+ */
 export function adviceOnRestores(subject: Subject): Advice[] {
   const restore = recentRestores(subject).findLast(({ status }) => status?.phase !== 'Failed');
   const { phase, message = '', waitingForUser } = restore?.status ?? {};
@@ -55,7 +61,8 @@ export function hintOnRestore({ status, restores, names }: Subject): Advice[] {
   const restore = latest && restoreAfter(latest.key, restores, names);
   if (restore?.status?.phase !== 'Completed') return [];
   const says =
-    'The latest backup to restore still has the data from before this restore. If the restored data is right, back it up:';
+    'The latest backup to restore still has the data from before this restore. ' +
+    'If the restored data is right, back it up:';
   return [{ says, actions: [action('backUp', { cluster: names.cluster })] }];
 }
 

@@ -4,7 +4,7 @@ import type { Condition } from '../api/condition.ts';
 import { isInherited } from '../health/history.ts';
 import { missingSealKey } from '../seal-keys/keys.ts';
 import { isFinal } from '../seal-keys/rotation.ts';
-import { action, type Action } from './actions.ts';
+import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { conditionOf, type ObservedCluster, type Subject } from './subject.ts';
 
@@ -23,8 +23,7 @@ export function adviceOnSealKey(subject: Subject): Advice[] {
   const { sealKeys, members, unseen } = subject;
   const { cluster } = subject.names;
   const { exists = false, missingKeys = [] } = unusableSealSecret(subject) ?? {};
-  const hasWrongKey =
-    typeof sealKeys === 'object' ? sealKeys.state === 'present' : exists && missingKeys.length === 0;
+  const hasWrongKey = typeof sealKeys === 'object' ? sealKeys.state === 'present' : exists && missingKeys.length === 0;
   const fromFile = loadKeyFile(subject);
   if (hasInheritedBackup(subject) && hasWrongKey && stalledBySealKey(subject) === undefined)
     return [{ says, actions: [fromFile, action('backUp', { cluster })] }];
@@ -41,7 +40,8 @@ function adviceOnLostKey(subject: Subject): Advice[] {
   if (stalledBySealKey(subject) === undefined || (status.backup?.count ?? 0) === 0) return [];
   const first = spec.initFrom === undefined ? 'add initFrom: {} to the spec in the manifest, then ' : '';
   const says =
-    'Only if that seal key is lost for good, start from a backup that another file opens, without what was written since: ' +
+    'Only if that seal key is lost for good, start from a backup that another file opens, ' +
+    'without what was written since: ' +
     `${first}create the cluster again. This keeps all disks:`;
   return [{ says, actions: [action('createClusterAgain', { cluster: names.cluster, keepsDisks: true })] }];
 }
@@ -69,9 +69,7 @@ export function stalledBySealKey(observed: ObservedCluster): Condition | undefin
 
 /** Whether the operator's status asks for a seal key, for the data or for the backup of `spec.initFrom`. */
 export function reportsMissingKey(cluster: ObservedCluster['cluster']): boolean {
-  return (
-    awaitsSealKey(conditionOf({ cluster }, 'Initialized')) || unusableSealSecret({ cluster }) !== undefined
-  );
+  return awaitsSealKey(conditionOf({ cluster }, 'Initialized')) || unusableSealSecret({ cluster }) !== undefined;
 }
 
 /** Whether the condition `Initialized` waits for a seal key. */
@@ -95,7 +93,9 @@ export function hintOnEarlierSealKeys(subject: Subject): Advice[] {
   const lacking = lackingSealKeys(subject);
   const isAdvised = (subject.status.backup?.predecessor ?? sealKeyProblem(subject)) !== undefined;
   if (lacking === undefined || isAdvised) return [];
-  const says = `Older backups need the seal key ${lacking}, which this cluster does not have. To restore them, load its file:`;
+  const says =
+    `Older backups need the seal key ${lacking}, which this cluster does not have. ` +
+    'To restore them, load its file:';
   return [{ says, actions: [loadKeyFile(subject)] }];
 }
 

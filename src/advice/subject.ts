@@ -1,16 +1,19 @@
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterStatus } from '../api/cluster/status.ts';
-import { findCondition, type Condition } from '../api/condition.ts';
+import { type Condition, findCondition } from '../api/condition.ts';
 import type { ConditionType } from '../api/reasons.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
-import { observeMembers, type Member } from '../model/members.ts';
-import { memberSets, namesOf, type ClusterNames } from '../model/names.ts';
-import { shownSpecOf, type ShownSpec } from '../model/shown-spec.ts';
+import { type Member, observeMembers } from '../model/members.ts';
+import { type ClusterNames, memberSets, namesOf } from '../model/names.ts';
+import { type ShownSpec, shownSpecOf } from '../model/shown-spec.ts';
 import type { SealKeys } from '../seal-keys/keys.ts';
 
-/** Milliseconds for members to start and unseal, and for the operator to process a change. Younger problems are not reported. */
+/**
+ * Milliseconds for members to start and unseal, and for the operator to process a change. Younger problems are not
+ * reported.
+ */
 export const GRACE_PERIOD_MS = 60_000;
 
 /** A cluster and its related objects, as far as the user may read them. */

@@ -2,7 +2,10 @@
 import type * as z from 'zod';
 import { duration, withRules } from './schema.ts';
 
-/** Ages that may mean months: alone and below an hour, alone and a whole number of up to ten years, or before a larger unit. Valid in RE2. */
+/**
+ * Ages that may mean months: alone and below an hour, alone and a whole number of up to ten years, or before a larger
+ * unit. Valid in RE2.
+ */
 const MONTHS =
   /^0*([1-9]|[1-5][0-9]|60|72|84|96|108|120|[1-5]?[0-9]?\.[0-9]*[1-9][0-9]*|([1-9]|[1-5][0-9])\.0*)m$|m[0-9. ]+[hdw]/;
 
@@ -50,12 +53,16 @@ export function ageWarnings(ages: Ages = {}): [name: keyof Ages, warning: string
   });
 }
 
-/** The field for an age. Only the API server refuses months: a stored resource with them stays readable, so that its backups continue. */
+/**
+ * The field for an age. Only the API server refuses months: a stored resource with them stays readable, so that its
+ * backups continue.
+ */
 export function ageSchema(description: string, asMinutes = AMBIGUOUS): z.ZodString {
   const number = "int(self.split('m')[0])";
   return withRules(duration(description), {
     rule: `${asMinutes.length === 0 ? '' : `self in ${JSON.stringify(asMinutes)} || `}!self.matches(r"${MONTHS.source}")`,
-    messageExpression: `'${NOT_MONTHS}: ${spellings('%d', '%d')}'.format([${number}, ${number} * 30, ${number}, ${number}])`,
+    messageExpression:
+      `'${NOT_MONTHS}: ${spellings('%d', '%d')}'.format([${number}, ${number} * 30, ` + `${number}, ${number}])`,
     message: `${NOT_MONTHS}: write months in days, and minutes after the hours, which may be 0h`,
   });
 }

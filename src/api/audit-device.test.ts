@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { describeAuditDevice, summarizeAuditDevice, type AuditSettings } from './audit-device.ts';
+import { type AuditSettings, describeAuditDevice, summarizeAuditDevice } from './audit-device.ts';
 
 const summary = (type: string, options: AuditSettings['options'], more: Partial<AuditSettings> = {}) =>
   summarizeAuditDevice({ path: 'main/', type, description: '', local: false, options, ...more });

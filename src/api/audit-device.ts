@@ -1,4 +1,7 @@
-/** What reports and statuses say about an audit device. Its options may hold credentials, so they have only a digest of those. */
+/**
+ * What reports and statuses say about an audit device. Its options may hold credentials, so they have only a digest of
+ * those.
+ */
 import * as z from 'zod';
 import { digestOf } from '../base/digest.ts';
 
@@ -33,7 +36,9 @@ export interface AuditSettings {
 /** The {@link AuditSettings.table} of a device that a configuration has added. */
 const OF_CONFIGURATION = 'audit-config';
 
-/** What may be shown of an audit device. The result is the same for a configuration and for the data that it has led to. */
+/**
+ * What may be shown of an audit device. The result is the same for a configuration and for the data that it has led to.
+ */
 export function summarizeAuditDevice(settings: AuditSettings): AuditDevice {
   const { path, type, description, local, table = OF_CONFIGURATION } = settings;
   const options = settings.options ?? {};

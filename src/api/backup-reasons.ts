@@ -4,11 +4,13 @@ import type { ConditionText } from './condition-text.ts';
 export const BACKUP_CONDITIONS = {
   BackupHealthy: {
     description:
-      'Whether backups are being made, the latest one is in the bucket, and the cluster has its seal keys. Use it for alerts.',
+      'Whether backups are being made, the latest one is in the bucket, and the cluster has its seal keys. ' +
+      'Use it for alerts.',
     reasons: {
       Proven: 'The last run made a verified backup.',
       SealKeyMissing:
-        'The Secret with the seal key is gone, or the latest backup needs a key that the cluster does not have. Restart no member: ' +
+        'The Secret with the seal key is gone, or the latest backup needs a key that the cluster does not have. ' +
+        'Restart no member: ' +
         '[copy the key from a running one](../run/seal-key.md#the-secret-with-the-seal-key-is-gone).',
       BackupMissing: 'The latest backup is not in the bucket. Back up now, and find out who deleted it.',
       BackupDamaged: 'The latest backup is in the bucket, but cannot be restored. Back up now.',
@@ -20,7 +22,8 @@ export const BACKUP_CONDITIONS = {
       ScheduleNotValid:
         '`schedule` or `timeZone` is not valid, so the last valid schedule runs, if there was one. Correct it.',
       NoBackupYet:
-        'This cluster has made no backup that it could restore. Those of an earlier cluster with its name count only if they hold ' +
+        'This cluster has made no backup that it could restore. ' +
+        'Those of an earlier cluster with its name count only if they hold ' +
         'the same data. Back up on demand.',
       NotWanted: '`spec.backup` was removed.',
     },
@@ -30,57 +33,63 @@ export const BACKUP_CONDITIONS = {
     reasons: {
       Ready: 'Login and bucket work.',
       NotApplied:
-        'The CronJob has a variable of others that sends backups elsewhere. Or the cluster is paused or stalled, and its CronJob is missing or differs from `spec.backup`.',
+        'The CronJob has a variable of others that sends backups elsewhere. ' +
+        'Or the cluster is paused or stalled, and its CronJob is missing or differs from `spec.backup`.',
       SecretNotUsable: 'A Secret, or a key in it, is missing. Create it in the namespace of the cluster.',
       IssuerMismatch:
-        'The auth method trusts another issuer than this Kubernetes cluster. [Give backups their own](../back-up/backups.md#the-token-issuer).',
+        'The auth method trusts another issuer than this Kubernetes cluster. ' +
+        '[Give backups their own](../back-up/backups.md#the-token-issuer).',
       RoleMissing: 'OpenBao has no such role. [Create it](../back-up/backups.md#the-login-of-backups).',
-      AudienceMismatch:
-        'The role expects another audience. [Use the same](../back-up/backups.md#the-audience).',
+      AudienceMismatch: 'The role expects another audience. [Use the same](../back-up/backups.md#the-audience).',
       SubjectMismatch:
-        'The role is bound to another ServiceAccount, as after a restore from a cluster with another name. Bind it to the one in ' +
+        'The role is bound to another ServiceAccount, as after a restore from a cluster with another name. ' +
+        'Bind it to the one in ' +
         'the message.',
       LoginRefused: 'OpenBao refuses the login. `kubectl openbao status` prints the repair.',
       PolicyMissing: 'The login may not read snapshots. `kubectl openbao status` prints the repair.',
-      Unreachable:
-        'The pods of backups do not reach a leader: check addresses, network policies and the seal.',
+      Unreachable: 'The pods of backups do not reach a leader: check addresses, network policies and the seal.',
       NetworkClosed:
-        'Profile `Hardened` blocks egress of backups. Set [`network.allow.storage`](../run/production.md#network-policies).',
+        'Profile `Hardened` blocks egress of backups. ' +
+        'Set [`network.allow.storage`](../run/production.md#network-policies).',
       TargetNotUsable:
-        'The bucket does not exist, does not respond, or refuses access: see its [failure code](failure-codes.md#object-store).',
-      PodStuck:
-        'A pod cannot start: image, node or quota. Run `kubectl describe pod` for the pod in the message.',
+        'The bucket does not exist, does not respond, or refuses access: ' +
+        'see its [failure code](failure-codes.md#object-store).',
+      PodStuck: 'A pod cannot start: image, node or quota. Run `kubectl describe pod` for the pod in the message.',
       ScheduleNotValid: '`schedule` or `timeZone` is not valid. Correct it.',
       Refused:
-        'Kubernetes rejects the CronJob, a Job or the ServiceAccount. Correct the field, quota or policy in the message.',
+        'Kubernetes rejects the CronJob, a Job or the ServiceAccount. ' +
+        'Correct the field, quota or policy in the message.',
       NotAsked: 'Not checked yet. If it stays for more than a minute, see `OperatorAccess`.',
       NotWanted: '`spec.backup` was removed.',
     },
   },
   BackupRestorable: {
     description:
-      'Whether a [rehearsal](../back-up/rehearsals.md) has restored a recent backup. Only with `spec.backup.rehearsal`.',
+      'Whether a [rehearsal](../back-up/rehearsals.md) has restored a recent backup. ' +
+      'Only with `spec.backup.rehearsal`.',
     reasons: {
       Opened: 'A sandbox has unsealed a backup with the current seal key.',
       NotOpened:
-        'The backup is complete and a server accepts it, but nothing could unseal it: the message describes what is missing, such as ' +
+        'The backup is complete and a server accepts it, but nothing could unseal it: ' +
+        'the message describes what is missing, such as ' +
         '[unseal keys](../back-up/rehearsals.md#seals) that only people have.',
-      NotRehearsed:
-        'No rehearsal has opened a backup yet, or the seal keys have changed since. Rehearse on demand.',
+      NotRehearsed: 'No rehearsal has opened a backup yet, or the seal keys have changed since. Rehearse on demand.',
       BackupDamaged:
         'The latest backup cannot be used. Back up now, and see the [runbook](../runbooks/backup-not-restorable.md).',
       BackupMissing: 'See `BackupHealthy`.',
       OlderBackupDamaged:
-        'The latest backup passed, but an [older one](../back-up/rehearsals.md#verify-old-backups) is damaged or unreadable.',
+        'The latest backup passed, ' +
+        'but an [older one](../back-up/rehearsals.md#verify-old-backups) is damaged or unreadable.',
       RehearsalFailed:
         'The last rehearsal failed. The message has its [failure code](failure-codes.md#failure-codes) and the fix.',
-      SealKeyMissing:
-        'The latest backup needs a seal key that the cluster does not have. See `BackupHealthy`.',
+      SealKeyMissing: 'The latest backup needs a seal key that the cluster does not have. See `BackupHealthy`.',
       AuditDeviceMisfit:
-        'No member could lead with the [audit devices](../outage/restore.md#audit-devices) of the latest backup and the present spec. ' +
+        'No member could lead with the [audit devices](../outage/restore.md#audit-devices) of the latest ' +
+        'backup and the present spec. ' +
         'Back up now, or change the spec as the message says.',
       PodStuck:
-        'The pod of a rehearsal cannot start: quota, disk space or image. See the message, or set `rehearsal.resources`.',
+        'The pod of a rehearsal cannot start: quota, disk space or image. ' +
+        'See the message, or set `rehearsal.resources`.',
       TooOld: 'The last rehearsal is older than `rehearsal.schedule` or `afterBackups` allow.',
       ScheduleNotValid: '`rehearsal.schedule` or `timeZone` is not valid. Correct it.',
       Refused: 'Kubernetes rejects the CronJob or a Job of rehearsals. Correct what the message names.',
@@ -89,22 +98,21 @@ export const BACKUP_CONDITIONS = {
   },
   BackupCopied: {
     description:
-      'Whether all [copies](../back-up/protect-backups.md) are up to date. Only with `spec.backup.copies`. Nothing waits for it; see the ' +
+      'Whether all [copies](../back-up/protect-backups.md) are up to date. Only with `spec.backup.copies`. ' +
+      'Nothing waits for it; see the ' +
       '[runbook](../runbooks/copy-failing.md).',
     reasons: {
       Copied: 'Each has the latest backup, or is receiving it.',
       Copying: 'The first run of a copy has not ended yet.',
       NothingToCopy: 'No backup is known in the first store.',
       CopyFailed:
-        'The last run failed, and is repeated. The message has its [failure code](failure-codes.md#failure-codes) and the fix.',
-      BackupSkipped:
-        'A backup is damaged, or the copy has another object with its key. All others were copied.',
+        'The last run failed, and is repeated. ' +
+        'The message has its [failure code](failure-codes.md#failure-codes) and the fix.',
+      BackupSkipped: 'A backup is damaged, or the copy has another object with its key. All others were copied.',
       CopyBehind: 'A backup has been waiting for longer than `timeout` allows a run.',
       CopyRetentionHeld: 'The copy keeps more than its `retention` allows. See `RetentionHeld`.',
-      CopyBlocked:
-        'A Secret is not usable, or the network policy allows no store. Correct the field in the message.',
-      SameLocation:
-        'A copy has the location of `target` or of another copy, and does not run. Name another bucket.',
+      CopyBlocked: 'A Secret is not usable, or the network policy allows no store. Correct the field in the message.',
+      SameLocation: 'A copy has the location of `target` or of another copy, and does not run. Name another bucket.',
       ExecutorTooOld: '`executorImage` has no command `copy`. Remove the field, or name a newer image.',
       PodStuck: 'The pod of a copy cannot start: image, node or quota.',
       Refused: 'Kubernetes rejects the Job of a copy. Correct what the message names.',
@@ -113,27 +121,30 @@ export const BACKUP_CONDITIONS = {
   },
   RetentionHeld: {
     description:
-      'Whether old backups are kept although `retention` would delete them, usually since the latest one has other data. ' +
+      'Whether old backups are kept although `retention` would delete them, ' +
+      'usually since the latest one has other data. ' +
       '[Check it, then accept it](../runbooks/retention-held.md).',
     reasons: {
-      OtherCluster:
-        'The latest backup is from another OpenBao cluster, or other servers, than one before it.',
+      OtherCluster: 'The latest backup is from another OpenBao cluster, or other servers, than one before it.',
       LogWentBack: 'The data of the latest backup is older than that of the one before it.',
       EntriesLost:
-        'The latest backup has lost a secrets engine, most of one, or most of all entries. With `retention.keepLostFor`, a loss within single engines holds nothing.',
-      SnapshotsMissing:
-        'Backups that retention keeps have lost their snapshots. Their manifests stay as evidence.',
+        'The latest backup has lost a secrets engine, most of one, or most of all entries. ' +
+        'With `retention.keepLostFor`, a loss within single engines holds nothing.',
+      SnapshotsMissing: 'Backups that retention keeps have lost their snapshots. Their manifests stay as evidence.',
       ExecutorTooOld:
-        'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. Remove or update `executorImage`.',
+        'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. ' +
+        'Remove or update `executorImage`.',
       AgeNotValid:
-        '`maxAge`, `minAge` or `keepLostFor` is an age such as `6m`, which is six minutes and was probably meant as months. Write `180d` or `0h6m`. See [ages](../back-up/retention.md#ages).',
+        '`maxAge`, `minAge` or `keepLostFor` is an age such as `6m`, which is six minutes and was probably meant ' +
+        'as months. Write `180d` or `0h6m`. See [ages](../back-up/retention.md#ages).',
       NotHeld: 'No backup waits to be accepted. Old ones are deleted only if `retention` is set.',
       NotWanted: '`spec.backup` was removed.',
     },
   },
   BackupsIntact: {
     description:
-      'Whether no backup has vanished or changed in the last 24 hours, except by retention or `prune`. Only set once one has.',
+      'Whether no backup has vanished or changed in the last 24 hours, except by retention or `prune`. ' +
+      'Only set once one has.',
     reasons: {
       Vanished: 'Backups are gone or unreadable: see the [runbook](../runbooks/backup-vanished.md).',
       Overwritten: 'Backups were overwritten: see the [runbook](../runbooks/backup-vanished.md).',
@@ -143,10 +154,12 @@ export const BACKUP_CONDITIONS = {
   },
   PredecessorBackups: {
     description:
-      'Whether the bucket has backups of an earlier cluster with this name and other data. Only set once such backups were found.',
+      'Whether the bucket has backups of an earlier cluster with this name and other data. ' +
+      'Only set once such backups were found.',
     reasons: {
       Undecided:
-        'It has, so this cluster may have been recreated empty. Restore the backup in the message, or accept the present data.',
+        'It has, so this cluster may have been recreated empty. ' +
+        'Restore the backup in the message, or accept the present data.',
       Settled: 'A backup was restored, the present data was accepted, or those backups are gone.',
       NotWanted: '`spec.backup` was removed.',
     },
@@ -156,16 +169,17 @@ export const BACKUP_CONDITIONS = {
       'Whether OpenBao would let backups log in. Part of `BackupReady`, which has the same reasons when it would not.',
     reasons: {
       RoleFits:
-        'Issuer, role and policy fit, as far as the operator [can read them](../back-up/backups.md#the-login-of-backups).',
+        'Issuer, role and policy fit, ' +
+        'as far as the operator [can read them](../back-up/backups.md#the-login-of-backups).',
       LoggedIn:
-        'A Job has logged in: with `spec.external` or `authPath`, with an AppRole, with a token after a restore, or after a refused run.',
+        'A Job has logged in: with `spec.external` or `authPath`, with an AppRole, with a token after a restore, ' +
+        'or after a refused run.',
       NotAsked: 'A restore replaces all tokens and roles. A Job tries the login once it has ended.',
       IssuerMismatch: 'See `BackupReady`.',
       RoleMissing: 'See `BackupReady`.',
       AudienceMismatch: 'See `BackupReady`.',
       SubjectMismatch: 'See `BackupReady`.',
-      LoginRefused:
-        'See `BackupReady`. It is tried again every 30 seconds, and every five minutes after an hour.',
+      LoginRefused: 'See `BackupReady`. It is tried again every 30 seconds, and every five minutes after an hour.',
       PolicyMissing: 'See `BackupReady`.',
       Unreachable: 'See `BackupReady`.',
     },

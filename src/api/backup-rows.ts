@@ -20,7 +20,10 @@ export const backupRowSchema = z.object({
 /** A row of `list`. */
 export type BackupRow = Readonly<z.output<typeof backupRowSchema>>;
 
-/** The table that `list` prints, in the executor and the plugin. On a terminal it lacks index and name: the ID is enough to act. */
+/**
+ * The table that `list` prints, in the executor and the plugin. On a terminal it lacks index and name: the ID is enough
+ * to act.
+ */
 export function backupListing(rows: readonly BackupRow[], isTerminal = false): Words {
   const cells = rows.map(({ id, key, finished, kind, bytes, raftIndex, marks }) => [
     id,
@@ -31,12 +34,6 @@ export function backupListing(rows: readonly BackupRow[], isTerminal = false): W
       ? [marks.join(', ')]
       : [String(raftIndex ?? '-'), [key, ...marks.map((mark) => `(${mark})`)].join('  ')]),
   ]);
-  const header = [
-    'ID',
-    'FINISHED (UTC)',
-    'KIND',
-    'SIZE'.padStart(9),
-    ...(isTerminal ? ['NOTES'] : ['INDEX', 'KEY']),
-  ];
+  const header = ['ID', 'FINISHED (UTC)', 'KIND', 'SIZE'.padStart(9), ...(isTerminal ? ['NOTES'] : ['INDEX', 'KEY'])];
   return listing([header, ...cells.map((row) => row.map(printable))], isTerminal);
 }

@@ -6,19 +6,18 @@ type BackupState =
   Reason | 'Healthy' | 'Pending' | 'PredecessorBackups' | 'RetentionHeld' | 'NotRestorable' | 'CopyFailing';
 
 /**
- * The conditions with which backups need attention, the most urgent first. `kubectl get`, Argo CD and the dashboard all go by them. Without
- * a `state` of its own, a condition is shown by its reason.
+ * The conditions with which backups need attention, the most urgent first. `kubectl get`, Argo CD and the dashboard all
+ * go by them. Without a `state` of its own, a condition is shown by its reason.
  */
-export const BACKUP_ALARMS: readonly (Pick<Finding, 'type' | 'status'> & { readonly state?: BackupState })[] =
-  [
-    { type: 'PredecessorBackups', status: 'True', state: 'PredecessorBackups' },
-    { type: 'BackupHealthy', status: 'False' },
-    { type: 'BackupReady', status: 'False' },
-    { type: 'RetentionHeld', status: 'True', state: 'RetentionHeld' },
-    { type: 'BackupsIntact', status: 'False' },
-    { type: 'BackupRestorable', status: 'False', state: 'NotRestorable' },
-    { type: 'BackupCopied', status: 'False', state: 'CopyFailing' },
-  ];
+export const BACKUP_ALARMS: readonly (Pick<Finding, 'type' | 'status'> & { readonly state?: BackupState })[] = [
+  { type: 'PredecessorBackups', status: 'True', state: 'PredecessorBackups' },
+  { type: 'BackupHealthy', status: 'False' },
+  { type: 'BackupReady', status: 'False' },
+  { type: 'RetentionHeld', status: 'True', state: 'RetentionHeld' },
+  { type: 'BackupsIntact', status: 'False' },
+  { type: 'BackupRestorable', status: 'False', state: 'NotRestorable' },
+  { type: 'BackupCopied', status: 'False', state: 'CopyFailing' },
+];
 
 /**
  * `status.backup.summary`: all conditions of backups in one word.

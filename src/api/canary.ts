@@ -1,6 +1,7 @@
 /**
- * The canary is a timestamp that the operator writes into each managed OpenBao, and that a rehearsal reads back from a backup. It is stored
- * in an unused field of the operator's own login configuration, because the operator may not write any secret.
+ * The canary is a timestamp that the operator writes into each managed OpenBao, and that a rehearsal reads back from a
+ * backup. It is stored in an unused field of the operator's own login configuration, because the operator may not write
+ * any secret.
  */
 export const CANARY_PATH = 'auth/openbao-operator/config';
 

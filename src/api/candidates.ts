@@ -1,4 +1,7 @@
-/** The backups between which a person has to choose. The executor finds them, and every program shows them in the same way. */
+/**
+ * The backups between which a person has to choose. The executor finds them, and every program shows them in the same
+ * way.
+ */
 import * as z from 'zod';
 import { ageOf } from '../base/age.ts';
 import { firstNames } from '../base/first-names.ts';

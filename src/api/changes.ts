@@ -7,7 +7,10 @@ import { locationSchema, missSchema } from './recovered.ts';
 const namesSchema = z.array(z.string()).readonly();
 const timeSchema = z.iso.datetime();
 
-/** How a secret or an item stops being readable. `removed` is with all its versions, and `unmounted` with its engine or auth method. */
+/**
+ * How a secret or an item stops being readable. `removed` is with all its versions, and `unmounted` with its engine or
+ * auth method.
+ */
 const ENDINGS = ['deleted', 'destroyed', 'removed', 'unmounted'] as const;
 
 const sourceSchema = z.object({
@@ -36,7 +39,10 @@ const changeSchema = z.object({
   /** In KV version 2. The versions up to `lastVersion` have the same values, or all lack them. */
   version: z.int().optional(),
   lastVersion: z.int().optional(),
-  /** The names of the fields that differ from the last values that a backup has. Missing if no backup has the new values. */
+  /**
+   * The names of the fields that differ from the last values that a backup has. Missing if no backup has the new
+   * values.
+   */
   fields: z.object({ added: namesSchema, removed: namesSchema, changed: namesSchema }).optional(),
   /** The newest backup with the new values, and one that no restore has discarded if there is any. */
   recoverFrom: sourceSchema.optional(),
@@ -59,9 +65,7 @@ const changesSchema = z.object({
   /** The oldest first. */
   changes: z.array(changeSchema).readonly(),
   /** The backups that were read, the oldest first, and when they were finished. */
-  backups: z
-    .array(z.object({ backup: z.string(), time: timeSchema, isDiscarded: z.boolean().optional() }))
-    .readonly(),
+  backups: z.array(z.object({ backup: z.string(), time: timeSchema, isDiscarded: z.boolean().optional() })).readonly(),
   /** The backups that do not show whether they have the path, the oldest first. */
   unread: z.array(unreadSchema).readonly(),
   /** Key of the newest backup in the same period that is of another cluster. None of those was read. */
@@ -74,7 +78,10 @@ const followedSchema = z.object({
   refusal: missSchema.shape.failure.optional(),
   /** Set if a backup has a folder at the path. */
   isFolder: z.boolean(),
-  /** What a token must be allowed to read: the path in each KV engine that has served it, and its API path in other mounts. */
+  /**
+   * What a token must be allowed to read: the path in each KV engine that has served it, and its API path in other
+   * mounts.
+   */
   locations: z.array(locationSchema).readonly(),
   readPaths: namesSchema,
 });
@@ -99,7 +106,9 @@ export interface PathChanges extends Readonly<Omit<z.output<typeof changesSchema
 export interface Followed extends Readonly<Omit<z.output<typeof followedSchema>, 'result'>> {
   readonly result: PathChanges;
 }
-/** The backup that is being read. For the plugin, the executor writes each to its standard error as one line of JSON. */
+/**
+ * The backup that is being read. For the plugin, the executor writes each to its standard error as one line of JSON.
+ */
 export type ChangesProgress = Readonly<z.output<typeof progressSchema>>;
 
 /** The field `followed` of a report; undefined if it has another form. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { clusterStatusSchema } from './cluster/status.ts';
-import { blockingStall, findCondition, type Condition, type Finding } from './condition.ts';
+import { blockingStall, type Condition, findCondition, type Finding } from './condition.ts';
 import type { Reason } from './reasons.ts';
 
 const SINCE = { message: '', lastTransitionTime: '2026-07-01T12:00:00Z' };

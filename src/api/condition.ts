@@ -63,9 +63,7 @@ export function findCondition<Each extends Finding, Type extends ConditionType>(
 }
 
 /** The condition `Stalled` if members wait for a person. A schedule that is not valid stops nothing. */
-export function blockingStall(
-  conditions: readonly Condition[] | undefined,
-): Condition<'Stalled'> | undefined {
+export function blockingStall(conditions: readonly Condition[] | undefined): Condition<'Stalled'> | undefined {
   const stalled = findCondition(conditions, 'Stalled');
   return stalled?.status === 'True' && stalled.reason !== 'ScheduleNotValid' ? stalled : undefined;
 }

@@ -8,7 +8,10 @@ type Described = {
 /** Objects with fewer fields are not worth a reference. */
 const MIN_FIELDS = 3;
 
-/** A schema in which an object with the same fields as an earlier one refers to it, and keeps only the descriptions that differ. */
+/**
+ * A schema in which an object with the same fields as an earlier one refers to it, and keeps only the descriptions that
+ * differ.
+ */
 export function withoutRepeats(root: Described, rootPath: string): Described {
   const firsts = new Map<string, { readonly path: string; readonly schema: Described }>();
   const visit = (schema: Described, path: string): Described => {
@@ -36,8 +39,6 @@ function withoutSame(schema: Described, first: Described | undefined): Described
 function mapFields(schema: Described, change: (field: Described, name: string) => Described): Described {
   if (schema.items !== undefined) return { ...schema, items: mapFields(schema.items, change) };
   if (schema.properties === undefined) return schema;
-  const fields = Object.entries(schema.properties).map(
-    ([name, field]) => [name, change(field, name)] as const,
-  );
+  const fields = Object.entries(schema.properties).map(([name, field]) => [name, change(field, name)] as const);
   return { ...schema, properties: Object.fromEntries(fields) };
 }

@@ -82,8 +82,9 @@ function structural(schema: z.ZodType): Json {
 }
 
 /**
- * Removes what a structural schema must not have: `additionalProperties` next to declared or preserved fields, formats and keywords unknown to the API
- * server, and defaults inside list items, which GitOps tools would report as permanent drift.
+ * Removes what a structural schema must not have: `additionalProperties` next to declared or preserved fields, formats
+ * and keywords unknown to the API server, and defaults inside list items, which GitOps tools would report as permanent
+ * drift.
  */
 function fit(schema: Json, inList: boolean): Json {
   const { type, description, additionalProperties, default: standard, ...others } = schema;

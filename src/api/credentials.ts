@@ -21,7 +21,10 @@ export const CREDENTIAL_KEYS = {
 /** A key of that Secret. */
 export type CredentialKey = keyof typeof CREDENTIAL_KEYS;
 
-/** The contents of that Secret. Keys that no store knows are let through, so that messages can name what was found instead. */
+/**
+ * The contents of that Secret. Keys that no store knows are let through, so that messages can name what was found
+ * instead.
+ */
 export type StoreCredentials = Readonly<Partial<Record<CredentialKey, string>>>;
 
 /** The keys that one provider reads. */

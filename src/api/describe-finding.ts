@@ -1,4 +1,4 @@
-import { paragraph, toned, words, type Words } from '../base/words.ts';
+import { paragraph, toned, type Words, words } from '../base/words.ts';
 
 /** What a line of `check` and `doctor` begins with, all of one width. */
 export const VERDICTS = {

@@ -16,9 +16,7 @@ export function describeProtection(protection: Protection | undefined): string[]
 
 function limitsOf({ kind, removable, blobsOnly }: Protection): string[] {
   if (kind === 'lock' && removable === undefined)
-    return [
-      '  The store does not report whether that policy is locked. Until it is, an administrator can lift it.',
-    ];
+    return ['  The store does not report whether that policy is locked. Until it is, an administrator can lift it.'];
   if (blobsOnly !== true) return [];
   return [
     '  That does not cover the container, which the account key and Storage Blob Data Contributor may delete: turn on',

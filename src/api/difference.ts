@@ -5,7 +5,9 @@ export const PARTS = ['namespaces', 'secrets engines', 'auth methods', 'policies
 /** One of {@link PARTS}. */
 export type DifferencePart = (typeof PARTS)[number];
 
-/** Categories of later executors. They have a field of their own, since older plugins refuse an unknown one in `parts`. */
+/**
+ * Categories of later executors. They have a field of their own, since older plugins refuse an unknown one in `parts`.
+ */
 export const MORE_PARTS = ['password policies', 'metadata of secrets', 'versions of secrets'] as const;
 
 /** The category of the secrets engines of which only this is known: whether their lasting entries differ. */
@@ -22,12 +24,15 @@ const comparedSchema = z.object({
   clusters: z.object({ from: z.string(), to: z.string() }).optional(),
   parts: z.record(z.enum(PARTS), differenceSchema),
   moreParts: z.partialRecord(z.enum(MORE_PARTS), differenceSchema).optional().catch(undefined),
-  /** By the plural of a kind of item, and under {@link OTHER_ENGINES}, if any differ. Absent from reports of older executors. */
+  /**
+   * By the plural of a kind of item, and under {@link OTHER_ENGINES}, if any differ. Absent from reports of older
+   * executors.
+   */
   items: z.record(z.string(), differenceSchema).optional(),
-  /** The UUID of each secrets engine by its path, in the backups that have it. Absent from reports of older executors. */
-  engineIds: z
-    .record(z.string(), z.object({ from: z.string().optional(), to: z.string().optional() }))
-    .optional(),
+  /**
+   * The UUID of each secrets engine by its path, in the backups that have it. Absent from reports of older executors.
+   */
+  engineIds: z.record(z.string(), z.object({ from: z.string().optional(), to: z.string().optional() })).optional(),
   /** Namespaces that are `sealed` or `locked` in either backup. Absent from reports of older executors. */
   skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })).optional(),
   /** Secrets and folders that OpenBao lists but does not return. Absent from reports of older executors. */

@@ -1,10 +1,12 @@
 import type { ReasonTexts } from './condition-text.ts';
 import type { Reason } from './reasons.ts';
 
-/** Events that the operator records on a cluster or a restore, beside those that have a reason of `Initialized` or `Upgraded`. */
+/**
+ * Events that the operator records on a cluster or a restore, beside those that have a reason of `Initialized` or
+ * `Upgraded`.
+ */
 export const EVENTS = {
-  AdminSecretRecreated:
-    'The Secret of the administrator was missing before the first login. It has a new password.',
+  AdminSecretRecreated: 'The Secret of the administrator was missing before the first login. It has a new password.',
   BackupSucceeded: 'A run made a verified backup.',
   BackupFailed: 'A run failed, or could not delete old backups.',
   BackupsOverwritten: 'Backups in the bucket got other content.',
@@ -12,8 +14,7 @@ export const EVENTS = {
   CopyFailed: 'A run of a copy failed, or skipped a backup.',
   EmergencyLogin:
     "The [emergency login](../run/clusters.md#locked-out) gives an administrator's token to the user in the message.",
-  EmergencyLoginRefused:
-    'A request for the emergency login got no token. The message has the user and the cause.',
+  EmergencyLoginRefused: 'A request for the emergency login got no token. The message has the user and the cause.',
   PredecessorFound: 'The bucket has backups of an earlier cluster with this name and other data.',
   RehearsalSucceeded: 'A rehearsal of a restore was successful.',
   RehearsalFailed: 'A rehearsal of a restore failed.',

@@ -2,7 +2,10 @@
 import * as z from 'zod';
 import { cliOf, type Product } from './product.ts';
 
-/** The keys that are stored with the data, or that the data needs. `NamespaceKeys` unseal namespaces with their own seal. */
+/**
+ * The keys that are stored with the data, or that the data needs. `NamespaceKeys` unseal namespaces with their own
+ * seal.
+ */
 export const KEY_KINDS = [
   'UnsealKeys',
   'RecoveryKeys',
@@ -18,9 +21,7 @@ const keyChangeSchema = z.object({
   shares: z
     .string()
     .optional()
-    .describe(
-      'Threshold and number of the unseal or recovery keys of the backup, as in 3/5; 0/0 if it has none.',
-    ),
+    .describe('Threshold and number of the unseal or recovery keys of the backup, as in 3/5; 0/0 if it has none.'),
   becomeRecoveryKeys: z
     .boolean()
     .optional()
@@ -31,10 +32,7 @@ const keyChangeSchema = z.object({
 /** The keys that a restore puts back. */
 export const keyChangesSchema = z.object({
   changes: z.array(keyChangeSchema).readonly().describe('The keys that change, or may change.'),
-  isOtherCluster: z
-    .boolean()
-    .optional()
-    .describe('True if the backup is of another cluster than the live data.'),
+  isOtherCluster: z.boolean().optional().describe('True if the backup is of another cluster than the live data.'),
   notCompared: z.string().optional().describe('Why the keys of the live data could not be read.'),
 });
 
@@ -71,7 +69,8 @@ function effectOf({ key, isCertain, shares, becomeRecoveryKeys, sealKeyId }: Key
       return becomeRecoveryKeys === true
         ? `The unseal keys ${ofBackup} become the recovery keys, and the current recovery keys stop working.`
         : stated(
-            `unseal keys ${ofBackup} come back, and the current keys stop working. The servers and all new backups then open only with the keys of the backup`,
+            `unseal keys ${ofBackup} come back, and the current keys stop working. ` +
+              'The servers and all new backups then open only with the keys of the backup',
           );
     case 'RecoveryKeys':
       if (shares === NO_SHARES) return 'The backup has no recovery keys, so the current ones stop working.';
@@ -88,7 +87,10 @@ function effectOf({ key, isCertain, shares, becomeRecoveryKeys, sealKeyId }: Key
 
 function effectOfSealKey(isCertain: boolean, id: string | undefined): string {
   const named = id === undefined ? '' : `, ${JSON.stringify(id)}`;
-  return `The servers and all new backups need the seal key of the backup${named}${isCertain ? '' : ', which may not be theirs'}.`;
+  return (
+    'The servers and all new backups need the seal key of the ' +
+    `backup${named}${isCertain ? '' : ', which may not be theirs'}.`
+  );
 }
 
 function effectOfInnerKeys(changes: readonly KeyChange[]): string {
@@ -98,7 +100,10 @@ function effectOfInnerKeys(changes: readonly KeyChange[]): string {
   return changes[0]?.isCertain === true ? `${effect}.` : `${effect}, if ${was} rotated since.`;
 }
 
-/** The command that makes a new root key under an automatic seal. Under a Shamir seal, OpenBao before 2.5.2 loses its unseal keys with it. */
+/**
+ * The command that makes a new root key under an automatic seal. Under a Shamir seal, OpenBao before 2.5.2 loses its
+ * unseal keys with it.
+ */
 export function rotateRootCommand(product: Product | undefined): string {
   return product === 'vault' ? 'vault operator rekey' : 'bao write -f sys/rotate/root';
 }
@@ -122,19 +127,20 @@ export function stepsForKeys(keys: KeyChanges, product: Product | undefined, sea
   return [...steps, `If a key was rotated after a leak, rotate it again: ${rotations.join(' && ')}`];
 }
 
-function stepFor(
-  { key, isCertain, shares, becomeRecoveryKeys }: KeyChange,
-  rekey: string,
-): string | undefined {
+function stepFor({ key, isCertain, shares, becomeRecoveryKeys }: KeyChange, rekey: string): string | undefined {
   if (key === 'NamespaceKeys') return 'Unseal each namespace that is sealed, with its keys from the backup.';
   if (key === 'SealKey') {
     return isCertain
       ? 'Keep that seal key until the last backup that needs it is gone.'
-      : 'If a server stays sealed, add the stanza seal of the backup with disabled = "true", restart it, and unseal it with -migrate.';
+      : 'If a server stays sealed, add the stanza seal of the backup with disabled = "true", restart it, ' +
+          'and unseal it with -migrate.';
   }
   if (key !== 'UnsealKeys' && key !== 'RecoveryKeys') return undefined;
   const isRecovery = key === 'RecoveryKeys' || becomeRecoveryKeys === true;
   const command = isRecovery ? `${rekey} -target=recovery` : rekey;
   if (shares === NO_SHARES) return `If you need recovery keys, create them again: ${command}`;
-  return `Keep the ${key === 'UnsealKeys' ? 'unseal' : 'recovery'} keys of the backup. If they were retired, use them to make new ones: ${command}`;
+  return (
+    `Keep the ${key === 'UnsealKeys' ? 'unseal' : 'recovery'} keys of the backup. ` +
+    `If they were retired, use them to make new ones: ${command}`
+  );
 }

@@ -36,16 +36,21 @@ export const KINDS: readonly KindDefinition[] = [
       {
         rule: 'self.metadata.name.matches("^[a-z]([-a-z0-9]*[a-z0-9])?$")',
         message:
-          'the name must begin with a letter and contain only lowercase letters, digits and -: Services are named after it',
+          'the name must begin with a letter and contain only lowercase letters, digits and -: ' +
+          'Services are named after it',
       },
       {
         rule: `size(self.metadata.name) <= ${MAX_CLUSTER_NAME}`,
-        message: `the name must have at most ${MAX_CLUSTER_NAME} characters, to leave room for the CronJob <name>-backup`,
+        message:
+          `the name must have at most ${MAX_CLUSTER_NAME} characters, ` + 'to leave room for the CronJob <name>-backup',
       },
       {
-        rule: `size(self.metadata.name) <= ${MAX_REHEARSED_NAME} || !has(self.spec) || !has(self.spec.backup) || !has(self.spec.backup.rehearsal)`,
+        rule:
+          `size(self.metadata.name) <= ${MAX_REHEARSED_NAME} || !has(self.spec) || !has(self.spec.backup) || ` +
+          '!has(self.spec.backup.rehearsal)',
         message:
-          `with spec.backup.rehearsal, the name must have at most ${MAX_REHEARSED_NAME} characters, to leave room for the CronJob ` +
+          `with spec.backup.rehearsal, the name must have at most ${MAX_REHEARSED_NAME} characters, ` +
+          'to leave room for the CronJob ' +
           '<name>-rehearsal: leave rehearsal out, or create the cluster under a shorter name',
       },
       copyJobNameRule,

@@ -6,10 +6,7 @@ import { joinWords, paragraph, type Words } from '../base/words.ts';
 
 const lossSchema = z.object({
   what: z.string().describe('What is lost, with its kind and size.'),
-  engine: z
-    .string()
-    .optional()
-    .describe('Start of the UUID of the secrets engine, if the loss is within one.'),
+  engine: z.string().optional().describe('Start of the UUID of the secrets engine, if the loss is within one.'),
   backup: z.string().optional().describe('ID of the last backup that has the data, if that still exists.'),
   until: z
     .string()
@@ -36,7 +33,10 @@ export function firstLosses<T extends LossList>(list: T, count: number): T {
   return { ...list, losses: losses.slice(0, count), moreLosses: moreLosses + losses.length - count };
 }
 
-/** Whether `keepLostFor` would have spared an alarm. A break of the whole cluster, which it does not cover, would come first. */
+/**
+ * Whether `keepLostFor` would have spared an alarm. A break of the whole cluster, which it does not cover, would come
+ * first.
+ */
 export function mayBeRoutine({ losses: [first] = [] }: LossList): boolean {
   return first?.engine !== undefined && first.until === undefined;
 }

@@ -5,7 +5,10 @@ export interface MetricText {
   readonly labels?: readonly string[];
 }
 
-/** The metrics of each cluster, from the operator and from the metrics file of the executor: the same alerts work with both. */
+/**
+ * The metrics of each cluster, from the operator and from the metrics file of the executor: the same alerts work with
+ * both.
+ */
 export const CLUSTER_METRICS = {
   openbao_cluster_condition: {
     help: '1 for each condition in the status of the cluster, with its current status and reason.',
@@ -63,7 +66,9 @@ export const CLUSTER_METRICS = {
 /** Metrics only for the file, which nothing updates between runs. Prometheus compares them with the current time. */
 export const FILE_METRICS = {
   openbao_backup_accounted_copies: {
-    help: 'Number of backups in the bucket, plus those that prune has deleted. Only in the metrics file, to detect a loss.',
+    help:
+      'Number of backups in the bucket, plus those that prune has deleted. ' +
+      'Only in the metrics file, to detect a loss.',
   },
   openbao_backup_oldest_timestamp_seconds: {
     help: 'Unix time at which the oldest backup in the bucket started. Only in the metrics file, to detect a loss.',

@@ -1,6 +1,6 @@
 /**
- * The variables with the URLs that a run reports to. They are secrets, so they have no flags. Each command has its own: a
- * rehearsal that succeeds must not hide that backups have stopped.
+ * The variables with the URLs that a run reports to. They are secrets, so they have no flags. Each command has its own:
+ * a rehearsal that succeeds must not hide that backups have stopped.
  */
 export const NOTIFY_VARIABLES = {
   backup: { success: 'BACKUP_SUCCESS_URL', failure: 'BACKUP_FAILURE_URL' },

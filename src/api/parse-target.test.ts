@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
-import { KUBERNETES, render, type Audience } from '../base/words.ts';
-import { namingProblem, parseTarget, type Naming } from './parse-target.ts';
-import { settingsFrom, targetFrom, TARGET_SETTINGS } from './target-settings.ts';
+import { type Audience, KUBERNETES, render } from '../base/words.ts';
+import { type Naming, namingProblem, parseTarget } from './parse-target.ts';
+import { settingsFrom, TARGET_SETTINGS, targetFrom } from './target-settings.ts';
 
 describe('parseTarget', () => {
   test('fills in what the user left out', () => {
@@ -34,10 +34,7 @@ describe('parseTarget', () => {
     [{ bucket: 'b', partSize: 1_000_000 }, '--partSize: must be at least 5242880'],
     [{ bucket: 'b', concurrency: 0 }, '--concurrency: must be at least 1'],
     [{ bucket: 'b', endpoint: 'minio:9000' }, '--endpoint: is not a URL'],
-    [
-      { bucket: 'b', endpoint: 'http://minio:99999' },
-      '--endpoint: has the port 99999, and the last one is 65535',
-    ],
+    [{ bucket: 'b', endpoint: 'http://minio:99999' }, '--endpoint: has the port 99999, and the last one is 65535'],
     [{ bucket: 'b/c' }, '--bucket: "b/c" is not the name of a bucket'],
     [{ bucket: 'b', endpoint: 'http://minio:9000/b' }, '--endpoint: contains the bucket b'],
     [{ bucket: 'b', serverSideEncryption: 'AES256', kmsKey: 'k' }, '--kmsKey: AES256 does not use a kmsKey'],
@@ -95,10 +92,7 @@ describe('the name of a bucket', () => {
     [{ provider: 'gcs', bucket: 'gs://backups/prod' }, 'Write bucket: backups and pathPrefix: prod.'],
     [{ bucket: 'arn:aws:s3:::backups' }, 'Write bucket: backups.'],
     [{ bucket: ' backups' }, 'Write bucket: backups.'],
-    [
-      { bucket: 'https://minio:9000/backups' },
-      'Write only the name. The URL of the store belongs in endpoint.',
-    ],
+    [{ bucket: 'https://minio:9000/backups' }, 'Write only the name. The URL of the store belongs in endpoint.'],
     [{ provider: 'gcs', bucket: 'OpenBao' }, /^Google allows lowercase letters/],
     [{ ...azure, bucket: 'open_bao' }, /^Azure allows lowercase letters/],
   ])('is refused in %j', (target, hint) => {
@@ -117,14 +111,8 @@ describe('the name of a bucket', () => {
   test.each<[Partial<Naming>, string]>([
     [{ bucket: 's3://b/prod' }, 'Set <target.bucket> to b and <target.pathPrefix> to prod.'],
     [{ bucket: '/mnt/backups' }, 'For a folder, set <target.provider> to file.'],
-    [
-      { bucket: 'file:///mnt/b' },
-      'For a folder, set <target.provider> to file and <target.bucket> to /mnt/b.',
-    ],
-    [
-      { bucket: './b' },
-      'For a folder, set <target.provider> to file and <target.bucket> to its absolute path.',
-    ],
+    [{ bucket: 'file:///mnt/b' }, 'For a folder, set <target.provider> to file and <target.bucket> to /mnt/b.'],
+    [{ bucket: './b' }, 'For a folder, set <target.provider> to file and <target.bucket> to its absolute path.'],
     [{ bucket: '/backups', endpoint: 'http://minio:9000' }, 'Set <target.bucket> to backups.'],
     [{ bucket: 's3://' }, 'Write only the name.'],
   ])('has a fix for a machine in %j', (target, hint) => {
@@ -151,14 +139,8 @@ describe('an endpoint', () => {
     [{ endpoint: 'http://minio:9000/backups/prod/' }, 'http://minio:9000'],
     [{ endpoint: 'https://backups.s3.eu-central-1.amazonaws.com' }, 'https://s3.eu-central-1.amazonaws.com'],
     [{ endpoint: 'https://backups.fra1.digitaloceanspaces.com' }, 'https://fra1.digitaloceanspaces.com'],
-    [
-      { provider: 'gcs', endpoint: 'https://backups.storage.googleapis.com' },
-      'https://storage.googleapis.com',
-    ],
-    [
-      { ...azure, endpoint: 'https://acct.blob.core.windows.net/backups' },
-      'https://acct.blob.core.windows.net',
-    ],
+    [{ provider: 'gcs', endpoint: 'https://backups.storage.googleapis.com' }, 'https://storage.googleapis.com'],
+    [{ ...azure, endpoint: 'https://acct.blob.core.windows.net/backups' }, 'https://acct.blob.core.windows.net'],
     [{ ...azure, endpoint: 'http://127.0.0.1:10000/acct/backups' }, 'http://127.0.0.1:10000/acct'],
   ])('that names the bucket again is refused: %j', (target, right) => {
     expect(look(target)?.field).toBe('endpoint');

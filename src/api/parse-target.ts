@@ -2,9 +2,9 @@ import type * as z from 'zod';
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { withPlainScheme } from '../base/urls.ts';
-import { byPlace, field, joinWords, words, type Words } from '../base/words.ts';
+import { byPlace, field, joinWords, type Words, words } from '../base/words.ts';
+import { type Target, targetSchema, withoutSecrets } from './target.ts';
 import { conflictIn, type TargetProblem } from './target-rules.ts';
-import { targetSchema, withoutSecrets, type Target } from './target.ts';
 
 /** A field of a target. In Kubernetes a target may be at several paths, so the name begins with `target`. */
 const nameInTarget = (path: string): Words => field(`target.${path}`);
@@ -92,9 +92,7 @@ function addressInName(name: string, path: NamingProblem['field'], target: Namin
   const [bucket = '', ...folders] = plain.split('/').filter((part) => part !== '');
   const pathPrefix = trimSlashes([...folders, target.pathPrefix].join('/').replace(/\/{2,}/g, '/'));
   const asBucket =
-    bucket === ''
-      ? 'Write only the name.'
-      : write({ [path]: bucket, ...(folders.length > 0 && { pathPrefix }) });
+    bucket === '' ? 'Write only the name.' : write({ [path]: bucket, ...(folders.length > 0 && { pathPrefix }) });
   // Only a machine has the provider file.
   return {
     description,

@@ -1,9 +1,10 @@
 import { Failure } from '../base/failure.ts';
 
 /**
- * A pod that replaces or deletes data runs only with a permit for its own UID. Tools that restore a namespace create Jobs and pods again,
- * with new UIDs. This is the name of a scheduling gate, which stops the pods of such a Job whatever their image. It is also that of the
- * annotation with the UID, which stops the copy of a pod whose gate was open.
+ * A pod that replaces or deletes data runs only with a permit for its own UID. Tools that restore a namespace create
+ * Jobs and pods again, with new UIDs. This is the name of a scheduling gate, which stops the pods of such a Job
+ * whatever their image. It is also that of the annotation with the UID, which stops the copy of a pod whose gate was
+ * open.
  */
 export const PERMIT = 'openbao.org/permit';
 

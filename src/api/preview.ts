@@ -58,7 +58,8 @@ export function backupAgainstLive(
 export const VIA_BACKUP = 'You can also make a backup now, and compare the two backups.';
 
 /**
- * How the plugin passes the live data to an executor, whose pod cannot reach OpenBao. With `flag`, the first line of standard input has
- * the unseal keys in hex, separated by spaces. The snapshot follows once the executor has printed `cue`, before its report.
+ * How the plugin passes the live data to an executor, whose pod cannot reach OpenBao. With `flag`, the first line of
+ * standard input has the unseal keys in hex, separated by spaces. The snapshot follows once the executor has printed
+ * `cue`, before its report.
  */
 export const LIVE_INPUT = { flag: '--live-from-stdin', cue: 'ready for the snapshot\n' } as const;

@@ -8,7 +8,10 @@ export const protectionSchema = z.object({
   days: z.number().optional(),
   /** Of a lock: whether an administrator can lift it. Absent if the store does not report it. */
   removable: z.boolean().optional(),
-  /** Of soft delete: set if it does not cover the deletion of the whole container, and the key of the account can switch it off. */
+  /**
+   * Of soft delete: set if it does not cover the deletion of the whole container, and the key of the account can switch
+   * it off.
+   */
   blobsOnly: z.boolean().optional(),
   /** The permission without which the protection is unknown, or a better one cannot be ruled out. */
   needs: z.string().optional(),

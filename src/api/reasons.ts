@@ -6,31 +6,34 @@ import type { ConditionText } from './condition-text.ts';
 export const CLUSTER_CONDITIONS = {
   Ready: {
     description:
-      'Whether all members are ready, and their leader has served a request since they last changed. While `Stalled` is `True`, it may have the reason of that.',
+      'Whether all members are ready, and their leader has served a request since they last changed. ' +
+      'While `Stalled` is `True`, it may have the reason of that.',
     reasons: {
       Serving: 'All members serve.',
       MembersMissing:
         'The message counts the ready members and names what is missing: a member, its pod, its vote, or a leader.',
       NotServing:
-        "The leader fails requests, or the member that should lead cannot. The message has the server's error, and any change to undo: " +
+        'The leader fails requests, or the member that should lead cannot. ' +
+        "The message has the server's error, and any change to undo: " +
         'see [the runbook](../runbooks/cluster-not-ready.md).',
       AwaitingRestore: '`spec.initFrom`: the cluster does not have its data yet. See `Initialized`.',
-      ComparingDisks:
-        'Kept disks are being [compared with the latest backup](../outage/rebuild.md#a-backup-is-ahead).',
+      ComparingDisks: 'Kept disks are being [compared with the latest backup](../outage/rebuild.md#a-backup-is-ahead).',
       NoLeader:
-        '`spec.external`: the addresses lead to standbys only. Add the leader, or name the headless Service of all servers.',
+        '`spec.external`: the addresses lead to standbys only. ' +
+        'Add the leader, or name the headless Service of all servers.',
       Sealed: '`spec.external`: the servers are sealed. Unseal them.',
       NotInitialized: '`spec.external`: the servers are not initialized.',
       NoSnapshots: '`spec.external`: the servers do not use Raft storage, and only that has snapshots.',
       NotOpenBao: '`spec.external`: another service responds at the address. Correct it.',
-      CertificateNotTrusted:
-        '`spec.external`: the CA in `caSecretRef` has not signed the certificate of the servers.',
+      CertificateNotTrusted: '`spec.external`: the CA in `caSecretRef` has not signed the certificate of the servers.',
       WrongServerName:
         '`spec.external`: the certificate of the servers is for other names. Set `tlsServerName` to one of them.',
       ClientCertificateRefused:
-        '`spec.external`: the servers demand a client certificate, and that of `clientCertSecretRef` is missing, unusable or not accepted.',
+        '`spec.external`: the servers demand a client certificate, and that of `clientCertSecretRef` is missing, ' +
+        'unusable or not accepted.',
       Unreachable:
-        'No server responds to the operator. `Unknown` for members that are all ready, and for `spec.external` while backups reach the servers.',
+        'No server responds to the operator. ' +
+        '`Unknown` for members that are all ready, and for `spec.external` while backups reach the servers.',
     },
   },
   Reconciling: {
@@ -44,49 +47,57 @@ export const CLUSTER_CONDITIONS = {
   },
   Stalled: {
     description:
-      '`True` when the operator needs you to change something. Running members keep serving, and backups continue. Upgrades set it with ' +
+      '`True` when the operator needs you to change something. Running members keep serving, and backups continue. ' +
+      'Upgrades set it with ' +
       'some reasons of `Upgraded`.',
     reasons: {
       Progressing: 'No manual action is needed.',
-      NeedsAttention:
-        'The message names the field or object to correct. Until then the operator makes no changes.',
+      NeedsAttention: 'The message names the field or object to correct. Until then the operator makes no changes.',
       ScheduleNotValid:
         'Correct the schedule or the time zone in the message. Until then the last valid schedule runs.',
       InitBlocked: '`spec.initFrom` cannot continue. `Initialized` has the reason.',
       SetUpFailed:
-        'OpenBao rejected a request of `selfInit`. The message has the request and the error. Correct it and apply again: ' +
+        'OpenBao rejected a request of `selfInit`. The message has the request and the error. ' +
+        'Correct it and apply again: ' +
         'initialization starts over with an empty volume.',
       DataMissing:
         'The volumes of all members were lost. Recover them, or ' +
         '[rebuild the cluster from a backup](../outage/disasters.md#all-volumes-are-lost).',
       QuorumLost:
-        'Most members have lost their data, so no leader can be elected. The message names the member that still has it. Delete no ' +
+        'Most members have lost their data, so no leader can be elected. ' +
+        'The message names the member that still has it. Delete no ' +
         'volume: run [`kubectl openbao rescue`](../outage/quorum.md).',
       LastCopy:
         'The volume of a member is being deleted, and the other members may not have its data. ' +
         '[Save it](../outage/disasters.md#a-volume-is-being-deleted-and-holds-the-only-copy).',
       SeveralClusters:
-        'Members were initialized separately and have different data. Decide which data to keep, then delete the volumes and pods ' +
+        'Members were initialized separately and have different data. ' +
+        'Decide which data to keep, then delete the volumes and pods ' +
         'of the other members.',
       OldVolume:
         'A member has a volume that may be from before a rescue, and is kept stopped. ' +
         '[Give it an empty one](../outage/quorum.md#an-old-disk-returns).',
       OtherData:
-        'The disk of a member has other data than the cluster, and the member is kept stopped. [Decide which to keep](../outage/rebuild.md#kept-disks).',
+        'The disk of a member has other data than the cluster, and the member is kept stopped. ' +
+        '[Decide which to keep](../outage/rebuild.md#kept-disks).',
       BackupAhead:
-        'The latest backup has, or may have, writes that kept disks lack. [Decide which data to keep](../outage/rebuild.md#a-backup-is-ahead).',
+        'The latest backup has, or may have, writes that kept disks lack. ' +
+        '[Decide which data to keep](../outage/rebuild.md#a-backup-is-ahead).',
       NotJoined: 'See `MembersJoined`.',
       ForeignData:
-        'A volume contains data of an OpenBao that this cluster did not initialize. Delete the volume and its pod if you do not ' +
+        'A volume contains data of an OpenBao that this cluster did not initialize. ' +
+        'Delete the volume and its pod if you do not ' +
         'need the data, or rename the cluster.',
       StorageCannotGrow:
-        'The storage class does not support expansion. Set `storage.size` back, or restore a backup into a new cluster.',
+        'The storage class does not support expansion. ' +
+        'Set `storage.size` back, or restore a backup into a new cluster.',
       StorageCannotShrink:
         'Stops nothing (`Stalled` is `False`): the volumes are larger than `storage.size`, and stay so.',
       MemberStuck:
         'A change did not reach all members within five minutes. The message names the member and the problem.',
       HandOverFailed:
-        'The leader has stepped down, and no member with the new spec has taken over. It is left running. Undo the change in the message.',
+        'The leader has stepped down, and no member with the new spec has taken over. It is left running. ' +
+        'Undo the change in the message.',
       NoTenant:
         'The operator has no permissions in this namespace: see [Production](../run/production.md#permissions).',
     },
@@ -97,10 +108,12 @@ export const CLUSTER_CONDITIONS = {
       LoggedIn: 'It can.',
       Unreachable: 'No leader responds to the operator: check the pods and network policies.',
       LoginRefused:
-        'Its login was changed, or is [that of another cluster](../outage/restore.md#access-after-a-restore-from-another-cluster). Members ' +
+        'Its login was changed, or is [that of another ' +
+        'cluster](../outage/restore.md#access-after-a-restore-from-another-cluster). Members ' +
         'keep serving, but cannot be removed.',
       RightsMissing:
-        'One of [its policies or roles](../run/clusters.md#what-the-operator-owns) is gone or was changed. Give it the token of an administrator.',
+        'One of [its policies or roles](../run/clusters.md#what-the-operator-owns) is gone or was changed. ' +
+        'Give it the token of an administrator.',
     },
   },
   EmergencyLoginReady: {
@@ -109,25 +122,26 @@ export const CLUSTER_CONDITIONS = {
       Available: 'It has.',
       SwitchedOff: '`spec.emergencyLogin` is `false`, and OpenBao has no such login.',
       NotPrepared:
-        'The data is from an earlier release, or the login was removed or changed. The message has the command that creates it. `Unknown` if ' +
+        'The data is from an earlier release, or the login was removed or changed. ' +
+        'The message has the command that creates it. `Unknown` if ' +
         'the operator may be able to create it when it is needed.',
-      NotSwitchedOff:
-        '`spec.emergencyLogin` is `false`, but the operator could not remove the login: see the message.',
+      NotSwitchedOff: '`spec.emergencyLogin` is `false`, but the operator could not remove the login: see the message.',
     },
   },
   ...INIT_CONDITIONS,
   SelfInitApplied: {
-    description:
-      'Whether OpenBao was initialized with all requests of `selfInit`. Only set once they differ.',
+    description: 'Whether OpenBao was initialized with all requests of `selfInit`. Only set once they differ.',
     reasons: {
       ChangedTooLate:
-        'Requests were added or changed after the initialization, and have no effect. Make the change with `bao`, and remove them.',
+        'Requests were added or changed after the initialization, and have no effect. ' +
+        'Make the change with `bao`, and remove them.',
       Applied: 'No request is new.',
     },
   },
   ImagesPulled: {
     description:
-      'Whether nodes can pull `image`, `backup.executorImage` and `backup.rehearsal.image`. Only set once a pull has failed.',
+      'Whether nodes can pull `image`, `backup.executorImage` and `backup.rehearsal.image`. ' +
+      'Only set once a pull has failed.',
     reasons: {
       PullFailed: "The message has the registry's error, and the patch that removes the field.",
       NoPullFails: 'No pod waits for one of these images.',
@@ -138,16 +152,19 @@ export const CLUSTER_CONDITIONS = {
     reasons: {
       Joined: 'They are.',
       AwaitingVote:
-        'A new member has no vote yet (`Unknown`), which takes 10 to 20 seconds. Until then the cluster is not `Ready`.',
+        'A new member has no vote yet (`Unknown`), which takes 10 to 20 seconds. ' +
+        'Until then the cluster is not `Ready`.',
       Behind:
-        'A member is ready, and lacks the data of the leader (`Unknown`). It is catching up, or [cut off](../run/nodes.md). The cluster is not `Ready`.',
+        'A member is ready, and lacks the data of the leader (`Unknown`). ' +
+        'It is catching up, or [cut off](../run/nodes.md). The cluster is not `Ready`.',
       NotJoined:
         'A member was removed from the Raft cluster and is running again with stale data. Delete its volume and pod.',
     },
   },
   CertificatesValid: {
     description:
-      'Whether the TLS certificates of the members are valid and not about to expire. `status.certificateExpiry` has the time.',
+      'Whether the TLS certificates of the members are valid and not about to expire. ' +
+      '`status.certificateExpiry` has the time.',
     reasons: {
       Valid: 'They are.',
       ExpiresSoon:
@@ -158,7 +175,8 @@ export const CLUSTER_CONDITIONS = {
       NotTrusted: 'No CA in `ca.crt` has signed your certificate.',
       NotUsable: 'Your certificate cannot be read, or its key belongs to another.',
       SecretTaken:
-        'Something else, such as cert-manager for an Ingress, has written the Secret `<cluster>-tls`. The operator does not overwrite it.',
+        'Something else, such as cert-manager for an Ingress, has written the Secret `<cluster>-tls`. ' +
+        'The operator does not overwrite it.',
       NotChecked: 'The operator cannot read the certificate. The message has the cause.',
     },
   },
@@ -167,10 +185,10 @@ export const CLUSTER_CONDITIONS = {
     description: 'How far an [upgrade](../run/upgrades.md) is.',
     reasons: {
       UpToDate: 'All members run the version of the spec.',
-      Replacing:
-        'Members are being replaced. The message counts them, and describes what the next one waits for.',
+      Replacing: 'Members are being replaced. The message counts them, and describes what the next one waits for.',
       MemberStuck:
-        'A new member is not becoming ready. The upgrade is paused, and the other members keep serving. Fix the problem in the ' +
+        'A new member is not becoming ready. The upgrade is paused, and the other members keep serving. ' +
+        'Fix the problem in the ' +
         'message, or [roll back](../run/upgrades.md#roll-back).',
       HandOverFailed: 'No new member can lead. See `Stalled`.',
       LastCopy: 'No member is replaced, since one may have the only copy of the data. See `Stalled`.',
@@ -182,17 +200,21 @@ export const CLUSTER_CONDITIONS = {
       BackupRunning: 'The upgrade waits for another backup.',
       MembersMissing: 'Not all members are ready. Fix the one in the message first.',
       NoLeader:
-        'Without a leader no backup can be made. Fix that, or set `preUpgradeSnapshot: false` if the new version is the fix.',
+        'Without a leader no backup can be made. ' +
+        'Fix that, or set `preUpgradeSnapshot: false` if the new version is the fix.',
       Downgrade:
-        'The data was written by a newer version. [Roll back](../run/upgrades.md#roll-back) with a backup. Also sets `Stalled`.',
+        'The data was written by a newer version. [Roll back](../run/upgrades.md#roll-back) with a backup. ' +
+        'Also sets `Stalled`.',
       SealNeedsPlugin:
-        'The new version does not include the seal of the cluster: configure [its plugin](../run/production.md#seal-plugins). Also sets `Stalled`.',
+        'The new version does not include the seal of the cluster: ' +
+        'configure [its plugin](../run/production.md#seal-plugins). Also sets `Stalled`.',
       MountsNeedPlugins:
         'The new version does not include the types of some auth methods or secrets engines: ' +
         '[move them to plugins](../run/upgrades.md#ldap-kerberos-and-radius). Also sets `Stalled`.',
       MountsNotChecked:
         'The operator cannot tell whether the new version includes the types of all mounts: ' +
-        '[check them yourself](../run/upgrades.md#ldap-kerberos-and-radius). Also sets `Stalled` if it lacks the right to read them.',
+        '[check them yourself](../run/upgrades.md#ldap-kerberos-and-radius). ' +
+        'Also sets `Stalled` if it lacks the right to read them.',
       BlueGreenImpossible:
         'Blue/green cannot upgrade to [this version](../run/upgrades.md#bluegreen). Also sets `Stalled`.',
       LoginRefused:
@@ -202,25 +224,26 @@ export const CLUSTER_CONDITIONS = {
       Unreachable:
         'Blue/green: the operator cannot reach a leader, see `OperatorAccess`. `RollingUpdate` works without.',
       ForeignData:
-        'Blue/green: new members would use a volume of another cluster. Delete it if you do not need the data, or set ' +
+        'Blue/green: new members would use a volume of another cluster. ' +
+        'Delete it if you do not need the data, or set ' +
         '`strategy: RollingUpdate`. Also sets `Stalled`.',
-      Joining:
-        'Blue/green: new members are starting or copying the data. The message describes what they wait for.',
+      Joining: 'Blue/green: new members are starting or copying the data. The message describes what they wait for.',
       Verifying: 'Blue/green: your check is running.',
       AwaitingPromotion:
         'Blue/green: the new members are ready. Set `blueGreen.autoPromote` to `true` to let them take over.',
       TakingOver:
-        "Blue/green: voters and leader are changing. If that takes minutes, see the leader's log; set `version` back to cancel.",
+        'Blue/green: voters and leader are changing. ' +
+        "If that takes minutes, see the leader's log; set `version` back to cancel.",
       RolledBack:
-        'Blue/green: the new members were removed. Fix the problem in the message, and change the spec to retry. Also sets `Stalled`.',
+        'Blue/green: the new members were removed. Fix the problem in the message, and change the spec to retry. ' +
+        'Also sets `Stalled`.',
     },
   },
   ProductionReady: {
     description: 'What a cluster lacks for [production](../run/production.md). It changes nothing.',
     reasons: {
       Complete: 'It lacks nothing.',
-      Incomplete:
-        'The message lists what it lacks, field by field, and the known critical advisories of its OpenBao.',
+      Incomplete: 'The message lists what it lacks, field by field, and the known critical advisories of its OpenBao.',
     },
   },
 } as const satisfies Readonly<Record<string, ConditionText>>;
@@ -228,12 +251,10 @@ export const CLUSTER_CONDITIONS = {
 /** The conditions of an OpenBaoTenant. */
 export const TENANT_CONDITIONS = {
   Ready: {
-    description:
-      'Whether clusters in its namespace are served. `Stalled` is the opposite, with the same reasons.',
+    description: 'Whether clusters in its namespace are served. `Stalled` is the opposite, with the same reasons.',
     reasons: {
       Served: 'They are.',
-      ForeignNamespace:
-        "It names another namespace without being in the operator's. Leave `spec.targetNamespace` out.",
+      ForeignNamespace: "It names another namespace without being in the operator's. Leave `spec.targetNamespace` out.",
       NamespaceNotReady: 'The message describes what is wrong with the namespace.',
     },
   },
@@ -253,8 +274,7 @@ interface Repeated {
 }
 
 type ReasonsByType = {
-  [Type in ConditionType]:
-    OwnReasons[Type] | (Type extends keyof Repeated ? OwnReasons[Repeated[Type]] : never);
+  [Type in ConditionType]: OwnReasons[Type] | (Type extends keyof Repeated ? OwnReasons[Repeated[Type]] : never);
 };
 
 /** A reason that a condition of this type can have; without a type, a reason of any condition of an OpenBaoCluster. */

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { itemsSchema } from './recovered-items.ts';
 import {
   locationSchema,
   missSchema,
@@ -8,6 +7,7 @@ import {
   secretSchema,
   valuesSchema,
 } from './recovered.ts';
+import { itemsSchema } from './recovered-items.ts';
 
 const namesSchema = z.array(z.string()).readonly();
 
@@ -53,13 +53,20 @@ const folderSchema = locationSchema.extend({
   unchecked: namesSchema,
   /** Keys of the other backups that were not read. Absent from older executors. */
   unread: namesSchema.optional(),
-  /** With `rolledBackTo`: the secrets that may have other values in that backup. Absent if the user has named this one. */
+  /**
+   * With `rolledBackTo`: the secrets that may have other values in that backup. Absent if the user has named this one.
+   */
   discarded: namesSchema.optional(),
   /** Key of a pre-restore backup that may have the engine. It was not read. */
   replaced: z.string().optional(),
-  /** Secrets that were written after the backup, and that newer backups have as deleted. Absent from older executors. */
+  /**
+   * Secrets that were written after the backup, and that newer backups have as deleted. Absent from older executors.
+   */
   deletedLater: namesSchema.optional(),
-  /** Secrets of `deleted`, or removed since, that were written and deleted between the same two backups. Absent from older executors. */
+  /**
+   * Secrets of `deleted`, or removed since, that were written and deleted between the same two backups. Absent from
+   * older executors.
+   */
   shortLived: namesSchema.optional(),
   /** Secrets of which a newer backup has a later version, as deleted. Absent from older executors. */
   outdated: z

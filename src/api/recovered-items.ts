@@ -1,4 +1,7 @@
-/** What a search in backups has found of policies, transit keys and other items that are no KV secrets. It can have private keys. */
+/**
+ * What a search in backups has found of policies, transit keys and other items that are no KV secrets. It can have
+ * private keys.
+ */
 import * as z from 'zod';
 import { olderBackupSchema, originSchema, valuesSchema } from './recovered.ts';
 

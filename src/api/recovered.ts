@@ -43,7 +43,10 @@ export const originSchema = z.object({
   rolledBackTo: z.string().optional(),
   /** Whether the search has ruled out that restored backup. Absent from older executors. */
   isRestoredSearched: z.boolean().optional(),
-  /** Key of the newest backup that was passed over because a restore has discarded its data. Absent from older executors. */
+  /**
+   * Key of the newest backup that was passed over because a restore has discarded its data. Absent from older
+   * executors.
+   */
   passedOver: z.string().optional(),
 });
 
@@ -74,7 +77,10 @@ export const secretSchema = locationSchema.extend({
   mountRequiresCas: z.boolean().optional(),
   /** The number of its latest version, if that was destroyed. */
   destroyedVersion: z.int().optional(),
-  /** The numbers of versions that are listed, but whose values cannot be read. Absent if there is none, and from older executors. */
+  /**
+   * The numbers of versions that are listed, but whose values cannot be read. Absent if there is none, and from older
+   * executors.
+   */
   unreadableVersions: z.array(z.int()).readonly().optional(),
   /** Key of the newest backup with the secret, if it lacks the wanted version and older ones were searched for that. */
   lostIn: z.string().optional(),

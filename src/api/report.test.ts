@@ -52,15 +52,12 @@ test.each(['', 'no such file\n', '"text"', '[]'])('%j is no report', (text) => {
   expect(isTruncatedReport(text)).toBe(false);
 });
 
-test.each(Object.entries(STORED))(
-  'a %s report that the kubelet has cut is noticed at any length',
-  (_name, text) => {
-    const tails = Array.from({ length: text.length - 1 }, (_, at) => text.slice(at + 1));
-    expect(tails.filter((tail) => !isTruncatedReport(tail) || readReport(tail) !== undefined)).toEqual([]);
-    expect(isTruncatedReport(text.slice(0, 50))).toBe(true);
-    expect(isTruncatedReport(text)).toBe(false);
-  },
-);
+test.each(Object.entries(STORED))('a %s report that the kubelet has cut is noticed at any length', (_name, text) => {
+  const tails = Array.from({ length: text.length - 1 }, (_, at) => text.slice(at + 1));
+  expect(tails.filter((tail) => !isTruncatedReport(tail) || readReport(tail) !== undefined)).toEqual([]);
+  expect(isTruncatedReport(text.slice(0, 50))).toBe(true);
+  expect(isTruncatedReport(text)).toBe(false);
+});
 
 test('a log that ends with a line of JSON is no cut report', () => {
   expect(isTruncatedReport('starting\n{"level":"error"}\n')).toBe(false);

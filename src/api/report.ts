@@ -1,6 +1,5 @@
-import { knownName } from './schema.ts';
-import { wouldDeleteSchema } from './would-delete.ts';
 import * as z from 'zod';
+import { parseJson } from '../base/json.ts';
 import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
 import { keyChangesSchema } from './key-changes.ts';
@@ -8,8 +7,9 @@ import { lossListSchema } from './losses.ts';
 import { previewSchema } from './preview.ts';
 import { productSchema } from './product.ts';
 import { protectionSchema, splitPoliciesSchema } from './protection.ts';
+import { knownName } from './schema.ts';
 import { tokenEndSchema } from './token-end.ts';
-import { parseJson } from '../base/json.ts';
+import { wouldDeleteSchema } from './would-delete.ts';
 
 const count = z.int().min(0);
 
@@ -29,7 +29,9 @@ const backupSchema = z.object({
   finished: z.iso.datetime(),
   /** Missing from backups that were adopted. */
   leaderSeconds: z.number().optional(),
-  /** The server that sent the snapshot. Missing from adopted backups, and from executors that only read from the leader. */
+  /**
+   * The server that sent the snapshot. Missing from adopted backups, and from executors that only read from the leader.
+   */
   source: z.object({ role: z.string(), address: z.string() }).optional(),
   /** UID of the OpenBaoCluster that made it. */
   origin: z.string().optional(),
@@ -71,7 +73,9 @@ const inventorySchema = z.object({
   versioned: z.boolean().optional(),
   /** Key of the newest object that is named like a backup, is newer than `newest`, and cannot be used. */
   unusable: z.string().optional(),
-  /** Backups of an earlier cluster with this name and other data, until a restore or `--accepted-backup` settles them. */
+  /**
+   * Backups of an earlier cluster with this name and other data, until a restore or `--accepted-backup` settles them.
+   */
   predecessor: z
     .object({
       count,
@@ -81,7 +85,9 @@ const inventorySchema = z.object({
       clusters: count.optional(),
     })
     .optional(),
-  /** The seal keys that the backups need: how many do, and when the last of them was finished. The oldest comes first. */
+  /**
+   * The seal keys that the backups need: how many do, and when the last of them was finished. The oldest comes first.
+   */
   sealKeys: z
     .array(z.object({ id: z.string(), count, until: z.iso.datetime() }))
     .readonly()
@@ -145,10 +151,15 @@ const serverSchema = z.object({
   sealType: z.string(),
 });
 
-/** How far a rehearsal came: 1 the archive is verified, 2 a server accepted it, 3 it opened as the right cluster, 4 a known secret was read. */
+/**
+ * How far a rehearsal came: 1 the archive is verified, 2 a server accepted it, 3 it opened as the right cluster, 4 a
+ * known secret was read.
+ */
 const levelSchema = z.union([z.literal(0), z.literal(1), z.literal(2), z.literal(3), z.literal(4)]);
 
-/** The older backup that a rehearsal has read. `result` is `verified`, `damaged`, `unreadable`, `archived` or `gone`. */
+/**
+ * The older backup that a rehearsal has read. `result` is `verified`, `damaged`, `unreadable`, `archived` or `gone`.
+ */
 const olderSchema = z.object({ key: z.string(), result: z.string() });
 
 const rehearsalSchema = z.object({
@@ -164,7 +175,10 @@ const rehearsalSchema = z.object({
   mounts: count.optional(),
   /** When the canary in the backup was written. */
   canary: z.iso.datetime().optional(),
-  /** `ShamirSeal`, `DeviceSeal`, `NoSealFile` or `NoKnownSecret`: why it passed below level 4. Older executors have only `why`. */
+  /**
+   * `ShamirSeal`, `DeviceSeal`, `NoSealFile` or `NoKnownSecret`: why it passed below level 4. Older executors have only
+   * `why`.
+   */
   reason: z.string().optional(),
   /** What kept it from a higher level, for people. */
   why: z.string().optional(),
@@ -199,8 +213,8 @@ const findingSchema = z.object({
   /** `server`, `store` or `notification`. Missing from older executors, like `check`. */
   side: z.string().optional(),
   /**
-   * Of the server: `leader`, `login`, `snapshot`, `seal`. Of the store: `settings`, `write`, `abort`, `read`, `list`, `delete`,
-   * `class`, `latest`, `pins`. Of notifications: `url`, `test`.
+   * Of the server: `leader`, `login`, `snapshot`, `seal`. Of the store: `settings`, `write`, `abort`, `read`, `list`,
+   * `delete`, `class`, `latest`, `pins`. Of notifications: `url`, `test`.
    */
   check: z.string().optional(),
   /** Title for people. */
@@ -219,8 +233,8 @@ const findingSchema = z.object({
 });
 
 /**
- * What a run of the executor did. Commands may add fields that only people read. A part that cannot be read counts as missing: the
- * executor may be of another version, and the rest of its report is still valid.
+ * What a run of the executor did. Commands may add fields that only people read. A part that cannot be read counts as
+ * missing: the executor may be of another version, and the rest of its report is still valid.
  */
 const resultSchema = z.looseObject({
   failure: failureSchema.optional().catch(undefined),
@@ -252,7 +266,10 @@ const resultSchema = z.looseObject({
   server: serverSchema.optional().catch(undefined),
   /** What the bucket has of the cluster. */
   inventory: inventorySchema.optional().catch(undefined),
-  /** What `latest` means in the bucket. A command on one backup reports it only with a doubt. Missing without a backup, and from older executors. */
+  /**
+   * What `latest` means in the bucket. A command on one backup reports it only with a doubt. Missing without a backup,
+   * and from older executors.
+   */
   verdict: verdictSchema.optional().catch(undefined),
   /** Why retention deletes nothing until a person accepts what it has seen. */
   held: heldSchema.optional().catch(undefined),
@@ -282,17 +299,23 @@ const resultSchema = z.looseObject({
         .optional()
         .catch(undefined),
     })
-    // For `latest`: a later restore may have discarded its data. `restored` is the backup of that restore, if it is known.
+    // For `latest`: a later restore may have discarded its data. `restored` is the backup of that restore, if it is
+    // known.
     .extend({ discarded: z.object({ restored: z.string().optional() }).optional() })
     // For `latest`: why a restore of it is refused. Missing from older executors.
     .extend({ doubt: doubtSchema.optional() })
     .optional()
     .catch(undefined),
-  /** For `read-audit-devices` and `restore --dry-run`: all audit devices of the backup. Missing if they were not read. */
+  /**
+   * For `read-audit-devices` and `restore --dry-run`: all audit devices of the backup. Missing if they were not read.
+   */
   auditDevices: z.array(auditDeviceSchema).readonly().optional().catch(undefined),
   /** For a failed `verify latest`: set if the location has no trace of any backup. Missing from older executors. */
   unused: z.boolean().optional().catch(undefined),
-  /** For a failed `verify latest`: set if there are several candidates, of which one has to be named. Missing from older executors. */
+  /**
+   * For a failed `verify latest`: set if there are several candidates, of which one has to be named. Missing from older
+   * executors.
+   */
   ambiguous: z.boolean().optional().catch(undefined),
   /** For a failed command that opens a backup: how many unseal keys the backup needs. Missing from older executors. */
   unsealKeysNeeded: z.int().positive().optional().catch(undefined),
@@ -347,8 +370,8 @@ export function readReport(text = ''): ReportedResult | undefined {
 }
 
 /**
- * Whether a termination message is a piece of a report, as opposed to a whole one or the last lines of a log. The kubelet drops
- * the start of a message that exceeds its container's share of 12 KiB.
+ * Whether a termination message is a piece of a report, as opposed to a whole one or the last lines of a log. The
+ * kubelet drops the start of a message that exceeds its container's share of 12 KiB.
  */
 export function isTruncatedReport(text = ''): boolean {
   if (text.includes('\n') || readReport(text) !== undefined) return false;

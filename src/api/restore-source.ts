@@ -9,19 +9,19 @@ const time = z.string().meta({ format: 'date-time' });
 export const sourceSchema = withRules(
   z.object({
     key: nonEmptyText(
-      'Object key of the backup, from the status of its cluster or from backup-executor list; or that of a snapshot that another tool has saved.',
+      'Object key of the backup, from the status of its cluster or from backup-executor list; ' +
+        'or that of a snapshot that another tool has saved.',
     )
       .max(1_024)
       .optional(),
     before: time
       .optional()
-      .describe(
-        'Restore the latest backup that was finished before this time, such as 2026-12-18T09:30:00Z.',
-      ),
+      .describe('Restore the latest backup that was finished before this time, such as 2026-12-18T09:30:00Z.'),
     asOf: time
       .optional()
       .describe(
-        'Read a versioned S3 bucket as it was before this time, by the clock of the store: later deletions, overwrites and new objects do not count.',
+        'Read a versioned S3 bucket as it was before this time, by the clock of the store: later deletions, ' +
+          'overwrites and new objects do not count.',
       ),
     target: bucketSchema
       .optional()
@@ -29,7 +29,8 @@ export const sourceSchema = withRules(
     copy: copyName
       .optional()
       .describe(
-        'Restore from this entry of spec.backup.copies. The backup of the current data goes there too, so the first store is not needed.',
+        'Restore from this entry of spec.backup.copies. ' +
+          'The backup of the current data goes there too, so the first store is not needed.',
       ),
     namespace: nonEmptyText(
       'Namespace of the cluster that was backed up. The default is the namespace of this resource.',

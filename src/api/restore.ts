@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
-import { keyChangesSchema } from './key-changes.ts';
 import type { OpenBaoCluster } from './cluster/resource.ts';
 import { commonStatus, type ConditionState } from './condition.ts';
+import { keyChangesSchema } from './key-changes.ts';
 import { sourceSchema } from './restore-source.ts';
-import { parseSpec, secretRef, withRules, nonEmptyText } from './schema.ts';
+import { nonEmptyText, parseSpec, secretRef, withRules } from './schema.ts';
 
 const time = z.string().meta({ format: 'date-time' });
 
@@ -15,20 +15,20 @@ export const restoreSpecSchema = withRules(
     cluster: nonEmptyText(
       'Name of the OpenBaoCluster whose data is replaced. The restore waits for it, and ends if it is deleted.',
     ).max(253),
-    source: sourceSchema
-      .default({})
-      .describe('Backup to restore. The default is the latest one of the cluster.'),
+    source: sourceSchema.default({}).describe('Backup to restore. The default is the latest one of the cluster.'),
     preRestoreSnapshot: z
       .boolean()
       .default(true)
       .describe(
-        'First back up the current data to spec.backup.target of the cluster. Without spec.backup, no such backup is made.',
+        'First back up the current data to spec.backup.target of the cluster. ' +
+          'Without spec.backup, no such backup is made.',
       ),
     force: z
       .boolean()
       .default(false)
       .describe(
-        'Restore even if the backup needs another seal, or was made by Vault or a newer OpenBao. Without the key of that seal the cluster will ' +
+        'Restore even if the backup needs another seal, or was made by Vault or a newer OpenBao. ' +
+          'Without the key of that seal the cluster will ' +
           'be sealed. A backup of OpenBao never goes into Vault, and its audit devices always have to fit.',
       ),
     jwtAuthRole: nonEmptyText(
@@ -37,9 +37,7 @@ export const restoreSpecSchema = withRules(
     tokenSecretRef: secretRef(
       'Secret with an OpenBao token under the key token, instead of jwtAuthRole. Required for external servers.',
     ).optional(),
-    image: nonEmptyText(
-      'Image of the backup executor. The default is the one that makes backups.',
-    ).optional(),
+    image: nonEmptyText('Image of the backup executor. The default is the one that makes backups.').optional(),
   }),
   {
     rule: 'self == oldSelf',
@@ -66,10 +64,7 @@ export const RESTORE_PHASES = [
 ] as const;
 
 /** A condition of an OpenBaoRestore, without its times. Its reason is the phase. */
-export type RestoreFinding = ConditionState<
-  'Complete' | 'Reconciling' | 'Stalled',
-  (typeof RESTORE_PHASES)[number]
->;
+export type RestoreFinding = ConditionState<'Complete' | 'Reconciling' | 'Stalled', (typeof RESTORE_PHASES)[number]>;
 
 /** What a person may have to do on each server after a restore. */
 export const RESTORE_STEPS = ['AddSeal', 'AddDisabledSeal', 'Restart', 'Unseal', 'Migrate'] as const;
@@ -107,8 +102,10 @@ export const restoreStatusSchema = z.object({
     .enum(RESTORE_PHASES)
     .optional()
     .describe(
-      'Pending: waiting for the cluster. Preparing: no data has been changed yet. Restoring: the data is being replaced. ' +
-        'Settling: waiting for members to become ready. Completed: all members serve the restored data. Failed: the data is ' +
+      'Pending: waiting for the cluster. Preparing: no data has been changed yet. ' +
+        'Restoring: the data is being replaced. ' +
+        'Settling: waiting for members to become ready. Completed: all members serve the restored data. ' +
+        'Failed: the data is ' +
         'unchanged. Unknown: the result could not be confirmed.',
     ),
   phaseTime: time.optional().describe('When the current phase began.'),
@@ -117,19 +114,12 @@ export const restoreStatusSchema = z.object({
     .string()
     .optional()
     .describe(
-      'Why the selected backup may not be the one that you meant. Only earlier operators set it: such a restore now fails.',
+      'Why the selected backup may not be the one that you meant. ' +
+        'Only earlier operators set it: such a restore now fails.',
     ),
-  waitingForUser: z
-    .boolean()
-    .optional()
-    .describe('True while the restore waits for you to do what the message says.'),
-  failureCode: z
-    .string()
-    .optional()
-    .describe('Failure code of a restore that is Failed, if the cause has one.'),
-  refusal: refusalSchema
-    .optional()
-    .describe('Set if the restore has failed because a backup has to be named.'),
+  waitingForUser: z.boolean().optional().describe('True while the restore waits for you to do what the message says.'),
+  failureCode: z.string().optional().describe('Failure code of a restore that is Failed, if the cause has one.'),
+  refusal: refusalSchema.optional().describe('Set if the restore has failed because a backup has to be named.'),
   key: z.string().optional().describe('Object key of the backup that is restored.'),
   sealKeyId: z.string().optional().describe('ID of the seal key that this backup needs, if it is known.'),
   rootSealKeyId: z
@@ -142,7 +132,8 @@ export const restoreStatusSchema = z.object({
     .readonly()
     .optional()
     .describe(
-      'What the servers need after a forced restore, or one of another cluster. The message asks for what the operator cannot do itself.',
+      'What the servers need after a forced restore, or one of another cluster. ' +
+        'The message asks for what the operator cannot do itself.',
     ),
   keys: keyChangesSchema
     .optional()

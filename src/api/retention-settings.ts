@@ -2,16 +2,9 @@ import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { parseDuration, withoutDays } from '../base/units.ts';
 import { ageProblem, isAmbiguousAge, NEVER_MINUTES } from './ages.ts';
-import {
-  hasRules,
-  PIN,
-  retentionProblem,
-  retentionSchema,
-  type Period,
-  type RetentionSpec,
-} from './retention.ts';
-import { list, wholeNumber } from './setting-parsers.ts';
+import { hasRules, type Period, PIN, retentionProblem, retentionSchema, type RetentionSpec } from './retention.ts';
 import type { Setting } from './setting.ts';
+import { list, wholeNumber } from './setting-parsers.ts';
 
 function keepSetting(period: Period, name: string): Setting<number> & { readonly field: string } {
   return {
@@ -93,7 +86,8 @@ export const RETENTION_SETTINGS = {
     env: 'BACKUP_KEEP_LOST_FOR',
     field: 'spec.backup.retention.keepLostFor',
     description:
-      'a loss within single secrets engines keeps the last backup with that data this long, like 30d, and raises no alarm',
+      'a loss within single secrets engines keeps the last backup with that data this long, like 30d, ' +
+      'and raises no alarm',
     default: 'alarm until accepted',
     parse: (text, name) => parseAge(text, name, NEVER_MINUTES),
   },
@@ -107,8 +101,7 @@ export const RETENTION_SETTINGS = {
     value: 'BACKUPS',
     env: 'BACKUP_RETENTION_PINNED',
     field: 'spec.backup.retention.pinned',
-    description:
-      'IDs or names of backups that are never deleted, separated by commas; flags, variable and file add up',
+    description: 'IDs or names of backups that are never deleted, separated by commas; flags, variable and file add up',
     adds: true,
     parse: parsePins,
   },
@@ -117,8 +110,7 @@ export const RETENTION_SETTINGS = {
     value: 'JSON',
     env: 'BACKUP_RETENTION',
     field: 'spec.backup.retention',
-    description:
-      'all limits and rules at once, as the operator passes them; the single settings take precedence',
+    description: 'all limits and rules at once, as the operator passes them; the single settings take precedence',
     parse: parseRetention,
   },
 } as const satisfies Record<string, Setting<unknown>>;
@@ -127,8 +119,9 @@ export const RETENTION_SETTINGS = {
 export const RETENTION_SETTING_NAMES = Object.keys(RETENTION_SETTINGS) as (keyof typeof RETENTION_SETTINGS)[];
 
 /**
- * The settings that pass a `retention` block to a Job. With rules, the limits go into the same variable as they do: an earlier
- * executor then sees no limit, and deletes nothing. A block that cannot be meant is not passed at all, for the same reason.
+ * The settings that pass a `retention` block to a Job. With rules, the limits go into the same variable as they do: an
+ * earlier executor then sees no limit, and deletes nothing. A block that cannot be meant is not passed at all, for the
+ * same reason.
  * @param executorImage the pinned executor, if there is one
  */
 export function retentionSettings(

@@ -1,13 +1,5 @@
 import * as z from 'zod';
-import {
-  ageProblem,
-  ageSchema,
-  ageWarnings,
-  isAmbiguousAge,
-  NEVER_MINUTES,
-  spellingsOf,
-  type Ages,
-} from './ages.ts';
+import { ageProblem, type Ages, ageSchema, ageWarnings, isAmbiguousAge, NEVER_MINUTES, spellingsOf } from './ages.ts';
 import { shaped, withRules } from './schema.ts';
 
 /** The periods of the calendar, shortest first. */
@@ -21,7 +13,8 @@ export const PIN = /^((.*\/)?[0-9]{8}T[0-9]{6}\.[0-9]{3}Z-[a-z-]+-[0-9a-f]{8}\.s
 /**
  * Why nothing may be deleted by a block that the schema has accepted; undefined if it can be applied.
  * @param path of the block with its last separator, for the message
- * @param executorImage the pinned executor. An earlier one would take an ambiguous `maxAge` as minutes without a look at the backups
+ * @param executorImage the pinned executor. An earlier one would take an ambiguous `maxAge` as minutes without a look
+ * at the backups
  */
 export function retentionProblem(
   { maxAge = '', minAge, keepLostFor }: Ages,
@@ -29,7 +22,10 @@ export function retentionProblem(
   executorImage?: string,
 ): string | undefined {
   if (executorImage !== undefined && isAmbiguousAge(maxAge))
-    return `${path}maxAge: "${maxAge}" may mean months, which a pinned executorImage may not check: ${spellingsOf(maxAge)}`;
+    return (
+      `${path}maxAge: "${maxAge}" may mean months, which a pinned executorImage may not check: ` +
+      `${spellingsOf(maxAge)}`
+    );
   return (
     ageProblem(maxAge, `${path}maxAge`) ??
     ageProblem(minAge, `${path}minAge`) ??
@@ -47,9 +43,7 @@ interface WithAges {
 export function retentionBlocks({ retention = {}, copies = [] }: WithAges = {}): (readonly [string, Ages])[] {
   return [
     ['spec.backup.retention.', retention],
-    ...copies.map(
-      (copy, index) => [`spec.backup.copies[${index}].retention.`, copy.retention ?? {}] as const,
-    ),
+    ...copies.map((copy, index) => [`spec.backup.copies[${index}].retention.`, copy.retention ?? {}] as const),
   ];
 }
 
@@ -89,21 +83,21 @@ export const retentionSchema = z.object({
   ).optional(),
   minAge: ageSchema("No younger backup is deleted, by the store's clock.").optional(),
   keepLostFor: ageSchema(
-    'For teams that remove secrets engines on purpose: a loss within single engines keeps the last backup with that data for this long, such as 30d, and raises no alarm. Copies follow it, unless they set their own.',
+    'For teams that remove secrets engines on purpose: a loss within single engines keeps the last backup with ' +
+      'that data for this long, such as 30d, and raises no alarm. Copies follow it, unless they set their own.',
     NEVER_MINUTES,
   ).optional(),
   keep: keepSchema
     .optional()
     .describe(
-      'Also keep the first backup of the last periods that have one, in UTC. Without maxCount and maxAge, only these and the latest are kept.',
+      'Also keep the first backup of the last periods that have one, in UTC. ' +
+        'Without maxCount and maxAge, only these and the latest are kept.',
     ),
   pinned: z
     .array(shaped(PIN, 'is not the key or ID of a backup: copy it from the list of backups', 1_024))
     .max(64)
     .optional()
-    .describe(
-      'Keys or IDs of backups that are never deleted. While one of them does not exist, nothing is deleted.',
-    ),
+    .describe('Keys or IDs of backups that are never deleted. While one of them does not exist, nothing is deleted.'),
 });
 
 /** A `retention` block. */

@@ -21,16 +21,14 @@ export const RUN_SETTINGS = {
     flag: 'metrics-file',
     value: 'FILE',
     env: 'BACKUP_METRICS_FILE',
-    description:
-      'file for the textfile collector of the Prometheus node exporter; its name has to end in .prom',
+    description: 'file for the textfile collector of the Prometheus node exporter; its name has to end in .prom',
     parse: text,
   },
   interval: {
     flag: 'interval',
     value: 'DURATION',
     env: 'BACKUP_INTERVAL',
-    description:
-      'time between two scheduled runs, for the metrics file: an hour after it a missing run counts as late',
+    description: 'time between two scheduled runs, for the metrics file: an hour after it a missing run counts as late',
     default: '24h',
     parse: parseDuration,
   },

@@ -28,8 +28,8 @@ export function foreign(description: string): z.ZodOptional<z.ZodRecord<z.ZodStr
 }
 
 /**
- * A name that code decides by. Any string is valid, since another release may have written it, but the compiler allows only
- * `Known` in assignments and comparisons.
+ * A name that code decides by. Any string is valid, since another release may have written it, but the compiler allows
+ * only `Known` in assignments and comparisons.
  */
 export function knownName<Known extends string>(): z.ZodType<Known> {
   return z.string() as z.ZodType as z.ZodType<Known>;
@@ -43,7 +43,10 @@ export function amounts(description: string): z.ZodOptional<z.ZodRecord<z.ZodStr
   return z.record(z.string(), z.string().regex(AMOUNT)).optional().describe(description);
 }
 
-/** Requests and limits of a container. Validated here, since Kubernetes reports an invalid quantity like an internal error. */
+/**
+ * Requests and limits of a container. Validated here, since Kubernetes reports an invalid quantity like an internal
+ * error.
+ */
 export function resources(description: string): ReturnType<typeof foreign> {
   const listed = {
     type: 'object',
@@ -69,8 +72,8 @@ export function nonEmptyText(description: string): z.ZodString {
 }
 
 /**
- * A string that matches a pattern valid in both JavaScript and RE2. It is a rule, since for a `pattern` the API server would show the
- * expression instead of `message`.
+ * A string that matches a pattern valid in both JavaScript and RE2. It is a rule, since for a `pattern` the API server
+ * would show the expression instead of `message`.
  */
 export function shaped(form: RegExp, message: string, limit = 100): z.ZodString {
   const schema = z
@@ -97,8 +100,8 @@ export function goDuration(description: string): z.ZodString {
 }
 
 /**
- * A reference to a Secret in the same namespace. `namespace` is declared only to reject it: an unknown field would be dropped silently, and
- * the wrong Secret read.
+ * A reference to a Secret in the same namespace. `namespace` is declared only to reject it: an unknown field would be
+ * dropped silently, and the wrong Secret read.
  */
 export function secretRef(
   description: string,

@@ -91,8 +91,7 @@ export const OPENBAO_SETTINGS = {
     value: 'FILE',
     env: 'BAO_SECRET_ID_FILE',
     field: 'spec.backup.appRoleSecretRef',
-    description:
-      'file with the secret ID of the AppRole; the variable BAO_SECRET_ID may contain the ID itself',
+    description: 'file with the secret ID of the AppRole; the variable BAO_SECRET_ID may contain the ID itself',
     parse: text,
   },
   appRoleMount: {

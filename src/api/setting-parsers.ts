@@ -4,7 +4,8 @@ import { Failure } from '../base/failure.ts';
 export const text = (value: string): string => value;
 
 /**
- * A name, such as that of a bucket or folder. A line break gets into one by a block of YAML, or a file of variables from Windows.
+ * A name, such as that of a bucket or folder. A line break gets into one by a block of YAML, or a file of variables
+ * from Windows.
  * @throws {Failure} `config` if it has a control character
  */
 export function plainName(value: string, name: string): string {
@@ -24,8 +25,7 @@ export function controlCharacterIn(value: string): string | undefined {
 }
 
 /** Continues a name. */
-export const NOT_PLAIN =
-  'has a line break or another control character: write it on one line, without > or |';
+export const NOT_PLAIN = 'has a line break or another control character: write it on one line, without > or |';
 
 /** A number without a sign or fraction; `name` is what the user calls it. */
 export function wholeNumber(value: string, name: string): number {

@@ -3,8 +3,8 @@ import { RETENTION_SETTINGS } from './retention-settings.ts';
 import { RUN_SETTINGS } from './run-settings.ts';
 import { OPENBAO_SETTINGS } from './server-settings.ts';
 import type { Setting } from './setting.ts';
-import { TARGET_SETTINGS } from './target-settings.ts';
 import { plainName, text, trueOrFalse } from './setting-parsers.ts';
+import { TARGET_SETTINGS } from './target-settings.ts';
 
 export type { Setting };
 
@@ -25,8 +25,7 @@ export const SETTINGS = {
     flag: 'store-timeout',
     value: 'DURATION',
     env: 'BACKUP_STORE_TIMEOUT',
-    description:
-      'time without a response from the store after which a request is retried; well below --stall',
+    description: 'time without a response from the store after which a request is retried; well below --stall',
     default: '15s',
     parse: parseDuration,
   },
@@ -97,7 +96,8 @@ export const SETTINGS = {
     value: 'BACKUP',
     env: 'BACKUP_ACCEPTED',
     description:
-      'full name of a backup that is right although it is of another cluster, or has less data, than those before it; its ID works until it is deleted',
+      'full name of a backup that is right although it is of another cluster, or has less data, ' +
+      'than those before it; its ID works until it is deleted',
     parse: text,
   },
   abandonedAfter: {
@@ -123,7 +123,8 @@ export const SETTINGS = {
     value: 'DURATION',
     env: 'BACKUP_HEALTH_SILENCE',
     description:
-      'how long the server that sends the snapshot may not respond before reading is aborted; a new leader is then tried',
+      'how long the server that sends the snapshot may not respond before reading is aborted; ' +
+      'a new leader is then tried',
     default: '3s',
     parse: parseDuration,
   },
@@ -155,7 +156,8 @@ export const SETTINGS = {
     value: 'FILE',
     env: 'REHEARSAL_SERVER',
     description:
-      'program of OpenBao or Vault that runs the sandbox; variables that begin with REHEARSAL_ENV_ are passed to it without that prefix',
+      'program of OpenBao or Vault that runs the sandbox; ' +
+      'variables that begin with REHEARSAL_ENV_ are passed to it without that prefix',
     default: 'bao or vault on the PATH',
     parse: text,
   },
@@ -165,7 +167,9 @@ export const SETTINGS = {
     env: 'REHEARSAL_SEAL_FILE',
     field: 'spec.backup.rehearsal.sealSecretRef',
     description:
-      'configuration of the servers, as their -config takes it (HCL or JSON, a file or a folder), of which only the seal and its plugin are used, or the key file of kubectl openbao seal-key save; without it only a backup with a Shamir seal opens',
+      'configuration of the servers, as their -config takes it (HCL or JSON, a file or a folder), ' +
+      'of which only the seal and its plugin are used, or the key file of kubectl openbao seal-key save; ' +
+      'without it only a backup with a Shamir seal opens',
     parse: text,
   },
   unsealKeysFile: {
@@ -173,7 +177,8 @@ export const SETTINGS = {
     value: 'FILE',
     env: 'REHEARSAL_UNSEAL_KEYS_FILE',
     description:
-      'unseal keys of a Shamir seal, or recovery keys for generate-root: one to a line, or the output of bao operator init as text or JSON; - is standard input',
+      'unseal keys of a Shamir seal, or recovery keys for generate-root: one to a line, ' +
+      'or the output of bao operator init as text or JSON; - is standard input',
     default: 'asked for on a terminal',
     parse: text,
   },
@@ -191,7 +196,8 @@ export const SETTINGS = {
     env: 'REHEARSAL_SECRET',
     field: 'spec.backup.rehearsal.secretPath',
     description:
-      'path of a secret that has to have a value in the backup, such as secret/canary or secret/data/canary; needs --seal-file or unseal keys',
+      'path of a secret that has to have a value in the backup, such as secret/canary or secret/data/canary; ' +
+      'needs --seal-file or unseal keys',
     parse: text,
   },
   verifiedLast: {

@@ -3,7 +3,7 @@ import { trimSlashes } from '../base/paths.ts';
 import { parseBytes } from '../base/units.ts';
 import { urlProblem } from '../base/urls.ts';
 import { shaped, withRules } from './schema.ts';
-import { NOT_PLAIN, pairs, plainName, text, wholeNumber, trueOrFalse } from './setting-parsers.ts';
+import { NOT_PLAIN, pairs, plainName, text, trueOrFalse, wholeNumber } from './setting-parsers.ts';
 
 /** The providers that pods can use: they have no folder that outlives them. */
 export const CLOUD_PROVIDERS = ['s3', 'gcs', 'azure'] as const;
@@ -29,7 +29,9 @@ export interface TargetField {
   readonly value?: string;
   /** Converts the text of the flag or variable. */
   readonly parse: (text: string, name: string) => unknown;
-  /** The providers that support it; all if left out. With any other, a value that differs from the default is refused. */
+  /**
+   * The providers that support it; all if left out. With any other, a value that differs from the default is refused.
+   */
   readonly providers?: readonly Provider[];
   /** What to set instead with another provider. */
   readonly instead?: Partial<Record<Provider, { readonly path: string; readonly to: string }>>;
@@ -38,16 +40,15 @@ export interface TargetField {
   /** A value of another top-level field that it cannot be combined with. */
   readonly excludes?: { readonly path: string; readonly value: string; readonly message: string };
   /**
-   * Only the executor refuses it with another provider. Released CRDs accept it, so a CEL rule would block updates of stored
-   * objects. Do not set this for a new field.
+   * Only the executor refuses it with another provider. Released CRDs accept it, so a CEL rule would block updates of
+   * stored objects. Do not set this for a new field.
    */
   readonly withoutCelRule?: true;
 }
 
 /** Fields of a target that contain other fields. */
 export const TARGET_GROUPS = {
-  assumeRole:
-    's3: role to assume with the keys in the Secret, with roleArn, or with the identity of the pod or node.',
+  assumeRole: 's3: role to assume with the keys in the Secret, with roleArn, or with the identity of the pod or node.',
   gcs: 'Options of provider gcs.',
   azure: 'Options of provider azure.',
 } as const;
@@ -63,7 +64,10 @@ const url = withRules(
   { rule: 'self.matches("^https?://[^/ ]+")', message: NO_URL },
 );
 
-/** What S3 accepts in tags, and what is unambiguous in a flag. Azure does not accept `@`; its store checks that before it writes. */
+/**
+ * What S3 accepts in tags, and what is unambiguous in a flag. Azure does not accept `@`; its store checks that before
+ * it writes.
+ */
 const TAG_NAME = /^[A-Za-z0-9 +.:/_@-]{1,128}$/;
 const TAG_VALUE = /^[A-Za-z0-9 +.:/_@=-]{0,256}$/;
 const INVALID_TAG = 'names and values may contain letters, digits, spaces and + - . : / _ @';
@@ -90,8 +94,9 @@ export const place = (schema: z.ZodString): z.ZodString =>
 const toggle = { schema: z.boolean().default(false), parse: trueOrFalse } as const;
 
 /**
- * All fields of a target. The schema (target.ts), the flags and variables (target-settings.ts), and the CEL rules and the checks
- * of providers (target-rules.ts) are derived from this table. A new field needs a row here, and its use in the provider's store.
+ * All fields of a target. The schema (target.ts), the flags and variables (target-settings.ts), and the CEL rules and
+ * the checks of providers (target-rules.ts) are derived from this table. A new field needs a row here, and its use in
+ * the provider's store.
  */
 export const TARGET_FIELDS = {
   provider: {
@@ -165,8 +170,7 @@ export const TARGET_FIELDS = {
   },
   kmsKey: {
     ...optionalText,
-    description:
-      'Key with which the store encrypts backups: ID, ARN or alias (s3), projects/…/cryptoKeys/… (gcs).',
+    description: 'Key with which the store encrypts backups: ID, ARN or alias (s3), projects/…/cryptoKeys/… (gcs).',
     fallback: "the bucket's own",
     value: 'KEY',
     providers: ['s3', 'gcs'],
@@ -204,7 +208,8 @@ export const TARGET_FIELDS = {
   checksum: {
     schema: z.enum(['CRC32', 'MD5']).default('CRC32'),
     description:
-      'CRC32, or MD5 for stores that fail with newer checksums. MD5 is used automatically if the store reports that it does not support CRC32.',
+      'CRC32, or MD5 for stores that fail with newer checksums. ' +
+      'MD5 is used automatically if the store reports that it does not support CRC32.',
     value: 'NAME',
     parse: text,
     providers: ['s3'],
@@ -213,7 +218,8 @@ export const TARGET_FIELDS = {
   proxy: {
     schema: url.optional(),
     description:
-      'HTTP proxy for the store, not for OpenBao; NO_PROXY lists exceptions. A URL with a password belongs in the credentials, as proxy.',
+      'HTTP proxy for the store, not for OpenBao; NO_PROXY lists exceptions. ' +
+      'A URL with a password belongs in the credentials, as proxy.',
     fallback: 'HTTPS_PROXY or HTTP_PROXY',
     value: 'URL',
     parse: text,
@@ -267,7 +273,8 @@ export const TARGET_FIELDS = {
       .max(MAX_PART_SIZE, `must be at most ${MAX_PART_SIZE} (100 MiB)`)
       .default(10 * 2 ** 20),
     description:
-      'Size of an uploaded part in bytes; the flag also takes units, like 16MiB. A snapshot can have up to 10,000 parts.',
+      'Size of an uploaded part in bytes; the flag also takes units, like 16MiB. ' +
+      'A snapshot can have up to 10,000 parts.',
     value: 'SIZE',
     parse: parseBytes,
   },
@@ -292,14 +299,12 @@ export interface TargetRow extends Omit<TargetField, 'path'> {
 }
 
 /** The rows of {@link TARGET_FIELDS}, in order. */
-export const TARGET_ROWS: readonly TargetRow[] = Object.entries<TargetField>(TARGET_FIELDS).map(
-  ([name, field]) => ({
-    ...field,
-    name: name as TargetFieldName,
-    path: field.path ?? name,
-    default: field.schema.safeParse(undefined).data as TargetRow['default'],
-  }),
-);
+export const TARGET_ROWS: readonly TargetRow[] = Object.entries<TargetField>(TARGET_FIELDS).map(([name, field]) => ({
+  ...field,
+  name: name as TargetFieldName,
+  path: field.path ?? name,
+  default: field.schema.safeParse(undefined).data as TargetRow['default'],
+}));
 
 /** The value at a path such as `azure.container`; undefined if the target has none. */
 export function valueAt(target: object, path: string): unknown {

@@ -3,8 +3,7 @@ import { Failure } from '../base/failure.ts';
 import type { Naming } from './parse-target.ts';
 
 /** Hosts of a provider's own service, whatever the region. */
-const OWN_HOSTS =
-  /^(s3([.-][a-z0-9.-]+)?\.amazonaws\.com|storage\.googleapis\.com|[^.]+\.blob\.core\.windows\.net)$/;
+const OWN_HOSTS = /^(s3([.-][a-z0-9.-]+)?\.amazonaws\.com|storage\.googleapis\.com|[^.]+\.blob\.core\.windows\.net)$/;
 
 /** Whether two targets are at the same service, as far as their fields show. */
 export function isSameService(one: Naming, other: Naming): boolean {

@@ -1,9 +1,9 @@
 /** Which fields of a target go together: as CEL rules for the API server, and as checks for the executor. */
-import { field, words, type Words } from '../base/words.ts';
+import { field, type Words, words } from '../base/words.ts';
 import type { CelRule } from './schema.ts';
 import { controlCharacterIn, plainName } from './setting-parsers.ts';
-import { CLOUD_PROVIDERS, TARGET_ROWS, valueAt, type Provider, type TargetRow } from './target-fields.ts';
 import type { Target } from './target.ts';
+import { CLOUD_PROVIDERS, type Provider, TARGET_ROWS, type TargetRow, valueAt } from './target-fields.ts';
 
 /** A field that is wrong, why, and what to write instead. */
 export interface TargetProblem {
@@ -24,10 +24,7 @@ export function conflictIn(target: Target): TargetProblem | undefined {
   return undefined;
 }
 
-function isExcludedIn(
-  target: Target,
-  excludes: TargetRow['excludes'],
-): excludes is NonNullable<TargetRow['excludes']> {
+function isExcludedIn(target: Target, excludes: TargetRow['excludes']): excludes is NonNullable<TargetRow['excludes']> {
   return excludes !== undefined && valueAt(target, excludes.path) === excludes.value;
 }
 
@@ -75,7 +72,9 @@ export function withoutDefaults({ rule, ...rest }: CelRule): CelRule {
   return { rule: filled, ...rest };
 }
 
-/** The path that rules and messages name. `assumeRole` has no default, so CEL cannot look into it; it counts as a whole. */
+/**
+ * The path that rules and messages name. `assumeRole` has no default, so CEL cannot look into it; it counts as a whole.
+ */
 function subjectOf({ path }: TargetRow): string {
   return path.replace(/^(assumeRole)\..*/, '$1');
 }
@@ -95,8 +94,7 @@ function providerRules(row: TargetRow): CelRule[] {
   if (other === undefined || withoutCelRule) return [];
   const path = subjectOf(row);
   // The API server fills in defaults before it checks rules.
-  const isUnset =
-    row.default === undefined ? `!has(self.${path})` : `self.${path} == ${JSON.stringify(row.default)}`;
+  const isUnset = row.default === undefined ? `!has(self.${path})` : `self.${path} == ${JSON.stringify(row.default)}`;
   const names = providers.join(' or ');
   const instead = others.length === 0 ? row.instead?.[other] : undefined;
   return [

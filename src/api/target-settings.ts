@@ -1,16 +1,16 @@
 import { withoutStop } from '../base/failure.ts';
 import type { Setting } from './setting.ts';
+import { formatPairs } from './setting-parsers.ts';
+import type { Target } from './target.ts';
 import {
   describeField,
-  TARGET_ROWS,
-  uncapitalize,
-  valueAt,
   type TARGET_FIELDS,
+  TARGET_ROWS,
   type TargetFieldName,
   type TargetRow,
+  uncapitalize,
+  valueAt,
 } from './target-fields.ts';
-import type { Target } from './target.ts';
-import { formatPairs } from './setting-parsers.ts';
 
 /** The setting of a field, with the type of its value. */
 type TargetSettings = {

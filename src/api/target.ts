@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import {
   describeField,
+  type TARGET_FIELDS,
   TARGET_GROUPS,
   TARGET_ROWS,
-  type TARGET_FIELDS,
   type TargetFieldName,
 } from './target-fields.ts';
 
@@ -30,7 +30,10 @@ function shapeBelow<Prefix extends string>(prefix: Prefix): Shape<Prefix> {
   return Object.fromEntries(fields) as Shape<Prefix>;
 }
 
-/** Where backups go: `spec.backup.target` of an OpenBaoCluster and the flags of the executor. Its fields are in target-fields.ts. */
+/**
+ * Where backups go: `spec.backup.target` of an OpenBaoCluster and the flags of the executor. Its fields are in
+ * target-fields.ts.
+ */
 export const targetSchema = z.object({
   ...shapeBelow(''),
   assumeRole: z.object(shapeBelow('assumeRole.')).optional().describe(TARGET_GROUPS.assumeRole),
@@ -47,7 +50,8 @@ export type Target = z.output<typeof targetSchema>;
 export type TargetInput = z.input<typeof targetSchema>;
 
 /**
- * An endpoint that may be shown, without a password or signature. Those have no use in it: credentials are given separately.
+ * An endpoint that may be shown, without a password or signature. Those have no use in it: credentials are given
+ * separately.
  */
 export function withoutSecrets(endpoint: string): string {
   return endpoint.replace(/[?#].*$/s, '').replace(/\/\/[^/]*@/, '//');

@@ -8,13 +8,16 @@ import { amounts, shaped } from './schema.ts';
 export const tenantSpecSchema = z.object({
   targetNamespace: shaped(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/, 'is not the name of a namespace', 63)
     .describe(
-      'Namespace for OpenBaoClusters. The default is that of the OpenBaoTenant. Only one in the operator’s own namespace can ' +
+      'Namespace for OpenBaoClusters. The default is that of the OpenBaoTenant. ' +
+        'Only one in the operator’s own namespace can ' +
         'set another.',
     )
     .optional(),
   quota: amounts(
-    'Hard limits of a ResourceQuota in that namespace, such as count/openbaoclusters.openbao.org: "2" or requests.storage: ' +
-      '100Gi. Anyone who can edit this OpenBaoTenant can change them: to prevent that, create it in the operator’s own ' +
+    'Hard limits of a ResourceQuota in that namespace, such as count/openbaoclusters.openbao.org: ' +
+      '"2" or requests.storage: ' +
+      '100Gi. Anyone who can edit this OpenBaoTenant can change them: to prevent that, ' +
+      'create it in the operator’s own ' +
       'namespace.',
   ),
 });
@@ -28,9 +31,7 @@ export const tenantStatusSchema = z.object({
   audience: z
     .string()
     .optional()
-    .describe(
-      'Audience of the tokens that backups log in with. Add it to bound_audiences of their JWT auth role.',
-    ),
+    .describe('Audience of the tokens that backups log in with. Add it to bound_audiences of their JWT auth role.'),
 });
 
 /** The status that the provisioner writes. */

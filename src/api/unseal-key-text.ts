@@ -1,6 +1,6 @@
 /**
- * Finds unseal keys in a text by their shape. People join the outputs of several commands, in any format, and add lines of their own. So
- * such a file has no grammar.
+ * Finds unseal keys in a text by their shape. People join the outputs of several commands, in any format, and add lines
+ * of their own. So such a file has no grammar.
  */
 import { stripVTControlCharacters } from 'node:util';
 
@@ -45,7 +45,9 @@ export function readKey(text: string): KeyReading {
   };
 }
 
-/** All keys in a text and all that looks like one, in their order. Tokens, nonces, fingerprints and prose are left out. */
+/**
+ * All keys in a text and all that looks like one, in their order. Tokens, nonces, fingerprints and prose are left out.
+ */
 export function findKeys(text: string): FoundKey[] {
   const hasFingerprints = /fingerprint/i.test(text);
   const lines = text.replace(ARMORED, (body) => body.replace(/[^\r\n]/g, '')).split(/\r{0,3}\n|\r/);
@@ -59,7 +61,9 @@ export function findKeys(text: string): FoundKey[] {
   });
 }
 
-/** Removes the escapes of JSON, the colours of output that was saved through kubectl exec -it, and invisible characters. */
+/**
+ * Removes the escapes of JSON, the colours of output that was saved through kubectl exec -it, and invisible characters.
+ */
 function plainLine(line: string): string {
   const unescaped = line
     .replace(/\\u([0-9a-fA-F]{4})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)))
@@ -80,7 +84,10 @@ function readLine(line: string, hasFingerprints: boolean): KeyReading[] {
   return readings.length === 0 && labelled !== undefined ? [readKey(labelled.trimEnd())] : readings;
 }
 
-/** Tells a piece of a key from a name or a path. More than half of random base64 is capitals and digits, and little of a name. */
+/**
+ * Tells a piece of a key from a name or a path. More than half of random base64 is capitals and digits, and little of a
+ * name.
+ */
 function looksRandom(word: string): boolean {
   if (/^[0-9a-f]+$/i.test(word)) return /\D/.test(word);
   return /[a-z]/.test(word) && /[A-Z]/.test(word) && word.replace(/[^A-Z0-9]/g, '').length > word.length / 4;

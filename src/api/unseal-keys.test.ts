@@ -123,8 +123,7 @@ function documentOf(random: Random, keys: readonly Buffer[]): string {
     { unseal_keys_b64: base64, unseal_keys_hex: hex, recovery_keys_threshold: 0, root_token: token },
     { nonce, keys: hex, keys_base64: base64, pgp_fingerprints: null, VerificationRequired: false },
   ]);
-  const lines = (label: (number: number) => string) =>
-    either.map((key, at) => label(at + 1) + key).join('\n');
+  const lines = (label: (number: number) => string) => either.map((key, at) => label(at + 1) + key).join('\n');
   return random.pick([
     lines(() => ''),
     lines((number) => `export UNSEAL_KEY_${number}=`),
@@ -180,9 +179,7 @@ test(
 );
 
 test.each([FIRST, FIRST_HEX, BASE64.join(',')])('a key in place of the path is not shown', (key) => {
-  expect(() => unsealKeySource(key, terminal(false), SILENT)).toThrow(
-    /^--unseal-keys-file: cannot read <[a-z ,]+> \(/,
-  );
+  expect(() => unsealKeySource(key, terminal(false), SILENT)).toThrow(/^--unseal-keys-file: cannot read <[a-z ,]+> \(/);
 });
 
 test('a terminal is asked once, takes pasted lines, and shows none', async () => {

@@ -4,13 +4,15 @@ import { Failure } from '../base/failure.ts';
 import { firstNames } from '../base/first-names.ts';
 import { readNamedFile, readRepeatably } from '../base/named-file.ts';
 import { askHidden, type Terminal } from '../base/prompt.ts';
-import { flag, note, sentences, warning, words, type Words } from '../base/words.ts';
-import { findKeys, readKey, type FoundKey } from './unseal-key-text.ts';
+import { flag, note, sentences, warning, type Words, words } from '../base/words.ts';
+import { findKeys, type FoundKey, readKey } from './unseal-key-text.ts';
 
 const FLAG = flag('unseal-keys-file');
 /** Bytes of a key that is not split. A share has one more. */
 const WHOLE_KEY_BYTES = 32;
-/** Places that a message names for one problem. A PGP message of each holder, in base64 and in hex, stays below this. */
+/**
+ * Places that a message names for one problem. A PGP message of each holder, in base64 and in hex, stays below this.
+ */
 const MAX_PLACES = 30;
 
 const OTHER_KEYS_HINT =
@@ -103,7 +105,10 @@ export function unsealKeySource(
   };
 }
 
-/** The keys that can be of the backup's seal. With a threshold of one it has a whole key, and with any other it has shares. */
+/**
+ * The keys that can be of the backup's seal. With a threshold of one it has a whole key, and with any other it has
+ * shares.
+ */
 export function fittingKeys({ keys, threshold }: UnsealKeys): string[] {
   return keys.filter((key) => fits(key, threshold));
 }
@@ -114,7 +119,8 @@ export function keysDoNotOpen(given: UnsealKeys): Failure {
   return count > threshold
     ? new Failure(
         'config',
-        `no ${threshold} of the ${count} unseal keys open the backup: they seem to be of another cluster, or of another time`,
+        `no ${threshold} of the ${count} unseal keys open the backup: they seem to be of another cluster, ` +
+          'or of another time',
         { hint: OTHER_KEYS_HINT, reason: WRONG_KEYS },
       )
     : new Failure('config', 'the unseal keys do not open the backup: one is wrong, or of another cluster', {
@@ -156,11 +162,7 @@ async function askForKeys(
   });
 }
 
-function requireEnough(
-  found: readonly FoundKey[],
-  threshold: number,
-  { kind, subject, hint }: KeyUse,
-): UnsealKeys {
+function requireEnough(found: readonly FoundKey[], threshold: number, { kind, subject, hint }: KeyUse): UnsealKeys {
   const usable = usableKeys(found);
   const given = { keys: [...new Set(usable)], threshold };
   const count = fittingKeys(given).length;

@@ -18,8 +18,7 @@ export function describeWouldDelete(preview: WouldDelete | undefined): string[] 
   if (preview === undefined) return [];
   const { count, kept, oldestKept, examples } = preview;
   const lines = examples.map(({ key, because }) => `  ${key}: ${because}`);
-  if (count > examples.length)
-    lines.splice(lines.length / 2, 0, `  and ${count - examples.length} between them`);
+  if (count > examples.length) lines.splice(lines.length / 2, 0, `  and ${count - examples.length} between them`);
   const rest = oldestKept === undefined ? '' : `, and keep ${kept}, back to ${oldestKept}`;
   return ['', `Retention would delete ${count} backup(s) now${rest}${count === 0 ? '.' : ':'}`, ...lines];
 }

@@ -4,15 +4,14 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
 import { ArchiveVerifier, type VerifiedArchive } from './archive.ts';
-import { pack, snapshotFiles, sumsOf, type PlainFile } from './testing/generate.ts';
+import { pack, type PlainFile, snapshotFiles, sumsOf } from './testing/generate.ts';
 
 const FILES = snapshotFiles({ stateBytes: 300 });
 const [META, STATE, SUMS, SEALED] = FILES as [PlainFile, PlainFile, PlainFile, PlainFile];
 /** Generous: these loops take a second when the machine is free. */
 const TIMEOUT = 120_000;
 
-const snapshot = (files: readonly PlainFile[] = FILES, level = 0): Buffer =>
-  Buffer.concat([...pack(files, level)]);
+const snapshot = (files: readonly PlainFile[] = FILES, level = 0): Buffer => Buffer.concat([...pack(files, level)]);
 
 function changed(bytes: Buffer, at: number): Buffer {
   const copy = Buffer.from(bytes);
@@ -23,8 +22,7 @@ function changed(bytes: Buffer, at: number): Buffer {
 async function verify(bytes: Buffer, chunkSize = 16_384): Promise<VerifiedArchive> {
   const verifier = new ArchiveVerifier();
   try {
-    for (let at = 0; at < bytes.length; at += chunkSize)
-      await verifier.write(bytes.subarray(at, at + chunkSize));
+    for (let at = 0; at < bytes.length; at += chunkSize) await verifier.write(bytes.subarray(at, at + chunkSize));
     return await verifier.end();
   } finally {
     verifier.destroy();
@@ -80,12 +78,7 @@ describe('a valid snapshot', () => {
 
   test('may have its files in any order', async () => {
     const { entries } = await verify(snapshot([SEALED, SUMS, STATE, META]));
-    expect(entries.map(({ name }) => name)).toEqual([
-      'SHA256SUMS.sealed',
-      'SHA256SUMS',
-      'state.bin',
-      'meta.json',
-    ]);
+    expect(entries.map(({ name }) => name)).toEqual(['SHA256SUMS.sealed', 'SHA256SUMS', 'state.bin', 'meta.json']);
   });
 
   test('has no key ID if its seal names none', async () => {
@@ -107,11 +100,7 @@ describe('verification rejects', () => {
   const text = SUMS.content.toString();
 
   test.each<[string, Buffer, string]>([
-    [
-      'an archive without entries',
-      snapshot(snapshotFiles({ stateBytes: 0 })),
-      'has no entries: state.bin is empty',
-    ],
+    ['an archive without entries', snapshot(snapshotFiles({ stateBytes: 0 })), 'has no entries: state.bin is empty'],
     ['an empty response', Buffer.alloc(0), 'is empty'],
     [
       'a page of HTML',
@@ -119,28 +108,16 @@ describe('verification rejects', () => {
       'is not gzip data: it begins with "<!DOCTYPE html> <html><head><title>Sign in</title></head></h"',
     ],
     ['a short text', Buffer.from('no'), 'is not gzip data: it begins with "no"'],
-    [
-      'another format',
-      Buffer.from('504b030414000000', 'hex'),
-      'is not gzip data: it begins with the bytes 504b0304',
-    ],
+    ['another format', Buffer.from('504b030414000000', 'hex'), 'is not gzip data: it begins with the bytes 504b0304'],
     ['a gzip without an archive', gzipSync('x'.repeat(600)), 'is damaged: it contains an invalid tar header'],
     ['an empty gzip', gzipSync(''), 'contains an archive that ends before its first file'],
-    [
-      'a snapshot truncated in its header',
-      bytes.subarray(0, 10),
-      'is cut off after 10 bytes, before its first file',
-    ],
+    ['a snapshot truncated in its header', bytes.subarray(0, 10), 'is cut off after 10 bytes, before its first file'],
     [
       'a snapshot truncated in its data',
       bytes.subarray(0, 1_600),
       'is cut off after 1600 bytes, at byte 9 of 300 of state.bin',
     ],
-    [
-      'a snapshot without the last byte',
-      bytes.subarray(0, -1),
-      'is cut off after 5272 bytes, after its last file',
-    ],
+    ['a snapshot without the last byte', bytes.subarray(0, -1), 'is cut off after 5272 bytes, after its last file'],
     ['a byte after the end', Buffer.concat([bytes, Buffer.alloc(1)]), 'has extra bytes after its end'],
     ['two snapshots in one', Buffer.concat([bytes, bytes]), 'has extra bytes after its end'],
     [

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { asFailure, type Failure } from '../base/failure.ts';
 import { ContentsVerifier, type VerifiedContents } from './contents.ts';
 import { GzipReader } from './gzip.ts';
-import { TarReader, type TarListener } from './tar.ts';
 import { invalidSnapshot } from './invalid-snapshot.ts';
+import { type TarListener, TarReader } from './tar.ts';
 
 const TRUNCATED_HINT =
   'OpenBao ends its response like this, without an error, if its disk or seal fails meanwhile. Check the OpenBao log.';
@@ -14,7 +14,10 @@ export interface VerifiedArchive extends VerifiedContents {
   readonly bytes: number;
   /** SHA-256 of the whole object, in hex. */
   readonly sha256: string;
-  /** Of a saved file: what a fresh snapshot would be refused for, and a server takes. Each follows the words "the snapshot". */
+  /**
+   * Of a saved file: what a fresh snapshot would be refused for, and a server takes. Each follows the words "the
+   * snapshot".
+   */
   readonly tolerated?: readonly string[];
 }
 
@@ -32,8 +35,8 @@ export function toleratedWarning({ tolerated }: VerifiedArchive): string | undef
 /**
  * Verifies a snapshot while it streams: {@link write} each chunk, then {@link end}.
  *
- * Memory use does not depend on the size. An error in the snapshot fails {@link write}, or at the latest {@link end}, with
- * `snapshot-unproven` and what is wrong; every later call fails with the same.
+ * Memory use does not depend on the size. An error in the snapshot fails {@link write}, or at the latest {@link end},
+ * with `snapshot-unproven` and what is wrong; every later call fails with the same.
  */
 export class ArchiveVerifier {
   readonly #hash = createHash('sha256');
@@ -43,13 +46,13 @@ export class ArchiveVerifier {
   #bytes = 0;
   #failure: Failure | undefined;
 
-  /** @param listener gets the files as well, each piece after it was verified as far as that can be done by then. It must not change them. */
+  /**
+   * @param listener gets the files as well, each piece after it was verified as far as that can be done by then. It
+   * must not change them.
+   */
   constructor(listener?: TarListener, { isSavedFile }: Strictness = {}) {
     const tolerate = isSavedFile ? (description: string) => void this.#tolerated.add(description) : undefined;
-    const tar = new TarReader(
-      listener === undefined ? this.#contents : both(this.#contents, listener),
-      tolerate,
-    );
+    const tar = new TarReader(listener === undefined ? this.#contents : both(this.#contents, listener), tolerate);
     this.#gzip = new GzipReader((bytes) => tar.write(bytes), { tolerate });
   }
 
@@ -69,8 +72,7 @@ export class ArchiveVerifier {
       if (this.#bytes === 0) throw invalidSnapshot('is empty', TRUNCATED_HINT);
       const isWhole = await this.#gzip.end();
       const { verified: proven, position } = this.#contents;
-      if (!isWhole)
-        throw invalidSnapshot(`is cut off after ${this.#bytes} bytes, ${position}`, TRUNCATED_HINT);
+      if (!isWhole) throw invalidSnapshot(`is cut off after ${this.#bytes} bytes, ${position}`, TRUNCATED_HINT);
       if (!proven) throw invalidSnapshot(`contains an archive that ends ${position}`);
       const tolerated = this.#tolerated.size > 0 && { tolerated: [...this.#tolerated] };
       return { bytes: this.#bytes, sha256: this.#hash.digest('hex'), ...proven, ...tolerated };

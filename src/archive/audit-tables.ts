@@ -1,4 +1,7 @@
-/** The entries of a snapshot that list its audit devices. They are encrypted, but their size shows whether they list any. */
+/**
+ * The entries of a snapshot that list its audit devices. They are encrypted, but their size shows whether they list
+ * any.
+ */
 
 /** Their keys. */
 export const AUDIT_TABLES: readonly string[] = ['core/audit', 'core/local-audit'];

@@ -2,12 +2,13 @@
 import { posix } from 'node:path';
 import { NeedsUnsealKeys } from '../api/unseal-keys.ts';
 import type { Failure } from '../base/failure.ts';
-import { Phrase, byPlace, type Words } from '../base/words.ts';
+import { byPlace, Phrase, type Words } from '../base/words.ts';
 import { parseObjectKey } from './keys.ts';
 import { shortId } from './short-id.ts';
 
 /**
- * A backup in a sentence: its ID, which the commands of both programs take. A file or a snapshot of another tool has only its path.
+ * A backup in a sentence: its ID, which the commands of both programs take. A file or a snapshot of another tool has
+ * only its path.
  * @param own a backup of the reader's cluster, if `key` may be of another. An ID is looked up only in that folder
  */
 export function nameOf(key: string, own = key): string {
@@ -15,7 +16,9 @@ export function nameOf(key: string, own = key): string {
   return hasId ? shortId(key) : key;
 }
 
-/** Like {@link nameOf}, for a backup that the reader may restore next: `source.key` of an OpenBaoRestore takes no ID. */
+/**
+ * Like {@link nameOf}, for a backup that the reader may restore next: `source.key` of an OpenBaoRestore takes no ID.
+ */
 export function nameToRestore(key: string): Words {
   return byPlace({ kubernetes: key, machine: nameOf(key) });
 }
@@ -31,7 +34,9 @@ class AboutObject extends Phrase {
   }
 }
 
-/** `KEY: problem`, for a fault of an object, which people look for in the store by its full name. It keeps both parts. */
+/**
+ * `KEY: problem`, for a fault of an object, which people look for in the store by its full name. It keeps both parts.
+ */
 export function about(key: string, problem: Words): Phrase {
   return new AboutObject(key, problem);
 }

@@ -1,11 +1,5 @@
 import { hasAt } from './key-patterns.ts';
-import {
-  LastingCounter,
-  lastingTestOf,
-  UUID_LENGTH,
-  type LastingContents,
-  type LastingTest,
-} from './lasting.ts';
+import { type LastingContents, LastingCounter, type LastingTest, lastingTestOf, UUID_LENGTH } from './lasting.ts';
 
 /** What one secrets engine has stored. */
 export interface EngineContents extends LastingContents {

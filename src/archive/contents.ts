@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { parseJson } from '../base/json.ts';
+import { invalidSnapshot, PACK_AGAIN } from './invalid-snapshot.ts';
 import { sealKeyId } from './seal.ts';
 import { StateReader, type StateSummary } from './state.ts';
 import type { TarListener } from './tar.ts';
-import { invalidSnapshot, PACK_AGAIN } from './invalid-snapshot.ts';
 
 /** All that a snapshot contains. */
 export const SNAPSHOT_FILES = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'] as const;
@@ -100,9 +100,7 @@ export class ContentsVerifier implements TarListener {
     if (this.#proven) return 'after its last file';
     const file = this.#current;
     if (!file) return 'before its first file';
-    return file.read === file.bytes
-      ? `after ${file.name}`
-      : `at byte ${file.read} of ${file.bytes} of ${file.name}`;
+    return file.read === file.bytes ? `after ${file.name}` : `at byte ${file.read} of ${file.bytes} of ${file.name}`;
   }
 
   /** Refuses at once what a restore would refuse, so that nothing large is kept in memory. */
@@ -168,15 +166,10 @@ function requireSums(list: string, files: readonly ArchiveFile[]): void {
   }
   const [other] = listed.keys();
   if (other !== undefined)
-    throw invalidSnapshot(
-      `has a checksum in SHA256SUMS for ${JSON.stringify(other)}, which it does not contain`,
-    );
+    throw invalidSnapshot(`has a checksum in SHA256SUMS for ${JSON.stringify(other)}, which it does not contain`);
 }
 
-function readMeta(
-  text: string,
-  stateBytes: number,
-): Pick<VerifiedContents, 'raft' | 'members' | 'membersIndex'> {
+function readMeta(text: string, stateBytes: number): Pick<VerifiedContents, 'raft' | 'members' | 'membersIndex'> {
   const { data: meta } = metaSchema.safeParse(parseJson(text));
   if (!meta) throw invalidSnapshot('has a meta.json that does not describe a Raft snapshot');
   if (meta.Size !== stateBytes) {

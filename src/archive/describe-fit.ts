@@ -1,4 +1,4 @@
-import { cliOf, programName, type Product } from '../api/product.ts';
+import { cliOf, type Product, programName } from '../api/product.ts';
 import type { RestoreStep } from '../api/restore.ts';
 import type { BackupSide, Misfit, ServerSide } from './fit.ts';
 
@@ -25,7 +25,8 @@ export function describeMisfit(
     ],
     VaultIntoOpenBao: [
       `${made} OpenBao`,
-      `OpenBao was forked from Vault 1.14 and may not understand the data of later versions. Try it on a new server first, with ${force}.`,
+      'OpenBao was forked from Vault 1.14 and may not understand the data of later versions. ' +
+        `Try it on a new server first, with ${force}.`,
     ],
     NewerVersion: [
       `${made} ${servers.version ?? ''}`,
@@ -33,7 +34,8 @@ export function describeMisfit(
     ],
     LegacySeal: [
       'has the Shamir seal of Vault before 1.3, which OpenBao cannot unseal',
-      'Restore it into Vault, and rekey it there: that replaces the seal. A backup from after the rekey opens in OpenBao.',
+      'Restore it into Vault, and rekey it there: that replaces the seal. ' +
+        'A backup from after the rekey opens in OpenBao.',
     ],
     OtherSealType: [
       `needs the ${backup.sealType ?? ''} seal, but the servers have the ${servers.sealType ?? ''} seal`,
@@ -45,10 +47,7 @@ export function describeMisfit(
       'has a Shamir seal with other unseal keys than the servers',
       `Restore it ${thenSteps} the unseal keys of the backup.`,
     ],
-    SealKeyMissing: [
-      `needs seal key ${backup.sealKeyId ?? ''}, but ${has}`,
-      'Give the servers that key first.',
-    ],
+    SealKeyMissing: [`needs seal key ${backup.sealKeyId ?? ''}, but ${has}`, 'Give the servers that key first.'],
     RootKeyMissing: [
       `has a root key that needs seal key ${backup.rootSealKeyId ?? ''}, but ${has}`,
       'Give the servers that key first.',
@@ -73,10 +72,7 @@ export function serverCommandFor(step: RestoreStep, product: Product | undefined
 }
 
 /** What to do after a restore, as one sentence for each step. */
-export function describeSteps(
-  steps: readonly RestoreStep[],
-  { backup, servers }: Omit<FitSubject, 'force'>,
-): string[] {
+export function describeSteps(steps: readonly RestoreStep[], { backup, servers }: Omit<FitSubject, 'force'>): string[] {
   const stanza = 'Add the stanza seal of the cluster that was backed up to the configuration of each server';
   const keys = `the ${backup.sealType === 'shamir' ? 'unseal' : 'recovery'} keys of the backup, one for each run`;
   return steps.map(
@@ -85,7 +81,8 @@ export function describeSteps(
         AddSeal: `${stanza}.`,
         AddDisabledSeal: `${stanza}, with disabled = "true".`,
         Restart:
-          'Restart each server, standbys first, even if it is still unsealed: only a restart shows that the data opens.',
+          'Restart each server, standbys first, even if it is still unsealed: ' +
+          'only a restart shows that the data opens.',
         Unseal: `On each server, enter ${keys}: ${serverCommandFor(step, servers.product) ?? ''}`,
         Migrate: `On each server, enter ${keys}: ${serverCommandFor(step, servers.product) ?? ''}`,
       })[step],

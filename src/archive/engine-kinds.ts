@@ -9,7 +9,10 @@ const KINDS = {
 } as const;
 const UNKNOWN = { code: 'x', name: 'secrets engine', unit: 'entries' } as const;
 
-/** The kinds of engine that storage keys show. The keys of others, such as database and TOTP, could as well be secrets of KV version 1. */
+/**
+ * The kinds of engine that storage keys show. The keys of others, such as database and TOTP, could as well be secrets
+ * of KV version 1.
+ */
 export type EngineKind = keyof typeof KINDS;
 
 /** What messages call an engine, and what its lasting `entries` count, in the plural. */

@@ -5,7 +5,9 @@ import type { EngineKind } from './engine-kinds.ts';
 export interface EngineEvidence {
   /** Whether a key matches the pattern. */
   readonly has: (pattern: string) => boolean;
-  /** Whether the layout has a pattern for each key. Names that people also give to secrets prove nothing without this. */
+  /**
+   * Whether the layout has a pattern for each key. Names that people also give to secrets prove nothing without this.
+   */
   readonly hasNoOthers: boolean;
   /** Whether the names in `policy/` are those in `archive/`. */
   readonly hasKeyPairs: boolean;
@@ -20,7 +22,10 @@ export interface Layout {
   readonly settings: readonly string[];
   /** Keys that never count. Only needed for `hasNoOthers`. */
   readonly uncounted: readonly string[];
-  /** Whether an engine is of this kind. No short-lived entry is evidence: the kind, and so the count, would change when it expires. */
+  /**
+   * Whether an engine is of this kind. No short-lived entry is evidence: the kind, and so the count, would change when
+   * it expires.
+   */
   readonly isShown: (evidence: EngineEvidence) => boolean;
 }
 
@@ -57,9 +62,7 @@ export const LAYOUTS: readonly Layout[] = [
     uncounted: ['crl'],
     // Before Vault 1.11, an engine had one CA and one CRL.
     isShown: ({ has }) =>
-      has(PKI_MIGRATION) ||
-      (has('config/key/<uuid>') && has('config/keys')) ||
-      (has('config/ca_bundle') && has('crl')),
+      has(PKI_MIGRATION) || (has('config/key/<uuid>') && has('config/keys')) || (has('config/ca_bundle') && has('crl')),
   },
   {
     kind: 'identity',

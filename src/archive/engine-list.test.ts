@@ -51,12 +51,9 @@ test('a backup without engines has an empty list, and one of an earlier release 
   expect(parseLastingList(undefined)).toBeUndefined();
 });
 
-test.each(['', 'k', 'kkk', '1kk', 'k k', 'kk-1'])(
-  'the lasting list %j of two engines is malformed',
-  (engines) => {
-    expect(parseLastingList({ engines: 'a:2 b:1', lasting: { engines } })).toBeUndefined();
-  },
-);
+test.each(['', 'k', 'kkk', '1kk', 'k k', 'kk-1'])('the lasting list %j of two engines is malformed', (engines) => {
+  expect(parseLastingList({ engines: 'a:2 b:1', lasting: { engines } })).toBeUndefined();
+});
 
 test('malformed lasting counts leave the released ones readable', () => {
   const contents = { entries: 1, mounts: 1, engines: 'a:1' };

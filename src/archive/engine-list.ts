@@ -1,5 +1,5 @@
 import type { EngineContents } from './census.ts';
-import { codeOfKind, kindOfCode, type EngineKind } from './engine-kinds.ts';
+import { codeOfKind, type EngineKind, kindOfCode } from './engine-kinds.ts';
 
 /** What retention compares of one engine. */
 export interface EngineCounts {
@@ -11,7 +11,9 @@ export interface EngineCounts {
   readonly versions: number;
 }
 
-/** Engines in one manifest. At up to 37 bytes each in both lists, it stays below the 64 KiB that every release reads. */
+/**
+ * Engines in one manifest. At up to 37 bytes each in both lists, it stays below the 64 KiB that every release reads.
+ */
 export const MAX_LISTED_ENGINES = 1_500;
 
 const ID_LENGTH = 8;
@@ -29,8 +31,9 @@ function listed<Engine extends Listable>(engines: readonly Engine[]): Engine[] {
 }
 
 /**
- * The largest engines as a manifest lists them: `<id>:<entries>`, for KV version 2 `<id>:<entries>:<secrets>:<versions>`, separated by
- * spaces. IDs are cut to eight characters. One string takes a quarter of the space of indented JSON.
+ * The largest engines as a manifest lists them: `<id>:<entries>`, for KV version 2
+ * `<id>:<entries>:<secrets>:<versions>`, separated by spaces. IDs are cut to eight characters. One string takes a
+ * quarter of the space of indented JSON.
  */
 export function formatEngineList(engines: readonly Listable[]): string {
   return listed(engines)
@@ -41,8 +44,9 @@ export function formatEngineList(engines: readonly Listable[]): string {
 }
 
 /**
- * What lasts of the engines of {@link formatEngineList}, in the same order and without separators: a letter for the kind, then the count
- * if it differs from that list's. `kt3k0` is a KV engine of version 2, a transit engine with three keys, and an empty KV engine.
+ * What lasts of the engines of {@link formatEngineList}, in the same order and without separators: a letter for the
+ * kind, then the count if it differs from that list's. `kt3k0` is a KV engine of version 2, a transit engine with three
+ * keys, and an empty KV engine.
  */
 export function formatLastingList(engines: readonly EngineContents[]): string {
   return listed(engines)
@@ -57,13 +61,12 @@ export function parseEngineList(list: string | undefined): ReadonlyMap<string, E
 }
 
 /**
- * The engines of {@link parseEngineList} in the same order, each with its kind and with the entries that last: 0 without user data.
- * Undefined if a list is absent or malformed.
+ * The engines of {@link parseEngineList} in the same order, each with its kind and with the entries that last: 0
+ * without user data. Undefined if a list is absent or malformed.
  */
 export function parseLastingList(
   contents:
-    | { readonly engines?: string | undefined; readonly lasting?: { readonly engines: string } | undefined }
-    | undefined,
+    { readonly engines?: string | undefined; readonly lasting?: { readonly engines: string } | undefined } | undefined,
 ): ReadonlyMap<string, EngineCounts> | undefined {
   const [items, list] = [parseItems(contents?.engines), contents?.lasting?.engines];
   if (items === undefined || list === undefined) return undefined;

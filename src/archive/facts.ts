@@ -1,8 +1,11 @@
 import type { VerifiedArchive } from './archive.ts';
-import { knownSealType, type BackupSide } from './fit.ts';
-import { requireDescribed, type BackupManifest } from './manifest.ts';
+import { type BackupSide, knownSealType } from './fit.ts';
+import { type BackupManifest, requireDescribed } from './manifest.ts';
 
-/** What the beginning of a snapshot shows, under the names that a manifest has. `bytes` is the size of the unpacked data. */
+/**
+ * What the beginning of a snapshot shows, under the names that a manifest has. `bytes` is the size of the unpacked
+ * data.
+ */
 export interface SnapshotFacts extends Pick<
   BackupManifest,
   'key' | 'bytes' | 'product' | 'openbao' | 'seal' | 'started' | 'finished'

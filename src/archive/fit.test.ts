@@ -1,8 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { describeMisfit, describeSteps, describeWaived } from './describe-fit.ts';
-import { fitOf, serverSideOf, type BackupSide, type ServerSide, type FitSide } from './fit.ts';
+import { type BackupSide, fitOf, type FitSide, type ServerSide, serverSideOf } from './fit.ts';
 
-/** `yes`, the steps if a restart is not enough, or the reason; and after a slash the same for a forced restore, if that differs. */
+/**
+ * `yes`, the steps if a restart is not enough, or the reason; and after a slash the same for a forced restore, if that
+ * differs.
+ */
 function answer(backup: BackupSide, servers: ServerSide): string {
   const answers = [false, true].map((isForced) => {
     const fit = fitOf(backup, servers, { isForced });
@@ -81,10 +84,7 @@ test('in all pairs of both, the program comes first, and every answer has whole 
   const sides = PROGRAMS.flatMap((program, p) => SEALS.map((seal, s) => ({ ...program, ...seal, p, s })));
   for (const backup of sides) {
     for (const servers of sides) {
-      const [ofProgram = '', ofSeal = ''] = [
-        BY_PROGRAM[backup.p]?.[servers.p],
-        BY_SEAL[backup.s]?.[servers.s],
-      ];
+      const [ofProgram = '', ofSeal = ''] = [BY_PROGRAM[backup.p]?.[servers.p], BY_SEAL[backup.s]?.[servers.s]];
       const answers = answer(backup, servers).split(' / ');
       expect([answers[0], answers.at(-1)]).toEqual([
         (ofProgram === 'yes' ? ofSeal : ofProgram).split(' / ')[0],
@@ -115,8 +115,7 @@ test('the steps have a restart after each forced restore, and after one of anoth
     const fit = fitOf(backup, servers, { isForced });
     return fit.fits ? fit.steps : undefined;
   };
-  for (const backup of SEALS)
-    for (const servers of SEALS) expect(stepsOf(backup, servers, true)).toContain('Restart');
+  for (const backup of SEALS) for (const servers of SEALS) expect(stepsOf(backup, servers, true)).toContain('Restart');
   expect(stepsOf({ clusterId: 'a' }, { clusterId: 'b' }, false)).toEqual(['Restart']);
   expect(stepsOf({ clusterId: 'a' }, { clusterId: 'a' }, false)).toEqual([]);
 });

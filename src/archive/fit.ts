@@ -40,33 +40,27 @@ export type Misfit =
   | 'SealKeyMissing'
   | 'RootKeyMissing';
 
-/** No, because; or yes, with all that force has waived, and what a person has to do on each server afterwards, in this order. */
+/**
+ * No, because; or yes, with all that force has waived, and what a person has to do on each server afterwards, in this
+ * order.
+ */
 export type Fit =
   | { readonly fits: false; readonly reason: Misfit }
   | { readonly fits: true; readonly waived: readonly Misfit[]; readonly steps: readonly RestoreStep[] };
 
-/** The servers accept these without an error. Vault then has no secrets engine, and OpenBao stays sealed at its next start. */
+/**
+ * The servers accept these without an error. Vault then has no secrets engine, and OpenBao stays sealed at its next
+ * start.
+ */
 const NEVER_WAIVED: readonly Misfit[] = ['OpenBaoIntoVault', 'LegacySeal', 'RootKeyMissing'];
 
 const SHAMIR = 'shamir';
 
 /** Seals that record their own name in a backup. A plugin may be configured under any name. */
-const BUILT_IN = new Set([
-  'static',
-  'transit',
-  'awskms',
-  'gcpckms',
-  'azurekeyvault',
-  'alicloudkms',
-  'ocikms',
-]);
+const BUILT_IN = new Set(['static', 'transit', 'awskms', 'gcpckms', 'azurekeyvault', 'alicloudkms', 'ocikms']);
 
 /** Whether servers can take a backup. */
-export function fitOf(
-  backup: BackupSide,
-  servers: ServerSide,
-  { isForced }: { readonly isForced: boolean },
-): Fit {
+export function fitOf(backup: BackupSide, servers: ServerSide, { isForced }: { readonly isForced: boolean }): Fit {
   const misfits = [
     backup.hasLegacySeal === true && servers.product === 'openbao' ? 'LegacySeal' : undefined,
     programMisfit(backup, servers),
@@ -78,14 +72,15 @@ export function fitOf(
   return { fits: true, waived: misfits, steps: stepsAfter(backup, servers, isForced) };
 }
 
-/** No server refuses the data of another product or of a newer version. The versions of OpenBao and Vault are not comparable. */
+/**
+ * No server refuses the data of another product or of a newer version. The versions of OpenBao and Vault are not
+ * comparable.
+ */
 function programMisfit(backup: FitSide, servers: FitSide): Misfit | undefined {
   if (backup.product === 'openbao' && servers.product === 'vault') return 'OpenBaoIntoVault';
   if (backup.product === 'vault' && servers.product === 'openbao') return 'VaultIntoOpenBao';
   const isComparable = (backup.product ?? 'openbao') === servers.product;
-  return isComparable && isOlder(minorOf(servers.version), minorOf(backup.version))
-    ? 'NewerVersion'
-    : undefined;
+  return isComparable && isOlder(minorOf(servers.version), minorOf(backup.version)) ? 'NewerVersion' : undefined;
 }
 
 function sealMisfit(backup: BackupSide, servers: FitSide): Misfit | undefined {
@@ -94,9 +89,7 @@ function sealMisfit(backup: BackupSide, servers: FitSide): Misfit | undefined {
     backup.isFromBeforeRekey === true ||
     differ(backup.clusterId, servers.clusterId) ||
     differ(backup.shares, servers.shares);
-  return backup.sealType === SHAMIR && servers.sealType === SHAMIR && hasOtherKeys
-    ? 'OtherUnsealKeys'
-    : undefined;
+  return backup.sealType === SHAMIR && servers.sealType === SHAMIR && hasOtherKeys ? 'OtherUnsealKeys' : undefined;
 }
 
 /** Whether it is certain that the two have seals of different types. */
@@ -116,8 +109,8 @@ function keyMisfit({ sealKeyId, rootSealKeyId }: BackupSide, { sealKeyIds }: Ser
 }
 
 /**
- * A server keeps its seal, its keys and the name of its cluster in memory. Until it restarts it may refuse the right keys, or stay
- * unsealed with data that its keys do not open. So these steps always have a restart, as a sandbox does.
+ * A server keeps its seal, its keys and the name of its cluster in memory. Until it restarts it may refuse the right
+ * keys, or stay unsealed with data that its keys do not open. So these steps always have a restart, as a sandbox does.
  */
 function stepsAfter(backup: FitSide, servers: FitSide, isForced: boolean): RestoreStep[] {
   if (!isForced) return differ(backup.clusterId, servers.clusterId) ? ['Restart'] : [];
@@ -146,7 +139,8 @@ export function serverSideOf(
 
 /**
  * The type of a seal as a server or a manifest names it; undefined if that is not its real one.
- * @param isAutomatic whether there is a sign of auto-unseal. Vault before 1.15 reports the type of the recovery keys, which is `shamir`
+ * @param isAutomatic whether there is a sign of auto-unseal. Vault before 1.15 reports the type of the recovery keys,
+ * which is `shamir`
  */
 export function knownSealType(type: string, isAutomatic: boolean): string | undefined {
   return type === 'unknown' || (type === SHAMIR && isAutomatic) ? undefined : type;

@@ -1,10 +1,13 @@
-/** Names the files that people mistake for a snapshot. Verification would call them damaged, and one may be a user's only backup. */
+/**
+ * Names the files that people mistake for a snapshot. Verification would call them damaged, and one may be a user's
+ * only backup.
+ */
 import { posix } from 'node:path';
 import { Failure } from '../base/failure.ts';
 import { about } from './backup-names.ts';
 import { SNAPSHOT_FILES } from './contents.ts';
 import { entryAt } from './state.ts';
-import { filesAtStart, type FileAtStart } from './tar.ts';
+import { type FileAtStart, filesAtStart } from './tar.ts';
 
 /** What a file is, and how to get to the data in it. */
 interface Kind {
@@ -25,11 +28,15 @@ const encrypted = (program: string, command: string): Kind => ({
 });
 const ofConsul = (what: string, command: string): Kind => ({
   what: `${what} of Consul, not of OpenBao or Vault`,
-  hint: `Keep it: it may be a good backup of a Vault that stores its data in Consul. Put it into a new Consul with ${command}. With Vault stopped, vault operator migrate then moves the data to Raft storage.`,
+  hint:
+    'Keep it: it may be a good backup of a Vault that stores its data in Consul. Put it into a new Consul with ' +
+    `${command}. With Vault stopped, vault operator migrate then moves the data to Raft storage.`,
 });
 const ofDisk = (what: string): Kind => ({
   what,
-  hint: 'Keep it: it may have all the data. Start a server without a network on a copy of the data folder, and save a snapshot there.',
+  hint:
+    'Keep it: it may have all the data. ' +
+    'Start a server without a network on a copy of the data folder, and save a snapshot there.',
 });
 
 /** By their first bytes, read as Latin-1. */
@@ -59,7 +66,9 @@ const SIGNATURES: readonly (readonly [RegExp, Kind])[] = [
     /^(PGDMP|--\s+-- PostgreSQL database)/,
     {
       what: 'a dump of PostgreSQL, not a snapshot of Raft storage',
-      hint: 'Keep it: it may be a good backup of a server that stores its data there. Restore it with pg_restore or psql. With the server stopped, bao operator migrate then moves the data to Raft storage.',
+      hint:
+        'Keep it: it may be a good backup of a server that stores its data there. Restore it with pg_restore or ' +
+        'psql. With the server stopped, bao operator migrate then moves the data to Raft storage.',
     },
   ],
   [
@@ -115,13 +124,15 @@ function kindOf(all: readonly FileAtStart[]): Kind | undefined {
 
 /** Consul's data begins with a MessagePack map that has this one key. */
 const CONSUL_HEADER = '\x81\xa9LastIndex';
-/** How the Raft library names snapshots: term, index and time. OpenBao and Vault have their own store, which names them otherwise. */
+/**
+ * How the Raft library names snapshots: term, index and time. OpenBao and Vault have their own store, which names them
+ * otherwise.
+ */
 const LIBRARY_ID = /"ID":"\d+-\d+-\d+"/;
 
 /** Other programs with the same Raft library write the same files, but for the sealed checksums. */
 function otherRaftSnapshot(state: Buffer, meta: Buffer | undefined): Kind | undefined {
-  if (state.toString('latin1').startsWith(CONSUL_HEADER))
-    return ofConsul('a snapshot', 'consul snapshot restore FILE');
+  if (state.toString('latin1').startsWith(CONSUL_HEADER)) return ofConsul('a snapshot', 'consul snapshot restore FILE');
   if (!LIBRARY_ID.test(meta?.toString() ?? '') || entryAt(state, 0) !== 'unknown') return undefined;
   return {
     what: 'a Raft snapshot of another program than OpenBao or Vault, such as Nomad',

@@ -42,15 +42,11 @@ function notGzip(bytes: Buffer): Failure {
     return invalidSnapshot('was recompressed in a way that OpenBao does not use', hint);
   }
   if (bytes.toString('latin1', 257, 262) === 'ustar')
-    return invalidSnapshot(
-      'was unpacked: it is a tar archive, not gzip data',
-      'gzip < OLD > NEW packs it again.',
-    );
+    return invalidSnapshot('was unpacked: it is a tar archive, not gzip data', 'gzip < OLD > NEW packs it again.');
   const text = bytes.toString('latin1', 0, 60).replace(/\s+/g, ' ').trim();
   if (!/^[\x20-\x7e]+$/.test(text)) {
     return invalidSnapshot(`is not gzip data: it begins with the bytes ${bytes.toString('hex', 0, 4)}`);
   }
-  const hint =
-    'Check the file or the address: a proxy or a login page may have responded in place of OpenBao.';
+  const hint = 'Check the file or the address: a proxy or a login page may have responded in place of OpenBao.';
   return invalidSnapshot(`is not gzip data: it begins with "${text}"`, hint);
 }

@@ -1,5 +1,5 @@
-import { expect, test } from '@jest/globals';
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
+import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { GzipReader } from './gzip.ts';

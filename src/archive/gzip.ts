@@ -93,10 +93,7 @@ export class GzipReader {
     const description = 'has extra bytes after its end';
     // Of two snapshots in one file, a server would take the first, which may not be the one that is meant.
     if (this.#tolerate === undefined || extra.equals(GZIP_SIGNATURE)) {
-      throw invalidSnapshot(
-        description,
-        `Something was appended to it, or two files were joined. ${PACK_AGAIN}`,
-      );
+      throw invalidSnapshot(description, `Something was appended to it, or two files were joined. ${PACK_AGAIN}`);
     }
     this.#tolerate(description);
   }

@@ -1,7 +1,9 @@
 import { createInflateRaw, type InflateRaw } from 'node:zlib';
 import { invalidSnapshot } from './invalid-snapshot.ts';
 
-/** Bytes that go to zlib in one call. Each call crosses to another thread and back, so small ones cost most of the time. */
+/**
+ * Bytes that go to zlib in one call. Each call crosses to another thread and back, so small ones cost most of the time.
+ */
 const BATCH_BYTES = 2 ** 20;
 
 /**
@@ -73,8 +75,8 @@ export class Inflater {
 }
 
 /**
- * Frees the memory of a used output buffer at once. The garbage collector would let about 60 MB of them pile up, and allocating
- * fresh memory each time costs as much time as both hashes.
+ * Frees the memory of a used output buffer at once. The garbage collector would let about 60 MB of them pile up, and
+ * allocating fresh memory each time costs as much time as both hashes.
  */
 function release(bytes: Buffer<ArrayBuffer>): void {
   const isUsedUp = bytes.byteOffset + bytes.length === bytes.buffer.byteLength;

@@ -1,8 +1,8 @@
 import { Failure } from '../base/failure.ts';
 
 /**
- * Is told what a saved file has that a fresh snapshot never has, and that a server takes all the same. Without it, that is refused.
- * `description` follows the words "the snapshot".
+ * Is told what a saved file has that a fresh snapshot never has, and that a server takes all the same. Without it, that
+ * is refused. `description` follows the words "the snapshot".
  */
 export type Tolerate = (description: string) => void;
 

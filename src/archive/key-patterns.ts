@@ -1,4 +1,7 @@
-/** Matches storage keys against patterns. A backup does this for each key, so a key that does not match allocates nothing. */
+/**
+ * Matches storage keys against patterns. A backup does this for each key, so a key that does not match allocates
+ * nothing.
+ */
 
 /** Whether `key` has these bytes at an index. Unlike `subarray`, it allocates nothing. */
 export function hasAt(key: Buffer, part: Buffer, at = 0): boolean {
@@ -23,7 +26,10 @@ interface Matcher {
   readonly rest: RegExp | 'any' | 'none';
 }
 
-/** A set of patterns. Each is a whole key, or a prefix and then `*`, `<uuid>`, `<hash>` (SHA-1 or SHA-256 in hex), `<number>` or `<name>`. */
+/**
+ * A set of patterns. Each is a whole key, or a prefix and then `*`, `<uuid>`, `<hash>` (SHA-1 or SHA-256 in hex),
+ * `<number>` or `<name>`.
+ */
 export class KeyPatterns {
   readonly #byStart: ReadonlyMap<number, readonly Matcher[]>;
 

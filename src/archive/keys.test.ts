@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { clusterPrefix, manifestKey, objectKey, parseObjectKey, type KeyParts } from './keys.ts';
+import { clusterPrefix, type KeyParts, manifestKey, objectKey, parseObjectKey } from './keys.ts';
 
 const PARTS: KeyParts = {
   pathPrefix: 'a/b',

@@ -45,10 +45,7 @@ export function clusterPrefix(location: BackupLocation): string {
   }
   const segments = location.pathPrefix === '' ? [] : location.pathPrefix.split('/');
   if (segments.some((segment) => ['', '.', '..'].includes(segment))) {
-    throw new Failure(
-      'config',
-      `pathPrefix: "${location.pathPrefix}" contains an empty segment, "." or ".."`,
-    );
+    throw new Failure('config', `pathPrefix: "${location.pathPrefix}" contains an empty segment, "." or ".."`);
   }
   return [...segments, location.namespace, location.cluster, ''].join('/');
 }
@@ -64,7 +61,9 @@ export function objectKey(parts: KeyParts): string {
 
 const stampOf = (time: Date): string => time.toISOString().replace(/[-:]/g, '');
 
-/** The parts of a key; undefined for one that {@link objectKey} does not make, such as a manifest or a foreign object. */
+/**
+ * The parts of a key; undefined for one that {@link objectKey} does not make, such as a manifest or a foreign object.
+ */
 export function parseObjectKey(key: string): KeyParts | undefined {
   const segments = key.split('/');
   const [, ...file] = FILE.exec(segments.pop() ?? '') ?? [];
@@ -89,8 +88,8 @@ function isMade(parts: KeyParts, key: string): boolean {
 }
 
 /**
- * Whether `found` can be a copy of the backup that was written as `original`. The prefix may differ; namespace, cluster and
- * file name are the same, as far as the copy has kept these folders.
+ * Whether `found` can be a copy of the backup that was written as `original`. The prefix may differ; namespace, cluster
+ * and file name are the same, as far as the copy has kept these folders.
  */
 export function isSameBackup(original: string, found: string): boolean {
   return `/${original}`.endsWith(`/${found.split('/').slice(-3).join('/')}`);
@@ -176,7 +175,10 @@ export function isProbeKey(key: string, prefix: string): boolean {
   return key.startsWith(check) && /^[0-9a-f]{8}(-upload)?$/.test(key.slice(check.length));
 }
 
-/** Whether a key is that of a snapshot, a manifest, an index, or an object of `check`, `prune` or `restore`, directly below a cluster's prefix. */
+/**
+ * Whether a key is that of a snapshot, a manifest, an index, or an object of `check`, `prune` or `restore`, directly
+ * below a cluster's prefix.
+ */
 export function isOwnKey(key: string, prefix: string): boolean {
   if ((indexNumber(key, prefix) ?? pruneRecordNumber(key, prefix)) !== undefined) return true;
   if (isProbeKey(key, prefix) || isRecordKey(key, prefix) || key === unlistedKey(prefix)) return true;
@@ -185,8 +187,8 @@ export function isOwnKey(key: string, prefix: string): boolean {
 }
 
 /**
- * Whether a key names a snapshot that another tool saved, and so needs no manifest. Only the file name counts: a backup of ours
- * that was moved to another folder still needs its manifest.
+ * Whether a key names a snapshot that another tool saved, and so needs no manifest. Only the file name counts: a backup
+ * of ours that was moved to another folder still needs its manifest.
  */
 export function isForeignKey(key: string): boolean {
   const name = key.slice(key.lastIndexOf('/') + 1);

@@ -1,4 +1,7 @@
-/** Which stored entries of a mount are configuration or keys, by the mount's type. The reader and the sandbox return only these. */
+/**
+ * Which stored entries of a mount are configuration or keys, by the mount's type. The reader and the sandbox return
+ * only these.
+ */
 import type { TableName } from './opened-backup.ts';
 
 /** What a server writes and removes by itself, as beginnings of keys. */
@@ -20,7 +23,10 @@ export function isBuiltIn({ type }: { readonly type: string }): boolean {
   return BUILT_IN.has(type.replace(/^ns_/, ''));
 }
 
-/** The folder of an auth method that has its roles. Its other entries are users and logins, of which there can be millions. */
+/**
+ * The folder of an auth method that has its roles. Its other entries are users and logins, of which there can be
+ * millions.
+ */
 export const ROLES = 'role/';
 
 /** Whether an entry lasts, or a folder can have such entries. @param key relative to the mount */

@@ -7,10 +7,7 @@ const HASH = 'cd05'.repeat(16);
 const SERIAL = '1a-4d-f8-04-dc-98-50-12';
 
 const below = (folder: string, ...keys: string[]): string[] => keys.map((key) => `${folder}/${key}`);
-const transitKeys = (...names: string[]): string[] => [
-  ...below('archive', ...names),
-  ...below('policy', ...names),
-];
+const transitKeys = (...names: string[]): string[] => [...below('archive', ...names), ...below('policy', ...names)];
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, at) => `n${at}`);
 
 function censusOf(keys: readonly string[]): Census {
@@ -46,12 +43,8 @@ describe('a secrets engine', () => {
       7,
       [...PKI, 'config/issuers', 'config/keys', `config/key/${UUID}`, 'crls/config', 'role/web', 'urls'],
       [
-        ...['certs', 'revoked', 'delta-wal', `unified-revocation/${UUID}`].map(
-          (folder) => `${folder}/${SERIAL}`,
-        ),
-        ...['config/issuer', 'crls', 'unified-crls', 'acme/accounts', 'acme/eab'].map(
-          (folder) => `${folder}/${UUID}`,
-        ),
+        ...['certs', 'revoked', 'delta-wal', `unified-revocation/${UUID}`].map((folder) => `${folder}/${SERIAL}`),
+        ...['config/issuer', 'crls', 'unified-crls', 'acme/accounts', 'acme/eab'].map((folder) => `${folder}/${UUID}`),
       ],
     ],
     ['PKI before Vault 1.11', 'pki', 2, ['config/ca_bundle', 'crl', 'role/web'], [`certs/${SERIAL}`]],
@@ -72,21 +65,12 @@ describe('a secrets engine', () => {
       [...IDENTITY, 'packer/buckets/40', 'packer/group/buckets/166', 'oidc_tokens/named_keys/default2'],
       [`oidc_tokens/public_keys/${UUID}`],
     ],
-    [
-      'LDAP',
-      'ldap',
-      4,
-      ['config', 'library/a', 'password/a', 'static-role/b'],
-      ['checkout/a', `wal/${UUID}`],
-    ],
+    ['LDAP', 'ldap', 4, ['config', 'library/a', 'password/a', 'static-role/b'], ['checkout/a', `wal/${UUID}`]],
     ['database', undefined, 3, ['config/a', 'role/a', 'static-role/b'], [`wal/${UUID}`]],
-  ])(
-    '%s has kind %s and counts %i, with and without short-lived entries',
-    (...[, kind, count, keys, shortLived]) => {
-      expect(engineOf(keys)).toEqual([kind, count]);
-      expect(engineOf([...keys, ...shortLived])).toEqual([kind, count]);
-    },
-  );
+  ])('%s has kind %s and counts %i, with and without short-lived entries', (...[, kind, count, keys, shortLived]) => {
+    expect(engineOf(keys)).toEqual([kind, count]);
+    expect(engineOf([...keys, ...shortLived])).toEqual([kind, count]);
+  });
 
   test.each<[EngineKind, string[]]>([
     ['kv2', [`${UUID}/upgrading`]],
@@ -138,26 +122,10 @@ describe('the totals', () => {
 
   test('have policies and the data of auth methods, but no credentials that expire', () => {
     const lasting = [
-      ...below(
-        'auth/id',
-        'role/a',
-        'roles/a',
-        'cel/role/a',
-        'user/a',
-        'group/a',
-        'cert/a',
-        'struct/map/teams/a',
-      ),
+      ...below('auth/id', 'role/a', 'roles/a', 'cel/role/a', 'user/a', 'group/a', 'cert/a', 'struct/map/teams/a'),
       ...below('sys', 'policy/default-reader', 'policy/team/a', 'password_policy/a', 'token/roles/a'),
     ];
-    const folders = [
-      'secret_id',
-      'secret_id_local',
-      'accessor',
-      'role_id',
-      'whitelist/identity',
-      'blacklist/roletag',
-    ];
+    const folders = ['secret_id', 'secret_id_local', 'accessor', 'role_id', 'whitelist/identity', 'blacklist/roletag'];
     const keys = [...empty, ...lasting, ...folders.map((folder) => `auth/id/${folder}/${HASH}`)];
     expect(censusOf([...keys, ...below(`namespaces/${UUID}`, ...keys)]).lasting).toEqual({
       entries: 2 * lasting.length,
@@ -166,11 +134,7 @@ describe('the totals', () => {
   });
 
   test('have each engine with user data, also the last one and those of sealable namespaces', () => {
-    const keys = [
-      ...below('logical/a', ...transitKeys('a', 'b')),
-      ...below('logical/b', ...KV2),
-      'logical/c/secret',
-    ];
+    const keys = [...below('logical/a', ...transitKeys('a', 'b')), ...below('logical/b', ...KV2), 'logical/c/secret'];
     const census = censusOf([...keys, ...below(`namespaces/${UUID}`, 'core/keyring', ...keys)]);
     expect(census.lasting).toEqual({ entries: 6, mounts: 4 });
     expect(census.contents).toEqual({ entries: 21, mounts: 6 });

@@ -1,13 +1,13 @@
 /** Counts what lasts: user data that the server never removes by itself. Only a fall of these counts is a loss. */
 import type { EngineKind } from './engine-kinds.ts';
 import {
+  type Layout,
   LAYOUTS,
   ONE_TIME_PASSWORD,
   SALT,
   TRANSIT_ARCHIVE,
   TRANSIT_KEY,
   WAL_ENTRY,
-  type Layout,
 } from './engine-layouts.ts';
 import { KeyPatterns } from './key-patterns.ts';
 
@@ -87,22 +87,9 @@ export class LastingCounter {
 /** Whether a key lasts, by its part from an index on. */
 export type LastingTest = (key: Buffer, at: number) => boolean;
 
-const BUILT_IN_POLICIES = new KeyPatterns([
-  'control-group',
-  'default',
-  'default-ceiling',
-  'response-wrapping',
-]);
+const BUILT_IN_POLICIES = new KeyPatterns(['control-group', 'default', 'default-ceiling', 'response-wrapping']);
 /** `struct/map/` has the teams and users of GitHub. */
-const AUTH_DATA = new KeyPatterns([
-  'role/*',
-  'roles/*',
-  'cel/role/*',
-  'user/*',
-  'group/*',
-  'cert/*',
-  'struct/map/*',
-]);
+const AUTH_DATA = new KeyPatterns(['role/*', 'roles/*', 'cel/role/*', 'user/*', 'group/*', 'cert/*', 'struct/map/*']);
 
 const isAuthData: LastingTest = (key, at) => AUTH_DATA.match(key, at) !== undefined;
 const SYSTEM_FOLDERS = new Map<string, LastingTest>([

@@ -24,10 +24,7 @@ test.each<[string, string]>([
   ['', 'is not a backup manifest: it is no JSON object'],
   ['[]', 'is not a backup manifest'],
   [JSON.stringify({ ...MANIFEST, version: 2 }), 'has version 2, but this program only knows version 1'],
-  [
-    JSON.stringify({ ...MANIFEST, sha256: 'abc' }),
-    'is not a backup manifest: sha256: is not a SHA-256 in hex',
-  ],
+  [JSON.stringify({ ...MANIFEST, sha256: 'abc' }), 'is not a backup manifest: sha256: is not a SHA-256 in hex'],
   [JSON.stringify({ ...MANIFEST, raft: { index: 1 } }), 'is not a backup manifest: raft.term:'],
 ])('%.30s… is refused with its name', (text, description) => {
   expect(() => parseManifest(text, 'x.snap.json')).toThrow(`x.snap.json: ${description}`);

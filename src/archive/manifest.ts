@@ -3,9 +3,9 @@ import { productSchema } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import type { VerifiedArchive } from './archive.ts';
+import { about } from './backup-names.ts';
 import { formatEngineList, formatLastingList } from './engine-list.ts';
 import { BACKUP_KINDS } from './keys.ts';
-import { about } from './backup-names.ts';
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'is not a SHA-256 in hex');
 const count = z.int().min(0);
@@ -35,7 +35,10 @@ export const manifestSchema = z.object({
   /** What OpenBao had stored: absent in backups of earlier releases. */
   contents: z
     .object({
-      /** Without tokens and leases. Where `engines` is absent, cubbyholes and the tokens of sealable namespaces are included. */
+      /**
+       * Without tokens and leases. Where `engines` is absent, cubbyholes and the tokens of sealable namespaces are
+       * included.
+       */
       entries: count,
       /** Secrets engines outside of sealable namespaces. Where `engines` is absent, cubbyholes are included. */
       mounts: count,
@@ -46,7 +49,10 @@ export const manifestSchema = z.object({
       /** Only the user data that the server never removes by itself; absent in backups of earlier releases. */
       lasting: z
         .object({
-          /** Of secrets engines, policies that are not built in, and the roles, users, groups and certificates of auth methods. */
+          /**
+           * Of secrets engines, policies that are not built in, and the roles, users, groups and certificates of auth
+           * methods.
+           */
           entries: count,
           /** Secrets engines with user data, in all namespaces. */
           mounts: count,
@@ -63,13 +69,21 @@ export const manifestSchema = z.object({
     id: line.min(1),
     name: line,
   }),
-  /** The OpenBaoCluster that made it: a clone of the cluster elsewhere has the same id, and may have backups in the same bucket. */
+  /**
+   * The OpenBaoCluster that made it: a clone of the cluster elsewhere has the same id, and may have backups in the same
+   * bucket.
+   */
   origin: z.string().optional(),
-  /** Set on the pre-restore backup of `restore --test`. Its servers are not the cluster's, so it is no part of the history. */
+  /**
+   * Set on the pre-restore backup of `restore --test`. Its servers are not the cluster's, so it is no part of the
+   * history.
+   */
   isTest: z.literal(true).optional().catch(undefined),
   /** The setting `keepLostFor` of its run. Restores and copies go by that of the newest backup. */
   keepLostSeconds: z.number().positive().optional().catch(undefined),
-  /** Its version when the backup was made; absent where the run was killed before it could write the manifest itself. */
+  /**
+   * Its version when the backup was made; absent where the run was killed before it could write the manifest itself.
+   */
   openbao: z.object({ version: line.optional() }),
   /** What the server is; absent for OpenBao. Versions of the two are not comparable. */
   product: productSchema.optional().catch(undefined),
@@ -100,7 +114,9 @@ export const manifestSchema = z.object({
 
 const versionSchema = z.object({ version: z.int() }).catch({ version: 0 });
 
-/** `provenBy` of a manifest that a later run has written. Its `finished` is only when the store received the snapshot. */
+/**
+ * `provenBy` of a manifest that a later run has written. Its `finished` is only when the store received the snapshot.
+ */
 export const ADOPTED = 'reading the stored object';
 
 /** What is known about a backup, stored beside it. `JSON.stringify` gives its text. */
@@ -115,13 +131,9 @@ export function parseManifest(text: string, name = 'manifest'): BackupManifest {
   const value = parseJson(text);
   const { version } = versionSchema.parse(value);
   if (version > 1) {
-    throw new Failure(
-      'not-a-backup',
-      about(name, `has version ${version}, but this program only knows version 1`),
-      {
-        hint: 'It was written by a newer version of this program. Use that one, or a later one.',
-      },
-    );
+    throw new Failure('not-a-backup', about(name, `has version ${version}, but this program only knows version 1`), {
+      hint: 'It was written by a newer version of this program. Use that one, or a later one.',
+    });
   }
   const { data, error } = manifestSchema.safeParse(value);
   if (data) return data;

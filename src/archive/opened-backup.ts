@@ -1,6 +1,6 @@
 /** A backup whose contents can be read. Names and fields are those of OpenBao's API, however the backup was opened. */
-import type { RecoveredVersion, SecretLocation } from '../api/recovered.ts';
 import type { PolicySettings } from '../api/policy-settings.ts';
+import type { RecoveredVersion, SecretLocation } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 
 /** A secrets engine or an auth method, as `sys/mounts` and `sys/auth` have it. */
@@ -52,7 +52,10 @@ export interface MountStorage {
 /** Only an open namespace can be read. */
 export type NamespaceState = 'open' | 'locked' | 'sealed';
 
-/** The namespaces of a backup, and what is mounted in them. A namespace has a trailing slash; the root namespace is empty. */
+/**
+ * The namespaces of a backup, and what is mounted in them. A namespace has a trailing slash; the root namespace is
+ * empty.
+ */
 export interface MountTables {
   /** The sorted names of its children, each with a trailing slash. */
   namespaces(parent: string): Promise<readonly string[]>;
@@ -86,20 +89,23 @@ export interface OpenedBackup extends MountTables {
   readVersion(secret: SecretLocation, version: number, state: VersionState): Promise<Values>;
   /** Of an auth method, or of a secrets engine that is neither KV nor built in. @param path as {@link mounts} has it */
   storage(namespace: string, table: TableName, path: string): Promise<MountStorage>;
-  /** The `data` of a read of an API path from the root namespace; undefined if there is none. Only a sandbox has this. */
+  /**
+   * The `data` of a read of an API path from the root namespace; undefined if there is none. Only a sandbox has this.
+   */
   readonly readApi?: (path: string) => Promise<Values | undefined>;
 }
 
 /**
- * The secrets that will be read from a backup, so that no others have to be kept in memory. The mount tables are always available.
+ * The secrets that will be read from a backup, so that no others have to be kept in memory. The mount tables are always
+ * available.
  *
  * - `secret`: all versions of the secret at a path, and the names in the folder at that path.
  * - `folder`: the latest versions of the secret at a path and of all below it.
  * - `names`: see {@link NamesScope}.
  * - `everything`: all versions of all secrets, the policies, and the storage of all other mounts.
  *
- * A path is from the root namespace, without a trailing slash. If it is in a mount other than KV, the scope has all of that mount's
- * storage, and with a path in `sys/` the policies.
+ * A path is from the root namespace, without a trailing slash. If it is in a mount other than KV, the scope has all of
+ * that mount's storage, and with a path in `sys/` the policies.
  */
 export type ReadScope = (
   { readonly kind: 'secret' | 'folder'; readonly path: string } | NamesScope | { readonly kind: 'everything' }
@@ -108,7 +114,10 @@ export type ReadScope = (
   readonly needsApi?: boolean;
 };
 
-/** The names and the metadata of the secrets at and below a path in a KV engine, and the policies. It has no value of a secret. */
+/**
+ * The names and the metadata of the secrets at and below a path in a KV engine, and the policies. It has no value of a
+ * secret.
+ */
 export interface NamesScope {
   readonly kind: 'names';
   /** Empty for the top of the root namespace. */

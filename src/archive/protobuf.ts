@@ -58,9 +58,7 @@ export function parseFields(message: Buffer): ProtobufField[] | undefined {
 function signedAt(bytes: Buffer, start: number): number {
   const { value = 0, end = start } = varintAt(bytes, start) ?? {};
   if (end - start < MAX_VARINT_BYTES) return value;
-  const unsigned = bytes
-    .subarray(start, end)
-    .reduceRight((sum, byte) => (sum << 7n) | BigInt(byte % 128), 0n);
+  const unsigned = bytes.subarray(start, end).reduceRight((sum, byte) => (sum << 7n) | BigInt(byte % 128), 0n);
   return Number(BigInt.asIntN(64, unsigned));
 }
 

@@ -6,8 +6,7 @@ import { expect, test } from '@jest/globals';
 import { verifyStream } from './verify-stream.ts';
 
 const fresh = await readFile(join(import.meta.dirname, 'testing/openbao-2.4.0.tar.gz'));
-const joined = (...parts: (Buffer | string)[]): Buffer =>
-  Buffer.concat(parts.map((part) => Buffer.from(part)));
+const joined = (...parts: (Buffer | string)[]): Buffer => Buffer.concat(parts.map((part) => Buffer.from(part)));
 const withName = joined(fresh.subarray(0, 3), '\x08', fresh.subarray(4, 10), 'bao.tar\0', fresh.subarray(10));
 
 function verify(bytes: Buffer, isSavedFile: boolean, size = 7) {

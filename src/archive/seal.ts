@@ -8,7 +8,8 @@ const KEY_ID = 3;
 const PRINTABLE_ID = /^\P{Cc}{1,1024}$/u;
 
 /**
- * The ID of the key that a seal used, read from its output. Only the server has the key, so only it can verify the seal.
+ * The ID of the key that a seal used, read from its output. Only the server has the key, so only it can verify the
+ * seal.
  * @returns undefined if the seal names no key
  */
 export function sealKeyId(sealed: Buffer): string | undefined {

@@ -4,9 +4,7 @@ import { findById, isShortId, shortId } from './short-id.ts';
 const NAME = '20261218T030000.000Z-scheduled-56153d23.snap';
 
 test('the ID of a backup never changes, and is the same in every copy', () => {
-  expect([NAME, `security/prod/${NAME}`, `offsite/a/b/${NAME}`].map(shortId)).toEqual(
-    Array(3).fill('pdmrkwfn'),
-  );
+  expect([NAME, `security/prod/${NAME}`, `offsite/a/b/${NAME}`].map(shortId)).toEqual(Array(3).fill('pdmrkwfn'));
 });
 
 test('five years of hourly backups of one cluster have different IDs', () => {

@@ -7,8 +7,8 @@ const LENGTH = 8;
 const SHORT_ID = new RegExp(`^[${LETTERS}]{${LENGTH}}$`);
 
 /**
- * The short ID of a backup, such as `kqzmtbxw`. It depends only on the file name, so it never changes and is the same in every copy.
- * People write IDs down: the formula must not change.
+ * The short ID of a backup, such as `kqzmtbxw`. It depends only on the file name, so it never changes and is the same
+ * in every copy. People write IDs down: the formula must not change.
  */
 export function shortId(key: string): string {
   const name = key.slice(key.lastIndexOf('/') + 1);
@@ -16,7 +16,9 @@ export function shortId(key: string): string {
   return Array.from(digest, (byte) => LETTERS.charAt(byte % LETTERS.length)).join('');
 }
 
-/** Whether a text has the form of a {@link shortId}. Only a whole ID counts: a prefix could later match another backup. */
+/**
+ * Whether a text has the form of a {@link shortId}. Only a whole ID counts: a prefix could later match another backup.
+ */
 export function isShortId(text: string): boolean {
   return SHORT_ID.test(text);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { sealKeyId } from './seal.ts';
-import { StateReader, type EngineContents, type StateSummary } from './state.ts';
+import { type EngineContents, StateReader, type StateSummary } from './state.ts';
 import { field, stateEntry, varint } from './testing/entries.ts';
 
 const ROOT_KEY = 'core/hsm/barrier-unseal-keys';
@@ -51,9 +51,7 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
     policies += ownPolicies.length;
     data.push(...ownPolicies, ...names(random, `${base}auth/${uuid(random)}/`));
     const cubbyhole = `${base}logical/${uuid(random)}/Z${random.text('aB3', 23, 23)}/`;
-    transient.push(
-      ...[cubbyhole, `${base}sys/token/`, `${base}sys/expire/`].flatMap((each) => names(random, each)),
-    );
+    transient.push(...[cubbyhole, `${base}sys/token/`, `${base}sys/expire/`].flatMap((each) => names(random, each)));
     for (const id of random.list(0, 3, () => uuid(random))) {
       const { keys, counts } = engineKeys(random);
       data.push(...keys.map((key) => `${base}logical/${id}/${key}`));
@@ -147,11 +145,7 @@ test(
           ]),
         );
       const id = random.text('k1/:-ü', 1, 200);
-      const blob = Buffer.concat([
-        ...others(),
-        field(5, Buffer.concat([...others(), field(3, id)])),
-        ...others(),
-      ]);
+      const blob = Buffer.concat([...others(), field(5, Buffer.concat([...others(), field(3, id)])), ...others()]);
       expect(sealKeyId(blob)).toBe(id);
       expect([id, undefined]).toContain(sealKeyId(blob.subarray(0, random.int(0, blob.length))));
       expect(sealKeyId(random.mutate(blob, ['\x1b'])) ?? '').not.toMatch(/\p{Cc}/u);

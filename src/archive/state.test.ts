@@ -1,6 +1,6 @@
-import { expect, test } from '@jest/globals';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
 import { StateReader } from './state.ts';
 import { readState } from './testing/read-state.ts';
 

@@ -16,8 +16,8 @@ export interface Remainder {
 }
 
 /**
- * Reads the uncompressed blocks at the start of deflate data (RFC 1951, 3.2.4) without copying them. OpenBao writes no others
- * from 2.6 on. Everything else is left to zlib, errors included.
+ * Reads the uncompressed blocks at the start of deflate data (RFC 1951, 3.2.4) without copying them. OpenBao writes no
+ * others from 2.6 on. Everything else is left to zlib, errors included.
  */
 export class StoredBlocks {
   readonly #sink: (bytes: Buffer) => void;
@@ -57,9 +57,7 @@ export class StoredBlocks {
   /** Blocks begin at the first bit of a byte, since all before them were stored. */
   #beginsBlock(bytes: Buffer): boolean {
     if (this.#isLast || bytes.length < HEADER_BYTES) return false;
-    return (
-      (bytes.readUInt8() & BLOCK_TYPE) === 0 && (bytes.readUInt16LE(1) ^ bytes.readUInt16LE(3)) === 0xffff
-    );
+    return (bytes.readUInt8() & BLOCK_TYPE) === 0 && (bytes.readUInt16LE(1) ^ bytes.readUInt16LE(3)) === 0xffff;
   }
 
   #takeHeader(bytes: Buffer): Buffer {

@@ -1,9 +1,9 @@
-import { expect, test } from '@jest/globals';
 import { spawnSync } from 'node:child_process';
+import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
-import { TAR_BLOCK, tarBlock } from './tar-header.ts';
 import { TarReader } from './tar.ts';
+import { TAR_BLOCK, tarBlock } from './tar-header.ts';
 
 /** The names of all files, and their joined content. */
 interface Extracted {
@@ -48,8 +48,7 @@ function expectSameAsTar(archive: Buffer, ours: Extracted): void {
   expect(names).toEqual(ours.names.map((name) => (/^[\w./-]+$/.test(name) ? name : expect.any(String))));
 }
 
-const padded = (bytes: Buffer): Buffer =>
-  Buffer.concat([bytes, Buffer.alloc(-bytes.length & (TAR_BLOCK - 1))]);
+const padded = (bytes: Buffer): Buffer => Buffer.concat([bytes, Buffer.alloc(-bytes.length & (TAR_BLOCK - 1))]);
 
 /** Headers and contents, each a multiple of a block, without the end of the archive. */
 function generate(random: Random): Buffer[] {
@@ -60,12 +59,7 @@ function generate(random: Random): Buffer[] {
     if (random.chance(0.7)) return [tarBlock(name, size, '0'), content];
     const field = ` size=${String(size).padStart(4, '0')}\n`;
     const record = Buffer.from(`${field.length + 2}${field}`);
-    return [
-      tarBlock(`PaxHeaders.0/${name}`, record.length, 'x'),
-      padded(record),
-      tarBlock(name, 0, '0'),
-      content,
-    ];
+    return [tarBlock(`PaxHeaders.0/${name}`, record.length, 'x'), padded(record), tarBlock(name, 0, '0'), content];
   });
   return files.flat().filter((piece) => piece.length > 0);
 }
@@ -74,24 +68,7 @@ const finish = (pieces: readonly Buffer[]): Buffer => Buffer.concat([...pieces, 
 
 /** Offsets in a header: name, mode, owner, group, size, time, checksum, type, link, magic, version, device, prefix. */
 const FIELDS = [0, 100, 108, 116, 124, 130, 136, 148, 156, 157, 257, 263, 329, 345];
-const TOKENS = [
-  '\0',
-  ' ',
-  '-',
-  '+',
-  '/',
-  '0',
-  '1',
-  '7',
-  '8',
-  'x',
-  'g',
-  'L',
-  '\x80',
-  '\xff',
-  '\n',
-  'ustar  \0',
-];
+const TOKENS = ['\0', ' ', '-', '+', '/', '0', '1', '7', '8', 'x', 'g', 'L', '\x80', '\xff', '\n', 'ustar  \0'];
 
 /** Overwrites a field. A header gets a correct checksum again, or that would be the only check to be tested. */
 function editField(random: Random, piece: Buffer): Buffer {

@@ -48,16 +48,8 @@ test.each<[string, Buffer, string]>([
   ['a size that is not octal', withSize('19'), INVALID],
   ['a folder with the type of a file', tarBlock('a/', 0, '0'), 'contains "a/", which is not a regular file'],
   ['an extended record with a wrong length', extended('11 size=5\n'), 'contains an extended tar header'],
-  [
-    'an extended header without a file',
-    Buffer.concat([extended('10 size=5\n'), Buffer.alloc(1_024)]),
-    INVALID,
-  ],
-  [
-    'two extended headers in a row',
-    Buffer.concat([extended('10 size=5\n'), extended('10 size=5\n')]),
-    INVALID,
-  ],
+  ['an extended header without a file', Buffer.concat([extended('10 size=5\n'), Buffer.alloc(1_024)]), INVALID],
+  ['two extended headers in a row', Buffer.concat([extended('10 size=5\n'), extended('10 size=5\n')]), INVALID],
   ['a link', tarBlock('state.bin', 0, '2'), 'contains "state.bin", which is not a regular file'],
   [
     'another extended header',

@@ -20,14 +20,11 @@ test('the bytes that were verified are passed on', async () => {
   expect(await pass(['ab', 'cd', 'ef', ''])).toEqual({ sent: 'abcdef' });
 });
 
-test.each([
-  [['aX', 'cd', 'ef']],
-  [['ab', 'cd', 'eX']],
-  [['ab', 'cd']],
-  [['ab', 'cd', 'ef', 'g']],
-  [['ab', 'cdefg']],
-])('an object that has changed to %j is never sent in its full length', async (pieces) => {
-  const { sent, error } = await pass(pieces);
-  expect(error).toMatchObject({ code: 'snapshot-unproven' });
-  expect(sent.length).toBeLessThan(VERIFIED.bytes);
-});
+test.each([[['aX', 'cd', 'ef']], [['ab', 'cd', 'eX']], [['ab', 'cd']], [['ab', 'cd', 'ef', 'g']], [['ab', 'cdefg']]])(
+  'an object that has changed to %j is never sent in its full length',
+  async (pieces) => {
+    const { sent, error } = await pass(pieces);
+    expect(error).toMatchObject({ code: 'snapshot-unproven' });
+    expect(sent.length).toBeLessThan(VERIFIED.bytes);
+  },
+);

@@ -1,7 +1,7 @@
-import { borrow } from '../base/borrow.ts';
-import { ArchiveVerifier, type Strictness, type VerifiedArchive } from './archive.ts';
 import { createHash } from 'node:crypto';
+import { borrow } from '../base/borrow.ts';
 import { Failure } from '../base/failure.ts';
+import { ArchiveVerifier, type Strictness, type VerifiedArchive } from './archive.ts';
 import { about } from './backup-names.ts';
 
 /** Receives a stream. A chunk is valid only until `write` resolves. */
@@ -35,8 +35,8 @@ export async function verifyStream(
 }
 
 /**
- * Passes on a snapshot that is read a second time. Its last chunk follows only if all bytes are those that were verified.
- * Each chunk is valid only until the next one is requested.
+ * Passes on a snapshot that is read a second time. Its last chunk follows only if all bytes are those that were
+ * verified. Each chunk is valid only until the next one is requested.
  * @throws {Failure} `snapshot-unproven`
  */
 export async function* verifiedBytes(

@@ -26,16 +26,10 @@ describe('readCertificates', () => {
 
   test.each([
     ['-----BEGIN CERTIFICATE-----\n…\n-----END CERTIFICATE-----', /^caCert: its certificate is damaged \(/],
-    [
-      '-----BEGIN CERTIFICATE-----\nMIIB...\n-----END CERTIFICATE-----',
-      /^caCert: its certificate is damaged/,
-    ],
+    ['-----BEGIN CERTIFICATE-----\nMIIB...\n-----END CERTIFICATE-----', /^caCert: its certificate is damaged/],
     [one.replace(lines[3] ?? '', ''), /^caCert: its certificate is damaged/],
     [lines.slice(0, 5).join('\n'), /^caCert: contains no complete certificate$/],
-    [
-      '-----BEGIN PRIVATE KEY-----\nMIIB\n-----END PRIVATE KEY-----',
-      /no complete certificate, but a private key/,
-    ],
+    ['-----BEGIN PRIVATE KEY-----\nMIIB\n-----END PRIVATE KEY-----', /no complete certificate, but a private key/],
   ])('names what is wrong with %j', (text, message) => {
     expect(() => readCertificates(text, 'caCert')).toThrow(message);
   });

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { Failure, messageOf } from './failure.ts';
-import { words, type Words } from './words.ts';
+import { type Words, words } from './words.ts';
 
 const FRAMED = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----([^-]*)-----END \1-----/g;
 
 /**
- * Extracts the certificates from a text as normalized PEM, even if its line breaks were mangled. Unreadable ones are skipped, since
- * corporate bundles often contain some.
+ * Extracts the certificates from a text as normalized PEM, even if its line breaks were mangled. Unreadable ones are
+ * skipped, since corporate bundles often contain some.
  * @param name field or flag, for messages
  * @throws {Failure} `config` if no certificate is readable
  */

@@ -2,8 +2,8 @@
 const CONCURRENCY = 8;
 
 /**
- * Runs a task for each item, several at a time and starting in order. After the first error no further task starts, and the
- * running ones are awaited before it is thrown.
+ * Runs a task for each item, several at a time and starting in order. After the first error no further task starts, and
+ * the running ones are awaited before it is thrown.
  */
 export async function forEachConcurrently<T>(
   items: Iterable<T>,

@@ -1,4 +1,4 @@
-import { toned, words, type Words } from './words.ts';
+import { toned, type Words, words } from './words.ts';
 
 /**
  * Every way in which a run can fail, with the exit code of the process.
@@ -76,7 +76,10 @@ export type FailureCode = keyof typeof FAILURES;
 export interface FailureDetails {
   /** The fix, as a sentence. */
   readonly hint?: Words | undefined;
-  /** Distinguishes failures with the same code, for callers that act on the difference. The module that throws it exports the name. */
+  /**
+   * Distinguishes failures with the same code, for callers that act on the difference. The module that throws it
+   * exports the name.
+   */
   readonly reason?: string | undefined;
   /** The status of the response that is the failure. */
   readonly httpStatus?: number | undefined;
@@ -87,8 +90,9 @@ export interface FailureDetails {
 /**
  * The one error that this project throws on purpose.
  *
- * `words` name what failed and why, with the setting or the address; `hintWords` name the fix. Build other texts from these.
- * `message` and `hint` are the same, worded for Kubernetes. Code acts on `code`, `reason` and `httpStatus`, never on a text.
+ * `words` name what failed and why, with the setting or the address; `hintWords` name the fix. Build other texts from
+ * these. `message` and `hint` are the same, worded for Kubernetes. Code acts on `code`, `reason` and `httpStatus`,
+ * never on a text.
  */
 export class Failure extends Error {
   override readonly name = 'Failure';
@@ -122,7 +126,10 @@ export class Failure extends Error {
   }
 }
 
-/** The command has done its work, but the user has to decide whether that is enough. It has an exit code, and is not printed as an error. */
+/**
+ * The command has done its work, but the user has to decide whether that is enough. It has an exit code, and is not
+ * printed as an error.
+ */
 export class Notice extends Failure {}
 
 /** The word that a command line prints before a failure. */
@@ -136,12 +143,18 @@ export function tonedLabel(failure: Failure, detail = ''): Words {
   return toned(label === 'error' ? 'bad' : 'warning', `${label}${detail}:`);
 }
 
-/** `error` itself if it is a {@link Failure}; otherwise a new one with `code`, the same message, and `error` as its cause. */
+/**
+ * `error` itself if it is a {@link Failure}; otherwise a new one with `code`, the same message, and `error` as its
+ * cause.
+ */
 export function asFailure(error: unknown, code: FailureCode = 'internal'): Failure {
   return error instanceof Failure ? error : new Failure(code, messageOf(error), { cause: error });
 }
 
-/** The message of an error, including its causes and aggregated errors: network errors often have an empty message of their own. */
+/**
+ * The message of an error, including its causes and aggregated errors: network errors often have an empty message of
+ * their own.
+ */
 export function messageOf(error: unknown): string {
   if (!Error.isError(error)) return String(error);
   if (error.message !== '') return error.message;

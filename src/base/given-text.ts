@@ -1,10 +1,11 @@
 import { Failure } from './failure.ts';
-import { byPlace, words, type Words } from './words.ts';
+import { byPlace, joinWords, type Words, words } from './words.ts';
 
 /**
  * The kind of a text, which decides how it is validated:
  * - `line`: one generated line, such as a token. Quotes are never part of it.
- * - `name`: one line that a user may have chosen, such as the accessKeyId of a self-hosted store. It may contain quotes.
+ * - `name`: one line that a user may have chosen, such as the accessKeyId of a self-hosted store. It may contain
+ *   quotes.
  * - `password`: like `name`, but may contain any letters and leading spaces.
  * - `fields`: names and values, such as credentials.json or a connection string. Lines may break between them.
  * - `pem`: certificates, with any text around them.
@@ -15,11 +16,11 @@ import { byPlace, words, type Words } from './words.ts';
 export type TextForm = 'line' | 'name' | 'password' | 'fields' | 'pem' | 'document' | 'lines' | 'any';
 
 /**
- * Decodes a text from a file or a Secret, and removes what editors and shells add: a byte-order mark, UTF-16 encoding, and surrounding
- * whitespace.
+ * Decodes a text from a file or a Secret, and removes what editors and shells add: a byte-order mark, UTF-16 encoding,
+ * and surrounding whitespace.
  * @param name field or flag, for messages
- * @throws {Failure} `config` for surrounding quotes, invisible characters, or a value that was base64-encoded twice. An empty text is
- * accepted.
+ * @throws {Failure} `config` for surrounding quotes, invisible characters, or a value that was base64-encoded twice. An
+ * empty text is accepted.
  */
 export function readText(bytes: Uint8Array, name: Words, form: TextForm): string {
   const decoded = decode(bytes).trimEnd();
@@ -59,8 +60,7 @@ const unseen: Finder = (text) => {
   // Joiners (U+200C, U+200D) are part of Persian words, and of emojis.
   const [sign] = /[\u2028\u2029\uFFFD]|(?![\u200C\u200D])[\p{Cc}\p{Cf}]/u.exec(text) ?? [];
   if (sign === undefined) return undefined;
-  if (/[\r\n]/.test(sign))
-    return { description: 'has more than one line', hint: 'Save it as a single line.' };
+  if (/[\r\n]/.test(sign)) return { description: 'has more than one line', hint: 'Save it as a single line.' };
   if (sign === '\uFFFD') return { description: 'is not UTF-8', hint: 'Save it in this encoding.' };
   const code = sign.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0') ?? '';
   return {
@@ -98,7 +98,10 @@ const encodedTwice: Finder = (text, form) => {
   if (!BEGINNINGS[form]?.test(Buffer.from(text, 'base64').toString())) return undefined;
   return {
     description: 'is base64 of what belongs there',
-    hint: words`Decode it.${byPlace({ kubernetes: ' In a Secret, data takes base64 once, and stringData the text itself.' })}`,
+    hint: joinWords([
+      'Decode ',
+      words`it.${byPlace({ kubernetes: ' In a Secret, data takes base64 once, and stringData the text itself.' })}`,
+    ]),
   };
 };
 

@@ -1,5 +1,5 @@
-import { Help, type Command, type HelpConfiguration, type Option } from 'commander';
 import { styleText } from 'node:util';
+import { type Command, Help, type HelpConfiguration, type Option } from 'commander';
 import { FAILURES } from './failure.ts';
 import { breakCommand, WIDTH, wrap } from './layout.ts';
 
@@ -32,13 +32,18 @@ export interface HelpTopic extends HelpText {
 /** Lines of the longest page of help. */
 export const MAX_HELP_LINES = 80;
 
-/** The `helpGroup` of a flag that only a topic shows. Unlike a hidden flag, it is still completed, and suggested after a typo. */
+/**
+ * The `helpGroup` of a flag that only a topic shows. Unlike a hidden flag, it is still completed, and suggested after a
+ * typo.
+ */
 export const IN_TOPIC = 'In a topic:';
 
 /** A longer flag gets a line of its own, which leaves room for the descriptions. */
 const MAX_TERM = 24;
 
-/** Commander's help within 80 columns. Commander itself removes the styles unless it writes to a terminal with colours. */
+/**
+ * Commander's help within 80 columns. Commander itself removes the styles unless it writes to a terminal with colours.
+ */
 export const HELP_LAYOUT: HelpConfiguration = {
   helpWidth: WIDTH,
   styleTitle: bold,
@@ -62,7 +67,10 @@ function bold(text: string): string {
   return styleText('bold', text, { validateStream: false });
 }
 
-/** Gives a command its help: the details before its flags, examples and topics after them. They are formatted only when shown. */
+/**
+ * Gives a command its help: the details before its flags, examples and topics after them. They are formatted only when
+ * shown.
+ */
 export function addHelp(command: Command, { details, ...rest }: HelpText): Command {
   const createHelp = command.createHelp.bind(command);
   // Not in the description itself, which shell completion prints on one line.
@@ -82,9 +90,7 @@ function introduction(summary: string, details: string | undefined): string {
 
 /** The end of a page; each part begins with a line break. */
 function examplesAndTopics({ examples = [], topics = [] }: HelpText, program: string): string {
-  const shown = examples.map(
-    ({ comment, command }) => `${wrap(comment, 4, '  #')}\n${breakCommand(command, '  ')}`,
-  );
+  const shown = examples.map(({ comment, command }) => `${wrap(comment, 4, '  #')}\n${breakCommand(command, '  ')}`);
   const named = formatItems(topics.map(({ name, summary }) => [name, summary]));
   return [
     ...(shown.length === 0 ? [] : [`\n${bold('Examples:')}\n${shown.join('\n\n')}`]),
@@ -97,8 +103,9 @@ export function addTopics(program: Command, topics: readonly HelpTopic[]): void 
   for (const { name, summary, details, items, ...rest } of topics) {
     const page = program.command(name, { hidden: true }).action(() => page.help());
     const formatHelp = (): string =>
-      `${introduction(summary, details)}\n\n${formatItems(items())}\n${examplesAndTopics(rest, program.name())}`.trimEnd() +
-      '\n';
+      (
+        `${introduction(summary, details)}\n\n${formatItems(items())}\n` + `${examplesAndTopics(rest, program.name())}`
+      ).trimEnd() + '\n';
     page.configureHelp({ formatHelp });
   }
 }

@@ -11,8 +11,8 @@ export function parseJson(text: string): unknown {
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
 
 /**
- * Like {@link parseJson}, but `JSON.stringify` writes every number back with its original digits. A number that JavaScript would
- * change, such as `9007199254740993` or `1.0`, becomes an opaque object.
+ * Like {@link parseJson}, but `JSON.stringify` writes every number back with its original digits. A number that
+ * JavaScript would change, such as `9007199254740993` or `1.0`, becomes an opaque object.
  */
 export function parseExactJson(text: string): unknown {
   const keepDigits = (_key: string, value: unknown, { source }: { source?: string } = {}): unknown =>

@@ -1,12 +1,15 @@
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { Failure } from './failure.ts';
 import { readText, type TextForm } from './given-text.ts';
-import { words, type Words } from './words.ts';
+import { type Words, words } from './words.ts';
 
 /** Several lines, a JSON object, a key in base64 or hex, or a whole file in base64. */
 const CONTENT = /\n\s*\S|^\s*\{\s*"|[A-Za-z0-9+/]{43}=(?!\w)|^[0-9a-fA-F]{64}$|^[A-Za-z0-9+/]{200,}$/;
 
-/** Whether a text seems to be the content of a file instead of its path, as from a variable of a CI system. It may be secret. */
+/**
+ * Whether a text seems to be the content of a file instead of its path, as from a variable of a CI system. It may be
+ * secret.
+ */
 export function isFileContent(text: string): boolean {
   return CONTENT.test(text);
 }
@@ -21,7 +24,10 @@ export function withoutToken(text: string): string {
   return /^(hv)?[sb]\.[\w-]{24,}(\.\w+)?$/.test(text) ? '<a token, not the name of a file>' : text;
 }
 
-/** Bytes of a configuration or key file. Real ones have a few thousand, and a parser needs hundreds of times as much memory. */
+/**
+ * Bytes of a configuration or key file. Real ones have a few thousand, and a parser needs hundreds of times as much
+ * memory.
+ */
 const MAX_DOCUMENT_SIZE = 256_000;
 
 /** Levels of nesting in a configuration or key file. Real ones have fewer than ten. */
@@ -30,8 +36,8 @@ export const MAX_DEPTH = 50;
 const PIPES = new Map<string, Buffer>();
 
 /**
- * Reads a configuration or key file, which may be needed more than once. A pipe, such as `<(sops -d FILE)`, has its content only the
- * first time.
+ * Reads a configuration or key file, which may be needed more than once. A pipe, such as `<(sops -d FILE)`, has its
+ * content only the first time.
  * @throws {Failure} `config` if it is too large; and the errors of the file system
  */
 export function readRepeatably(path: string): Buffer {

@@ -69,8 +69,7 @@ function codeOf(error: unknown): string | undefined {
   // Not `instanceof`: where code runs in a context of its own, as in tests, Node's errors are of another class.
   if (!Error.isError(error)) return undefined;
   const { code } = error as NodeJS.ErrnoException;
-  if (typeof code === 'string' && (code in PROBLEMS || isAboutTrust(code) || code.startsWith('ERR_SSL_')))
-    return code;
+  if (typeof code === 'string' && (code in PROBLEMS || isAboutTrust(code) || code.startsWith('ERR_SSL_'))) return code;
   return codeOf((error as Partial<AggregateError>).errors?.[0] ?? error.cause);
 }
 
@@ -112,13 +111,10 @@ function hostIn(error: unknown): string | undefined {
 }
 
 /**
- * A TLS context that trusts these certificates (PEM) in addition to the CAs of the process. An intermediate CA is enough without
- * its root, as for curl.
+ * A TLS context that trusts these certificates (PEM) in addition to the CAs of the process. An intermediate CA is
+ * enough without its root, as for curl.
  */
-export function trustAlso(
-  certificates: readonly string[],
-  options?: tls.SecureContextOptions,
-): tls.SecureContext {
+export function trustAlso(certificates: readonly string[], options?: tls.SecureContextOptions): tls.SecureContext {
   const trust = tls.createSecureContext({ ...options, allowPartialTrustChain: true });
   // The option `ca` replaces the public CAs, and passing them too would parse them all again: 22 ms instead of 1.
   for (const pem of certificates) (trust.context as { addCACert(pem: string): void }).addCACert(pem);

@@ -29,8 +29,7 @@ export function writeNewFile(path: string, text: string): void {
  */
 export function requireNewFile(path: string): void {
   // Other programs read it as stdout, and a file of that name is easily left behind.
-  if (path === '-')
-    throw new Failure('config', '--file: takes a path, not -', { hint: 'Keys are never printed.' });
+  if (path === '-') throw new Failure('config', '--file: takes a path, not -', { hint: 'Keys are never printed.' });
   try {
     accessSync(dirname(path), constants.W_OK);
     if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;

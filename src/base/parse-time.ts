@@ -8,7 +8,8 @@ const timeSchema = z.union([
 ]);
 
 /**
- * Parses an ISO 8601 time with its zone, or a date, which means 00:00 UTC. Other forms would mean another time on each machine.
+ * Parses an ISO 8601 time with its zone, or a date, which means 00:00 UTC. Other forms would mean another time on each
+ * machine.
  * @param field the flag or field, for the message
  * @throws {Failure} `config`
  */

@@ -19,8 +19,8 @@ export function byKey(a: { readonly key: string }, b: { readonly key: string }):
 }
 
 /**
- * Refuses a path of OpenBao that a URL cannot carry unchanged. Escaping does not help with `.` and `..`: URL parsers resolve them
- * anyway, so the request would reach another path than the one that was checked.
+ * Refuses a path of OpenBao that a URL cannot carry unchanged. Escaping does not help with `.` and `..`: URL parsers
+ * resolve them anyway, so the request would reach another path than the one that was checked.
  * @throws {Failure} `config`
  */
 export function requirePlainPath(path: string): void {

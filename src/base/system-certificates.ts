@@ -13,8 +13,8 @@ const BUNDLES = [
 ];
 
 /**
- * The CAs of this machine that Node does not have, as PEM: those of SSL_CERT_FILE or the system's bundle, and of SSL_CERT_DIR. Programs in
- * Go trust them.
+ * The CAs of this machine that Node does not have, as PEM: those of SSL_CERT_FILE or the system's bundle, and of
+ * SSL_CERT_DIR. Programs in Go trust them.
  */
 export function systemCertificates(env: NodeJS.ProcessEnv): string[] {
   const bundle = env.SSL_CERT_FILE || BUNDLES.find((file) => existsSync(file));
@@ -24,7 +24,10 @@ export function systemCertificates(env: NodeJS.ProcessEnv): string[] {
   return [...keychain, ...privateCertificatesIn([bundle, ...folders.flatMap(filesBelow)])];
 }
 
-/** The certificates in these files that Node does not have. Files that cannot be read are skipped, and TLS skips damaged certificates. */
+/**
+ * The certificates in these files that Node does not have. Files that cannot be read are skipped, and TLS skips damaged
+ * certificates.
+ */
 export function privateCertificatesIn(files: readonly (string | undefined)[]): string[] {
   const found = files.flatMap((file) => (file ? (readOrSkip(file).match(PEM) ?? []) : []));
   if (found.length === 0) return [];

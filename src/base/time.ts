@@ -10,7 +10,10 @@ export async function sleep(milliseconds: number, signal?: AbortSignal): Promise
   }
 }
 
-/** The result of `work`, or the rejection `late()` after `milliseconds`. The work itself continues unless it has its own signal. */
+/**
+ * The result of `work`, or the rejection `late()` after `milliseconds`. The work itself continues unless it has its own
+ * signal.
+ */
 export async function withTimeout<T>(work: Promise<T>, milliseconds: number, late: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const tooLate = new Promise<never>((_resolve, reject) => {
@@ -26,8 +29,8 @@ export async function withTimeout<T>(work: Promise<T>, milliseconds: number, lat
 /**
  * The outcome of `work`, or the signal's reason as soon as it is aborted. Work that is aborted before is not begun.
  *
- * For work that ignores the signal or is slow to follow it, such as an SDK that fetches credentials. It may continue after
- * the abort; its outcome is ignored.
+ * For work that ignores the signal or is slow to follow it, such as an SDK that fetches credentials. It may continue
+ * after the abort; its outcome is ignored.
  */
 export async function untilAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work();

@@ -30,12 +30,9 @@ test.each(['', '-1h', '1 0h', '10', 'h', '168H', 'P7D', '7 days'])(
   },
 );
 
-test.each(['', '10XB', '-5', 'MB', '10constructor'])(
-  'parseBytes refuses "%s" and names the field',
-  (text) => {
-    expect(() => parseBytes(text, 'partSize')).toThrow(`partSize: "${text}" is not a size`);
-  },
-);
+test.each(['', '10XB', '-5', 'MB', '10constructor'])('parseBytes refuses "%s" and names the field', (text) => {
+  expect(() => parseBytes(text, 'partSize')).toThrow(`partSize: "${text}" is not a size`);
+});
 
 describe('for people', () => {
   test.each([

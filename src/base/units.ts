@@ -59,8 +59,8 @@ export function parseBytes(text: string, field: string): number {
 }
 
 /**
- * Milliseconds from a Go duration such as `168h`, `1h30m` or `500ms`, as Kubernetes resources write it. Days (`7d`) and weeks
- * (`2w`), which Go does not know, are those of 24 hours.
+ * Milliseconds from a Go duration such as `168h`, `1h30m` or `500ms`, as Kubernetes resources write it. Days (`7d`) and
+ * weeks (`2w`), which Go does not know, are those of 24 hours.
  * @throws {Failure} `config`, naming `field`, for anything else, negative ones included
  */
 export function parseDuration(text: string, field: string): number {

@@ -1,7 +1,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 
-/** Logs each HTTP request of this process until it is disposed. Queries and headers are left out, since they have credentials. */
+/**
+ * Logs each HTTP request of this process until it is disposed. Queries and headers are left out, since they have
+ * credentials.
+ */
 export function traceRequests(log: (line: string) => void): Disposable {
   const trace = (message: unknown): void => {
     const { request, response, error } = message as {

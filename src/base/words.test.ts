@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { asFailure, Failure } from './failure.ts';
+import { fitParagraph } from './layout.ts';
 import {
+  type Audience,
   byPlace,
   field,
   flag,
@@ -13,9 +15,7 @@ import {
   renderAll,
   warning,
   words,
-  type Audience,
 } from './words.ts';
-import { fitParagraph } from './layout.ts';
 
 const MACHINE: Audience = {
   place: 'machine',

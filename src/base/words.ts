@@ -1,6 +1,7 @@
 /**
- * Text that is not worded yet. Code that finds a problem does not know who reads about it: a setting is a field to a user with an
- * OpenBaoCluster, and a flag, a variable or a key of a file to others. So it states the parts, and a program words them once, at its edge.
+ * Text that is not worded yet. Code that finds a problem does not know who reads about it: a setting is a field to a
+ * user with an OpenBaoCluster, and a flag, a variable or a key of a file to others. So it states the parts, and a
+ * program words them once, at its edge.
  */
 
 /** A setting, by its field of an OpenBaoCluster or, if it has none, by its flag without the dashes. */
@@ -62,8 +63,7 @@ export function words(literals: TemplateStringsArray, ...values: readonly (Words
 /** Like `join` of an array. The result is a plain string if all pieces are. */
 export function joinWords(pieces: readonly (Words | number)[], separator = ''): Words {
   if (!pieces.some((piece) => piece instanceof Phrase)) return pieces.map(String).join(separator);
-  const partsOf = (piece: Words | number): readonly Part[] =>
-    piece instanceof Phrase ? piece.parts : [String(piece)];
+  const partsOf = (piece: Words | number): readonly Part[] => (piece instanceof Phrase ? piece.parts : [String(piece)]);
   return new Phrase(pieces.flatMap((piece, index) => [index === 0 ? '' : separator, ...partsOf(piece)]));
 }
 
@@ -86,10 +86,7 @@ export function flag(name: string): Phrase {
 }
 
 /** Text that differs in more than a name. */
-export function byPlace({
-  kubernetes = '',
-  machine = '',
-}: Partial<Record<Audience['place'], Words>>): Phrase {
+export function byPlace({ kubernetes = '', machine = '' }: Partial<Record<Audience['place'], Words>>): Phrase {
   return new Phrase([{ kubernetes, machine }]);
 }
 
@@ -108,7 +105,10 @@ export function note(text: Words, indent = ''): Phrase {
   return paragraph(words`${indent}${toned('warning', 'note:')} `, text);
 }
 
-/** A line that a terminal wraps, with the body indented by its label. Lines after the first stay whole, since they may be commands. */
+/**
+ * A line that a terminal wraps, with the body indented by its label. Lines after the first stay whole, since they may
+ * be commands.
+ */
 export function paragraph(label: Words, body: Words): Phrase {
   return new Phrase([{ label, body }]);
 }

@@ -1,10 +1,11 @@
 import { Lexer, Parser } from 'yaml';
 import { Failure } from './failure.ts';
 import { MAX_DEPTH } from './named-file.ts';
-import { words, type Words } from './words.ts';
+import { type Words, words } from './words.ts';
 
 /**
- * Refuses deeply nested YAML or JSON before it is parsed, which would take hundreds of megabytes and overflow the stack.
+ * Refuses deeply nested YAML or JSON before it is parsed, which would take hundreds of megabytes and overflow the
+ * stack.
  * @param source flag and path, for the message
  * @throws {Failure} `config`
  */

@@ -1,13 +1,17 @@
-/** The audit devices of the latest backup. A backup Job has no key to read them, but the operator knows those that the members had. */
+/**
+ * The audit devices of the latest backup. A backup Job has no key to read them, but the operator knows those that the
+ * members had.
+ */
 import type { ServedSpec } from '../api/cluster/status.ts';
 import { backupName } from '../history/acceptance.ts';
 import { auditMisfits, type AuditSetUp } from '../model/audit-fit.ts';
 import { describeBackupMisfits } from '../model/describe-audit-misfit.ts';
-import { regularBackups, type BackupStatus } from './history.ts';
+import { type BackupStatus, regularBackups } from './history.ts';
 import type { JobOutcome } from './job-outcome.ts';
 
 /**
- * `status.backup.audit` after some backups and rehearsals have ended; undefined if the devices of the latest backup are unknown.
+ * `status.backup.audit` after some backups and rehearsals have ended; undefined if the devices of the latest backup are
+ * unknown.
  * @param served as it was before. No member is replaced while a backup runs, so that backup has its devices
  */
 export function latestAuditOf(
@@ -18,7 +22,8 @@ export function latestAuditOf(
   const backup = regularBackups(status)[0]?.key;
   if (backup === undefined) return undefined;
   const reports = ended.map(({ report }) => report).filter((report) => report !== undefined);
-  // A rehearsal also finds devices that were enabled through the API. It may have used a copy, which has another prefix.
+  // A rehearsal also finds devices that were enabled through the API. It may have used a copy, which has another
+  // prefix.
   const read = reports
     .flatMap(({ rehearsal }) => rehearsal ?? [])
     .findLast(({ key }) => backupName(key) === backupName(backup))?.auditDevices;

@@ -23,10 +23,7 @@ export type BackupHealth =
  * Decides BackupHealthy, for the operator's status and for the executor's metrics file.
  * @param problems undefined or false for each one that was not found
  */
-export function backupHealth(
-  problems: Partial<Record<HealthProblem, unknown>>,
-  hasBackup: boolean,
-): BackupHealth {
+export function backupHealth(problems: Partial<Record<HealthProblem, unknown>>, hasBackup: boolean): BackupHealth {
   const reason = PROBLEMS.find((each) => (problems[each] ?? false) !== false);
   if (reason !== undefined) return { status: 'False', reason };
   return hasBackup ? { status: 'True', reason: 'Proven' } : { status: 'Unknown', reason: 'NoBackupYet' };

@@ -1,4 +1,7 @@
-/** The backups to choose from, where an executor has not reported all of them, or the choice is the operator's or the plugin's own. */
+/**
+ * The backups to choose from, where an executor has not reported all of them, or the choice is the operator's or the
+ * plugin's own.
+ */
 import type { Candidate, Choice } from '../api/candidates.ts';
 import type { DoubtReason, ReportedDoubt, ReportedVerdict } from '../api/report.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
@@ -23,7 +26,10 @@ export function namedCandidate(key: string, about: string, { own, time, loses = 
   return { key, ...(id !== key && { id }), ...(started && { time: started }), about, loses: [...loses] };
 }
 
-/** The backup of an OpenBaoRestore, with the copy that it came from. It has no ID: it may be in the folder of another cluster. */
+/**
+ * The backup of an OpenBaoRestore, with the copy that it came from. It has no ID: it may be in the folder of another
+ * cluster.
+ */
 export function restoredCandidate({
   metadata,
   spec,
@@ -34,8 +40,8 @@ export function restoredCandidate({
 }
 
 /**
- * The candidates of several sources, each backup once, newest first. Of a backup in two stores the first counts. Each one loses what
- * was written until the newest, which is added unless the source of both has compared them.
+ * The candidates of several sources, each backup once, newest first. Of a backup in two stores the first counts. Each
+ * one loses what was written until the newest, which is added unless the source of both has compared them.
  * @param compared lists whose candidates say already what each loses against the others of its list
  * @param others candidates that were compared with none
  */
@@ -64,11 +70,13 @@ export function hasCandidates({ candidates = [], moreCandidates = 0 }: Choice = 
   return candidates.length + moreCandidates > 0;
 }
 
-/** The choice that a verdict leaves. The two backups that its doubt names stand in for candidates that are cut, or not reported. */
+/**
+ * The choice that a verdict leaves. The two backups that its doubt names stand in for candidates that are cut, or not
+ * reported.
+ */
 export function choiceIn(verdict: ReportedVerdict): { candidates: Candidate[]; moreCandidates: number } {
   const { latest, doubt, candidates = [], moreCandidates = 0 } = verdict;
-  if (doubt === undefined || (candidates.length > 0 && moreCandidates === 0))
-    return { candidates, moreCandidates };
+  if (doubt === undefined || (candidates.length > 0 && moreCandidates === 0)) return { candidates, moreCandidates };
   // An executor that counts candidates does not count a backup that cannot be used.
   const isCounted = ({ key }: Candidate): boolean =>
     key === latest || moreCandidates === 0 || doubt.reason !== 'Unusable';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { backupSchema } from '../api/cluster/backup.ts';
-import { targetUrl } from './target.ts';
 import { healthFinding, readyFinding } from './conditions.ts';
+import { targetUrl } from './target.ts';
 
 const backup = backupSchema.parse({
   schedule: '0 3 * * *',
@@ -41,9 +41,7 @@ describe('backups are ready', () => {
     expect(description('store-unreachable')).toBe(
       'spec.backup.target: no such bucket (store-unreachable). Let them out.',
     );
-    expect(description('bucket-missing')).toBe(
-      'spec.backup.target: no such bucket (bucket-missing). Create it.',
-    );
+    expect(description('bucket-missing')).toBe('spec.backup.target: no such bucket (bucket-missing). Create it.');
   });
 
   test('does not care for a role where a token logs in', () => {
@@ -109,8 +107,6 @@ describe('backups are healthy', () => {
     ['Proven', { schedule: '0 3 1 * *' }, 20],
   ])('is %s with %j after %d days', (reason, spec, days) => {
     const later = new Date(Date.parse(lastSuccess.time) + days * 86_400_000);
-    expect(healthFinding({ ...backup, ...spec }, { lastSuccess }, { ...seen, now: later }).reason).toBe(
-      reason,
-    );
+    expect(healthFinding({ ...backup, ...spec }, { lastSuccess }, { ...seen, now: later }).reason).toBe(reason);
   });
 });

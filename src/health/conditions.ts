@@ -1,17 +1,17 @@
-import type { Reason } from '../api/reasons.ts';
-import { backupHealth, type BackupHealth, type HealthProblem } from './backup-health.ts';
 import type { BackupSpec } from '../api/cluster/backup.ts';
 import type { Condition, Finding } from '../api/condition.ts';
+import type { Reason } from '../api/reasons.ts';
 import { controlCharacterProblem } from '../api/target-rules.ts';
 import { sentence } from '../base/failure.ts';
 import { formatBytes } from '../base/units.ts';
-import { failedRuns, isInherited, type BackupStatus } from './history.ts';
+import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
+import { type BackupHealth, backupHealth, type HealthProblem } from './backup-health.ts';
+import { type BackupStatus, failedRuns, isInherited } from './history.ts';
+import type { Cause } from './job-failure.ts';
+import { REPORT_LOST } from './job-outcome.ts';
 import { unusableBackup } from './losses.ts';
 import { lateFrom, scheduleProblem } from './schedule.ts';
 import { targetUrl } from './target.ts';
-import type { Cause } from './job-failure.ts';
-import { REPORT_LOST } from './job-outcome.ts';
-import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 
 /** What decides whether a backup could be made now. */
 export interface Readiness {
@@ -34,11 +34,7 @@ export interface Readiness {
 }
 
 /** Whether a backup could be made now. Of several obstacles it names the one to fix first. */
-export function readyFinding(
-  backup: BackupSpec,
-  status: BackupStatus,
-  seen: Readiness,
-): Finding<'BackupReady'> {
+export function readyFinding(backup: BackupSpec, status: BackupStatus, seen: Readiness): Finding<'BackupReady'> {
   const type = 'BackupReady';
   // The stored result may be about an earlier role.
   const checksLogin = seen.isLoginTried === true || backup.jwtAuthRole !== undefined;
@@ -120,11 +116,11 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: Ba
 }
 
 function noBackupMessage(count: number, { startedWith }: BackupHealthFacts): string {
-  if (startedWith !== undefined)
-    return `no backup has been made since the cluster started with ${startedWith}`;
+  if (startedWith !== undefined) return `no backup has been made since the cluster started with ${startedWith}`;
   return count === 0
     ? 'no backup has been made yet'
-    : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its name. Only if this one has come back empty, and should have their data, restore it before the first backup`;
+    : `this cluster has made no backup yet. Those in the bucket (${count}) are from an earlier cluster with its ` +
+        'name. Only if this one has come back empty, and should have their data, restore it before the first backup';
 }
 
 function failureMessage(status: BackupStatus, storageHint: string | undefined): string | undefined {
@@ -154,7 +150,8 @@ function lateMessage(
 ): string | undefined {
   if (dueSince === undefined || now <= lateFrom(dueSince, timeout)) return undefined;
   return (
-    `no backup since the one due at ${dueSince}. Run kubectl describe cronjob ${cronJob}, and check for quotas and for a run that is ` +
+    `no backup since the one due at ${dueSince}. ` +
+    `Run kubectl describe cronjob ${cronJob}, and check for quotas and for a run that is ` +
     'still active'
   );
 }
@@ -178,7 +175,5 @@ export function unwantedFindings(known: readonly Pick<Condition, 'type'>[] = [])
 
 /** Adds a hint about the cluster's network policies, which the executor cannot know about. */
 export function withStorageHint(cause: Cause, storageHint: string | undefined): Cause {
-  return cause.code === 'store-unreachable' && storageHint !== undefined
-    ? { ...cause, hint: storageHint }
-    : cause;
+  return cause.code === 'store-unreachable' && storageHint !== undefined ? { ...cause, hint: storageHint } : cause;
 }

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
 import type { BackupSpec } from '../api/cluster/backup.ts';
 import type { CopySpec } from '../api/cluster/copies.ts';
-import { Failure } from '../base/failure.ts';
 import { clusterPrefix, parseObjectKey } from '../archive/keys.ts';
+import { Failure } from '../base/failure.ts';
 import type { BackupStatus } from './history.ts';
 
 /** One entry of `status.backup.copies`. */
@@ -36,9 +36,7 @@ export function findCopy<Copy extends Pick<CopySpec, 'name'>>(
   if (found !== undefined) return found;
   throw new Failure('config', `${field}: spec.backup.copies has no copy named ${name}`, {
     hint:
-      copies.length === 0
-        ? 'Add it there, with its bucket.'
-        : `It has ${copies.map((copy) => copy.name).join(', ')}.`,
+      copies.length === 0 ? 'Add it there, with its bucket.' : `It has ${copies.map((copy) => copy.name).join(', ')}.`,
   });
 }
 
@@ -51,11 +49,7 @@ export function usingCopy(backup: BackupSpec, name: string | undefined, field: s
 }
 
 /** The key that a backup of the first store has in a copy, whose prefix may differ. Any other key stays as it is. */
-export function keyInCopy(
-  key: string,
-  { target: first }: Pick<BackupSpec, 'target'>,
-  { target }: CopySpec,
-): string {
+export function keyInCopy(key: string, { target: first }: Pick<BackupSpec, 'target'>, { target }: CopySpec): string {
   const parts = parseObjectKey(key);
   if (parts?.pathPrefix !== first.pathPrefix) return key;
   return clusterPrefix({ ...parts, pathPrefix: target.pathPrefix }) + posix.basename(key);

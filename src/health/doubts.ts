@@ -15,7 +15,9 @@ const CAUSES: Readonly<Partial<Record<DoubtReason, (other: string) => string>>> 
   Misdated: (other) => `has the later date, but ${other} was stored later`,
 };
 
-/** Whether it is a later pre-restore backup that has lost data, and not the latest one. Keys of one folder sort by time. */
+/**
+ * Whether it is a later pre-restore backup that has lost data, and not the latest one. Keys of one folder sort by time.
+ */
 export function isLostLater({ reason, alternative = '' }: ReportedDoubt, latest: string): boolean {
   return reason === 'EntriesLost' && backupName(alternative) > backupName(latest);
 }

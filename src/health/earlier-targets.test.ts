@@ -22,7 +22,5 @@ test.each([undefined, 'team/bao/1.snap', 'team/bao/3.snap'])('accepting %s does 
 });
 
 test('accepting its backup does', () => {
-  expect(withoutAcceptedHolds(moved, retentionHeld.backup).earlierTargets).toEqual([
-    { target: 's3://old', count: 2 },
-  ]);
+  expect(withoutAcceptedHolds(moved, retentionHeld.backup).earlierTargets).toEqual([{ target: 's3://old', count: 2 }]);
 });

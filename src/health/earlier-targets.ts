@@ -16,7 +16,10 @@ export function earlierTargetsOf(status: Status, current: string): Status['earli
   return earlier.length === 0 ? undefined : earlier.slice(0, MAX_TARGETS);
 }
 
-/** The status without the hold of an earlier target whose backup is accepted. The offer to accept a later one did not show its losses. */
+/**
+ * The status without the hold of an earlier target whose backup is accepted. The offer to accept a later one did not
+ * show its losses.
+ */
 export function withoutAcceptedHolds(status: Status, accepted: string | undefined): Status {
   if (status.earlierTargets === undefined || accepted === undefined) return status;
   const earlierTargets = status.earlierTargets.map(({ retentionHeld, ...rest }) =>

@@ -4,10 +4,10 @@ import type { ReportedBackup, ReportedResult } from '../api/report.ts';
 import {
   afterInventory,
   afterRun,
+  type BackupStatus,
   omittedBackups,
   statusFor,
   uncountedOutcomes,
-  type BackupStatus,
 } from './history.ts';
 import type { JobOutcome } from './job-outcome.ts';
 

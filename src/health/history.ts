@@ -5,7 +5,7 @@ import { acceptsBackup } from '../history/acceptance.ts';
 import { sealKeyFields } from '../seal-keys/needed.ts';
 import { earlierTargetsOf } from './earlier-targets.ts';
 import type { Cause } from './job-failure.ts';
-import { problemOf, type JobOutcome } from './job-outcome.ts';
+import { type JobOutcome, problemOf } from './job-outcome.ts';
 
 /** `status.backup` of a cluster. */
 export type BackupStatus = NonNullable<ClusterStatus['backup']>;
@@ -56,8 +56,7 @@ function warningsIn(report: ReportedResult): BackupStatus {
     retentionHeld: retentionHeldIn(report),
     unusable: unusable === undefined ? undefined : { reason: 'BackupDamaged', backup: unusable },
     // A run that could not list knows nothing about a predecessor, and an executor without a verdict may overlook one.
-    ...(report.inventory &&
-      (report.verdict ?? report.inventory.predecessor) && { predecessor: predecessorIn(report) }),
+    ...(report.inventory && (report.verdict ?? report.inventory.predecessor) && { predecessor: predecessorIn(report) }),
   };
 }
 
@@ -132,7 +131,10 @@ function listedIn(before: BackupStatus, report: ReportedResult, origin: string):
   return { ...(isNew && { lastSuccess: madeOf(own) }), ...(predecessor && { predecessor }), ...held };
 }
 
-/** The status without some backups. If `lastSuccess` is among them, the previous backup of the same OpenBao takes its place. */
+/**
+ * The status without some backups. If `lastSuccess` is among them, the previous backup of the same OpenBao takes its
+ * place.
+ */
 export function withoutBackups(status: BackupStatus, keys: readonly string[]): BackupStatus {
   if (keys.length === 0) return status;
   const recent = status.recent?.filter(({ key }) => !keys.includes(key));
@@ -153,8 +155,8 @@ export function regularBackups({ recent = [] }: BackupStatus): BackupMade[] {
 }
 
 /**
- * Whether a cluster follows several earlier ones, of which the last may be empty too. While it has no backup, a listing reports the
- * first of two as the predecessor of the second.
+ * Whether a cluster follows several earlier ones, of which the last may be empty too. While it has no backup, a listing
+ * reports the first of two as the predecessor of the second.
  */
 export function hasSeveralPredecessors(status: BackupStatus): boolean {
   const [newest] = regularBackups(status);
@@ -165,14 +167,14 @@ export function hasSeveralPredecessors(status: BackupStatus): boolean {
 }
 
 /**
- * The status with the predecessor of a cluster that has no backup yet. A listing cannot report it: it does not know the live cluster.
+ * The status with the predecessor of a cluster that has no backup yet. A listing cannot report it: it does not know the
+ * live cluster.
  * @param clusterId OpenBao's own ID of the cluster
  */
 export function withListedPredecessor(status: BackupStatus, clusterId: string | undefined): BackupStatus {
   const { predecessor, lastSuccess, count = 1 } = status;
   const [newest] = regularBackups(status);
-  if ((predecessor ?? lastSuccess) !== undefined || newest === undefined || clusterId === undefined)
-    return status;
+  if ((predecessor ?? lastSuccess) !== undefined || newest === undefined || clusterId === undefined) return status;
   const isOfOther = ({ key }: BackupMade): boolean =>
     parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId);
   return regularBackups(status).every(isOfOther)
@@ -210,8 +212,8 @@ export function withoutSettled(
 }
 
 /**
- * Makes the newest backup `lastSuccess` if it has this cluster's data, although an earlier OpenBaoCluster made it. That happens when a
- * cluster is recreated on its volumes, or restored.
+ * Makes the newest backup `lastSuccess` if it has this cluster's data, although an earlier OpenBaoCluster made it. That
+ * happens when a cluster is recreated on its volumes, or restored.
  * @param clusterId OpenBao's own ID of the cluster, which is part of the data
  */
 export function withEarlierBackup(status: BackupStatus, clusterId: string | undefined): BackupStatus {
@@ -221,10 +223,7 @@ export function withEarlierBackup(status: BackupStatus, clusterId: string | unde
 }
 
 /** Whether the latest backup was made before the cluster started with the data of an older one. */
-export function isInherited(
-  { lastSuccess, lastAttemptTime }: BackupStatus,
-  startedWith: string | undefined,
-): boolean {
+export function isInherited({ lastSuccess, lastAttemptTime }: BackupStatus, startedWith: string | undefined): boolean {
   return lastAttemptTime === undefined && startedWith !== undefined && lastSuccess?.key !== startedWith;
 }
 
@@ -252,8 +251,8 @@ function listingFields(before: BackupStatus, { report, target, ended }: JobOutco
 }
 
 /**
- * The number of consecutive failed runs, with the last cause. A run that made its backup but could not delete old ones counts as one,
- * although it resets `consecutiveFailures`.
+ * The number of consecutive failed runs, with the last cause. A run that made its backup but could not delete old ones
+ * counts as one, although it resets `consecutiveFailures`.
  */
 export function failedRuns(status: BackupStatus): { readonly count: number; readonly cause: string } {
   const { lastFailure, lastAttemptTime, consecutiveFailures = 0 } = status;
@@ -300,8 +299,8 @@ export function causeFields({ code, message, hint }: Cause): Cause {
 }
 
 /**
- * The backups that a cut report had no room for in `recent`, taken from the earlier status. None unless the counts add up: otherwise
- * backups were added or deleted that the report does not name.
+ * The backups that a cut report had no room for in `recent`, taken from the earlier status. None unless the counts add
+ * up: otherwise backups were added or deleted that the report does not name.
  */
 export function omittedBackups<T extends { readonly key: string }>(
   { cut, recent = [], inventory }: ReportedResult,

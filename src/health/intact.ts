@@ -77,10 +77,7 @@ function prunedSince({ lastListing }: BackupStatus, inventory: Inventory | undef
   return pruned < earlier ? pruned : pruned - earlier;
 }
 
-function listingIn(
-  { lastListing }: BackupStatus,
-  { inventory, ended }: BucketSighting,
-): BucketAssessment['fields'] {
+function listingIn({ lastListing }: BackupStatus, { inventory, ended }: BucketSighting): BucketAssessment['fields'] {
   if (inventory === undefined || ended === undefined) return {};
   const { oldest, pruned = lastListing?.pruned, versioned } = inventory;
   return { lastListing: { time: ended.toISOString(), oldest, pruned, versioned } };

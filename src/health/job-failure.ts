@@ -56,8 +56,7 @@ const NODE_LOST = 'NodeLost';
 /** The end of a pod whose node no longer responds. Kubernetes reports it as running until the node is removed. */
 export function lossOf(pod: Stored<Pod>, now: Date): JobCondition | undefined {
   const { deletionTimestamp: end } = pod.metadata;
-  if (end === undefined || hasPodEnded(pod) || now.getTime() - Date.parse(end) <= OVERDUE_MS)
-    return undefined;
+  if (end === undefined || hasPodEnded(pod) || now.getTime() - Date.parse(end) <= OVERDUE_MS) return undefined;
   const message = `node ${pod.spec?.nodeName ?? 'of the pod'} is not responding`;
   return { type: 'Failed', status: 'True', reason: NODE_LOST, message, lastTransitionTime: end };
 }
@@ -77,7 +76,9 @@ export function unreportedCause(end: JobCondition, remains: Remains): Cause {
   return reason === NODE_LOST ? { code: 'no-report', message } : causeOf(end, remains);
 }
 
-/** The cause that a run has reported. An evicted program only sees SIGTERM, so the kubelet's reason replaces its words. */
+/**
+ * The cause that a run has reported. An evicted program only sees SIGTERM, so the kubelet's reason replaces its words.
+ */
 export function reportedCause(reported: Cause, pod: Stored<Pod> | undefined): Cause {
   const { reason, message = reported.message } = pod?.status ?? {};
   if (reported.code !== 'interrupted' || reason !== 'Evicted') return reported;
@@ -115,7 +116,8 @@ function isSidecar({ spec }: Stored<Pod>, container: string): boolean {
 }
 
 const COPIER_HINT =
-  'Its image needs sh, cp, and bao or vault. With a distroless image, set spec.backup.rehearsal.image to the standard image of the same version.';
+  'Its image needs sh, cp, and bao or vault. ' +
+  'With a distroless image, set spec.backup.rehearsal.image to the standard image of the same version.';
 
 function killed({ reason = 'SIGKILL' }: Terminated, field: string): Cause {
   return {

@@ -91,9 +91,7 @@ const INTERRUPTED = {
 
 test('an eviction is the cause, although the program has reported SIGTERM', () => {
   const message = 'Pod ephemeral local storage usage exceeds the total limit of containers 1Gi.';
-  expect(
-    outcomeOf(job(FAILED), [pod('Failed', INTERRUPTED, { reason: 'Evicted', message })], NOW)?.failure,
-  ).toEqual({
+  expect(outcomeOf(job(FAILED), [pod('Failed', INTERRUPTED, { reason: 'Evicted', message })], NOW)?.failure).toEqual({
     code: 'interrupted',
     message,
     hint: 'Raise spec.backup.resources.limits.ephemeral-storage.',

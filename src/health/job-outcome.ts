@@ -3,17 +3,17 @@ import { parseJson } from '../base/json.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Job, JobCondition, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
-import { redirectedTo, REDIRECTION_HINT, TARGET } from './target.ts';
 import {
+  type Cause,
   hasPodEnded,
   lossOf,
+  type Remains,
   reportedCause,
+  type Terminated,
   terminatedOf,
   unreportedCause,
-  type Cause,
-  type Remains,
-  type Terminated,
 } from './job-failure.ts';
+import { redirectedTo, REDIRECTION_HINT, TARGET } from './target.ts';
 
 /** How a Job ended. */
 export interface JobOutcome {
@@ -40,8 +40,8 @@ export function markOfEnd(terminated: Terminated): Record<string, string> {
 }
 
 /**
- * How a Job ended, or undefined while it runs. Only its program counts: a sidecar may run forever, or fail. A Job on a lost node has
- * failed, although Kubernetes waits for the pod as long as the node exists.
+ * How a Job ended, or undefined while it runs. Only its program counts: a sidecar may run forever, or fail. A Job on a
+ * lost node has failed, although Kubernetes waits for the pod as long as the node exists.
  */
 export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: Date): JobOutcome | undefined {
   const pod = podOf(job, pods);
@@ -63,7 +63,10 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
   });
 }
 
-/** A backup in another place is none of this cluster: no restore looks for it there. Nor does what its run has seen there count. */
+/**
+ * A backup in another place is none of this cluster: no restore looks for it there. Nor does what its run has seen
+ * there count.
+ */
 function unlessRedirected(job: Stored<Job>, outcome: JobOutcome): JobOutcome {
   const key = outcome.report?.backup?.key;
   const place = key === undefined ? undefined : redirectedTo(job, key);
@@ -83,7 +86,9 @@ export function problemOf({ failure, succeeded, report, isTruncated }: JobOutcom
     ? {
         code: REPORT_LOST,
         message: 'the run has finished, but its result is unknown: the kubelet truncated its report',
-        hint: 'The pod has too many containers. Turn off sidecar injection for it, so that it has at most five, including init containers. Its log has the result.',
+        hint:
+          'The pod has too many containers. Turn off sidecar injection for it, so that it has at most five, ' +
+          'including init containers. Its log has the result.',
       }
     : {
         code: REPORT_LOST,
@@ -119,13 +124,19 @@ function endOf(job: Stored<Job>, { pod, terminated }: Remains, now: Date): JobCo
   return pod === undefined || hasPodEnded(pod) ? end : lossOf(pod, now);
 }
 
-/** Whether a run was ended by a drained node or by suspending its Job. The Job then starts another pod, unless it has failed. */
+/**
+ * Whether a run was ended by a drained node or by suspending its Job. The Job then starts another pod, unless it has
+ * failed.
+ */
 function restarts(job: Stored<Job>, { exitCode }: Terminated, pod: Stored<Pod> | undefined): boolean {
   if (exitCode === 0 || pod === undefined) return false;
   return isTrue(pod.status?.conditions, 'DisruptionTarget') || wasSuspended(job, pod);
 }
 
-/** Whether Kubernetes deleted a pod because its Job was suspended. The pod may still exist when the Job has been resumed. */
+/**
+ * Whether Kubernetes deleted a pod because its Job was suspended. The pod may still exist when the Job has been
+ * resumed.
+ */
 function wasSuspended(job: Stored<Job>, { metadata }: Stored<Pod>): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
   if (deletionTimestamp === undefined || job.metadata.annotations?.[ENDED] !== undefined) return false;

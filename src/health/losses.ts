@@ -1,5 +1,5 @@
 import type { ReportedResult } from '../api/report.ts';
-import { afterInventory, withoutBackups, type BackupStatus } from './history.ts';
+import { afterInventory, type BackupStatus, withoutBackups } from './history.ts';
 import type { JobOutcome } from './job-outcome.ts';
 
 /** Milliseconds after which the bucket is listed again. Just over an hour, so that hourly backups need no extra Job. */
@@ -33,7 +33,9 @@ export function foundNoBackup({ failure }: JobOutcome): boolean {
   return failure?.code === 'object-missing' || failure?.code === 'bucket-missing';
 }
 
-/** Whether a listing shows that a backup is gone. It names only the newest ones, so an older one may be beyond its end. */
+/**
+ * Whether a listing shows that a backup is gone. It names only the newest ones, so an older one may be beyond its end.
+ */
 export function isMissingFrom({ inventory, recent = [] }: ReportedResult, key: string): boolean {
   if (inventory === undefined || recent.some((backup) => backup.key === key)) return false;
   const oldest = recent.at(-1)?.key;
@@ -44,12 +46,7 @@ export function isMissingFrom({ inventory, recent = [] }: ReportedResult, key: s
  * The status after a listing that no backup run has overlapped, which corrects what was known.
  * @param origin UID of the cluster
  */
-export function afterListing(
-  before: BackupStatus,
-  outcome: JobOutcome,
-  target: string,
-  origin: string,
-): BackupStatus {
+export function afterListing(before: BackupStatus, outcome: JobOutcome, target: string, origin: string): BackupStatus {
   if (outcome.target !== target) return before;
   const listed = afterInventory({ ...before, target: undefined }, outcome, target, origin);
   if (outcome.failure?.code === 'bucket-missing') return afterEmptying(listed);
@@ -69,8 +66,7 @@ function hasNewer({ lastSuccess }: BackupStatus, before: BackupStatus): boolean 
 function unusableIn(before: BackupStatus, report: ReportedResult): BackupStatus['unusable'] {
   const { unusable: damaged } = report.inventory ?? {};
   if (damaged !== undefined) return { reason: 'BackupDamaged', backup: damaged };
-  const { lastSuccess, unusable = lastSuccess && { reason: 'BackupMissing', backup: lastSuccess.key } } =
-    before;
+  const { lastSuccess, unusable = lastSuccess && { reason: 'BackupMissing', backup: lastSuccess.key } } = before;
   if (unusable === undefined) return undefined;
   // One that was missing may be back, as after the removal of delete markers.
   const isBad = isMissingFrom(report, unusable.backup) || before.damaged?.includes(unusable.backup) === true;
@@ -117,9 +113,7 @@ function afterDamage(before: BackupStatus, outcome: JobOutcome, isCurrent: boole
   const { lastSuccess, damaged: known = [] } = before;
   const found = damagedIn(outcome, isCurrent ? lastSuccess : undefined);
   const whole = [...passedIn(outcome), ...(outcome.report?.rehearsal?.repaired ?? [])];
-  const damaged = [...new Set([...found, ...known])]
-    .filter((key) => !whole.includes(key))
-    .slice(0, MAX_DAMAGED);
+  const damaged = [...new Set([...found, ...known])].filter((key) => !whole.includes(key)).slice(0, MAX_DAMAGED);
   const status = withoutBackups({ ...before, damaged: damaged.length > 0 ? damaged : undefined }, damaged);
   return lastSuccess !== undefined && found.includes(lastSuccess.key)
     ? { ...status, unusable: { reason: 'BackupDamaged', backup: lastSuccess.key } }
@@ -142,9 +136,7 @@ function namedIn({ older, damaged = [] }: NonNullable<ReportedResult['rehearsal'
 function damagedIn({ report, failure }: JobOutcome, latest: BackupStatus['lastSuccess']): readonly string[] {
   const { rehearsal } = report ?? {};
   if (rehearsal !== undefined) return namedIn(rehearsal);
-  return DAMAGE.has(failure?.code) && latest !== undefined && latest.kind !== 'pre-restore'
-    ? [latest.key]
-    : [];
+  return DAMAGE.has(failure?.code) && latest !== undefined && latest.kind !== 'pre-restore' ? [latest.key] : [];
 }
 
 /** How many backups a run should have found and did not. Executors that do not report their deletions give 0. */
@@ -168,8 +160,7 @@ export function vanishedInListing(before: BackupStatus, after: BackupStatus): nu
 export function unusableBackup({
   unusable,
   lastSuccess,
-}: BackupStatus):
-  { readonly reason: 'BackupMissing' | 'BackupDamaged'; readonly message: string } | undefined {
+}: BackupStatus): { readonly reason: 'BackupMissing' | 'BackupDamaged'; readonly message: string } | undefined {
   if (unusable === undefined) return undefined;
   const left =
     lastSuccess === undefined

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { backupSchema } from '../api/cluster/backup.ts';
 import type { ReportedRehearsal } from '../api/report.ts';
+import type { SealKeys } from '../seal-keys/keys.ts';
 import type { BackupMade, BackupStatus } from './history.ts';
 import type { JobOutcome } from './job-outcome.ts';
-import { afterRehearsal, restorableFinding, type RehearsalStatus } from './rehearsals.ts';
-import type { SealKeys } from '../seal-keys/keys.ts';
+import { afterRehearsal, type RehearsalStatus, restorableFinding } from './rehearsals.ts';
 
 const present = (...ids: string[]): SealKeys => ({ state: 'present', ids });
 const KEYS = present('k1');
@@ -49,11 +49,7 @@ test('REH-3: a rehearsal reports the recovery time, the age of the data and the 
 });
 
 test('one that fails keeps what the last success has shown, and reports why', () => {
-  const failed = afterRehearsal(
-    { rehearsal: opened },
-    ended({ ...DONE, damaged: [newest.key] }, damaged),
-    KEYS,
-  );
+  const failed = afterRehearsal({ rehearsal: opened }, ended({ ...DONE, damaged: [newest.key] }, damaged), KEYS);
   const lastFailure = { time: NOW.toISOString(), job: 'sunday', ...damaged, damaged: [newest.key] };
   expect(failed).toEqual({ ...opened, lastFailure });
   expect(afterRehearsal({ rehearsal: failed, lastSuccess: newest }, ended(DONE), KEYS)).toEqual(opened);

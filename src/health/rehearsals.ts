@@ -6,12 +6,12 @@ import type { ReportedRehearsal } from '../api/report.ts';
 import { sentence } from '../base/failure.ts';
 import { formatDuration } from '../base/units.ts';
 import type { AuditSetUp } from '../model/audit-fit.ts';
+import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 import { latestAuditMisfit } from './backup-audit.ts';
 import type { BackupStatus } from './history.ts';
+import { type JobOutcome, problemOf } from './job-outcome.ts';
 import { unusableBackup } from './losses.ts';
 import { lateFrom, scheduleProblem } from './schedule.ts';
-import { problemOf, type JobOutcome } from './job-outcome.ts';
-import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 
 /** `status.backup.rehearsal` of a cluster. */
 export type RehearsalStatus = NonNullable<BackupStatus['rehearsal']>;
@@ -48,10 +48,7 @@ function resultOf(before: BackupStatus, done: ReportedRehearsal): RehearsalStatu
   };
 }
 
-function failureReason({
-  damaged,
-  older,
-}: NonNullable<RehearsalStatus['lastFailure']>): Reason<'BackupRestorable'> {
+function failureReason({ damaged, older }: NonNullable<RehearsalStatus['lastFailure']>): Reason<'BackupRestorable'> {
   if (older !== undefined) return 'OlderBackupDamaged';
   return damaged === undefined ? 'RehearsalFailed' : 'BackupDamaged';
 }

@@ -66,11 +66,7 @@ export interface Times extends Pick<BackupStatus, 'nextRun' | 'dueSince'> {
 }
 
 /** The next scheduled run, and since when one has been due without success. */
-export function timesOf(
-  backup: Scheduled,
-  before: Times,
-  now: Date,
-): Pick<BackupStatus, 'nextRun' | 'dueSince'> {
+export function timesOf(backup: Scheduled, before: Times, now: Date): Pick<BackupStatus, 'nextRun' | 'dueSince'> {
   const { schedule, timeZone, suspend } = backup;
   if (schedule === undefined || suspend || scheduleProblem(backup) !== undefined) return {};
   const nextRun = nextAfter(now, cronOf(schedule, timeZone))?.toISOString();

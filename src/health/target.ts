@@ -1,8 +1,8 @@
 /** Where backups are meant to go, and where a Job really sends them. */
 import type { Naming } from '../api/parse-target.ts';
-import { SETTINGS, type SettingName } from '../api/settings.ts';
+import { type SettingName, SETTINGS } from '../api/settings.ts';
 import { withoutSecrets } from '../api/target.ts';
-import { parseObjectKey, type BackupLocation } from '../archive/keys.ts';
+import { type BackupLocation, parseObjectKey } from '../archive/keys.ts';
 import { trimSlashes } from '../base/paths.ts';
 import type { Job } from '../kube/kinds.ts';
 import { isPartOf } from '../model/names.ts';
@@ -25,8 +25,8 @@ export function targetUrl(target: Naming): string {
 type BackupJob = Pick<Job, 'metadata' | 'spec'>;
 
 /**
- * Where the backups of a Job go, if that is not the target that the operator gave it. An apply keeps the variables that others have
- * added, as `kubectl set env` does.
+ * Where the backups of a Job go, if that is not the target that the operator gave it. An apply keeps the variables that
+ * others have added, as `kubectl set env` does.
  * @param key of the backup that it has made, which also shows the effect of flags
  */
 export function redirectedTo({ metadata = {}, spec }: BackupJob, key = ''): string | undefined {
@@ -62,4 +62,5 @@ function targetIn(spec: Job['spec']): Naming | undefined {
 
 /** The fix for a redirected backup. */
 export const REDIRECTION_HINT =
-  'Someone has added a variable or flag. kubectl set env --list shows the variables of the CronJob, and kubectl set env with NAME- removes one.';
+  'Someone has added a variable or flag. ' +
+  'kubectl set env --list shows the variables of the CronJob, and kubectl set env with NAME- removes one.';

@@ -2,8 +2,8 @@
  * Decides what an accepted backup covers. A person accepts a backup to declare its data right, which ends the breaks
  * before it. These rules read only keys, because the accepted backup may have been deleted since.
  */
-import { folderOf } from '../base/paths.ts';
 import { parseObjectKey } from '../archive/keys.ts';
+import { folderOf } from '../base/paths.ts';
 
 /** The backup that a person has accepted, with the facts of the history that its key is checked against. */
 export interface AcceptanceContext {

@@ -1,7 +1,7 @@
 /** Compares the addresses of servers. A clone has the cluster's ID, so an address may be all that distinguishes it. */
+import type { BackupManifest } from '../archive/manifest.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { withoutPassword, withPlainScheme } from '../base/urls.ts';
-import type { BackupManifest } from '../archive/manifest.ts';
 
 /**
  * Returns an address in the form in which it is compared: with a plain scheme, and without a password, a trailing

@@ -6,20 +6,17 @@ const of = (index: number, members: string, membersIndex = 0) => ({
   contents: contentsWith('a:9'),
 });
 
-test.each([undefined, 'production'])(
-  'with the origin %s, no backup of a clone deletes anything',
-  (origin) => {
-    const days = [of(0, 'a'), of(1, 'a'), of(2, 'x'), of(3, 'x'), of(4, 'x')].map((day) => ({
-      ...day,
-      origin,
-    }));
-    expect(run(days)).toMatchObject({
-      kept: [0, 1, 2, 3, 4],
-      held: { reason: 'OtherCluster', lastGood: dayKey(1) },
-    });
-    expect(run(days, 2)).toEqual({ kept: [3, 4], held: undefined });
-  },
-);
+test.each([undefined, 'production'])('with the origin %s, no backup of a clone deletes anything', (origin) => {
+  const days = [of(0, 'a'), of(1, 'a'), of(2, 'x'), of(3, 'x'), of(4, 'x')].map((day) => ({
+    ...day,
+    origin,
+  }));
+  expect(run(days)).toMatchObject({
+    kept: [0, 1, 2, 3, 4],
+    held: { reason: 'OtherCluster', lastGood: dayKey(1) },
+  });
+  expect(run(days, 2)).toEqual({ kept: [3, 4], held: undefined });
+});
 
 test('the pre-restore backup of a clone does not prevent the break', () => {
   const days = [of(0, 'a'), { ...of(1, 'x'), kind: 'pre-restore' as const }, of(2, 'x')];

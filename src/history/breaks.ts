@@ -3,36 +3,36 @@
  * file adds those that only a mark still shows, because the backups that showed them were deleted.
  */
 import { posix } from 'node:path';
-import { folderOf } from '../base/paths.ts';
+import { nameOf } from '../archive/backup-names.ts';
 import { parseObjectKey } from '../archive/keys.ts';
+import { folderOf } from '../base/paths.ts';
 import { isAccepted } from './acceptance.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
-import { byScope, type Break, type StoredBreak, type BreakMark, type History } from './history.ts';
 import {
   breakWithEvidence,
+  type ContentLoss,
+  describeLackedEngine,
   findLosses,
   hasReturned,
   isBack,
   isFalseAlarm,
   isUndone,
-  describeLackedEngine,
-  type ContentLoss,
 } from './content-breaks.ts';
 import { wasTest } from './earlier-releases.ts';
-import { findIdentityBreaks, describeLackedData } from './identity-breaks.ts';
+import { type Break, type BreakMark, byScope, type History, type StoredBreak } from './history.ts';
+import { describeLackedData, findIdentityBreaks } from './identity-breaks.ts';
 import {
-  keyJustAfter,
-  findLineage,
-  restoresBefore,
-  sinceTakeOver,
-  type Lineage,
-  type OtherRestore,
   type BackupInLineage,
   type CallerContext,
+  findLineage,
+  keyJustAfter,
+  type Lineage,
+  type OtherRestore,
+  restoresBefore,
+  sinceTakeOver,
 } from './lineage.ts';
 import { acceptanceContext } from './order.ts';
 import { continues } from './raft-log.ts';
-import { nameOf } from '../archive/backup-names.ts';
 
 /**
  * Returns the breaks that are open at the backup `newest`. Breaks of the whole cluster come first, and then the losses
@@ -43,9 +43,7 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
   const identity = findIdentityBreaks(history, lineage, newest);
   const compared = comparableBackups(history, lineage, newest);
   const losses = findLosses(compared);
-  const stored = history.marks.flatMap((mark) =>
-    storedBreaks(mark, { history, lineage, compared, losses, newest }),
-  );
+  const stored = history.marks.flatMap((mark) => storedBreaks(mark, { history, lineage, compared, losses, newest }));
   const open = losses.filter((loss) => !isUndone(loss, compared)).sort((a, b) => b.size - a.size);
   const shown = dropEndedTotalLosses(
     open.map((loss) => breakWithEvidence(loss, compared)),
@@ -60,9 +58,7 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
  * backup can be the last good one for several engines.
  */
 function covers({ withData, engine }: Break, stored: Break): boolean {
-  return (
-    withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id)
-  );
+  return withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id);
 }
 
 /** Drops a loss of the total number of entries once every engine that was lost together with it is back. */
@@ -76,11 +72,7 @@ function dropEndedTotalLosses(open: readonly Break[], all: readonly Break[]): Br
  * Returns the part of a lineage whose contents can be compared: the backups with the present cluster ID, without the
  * pre-restore backups of other servers. The restores before a dropped backup move to the next one that stays.
  */
-function comparableBackups(
-  { restores }: History,
-  { compared }: Lineage,
-  newest: ListedBackup,
-): BackupInLineage[] {
+function comparableBackups({ restores }: History, { compared }: Lineage, newest: ListedBackup): BackupInLineage[] {
   const { id } = (
     canBeLatest(newest) ? newest : (compared.findLast(({ backup }) => canBeLatest(backup))?.backup ?? newest)
   ).cluster;
@@ -129,10 +121,7 @@ interface Findings {
  */
 function storedBreaks({ key, breaks, isOrphan }: BreakMark, findings: Findings): Break[] {
   const { history, losses, newest } = findings;
-  if (
-    key === newest.key ||
-    (breaks === undefined && losses.some((loss) => loss.found.withData.includes(key)))
-  )
+  if (key === newest.key || (breaks === undefined && losses.some((loss) => loss.found.withData.includes(key))))
     return [];
   const good = history.backups.find((backup) => backup.key === key);
   const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }]).map((stored) =>
@@ -181,8 +170,7 @@ function isOpen(stored: Break, { lineage, compared }: Findings): boolean {
   const at = compared.findIndex(isGood);
   const good = compared[at]?.backup;
   if (good === undefined || at === compared.length - 1) return false;
-  if (isFalseAlarm(stored, good, compared.find(({ backup }) => backup.key === stored.firstBad)?.backup))
-    return false;
+  if (isFalseAlarm(stored, good, compared.find(({ backup }) => backup.key === stored.firstBad)?.backup)) return false;
   // The search starts after the first bad backup, because the backups before it still have the engine if the loss was
   // slow.
   const before = compared.findLastIndex(({ backup }) => backup.key <= (stored.firstBad ?? ''));
@@ -200,9 +188,7 @@ function isOpenWithoutManifest(stored: Break, { lineage, newest }: Findings): bo
     return false;
   const isRestored = lineage.compared.some(
     ({ backup, takeOver }) =>
-      backup.key > lastGood &&
-      takeOver?.key !== undefined &&
-      restoresBefore(takeOver, keyJustAfter(lastGood)),
+      backup.key > lastGood && takeOver?.key !== undefined && restoresBefore(takeOver, keyJustAfter(lastGood)),
   );
   return !isRestored && !isAccepted(lastGood, acceptanceContext(lineage.backups, lineage.accepted));
 }

@@ -4,17 +4,17 @@
  */
 import type { Candidate } from '../api/candidates.ts';
 import type { DoubtReason } from '../api/report.ts';
-import { firstNames } from '../base/first-names.ts';
-import { formatTime } from '../base/units.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { parseObjectKey } from '../archive/keys.ts';
+import { firstNames } from '../base/first-names.ts';
+import { formatTime } from '../base/units.ts';
 import { isFromElsewhere } from './addresses.ts';
 import type { ListedBackup } from './backup.ts';
-import { restoredKey, timeOfRestore, type Break, type History, type Restore } from './history.ts';
+import { type Break, type History, type Restore, restoredKey, timeOfRestore } from './history.ts';
 import { byFinish } from './latest.ts';
 import { oncePerEngine } from './losses.ts';
 import { continues, isOtherLog, sharesNoMember } from './raft-log.ts';
-import { seemsEmpty, type Doubt, type LatestVerdict } from './verdict.ts';
+import { type Doubt, type LatestVerdict, seemsEmpty } from './verdict.ts';
 
 /** A candidate before it is compared with the others. */
 interface Option {
@@ -33,8 +33,7 @@ interface Option {
 }
 
 /** One reason why a backup is a candidate. */
-type Reason = Pick<Option, 'key'> &
-  Partial<Pick<Option, 'isRival' | 'isMisdated'>> & { readonly about: string };
+type Reason = Pick<Option, 'key'> & Partial<Pick<Option, 'isRival' | 'isMisdated'>> & { readonly about: string };
 
 type VerdictWithLatest = LatestVerdict & { readonly latest: ListedBackup };
 
@@ -64,9 +63,7 @@ export function findCandidates(
       const key = restoredKey(history.backups, restore);
       const { servers = restore.addresses } = restore;
       const where =
-        servers && isFromElsewhere(latest, servers)
-          ? ', which is not where the newest backup was read from'
-          : '';
+        servers && isFromElsewhere(latest, servers) ? ', which is not where the newest backup was read from' : '';
       return key === undefined ? [] : { key, about: `restored ${describeRestore(restore)}${where}` };
     }),
     ...beforeLosses(verdict),
@@ -141,9 +138,7 @@ function findRivals(
   { latest, against, doubts, sinceDecision, predecessors }: VerdictWithLatest,
 ): Reason[] {
   const isAboutIdentity = against.some((each) => !isLoss(each)) || doubts.some(isOfServers);
-  const chains = splitIntoChains([
-    ...new Set([...predecessors, ...(isAboutIdentity ? sinceDecision : []), latest]),
-  ]);
+  const chains = splitIntoChains([...new Set([...predecessors, ...(isAboutIdentity ? sinceDecision : []), latest])]);
   const heads = chains.flatMap(([head]) => (head === undefined || head.key === latest.key ? [] : head));
   const covered = new Set(heads.length === 0 ? [] : chains.flat().map(({ key }) => key));
   const named = doubts
@@ -156,12 +151,7 @@ function findRivals(
 }
 
 /** The reasons of doubts about which servers are the cluster. */
-const OF_SERVERS: readonly Doubt['reason'][] = [
-  'OtherCluster',
-  'OtherServers',
-  'LogWentBack',
-  'SharedFolder',
-];
+const OF_SERVERS: readonly Doubt['reason'][] = ['OtherCluster', 'OtherServers', 'LogWentBack', 'SharedFolder'];
 
 function isOfServers({ reason }: Doubt): boolean {
   return OF_SERVERS.includes(reason);

@@ -10,7 +10,9 @@ import { evaluateLatest } from './verdict.ts';
 
 const urlOf = (server: string): string => `https://${server}:8200`;
 
-/** The backup of a day, of these servers. They became the members just before it, unless `membersIndex` says otherwise. */
+/**
+ * The backup of a day, of these servers. They became the members just before it, unless `membersIndex` says otherwise.
+ */
 function backup(
   day: number,
   servers: string,
@@ -40,9 +42,10 @@ const withClone = [...production, ...[3, 4, 5].map((day) => backup(day, 'clone-1
 const NOW = new Date(9 * DAY_MS);
 
 function doubtsOf(backups: readonly BackupManifest[], view: CallerContext): unknown[] {
-  return evaluateLatest(historyWithMarks(backups), { now: NOW, ...view }).doubts.map(
-    ({ reason, alternative }) => [reason, alternative],
-  );
+  return evaluateLatest(historyWithMarks(backups), { now: NOW, ...view }).doubts.map(({ reason, alternative }) => [
+    reason,
+    alternative,
+  ]);
 }
 
 function keptOf(manifests: readonly BackupManifest[], given: CallerContext = {}): string[] {
@@ -112,11 +115,9 @@ describe('a take-over whose run has not seen the servers return', () => {
     target,
   };
   const breaksAfter = (next: BackupManifest, changes: Partial<Restore> = {}): string[] =>
-    findBreaks(
-      historyWithMarks([...production, next], { restores: [{ ...restore, ...changes }] }),
-      next,
-      {},
-    ).map(({ kind }) => kind);
+    findBreaks(historyWithMarks([...production, next], { restores: [{ ...restore, ...changes }] }), next, {}).map(
+      ({ kind }) => kind,
+    );
 
   test('is confirmed by the next backup of those servers, however late', () => {
     expect(breaksAfter(backup(300, 'new', {}, 1))).toEqual([]);
@@ -136,12 +137,7 @@ describe('a take-over whose run has not seen the servers return', () => {
       { target: { ...target, clusterId: aManifest().cluster.id } },
       'OtherServers',
     ],
-    [
-      'any backup, if the take-over was not stated',
-      backup(3, 'new', {}, 1),
-      { takesOver: false },
-      'OtherServers',
-    ],
+    ['any backup, if the take-over was not stated', backup(3, 'new', {}, 1), { takesOver: false }, 'OtherServers'],
   ])('is not confirmed by %s', (_what, next, changes, kind) => {
     expect(breaksAfter(next, changes)).toContain(kind);
   });

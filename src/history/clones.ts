@@ -7,8 +7,8 @@
  */
 import { nameOf } from '../archive/backup-names.ts';
 import { isFromElsewhere } from './addresses.ts';
-import { hasOperatorOrigin, canBeLatest, type ListedBackup } from './backup.ts';
-import { sinceTakeOver, type Lineage, type CallerContext } from './lineage.ts';
+import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
+import { type CallerContext, type Lineage, sinceTakeOver } from './lineage.ts';
 import { hasMemberAt } from './raft-log.ts';
 
 /**
@@ -27,8 +27,7 @@ export function backupsOfStrangers({ compared }: Lineage, newest: ListedBackup):
   const sets = [own];
   for (const { backup } of sinceTakeOver(compared).toReversed()) {
     const { members } = backup.raft;
-    if (members === undefined || backup.cluster.id !== newest.cluster.id || backup.origin !== newest.origin)
-      continue;
+    if (members === undefined || backup.cluster.id !== newest.cluster.id || backup.origin !== newest.origin) continue;
     const set = sets.find((servers) => members.some((member) => servers.members.has(member)));
     if (set === undefined) sets.push({ members: new Set(members), backups: [backup] });
     else {
@@ -58,5 +57,8 @@ export function lastOfNamedServers(
 
 /** Returns the message that `latest` is in doubt, for a backup that {@link lastOfNamedServers} has found. */
 export function strangerMessage(latest: ListedBackup, own: ListedBackup): string {
-  return `backup ${nameOf(latest.key)} has no server in common with the older ${nameOf(own.key)}, which is of the servers that you have named. It may be of a clone`;
+  return (
+    `backup ${nameOf(latest.key)} has no server in common with the older ${nameOf(own.key)}, ` +
+    'which is of the servers that you have named. It may be of a clone'
+  );
 }

@@ -1,23 +1,22 @@
 import { expect, test } from '@jest/globals';
 import { formatEngineList } from '../archive/engine-list.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 import {
   attempt,
   contentsWith,
+  type Day,
   DAY_MS,
-  from,
   dayKey,
+  from,
   refilled,
+  repeatDay,
   restore,
   run,
-  repeatDay,
-  type Day,
 } from './testing/days.ts';
-import { aManifest } from '../archive/testing/manifest.ts';
 import { planWithMarks } from './testing/past.ts';
 
-const kv = (secrets: number, versions = secrets): string =>
-  `kv:${5 + secrets + versions}:${secrets}:${versions}`;
+const kv = (secrets: number, versions = secrets): string => `kv:${5 + secrets + versions}:${secrets}:${versions}`;
 const pki = (certificates: number, more = ''): Day => ({
   contents: contentsWith(`pki:9 ${more}`, certificates),
 });
@@ -97,11 +96,7 @@ test('a pre-restore backup that is too old stays as long as it explains a loss',
 test.each<[string, Day[], number[]]>([
   ['a small engine is disabled', ['a:21', 'a:21', ...repeatDay(4, '')], [1, 4, 5]],
   ['an engine is disabled beside a larger one', [`b:900 ${kv(100)}`, ...repeatDay(4, 'b:900')], [0, 3, 4]],
-  [
-    'a slightly shrunk engine is disabled',
-    ['b:900 a:100', 'b:900 a:99', ...repeatDay(4, 'b:900')],
-    [1, 4, 5],
-  ],
+  ['a slightly shrunk engine is disabled', ['b:900 a:100', 'b:900 a:99', ...repeatDay(4, 'b:900')], [1, 4, 5]],
   ['all versions are destroyed', [kv(200), ...repeatDay(4, kv(200, 0))], [0, 3, 4]],
   ['secrets are deleted while versions grow', [kv(200), ...repeatDay(4, kv(50, 500))], [0, 3, 4]],
   ['an emptied engine is filled with other secrets', ['a:9', '', ...repeatDay(4, 'a:9')], [0, 1, 4, 5]],
@@ -138,10 +133,7 @@ test.each<[string, Day[]]>([
   ['a restore of less data', ['', kv(100), restore(kv(100), 0), '', '']],
   ['a restore of the lost data', ['a:9', '', restore('', 0), refilled]],
   ['a restore into scratch servers', [kv(100), { ...restore('', 0), ...SCRATCH }, kv(100)]],
-  [
-    'a restore by an earlier release',
-    [kv(100), { kind: 'pre-restore', contents: { entries: 241, mounts: 1 } }, ''],
-  ],
+  ['a restore by an earlier release', [kv(100), { kind: 'pre-restore', contents: { entries: 241, mounts: 1 } }, '']],
   ['a disabled KV engine that is back', [kv(100), '', kv(100)]],
 ])('%s causes no hold', (_what, days) => {
   expect(run(days).held).toBeUndefined();

@@ -2,20 +2,13 @@
  * Finds the content breaks: those after which the backups lack a secrets engine, or most of its data. Only a restore
  * undoes such a loss. A count that grows again does not, because new entries are not the lost ones.
  */
-import { MAX_LISTED_ENGINES, type EngineCounts } from '../archive/engine-list.ts';
-import type { ListedBackup } from './backup.ts';
-import {
-  commonBasis,
-  listedEngines,
-  keepsShare,
-  comparableTotals,
-  type Basis,
-  type CountChange,
-} from './counts.ts';
-import type { Break } from './history.ts';
-import { describeLostEngine, type Measure } from './losses.ts';
-import { keyJustAfter, restoresBefore, type BackupInLineage, type TakeOver } from './lineage.ts';
 import { nameOf } from '../archive/backup-names.ts';
+import { type EngineCounts, MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
+import type { ListedBackup } from './backup.ts';
+import { type Basis, commonBasis, comparableTotals, type CountChange, keepsShare, listedEngines } from './counts.ts';
+import type { Break } from './history.ts';
+import { type BackupInLineage, keyJustAfter, restoresBefore, type TakeOver } from './lineage.ts';
+import { describeLostEngine, type Measure } from './losses.ts';
 
 /** A count that falls below this share of an earlier count is a loss. */
 const LOST = 0.5;
@@ -62,10 +55,7 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
       peaks = new Map();
       if (previous !== undefined) compareEngines(peaks, undefined, previous);
     }
-    const found = [
-      ...(previous ? compareTotals(previous, backup) : []),
-      ...compareEngines(peaks, previous, backup),
-    ];
+    const found = [...(previous ? compareTotals(previous, backup) : []), ...compareEngines(peaks, previous, backup)];
     losses.push(...found.map((loss) => ({ ...loss, at })));
     if (backup.contents !== undefined) previous = backup;
   }
@@ -135,8 +125,7 @@ function compareEngines(
 function compareSamples(older: Sample, newer: Sample): CountChange {
   const basis = commonBasis(older.backup, newer.backup);
   // A transit engine without keys still has settings, which look like secrets of KV version 1 and must not count.
-  const hasNoKeys =
-    basis === 'lasting' && older.kind === 'transit' && newer.isListed && newer.kind === undefined;
+  const hasNoKeys = basis === 'lasting' && older.kind === 'transit' && newer.isListed && newer.kind === undefined;
   return { had: older.counts[basis], left: hasNoKeys ? 0 : newer.counts[basis] };
 }
 
@@ -185,10 +174,7 @@ function engineLoss(
       ? `${lacks} is ${state} in backup ${newer}, but the older ${older} still has it`
       : `backup ${newer} lacks ${lacks}, which the older ${older} still has`;
   const more = { withData, engine: { id, hasVanished }, message, lacks };
-  const entries = compareSamples(
-    takeSample(good.backup, id, 'entries'),
-    takeSample(bad.backup, id, 'entries'),
-  );
+  const entries = compareSamples(takeSample(good.backup, id, 'entries'), takeSample(bad.backup, id, 'entries'));
   return makeLoss([good.backup, bad.backup], entries, measure, more);
 }
 
@@ -219,8 +205,7 @@ function compareTotals(previous: ListedBackup, backup: ListedBackup): DetectedLo
   const totals = comparableTotals(previous, backup);
   if (totals === undefined) return [];
   const { entries, mounts } = totals;
-  if (!keepsShare(totals, LOST))
-    return [makeLoss([previous, backup], entries, 'entries', { keepsAll: true })];
+  if (!keepsShare(totals, LOST)) return [makeLoss([previous, backup], entries, 'entries', { keepsAll: true })];
   const isListed = (listedEngines(previous)?.size ?? Infinity) < MAX_LISTED_ENGINES;
   return isListed || mounts.left >= mounts.had
     ? []
@@ -236,8 +221,7 @@ export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup
   const { engine, keepsAll, isOfLasting } = found;
   if (isOfLasting === true) return false;
   if (engine !== undefined && listedEngines(good, 'lasting')?.get(engine.id)?.entries === 0) return true;
-  const isComparable =
-    bad !== undefined && commonBasis(good, bad) === 'lasting' && (keepsAll || engine !== undefined);
+  const isComparable = bad !== undefined && commonBasis(good, bad) === 'lasting' && (keepsAll || engine !== undefined);
   return isComparable && hasDataOf(good, bad, found, LOST);
 }
 
@@ -298,10 +282,7 @@ function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, 
  * Returns the break of an open loss, with the last backup that still shows the loss as its `evidence`. Earlier
  * executors read no marks, and need that backup to see the loss.
  */
-export function breakWithEvidence(
-  { found, good, at }: ContentLoss,
-  compared: readonly BackupInLineage[],
-): Break {
+export function breakWithEvidence({ found, good, at }: ContentLoss, compared: readonly BackupInLineage[]): Break {
   const since = compared.slice(at).map(({ backup }) => backup);
   const end = since.findIndex((backup, position) => position > 0 && hasDataOf(good, backup, found, LOST));
   const low = found.engine === undefined ? since[0] : since.at(end < 0 ? -1 : end - 1);

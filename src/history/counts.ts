@@ -5,7 +5,7 @@
  * counts, covers only user data that the server never removes by itself. Two backups are compared by their lasting
  * counts if both have them, and otherwise by all entries.
  */
-import { parseEngineList, parseLastingList, type EngineCounts } from '../archive/engine-list.ts';
+import { type EngineCounts, parseEngineList, parseLastingList } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
 import { comparableContents } from './earlier-releases.ts';
 

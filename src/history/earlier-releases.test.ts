@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { attempt, from, dayKey, refilled, restore, run, repeatDay, type Day } from './testing/days.ts';
+import { attempt, type Day, dayKey, from, refilled, repeatDay, restore, run } from './testing/days.ts';
 
 describe.each<[string, Day]>([
   ['recorded', restore('a:9', 0)],

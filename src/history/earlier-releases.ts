@@ -5,6 +5,7 @@
  * - 0.2.0 and 0.3.0 count entries that the server removes by itself.
  */
 import { posix } from 'node:path';
+import * as z from 'zod';
 import { parseObjectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
@@ -12,7 +13,6 @@ import type { ListedBackup } from './backup.ts';
 import type { Restore } from './history.ts';
 import { continues } from './raft-log.ts';
 import type { StoredRecord } from './records.ts';
-import * as z from 'zod';
 
 /**
  * The marks `.replaced`, `.replacing` and `.revised`, by which 0.2.0 records a restore. They stand beside the last
@@ -76,9 +76,7 @@ function restoresAfter({ key, backup, replaced }: Marks): Restore[] {
     time: made = new Date(0),
     kind,
     clusterId: before = '',
-  } = backup
-    ? { ...backup, time: backup.started, clusterId: backup.cluster.id }
-    : (parseObjectKey(key) ?? {});
+  } = backup ? { ...backup, time: backup.started, clusterId: backup.cluster.id } : (parseObjectKey(key) ?? {});
   return replaced.map(({ key: record, content, received }) => {
     const { key: restored, clusterId = before, addresses, proven = false } = content ?? {};
     const time = new Date(Math.max(made.getTime(), Date.parse(content?.time ?? '') || 0));
@@ -107,11 +105,7 @@ function isOfSameBackup({ restored: one }: Restore, { restored: other }: Restore
  * @param own further addresses of the backup's servers. A restore may name only the leader, while a standby sends the
  *   backups.
  */
-export function wasTest(
-  { addresses }: Restore,
-  backup: BackupManifest,
-  own: readonly string[] = [],
-): boolean {
+export function wasTest({ addresses }: Restore, backup: BackupManifest, own: readonly string[] = []): boolean {
   return addresses !== undefined && isFromElsewhere(backup, addresses) && !shareAddress(addresses, own);
 }
 
@@ -125,10 +119,7 @@ export function interrupts(
   next: ListedBackup,
 ): boolean {
   return (
-    saved?.kind === 'pre-restore' &&
-    previous !== undefined &&
-    continues(previous, next) &&
-    !continues(previous, saved)
+    saved?.kind === 'pre-restore' && previous !== undefined && continues(previous, next) && !continues(previous, saved)
   );
 }
 

@@ -6,13 +6,7 @@ import { posix } from 'node:path';
 import type { ListedBackup } from './backup.ts';
 import { isOriginalUpload } from './order.ts';
 /** The values of {@link Break.kind}. Marks in the bucket store them, so they must not be renamed. */
-export const BREAK_KINDS = [
-  'OtherCluster',
-  'OtherServers',
-  'LogWentBack',
-  'SharedFolder',
-  'EntriesLost',
-] as const;
+export const BREAK_KINDS = ['OtherCluster', 'OtherServers', 'LogWentBack', 'SharedFolder', 'EntriesLost'] as const;
 
 /** A point in the history after which the backups may lack data that an earlier backup has. */
 export interface Break {
@@ -161,8 +155,7 @@ export interface History extends Past {
 const ROUNDING_MS = 1_000;
 
 /** Limits a time to the moment at which the store received the object. This corrects a clock that was ahead. */
-const capped = (time: Date, received: Date): number =>
-  Math.min(time.getTime(), received.getTime() + ROUNDING_MS);
+const capped = (time: Date, received: Date): number => Math.min(time.getTime(), received.getTime() + ROUNDING_MS);
 
 /** Returns when a restore happened, in milliseconds since 1970. */
 export function timeOfRestore({ time, received }: Restore): number {
@@ -182,8 +175,7 @@ export function isAfter(restore: Restore, backup: ListedBackup): boolean {
   const { finished, stored = finished, firstStored } = backup;
   const delay = restore.received.getTime() - stored.getTime();
   if (restore.time === undefined) return delay > 0;
-  const isComparable =
-    firstStored === undefined && restore.copied !== true && isOriginalUpload(finished, stored);
+  const isComparable = firstStored === undefined && restore.copied !== true && isOriginalUpload(finished, stored);
   return timeOfRestore(restore) >= startOfBackup(backup) || (isComparable && delay > ROUNDING_MS);
 }
 
@@ -191,10 +183,7 @@ export function isAfter(restore: Restore, backup: ListedBackup): boolean {
  * Returns the restores that came after a backup, or all restores if there is no backup. Every one of them counts, not
  * just the last, because the last may have been a test.
  */
-export function openRestores(
-  { restores }: Pick<History, 'restores'>,
-  backup: ListedBackup | undefined,
-): Restore[] {
+export function openRestores({ restores }: Pick<History, 'restores'>, backup: ListedBackup | undefined): Restore[] {
   return restores.filter((restore) => backup === undefined || isAfter(restore, backup));
 }
 
@@ -209,9 +198,7 @@ export function restoredKey(
   if (restored === undefined) return undefined;
   const name = posix.basename(restored);
   const named = backups.find(({ key }) => posix.basename(key) === name);
-  return (
-    (named ?? backups.findLast((backup) => sha256 !== undefined && backup.sha256 === sha256))?.key ?? restored
-  );
+  return (named ?? backups.findLast((backup) => sha256 !== undefined && backup.sha256 === sha256))?.key ?? restored;
 }
 
 /**

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
+import type { BackupManifest } from '../archive/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 import { findBreaks } from './breaks.ts';
 import type { Break } from './history.ts';
 import { historyWithMarks, type MarkedBackup } from './testing/past.ts';
-import type { BackupManifest } from '../archive/manifest.ts';
-import { aManifest } from '../archive/testing/manifest.ts';
 
 const DAY = 24 * 3_600_000;
 
@@ -60,24 +60,17 @@ test.each(Object.entries(NEWEST))('%s is found until a person accepts it: %s', (
 test('a message names the first such backup and the last good one, so that it stays the same', () => {
   const days = ['A 500', 'A 700', 'A 310', 'A 320'].map((text, day) => backup(day, text));
   const message =
-    'backup ns/bao/002 has Raft index 310, but the older ns/bao/001 has 700. The servers seem to have gone back to an older disk';
+    'backup ns/bao/002 has Raft index 310, but the older ns/bao/001 has 700. ' +
+    'The servers seem to have gone back to an older disk';
   expect(findClusterLoss(days)).toMatchObject({ message, lastGood: 'ns/bao/001' });
   expect(findClusterLoss(days.slice(0, 3))?.message).toBe(message);
 });
 
 test.each<[string, Break['kind'], string[]]>([
   ['a log that went back, and has since grown past its old end,', 'LogWentBack', ['A 700', 'A 310', 'A 710']],
-  [
-    'a loss of over half of the entries, followed by some new ones,',
-    'EntriesLost',
-    ['A 700', 'A 710 40', 'A 720 60'],
-  ],
+  ['a loss of over half of the entries, followed by some new ones,', 'EntriesLost', ['A 700', 'A 710 40', 'A 720 60']],
   ['another cluster that 0.1.0 has backed up', 'OtherCluster', ['A 700 old', 'B 40 old', 'B 50', 'B 60']],
-  [
-    'a restore of another cluster that has no record',
-    'OtherCluster',
-    ['B 40', 'B 41 pre-restore', 'A 300', 'A 310'],
-  ],
+  ['a restore of another cluster that has no record', 'OtherCluster', ['B 40', 'B 41 pre-restore', 'A 300', 'A 310']],
   [
     'an unrecorded restore of the latest backup after that of an older one',
     'LogWentBack',

@@ -2,11 +2,11 @@
  * Finds the identity breaks: those after which the backups come from another cluster, from other servers, or from a
  * Raft log that went back.
  */
+import { nameOf } from '../archive/backup-names.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import type { Break, History } from './history.ts';
-import { sinceTakeOver, type Lineage, type TakeOver } from './lineage.ts';
+import { type Lineage, sinceTakeOver, type TakeOver } from './lineage.ts';
 import { isOtherLog, sharesNoMember } from './raft-log.ts';
-import { nameOf } from '../archive/backup-names.ts';
 
 /**
  * Returns the first identity break of each kind since the last acceptance or take-over. Only an acceptance or a
@@ -27,9 +27,9 @@ export function findIdentityBreaks(history: History, lineage: Lineage, newest: L
       .reverse(),
     ...sharedFolder(history, lineage, own, eligible[0] ?? own),
   ];
-  return [
-    ...Map.groupBy(found, ({ kind, isOfPredecessor }) => `${kind} ${isOfPredecessor === true}`).values(),
-  ].flatMap((group) => group.slice(0, 1));
+  return [...Map.groupBy(found, ({ kind, isOfPredecessor }) => `${kind} ${isOfPredecessor === true}`).values()].flatMap(
+    (group) => group.slice(0, 1),
+  );
 }
 
 /** Builds a break of the whole cluster. `message` continues a sentence that begins with the first bad backup. */
@@ -78,8 +78,7 @@ function breaksBetween(eligible: readonly ListedBackup[], own: ListedBackup): Br
   let furthest: ListedBackup | undefined;
   for (const [at, next] of eligible.entries()) {
     const previous = eligible[at - 1];
-    const detected =
-      (furthest && logWentBack(furthest, next)) ?? (previous && otherIdentity(previous, next, own));
+    const detected = (furthest && logWentBack(furthest, next)) ?? (previous && otherIdentity(previous, next, own));
     if (detected !== undefined) found.push(detected);
     if (
       furthest?.cluster.id !== next.cluster.id ||
@@ -103,12 +102,11 @@ function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBa
       later.key,
       `is of another cluster than ${nameOf(earlier.key)}`,
     );
-    return earlier.origin === own.origin
-      ? found
-      : { ...found, isOfPredecessor: true, keepsAll: false, withData: [] };
+    return earlier.origin === own.origin ? found : { ...found, isOfPredecessor: true, keepsAll: false, withData: [] };
   }
   if (earlier.origin !== later.origin || !isOtherLog(earlier, later)) return undefined;
-  const message = `is of other servers than ${nameOf(earlier.key)}. One of them is of a clone, or the servers were built again`;
+  const message =
+    `is of other servers than ${nameOf(earlier.key)}. ` + 'One of them is of a clone, or the servers were built again';
   return identityBreak('OtherServers', earlier.key, later.key, message);
 }
 
@@ -129,7 +127,9 @@ function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefi
       later.key,
       `${behind}. The servers seem to have gone back to an older disk`,
     );
-  const message = `${behind}. They are of other servers, so the index does not show which is right: check that neither is a clone`;
+  const message =
+    `${behind}. They are of other servers, so the index does not show which is right: ` +
+    'check that neither is a clone';
   return {
     ...identityBreak('LogWentBack', earlier.key, later.key, message),
     lacks: describeLackedData('OtherServers', earlier.key, later.key),
@@ -148,12 +148,7 @@ function isComparable(earlier: ListedBackup, later: ListedBackup): boolean {
 /**
  * Returns a break if a cluster with another ID, and an origin outside the lineage, has backed up here since `first`.
  */
-function sharedFolder(
-  { backups }: History,
-  lineage: Lineage,
-  own: ListedBackup,
-  first: ListedBackup,
-): Break[] {
+function sharedFolder({ backups }: History, lineage: Lineage, own: ListedBackup, first: ListedBackup): Break[] {
   const origins = new Set(lineage.backups.map(({ origin }) => origin));
   const other = backups.findLast(
     (backup) =>
@@ -163,8 +158,7 @@ function sharedFolder(
       backup.started > first.started,
   );
   if (other === undefined) return [];
-  const message =
-    'is of another cluster, which backs up into the same folder. Give one of the two another prefix';
+  const message = 'is of another cluster, which backs up into the same folder. Give one of the two another prefix';
   return [{ ...identityBreak('SharedFolder', own.key, other.key, message), withData: [] }];
 }
 

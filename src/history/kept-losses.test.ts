@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { EMPTY_PAST } from './history.ts';
 import { wantedInCopy } from './retention.ts';
-import { contentsWith, DAY_MS, dayKey, run, repeatDay, type Day } from './testing/days.ts';
+import { contentsWith, type Day, DAY_MS, dayKey, repeatDay, run } from './testing/days.ts';
 import { evaluateLatest } from './verdict.ts';
 
 const [BOTH, ONE] = ['a:90 branch:9', 'a:90'];
@@ -86,29 +86,22 @@ test.each([
   ['set for the copy', DAY_MS, [2, 5]],
 ])('a copy keeps the last good backup for the period that is %s', (_what, keepLostFor, days) => {
   const lists = { source: backups, copy: [], past: EMPTY_PAST, latest: backups.at(-1) };
-  const wanted = wantedInCopy(
-    lists,
-    { maxCount: 1, keepLostFor, abandonedAfter: DAY_MS },
-    new Date(5 * DAY_MS),
-  );
+  const wanted = wantedInCopy(lists, { maxCount: 1, keepLostFor, abandonedAfter: DAY_MS }, new Date(5 * DAY_MS));
   expect(wanted.map(({ key }) => key)).toEqual(days.map(dayKey));
 });
 
-test.each(['a/', 'z/'])(
-  'a mark that a copy has got from the prefix %s dates its loss as it does there',
-  (prefix) => {
-    const refilled = backups.map((each) => ({ ...each, contents: contentsWith(BOTH) }));
-    const engine = { id: 'branch', hasVanished: false };
-    const found = {
-      kind: 'EntriesLost',
-      firstBad: prefix + dayKey(2),
-      keepsAll: false,
-      engine,
-      isOfLasting: true,
-    } as const;
-    const history = { ...EMPTY_PAST, backups: refilled, marks: [{ key: dayKey(1), breaks: [found] }] };
-    expect(evaluateLatest(history, { now: new Date(6 * DAY_MS) }).breaks).toMatchObject([
-      { kept: { until: new Date(7 * DAY_MS) } },
-    ]);
-  },
-);
+test.each(['a/', 'z/'])('a mark that a copy has got from the prefix %s dates its loss as it does there', (prefix) => {
+  const refilled = backups.map((each) => ({ ...each, contents: contentsWith(BOTH) }));
+  const engine = { id: 'branch', hasVanished: false };
+  const found = {
+    kind: 'EntriesLost',
+    firstBad: prefix + dayKey(2),
+    keepsAll: false,
+    engine,
+    isOfLasting: true,
+  } as const;
+  const history = { ...EMPTY_PAST, backups: refilled, marks: [{ key: dayKey(1), breaks: [found] }] };
+  expect(evaluateLatest(history, { now: new Date(6 * DAY_MS) }).breaks).toMatchObject([
+    { kept: { until: new Date(7 * DAY_MS) } },
+  ]);
+});

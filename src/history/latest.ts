@@ -1,9 +1,9 @@
 /** Picks the latest backup by dates and Raft positions. verdict.ts decides whether that backup can be trusted. */
-import { CLOCK_SKEW_MS, countSurpassing } from './order.ts';
-import { ADOPTED } from '../archive/manifest.ts';
-import type { ListedBackup } from './backup.ts';
-import { words, type Words } from '../base/words.ts';
 import { nameToRestore } from '../archive/backup-names.ts';
+import { ADOPTED } from '../archive/manifest.ts';
+import { joinWords, type Words, words } from '../base/words.ts';
+import type { ListedBackup } from './backup.ts';
+import { CLOCK_SKEW_MS, countSurpassing } from './order.ts';
 
 /** Whether a time is further in the future than clock skew explains. */
 export function isFuture(time: Date, now: Date): boolean {
@@ -32,8 +32,7 @@ export function latestBackup(
 ): ListedBackup | undefined {
   const eligible = backups.filter(
     ({ kind, started, finished, provenBy }) =>
-      kind !== 'pre-restore' &&
-      (before === undefined || (provenBy === ADOPTED ? started : finished) < before),
+      kind !== 'pre-restore' && (before === undefined || (provenBy === ADOPTED ? started : finished) < before),
   );
   const own = eligible.filter((backup) => origin !== undefined && backup.origin === origin);
   return newestBackup(own, now) ?? newestBackup(eligible, now);
@@ -96,5 +95,8 @@ export function findMisdated(
 
 /** Returns the message that `latest` is ambiguous, for a backup that {@link findMisdated} has found. */
 export function misdatedMessage(latest: ListedBackup, misdated: ListedBackup): Words {
-  return words`latest can mean two backups: ${nameToRestore(latest.key)} has the later date, but ${nameToRestore(misdated.key)} was stored later and has a higher Raft index`;
+  return joinWords([
+    words`latest can mean two backups: ${nameToRestore(latest.key)} has the later date, `,
+    words`but ${nameToRestore(misdated.key)} was stored later and has a higher Raft index`,
+  ]);
 }

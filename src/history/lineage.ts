@@ -5,9 +5,9 @@
 import { posix } from 'node:path';
 import { backupName } from './acceptance.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
-import { hasOperatorOrigin, canBeLatest, type ListedBackup } from './backup.ts';
+import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
 import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
-import { isAfter, restoredKey, type History, type Restore } from './history.ts';
+import { type History, isAfter, type Restore, restoredKey } from './history.ts';
 import { inOrder, sinceAccepted } from './order.ts';
 import { hasMemberAt, isOtherLog } from './raft-log.ts';
 
@@ -67,10 +67,7 @@ export interface Lineage {
  * because a wrong clock must not hide any backup. It leaves out the pre-restore backups of `restore --test`.
  */
 export function findLineage(history: History, newest: ListedBackup, context: CallerContext): Lineage {
-  const backups = [
-    ...history.backups.filter(({ key, isTest }) => key !== newest.key && isTest !== true),
-    newest,
-  ];
+  const backups = [...history.backups.filter(({ key, isTest }) => key !== newest.key && isTest !== true), newest];
   const stored = new Map(backups.map(({ key, finished, stored: time = finished }) => [key, time]));
   const lineage = withSucceededOrigins(inOrder(backups, stored), newest.origin, history);
   const origins = new Set(lineage.map(({ origin }) => origin));
@@ -129,9 +126,7 @@ function followsAccepted(
   origin: string | undefined,
   { acceptances }: Pick<History, 'acceptances'>,
 ): boolean {
-  return acceptances.some(
-    (acceptance) => acceptance.origin === origin && backupName(acceptance.key) < backupName(key),
-  );
+  return acceptances.some((acceptance) => acceptance.origin === origin && backupName(acceptance.key) < backupName(key));
 }
 
 /** Finds the confirmed take-overs. The map's key is the position of the first backup after each take-over. */
@@ -181,10 +176,7 @@ function otherRestoresIn(
     const key = restoredKey(backups, restore);
     const own = [...addresses, compared[at]?.source?.address ?? []].flat();
     const restored = backups.find((backup) => backup.key === key);
-    found.set(at, [
-      ...(found.get(at) ?? []),
-      { key, restored, isIntoOwnServers: shareAddress(servers, own) },
-    ]);
+    found.set(at, [...(found.get(at) ?? []), { key, restored, isIntoOwnServers: shareAddress(servers, own) }]);
   }
   return found;
 }
@@ -211,11 +203,7 @@ function isOfRestoredServers(
 function lacksTarget(next: ListedBackup, { target, servers = [] }: Restore): boolean {
   if (target?.raftAddress === undefined || hasOperatorOrigin(next)) return false;
   const { membersIndex = Infinity } = next.raft;
-  return (
-    !hasMemberAt(next, target.raftAddress) &&
-    isFromElsewhere(next, servers) &&
-    membersIndex <= target.raftIndex
-  );
+  return !hasMemberAt(next, target.raftAddress) && isFromElsewhere(next, servers) && membersIndex <= target.raftIndex;
 }
 
 /**
@@ -250,8 +238,7 @@ function impliedTakeOver(compared: readonly ListedBackup[], at: number): TakeOve
  */
 export function restoresBefore({ key = '', restored }: TakeOver, limit: string): boolean {
   return (
-    (restored === undefined && !/\d/.test(posix.basename(key).charAt(0))) ||
-    posix.basename(key) < posix.basename(limit)
+    (restored === undefined && !/\d/.test(posix.basename(key).charAt(0))) || posix.basename(key) < posix.basename(limit)
   );
 }
 

@@ -28,8 +28,7 @@ export function listLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 
     if (first === undefined) return [];
     const { lacks, engine, lastGood, withData, isGone, kept } = first;
     const name = nameOf(lastGood, newest.key);
-    const again =
-      engine && later.some(({ firstBad }) => firstBad !== first.firstBad) ? ', and more of it later' : '';
+    const again = engine && later.some(({ firstBad }) => firstBad !== first.firstBad) ? ', and more of it later' : '';
     return {
       what: lacks + again + (isGone === true ? `, whose last backup ${name} is no longer in the store` : ''),
       ...(engine && { engine: engine.id }),
@@ -40,10 +39,7 @@ export function listLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 
 }
 
 /** Lists the losses that `keepLostFor` covers, or returns undefined if there are none. */
-export function listKeptLosses(
-  breaks: readonly Break[],
-  newest: Pick<ListedBackup, 'key'>,
-): LossList | undefined {
+export function listKeptLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 'key'>): LossList | undefined {
   const losses = listLosses(
     breaks.filter((each) => !isAlarm(each)),
     newest,

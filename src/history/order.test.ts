@@ -33,11 +33,7 @@ test('the acceptance of a backup from a clock that was ahead does not cover a la
 });
 
 test('a backup from a clock that is behind follows the accepted one, also past a backup that was moved here', () => {
-  const [moved, accepted, behind] = [
-    backup('old', 40, 9, 10),
-    backup('old', 45, 11),
-    backup('old', 50, 7, 12),
-  ];
+  const [moved, accepted, behind] = [backup('old', 40, 9, 10), backup('old', 45, 11), backup('old', 50, 7, 12)];
   const stored = new Map([moved, accepted, behind].map(({ key, stored: time = at(0) }) => [key, time]));
   expect(inOrder([behind, moved, accepted], stored)).toEqual([moved, accepted, behind]);
 });

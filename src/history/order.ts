@@ -2,11 +2,11 @@
  * Decides which of two backups is the later one. The executor's clock, the Raft log and the store's clock can each be
  * wrong about that.
  */
-import { byKey } from '../base/paths.ts';
-import { acceptedName, backupName, isAccepted, type AcceptanceContext } from './acceptance.ts';
-import { isOtherLog } from './raft-log.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
+import { byKey } from '../base/paths.ts';
+import { type AcceptanceContext, acceptedName, backupName, isAccepted } from './acceptance.ts';
+import { isOtherLog } from './raft-log.ts';
 
 /** The time at which the store received each snapshot, by the store's clock. */
 export type StoredTimes = ReadonlyMap<string, Date>;
@@ -35,9 +35,7 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
   let lastStored = 0;
   for (const next of dated) {
     // `next` goes before the backups of its cluster that are known to be later. Other clusters do not affect the order.
-    const earlier = history.findLastIndex(
-      (backup) => backup.cluster.id === next.cluster.id && !isLater(backup, next),
-    );
+    const earlier = history.findLastIndex((backup) => backup.cluster.id === next.cluster.id && !isLater(backup, next));
     const later = history.slice(earlier + 1).findIndex((backup) => isLater(backup, next));
     const at = later < 0 ? history.length : earlier + 1 + later;
     history.splice(at, 0, next);
@@ -52,9 +50,7 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
 
 /** Returns the list with the matching items from before position `at` moved to right after that position. */
 function movedAfter<T>(items: readonly T[], at: number, matches: (item: T) => boolean): T[] {
-  const { stay = [], move = [] } = Object.groupBy(items.slice(0, at), (item) =>
-    matches(item) ? 'move' : 'stay',
-  );
+  const { stay = [], move = [] } = Object.groupBy(items.slice(0, at), (item) => (matches(item) ? 'move' : 'stay'));
   return [...stay, ...items.slice(at, at + 1), ...move, ...items.slice(at + 1)];
 }
 
@@ -74,10 +70,7 @@ function isAhead(started: Date, stored: Date): boolean {
 export const CLOCK_SKEW_MS = 10 * 60_000;
 
 /** Combines an accepted key with the facts that it is checked against. `history` has its oldest backup first. */
-export function acceptanceContext(
-  history: readonly BackupManifest[],
-  accepted: string | undefined,
-): AcceptanceContext {
+export function acceptanceContext(history: readonly BackupManifest[], accepted: string | undefined): AcceptanceContext {
   const clusterIds = [...new Set(history.map(({ cluster }) => cluster.id))];
   return { accepted, newest: history.at(-1)?.key ?? '', clusterIds };
 }

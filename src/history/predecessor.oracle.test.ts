@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
-import { objectKey, type BackupKind } from '../archive/keys.ts';
+import { type BackupKind, objectKey } from '../archive/keys.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
+import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import type { ListedBackup } from './backup.ts';
 import type { Restore } from './history.ts';
 import { historyWithMarks } from './testing/past.ts';

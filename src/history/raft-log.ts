@@ -28,9 +28,7 @@ function contradicts(earlier: Logged['raft'], later: Logged['raft']): boolean {
  * comes from a clone whose members have changed since its restore.
  */
 export function sharesNoMember({ raft: one }: Logged, { raft: other }: Logged): boolean {
-  return (
-    other.members !== undefined && one.members?.some((member) => other.members?.includes(member)) === false
-  );
+  return other.members !== undefined && one.members?.some((member) => other.members?.includes(member)) === false;
 }
 
 /** Whether a snapshot has a member with this Raft address, such as `bao-0:8201`. */
@@ -41,8 +39,6 @@ export function hasMemberAt({ raft: { members = [] } }: Logged, address: string)
 /** Whether `next` can be a later backup of the same servers as `previous`. */
 export function continues(previous: BackupManifest, next: BackupManifest): boolean {
   return (
-    previous.cluster.id === next.cluster.id &&
-    next.raft.index >= previous.raft.index &&
-    !isOtherLog(previous, next)
+    previous.cluster.id === next.cluster.id && next.raft.index >= previous.raft.index && !isOtherLog(previous, next)
   );
 }

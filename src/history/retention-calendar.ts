@@ -1,7 +1,7 @@
 /**
  * Implements `retention.keep`, which keeps the first backup of each of the last hours, days, weeks, months and years.
  */
-import { PERIODS, type Period } from '../api/retention.ts';
+import { type Period, PERIODS } from '../api/retention.ts';
 
 /** For each length of period, the number of periods whose first backup is kept. */
 export type Calendar = Readonly<Partial<Record<Period, number | undefined>>>;

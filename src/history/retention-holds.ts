@@ -3,21 +3,21 @@
  * snapshots, and for servers that may be a clone.
  */
 import type { ReportedLoss } from '../api/losses.ts';
-import { backupName, isAccepted } from './acceptance.ts';
-import { hasOperatorOrigin, canBeLatest, type ListedBackup } from './backup.ts';
-import { byScope, openRestores, restoredKey, type Break, type History } from './history.ts';
-import { findBreaks } from './breaks.ts';
-import { MAX_OTHER_SERVERS } from './clones.ts';
-import type { Lineage, CallerContext } from './lineage.ts';
-import { isAlarm } from './kept-losses.ts';
-import { listLosses } from './losses.ts';
-import type { KeepRule, AssessedBackup } from './retention-reasons.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { manifestKey } from '../archive/keys.ts';
-import { acceptanceContext, isOriginalUpload } from './order.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
+import { backupName, isAccepted } from './acceptance.ts';
+import { isFromElsewhere, sourceUrl } from './addresses.ts';
+import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
+import { findBreaks } from './breaks.ts';
+import { MAX_OTHER_SERVERS } from './clones.ts';
+import { type Break, byScope, type History, openRestores, restoredKey } from './history.ts';
+import { isAlarm } from './kept-losses.ts';
+import type { CallerContext, Lineage } from './lineage.ts';
+import { listLosses } from './losses.ts';
+import { acceptanceContext, isOriginalUpload } from './order.ts';
 import { sharesNoMember } from './raft-log.ts';
-import { sourceUrl, isFromElsewhere } from './addresses.ts';
+import type { AssessedBackup, KeepRule } from './retention-reasons.ts';
 
 /**
  * The report that retention keeps more than its limits allow. It names the first open break, or else missing snapshots.
@@ -89,16 +89,15 @@ export function lossOfStrangers(kept: ReadonlySet<string>, breaks: readonly Brea
   if (kept.size === 0 || breaks.some(({ kind }) => kind !== 'EntriesLost')) return [];
   return [
     {
-      what: `${kept.size} backup(s) of servers that share no member with the newest, up to ${nameOf([...kept].sort().at(-1) ?? '')}`,
+      what:
+        `${kept.size} backup(s) of servers that share no member with the newest, ` +
+        `up to ${nameOf([...kept].sort().at(-1) ?? '')}`,
     },
   ];
 }
 
 /** Describes the data of an earlier cluster with this name that an acceptance gives up, unless a break covers it. */
-export function lossOfPredecessors(
-  earlier: readonly ListedBackup[],
-  breaks: readonly Break[],
-): ReportedLoss[] {
+export function lossOfPredecessors(earlier: readonly ListedBackup[], breaks: readonly Break[]): ReportedLoss[] {
   const isCovered = breaks.some(({ kind }) => kind === 'OtherCluster');
   if (earlier.length === 0 || isCovered) return [];
   return [{ what: `the data of an earlier cluster with this name, whose ${earlier.length} backup(s) stay` }];
@@ -119,10 +118,7 @@ export function rulesOfRestores(
   return [
     ['Restored', (key) => keys.has(key)],
     ['MayBeRestored', () => keys.has(undefined)],
-    [
-      'ShowsRestore',
-      (key) => key !== good?.key && !keys.has(key) && open.some(({ beside }) => beside === key),
-    ],
+    ['ShowsRestore', (key) => key !== good?.key && !keys.has(key) && open.some(({ beside }) => beside === key)],
   ];
 }
 
@@ -141,8 +137,7 @@ export function rulesOfDecisions(
   const { backups, compared, accepted = '' } = lineage;
   const witness = findBackupShowingOrigin(history, lineage, unwanted);
   const oldest =
-    backups.find((backup) => canBeLatest(backup) && (backup.key === witness || !unwanted.has(backup.key)))
-      ?.key ?? '';
+    backups.find((backup) => canBeLatest(backup) && (backup.key === witness || !unwanted.has(backup.key)))?.key ?? '';
   const start = backups.length - compared.length;
   const first = backups[start]?.key ?? '';
   // Once the accepted backup is deleted, only its key shows which backups came before it. So that backup stays if the
@@ -152,9 +147,7 @@ export function rulesOfDecisions(
     (isMisdated && key === first) ||
     ((isThinned || witness !== undefined) && key > oldest && backupName(key) === backupName(accepted));
   // A restore by an earlier release has no record of its own, and would be forgotten with the backup that shows it.
-  const marked = new Set(
-    history.restores.flatMap(({ beside, takesOver }) => (takesOver === true ? beside : [])),
-  );
+  const marked = new Set(history.restores.flatMap(({ beside, takesOver }) => (takesOver === true ? beside : [])));
   const implied = new Set(
     compared.flatMap(({ takeOver }, at) =>
       takeOver && takeOver.key === undefined ? compared[at - 1]?.backup.key : [],
@@ -184,8 +177,7 @@ function findBackupShowingOrigin(
   const eligible = lineage.backups.filter(canBeLatest);
   const [origins, newest] = [new Set(lineage.backups.map(({ origin }) => origin)), eligible.at(-1)];
   const others = backups.filter(
-    (backup) =>
-      canBeLatest(backup) && !origins.has(backup.origin) && backup.cluster.id === newest?.cluster.id,
+    (backup) => canBeLatest(backup) && !origins.has(backup.origin) && backup.cluster.id === newest?.cluster.id,
   );
   const [end = ''] = [...new Map(others.map(({ origin, key }) => [origin, key])).values()].sort();
   const before = eligible.filter(({ origin, key }) => origin === newest?.origin && key < end);
@@ -268,10 +260,7 @@ export function holdForMissingSnapshots(
     reason: 'SnapshotsMissing',
     message: `${last}: its snapshot is missing${others}, although retention keeps it`,
     key,
-    losses: [
-      { what: `${missing.length} backup(s) up to ${nameOf(last)}, whose snapshots are missing` },
-      ...further,
-    ],
+    losses: [{ what: `${missing.length} backup(s) up to ${nameOf(last)}, whose snapshots are missing` }, ...further],
   };
 }
 
@@ -300,9 +289,7 @@ export function lastOfOtherServers(
   const own = [server, ...addresses];
   const others = history.filter(
     (backup) =>
-      backup.kind !== 'pre-restore' &&
-      backup.cluster.id === verified.cluster.id &&
-      isFromElsewhere(backup, own),
+      backup.kind !== 'pre-restore' && backup.cluster.id === verified.cluster.id && isFromElsewhere(backup, own),
   );
   const acceptance = acceptanceContext(history, accepted);
   const last = [...new Map(others.map((backup) => [sourceUrl(backup), backup.key])).values()].sort();

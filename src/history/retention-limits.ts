@@ -1,14 +1,14 @@
 /** Applies `maxCount` and `maxAge`, and decides which backups these limits apply to at all. */
 import { isAmbiguousAge } from '../api/ages.ts';
 import { retentionProblem, type RetentionSpec } from '../api/retention.ts';
+import { type BackupKind, parseObjectKey } from '../archive/keys.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
 import { formatDuration, parseDuration } from '../base/units.ts';
-import { parseObjectKey, type BackupKind } from '../archive/keys.ts';
 import type { ListedBackup } from './backup.ts';
+import { isLegacy } from './earlier-releases.ts';
+import { countLeading, countSurpassing, surpasses } from './order.ts';
 import type { Calendar } from './retention-calendar.ts';
 import type { AssessedBackup } from './retention-reasons.ts';
-import { countLeading, countSurpassing, surpasses } from './order.ts';
-import type { BackupManifest } from '../archive/manifest.ts';
-import { isLegacy } from './earlier-releases.ts';
 
 /**
  * The user's retention settings. Without `maxCount`, `maxAge` and `keep`, all backups are kept. A limit of 0 is no
@@ -104,11 +104,7 @@ export function isCalendarOnly({ maxCount, maxAge, keep }: Limits): boolean {
  * Applies the limits to each kind of backup separately, so that many upgrades do not displace scheduled backups, nor
  * the reverse.
  */
-export function applyLimits(
-  candidates: readonly LimitedBackup[],
-  limits: Limits,
-  now: Date,
-): AssessedBackup[] {
+export function applyLimits(candidates: readonly LimitedBackup[], limits: Limits, now: Date): AssessedBackup[] {
   if (!hasLimit(limits)) return candidates.map(({ key }) => ({ key, reasons: ['NoLimit'] }));
   const groups = Map.groupBy(candidates, limitGroup);
   const lastStart = candidates.reduce((last, { started }) => Math.max(last, started.getTime()), 0);
@@ -131,12 +127,7 @@ function keptAsNewest({ key, started }: LimitedBackup, lastStart: number): Asses
  * Applies the limits to one group of backups, which displace only each other.
  * @param lastStart when the newest backup of all groups started, in milliseconds since 1970
  */
-function assessGroup(
-  group: readonly LimitedBackup[],
-  lastStart: number,
-  limits: Limits,
-  now: Date,
-): AssessedBackup[] {
+function assessGroup(group: readonly LimitedBackup[], lastStart: number, limits: Limits, now: Date): AssessedBackup[] {
   const counts = countDisplacing(group);
   const newest = group.filter((candidate) => counts.get(candidate) === 0);
   return group.map((candidate) => {
@@ -145,8 +136,7 @@ function assessGroup(
     const isThinned = isCalendarOnly(limits) && !candidate.kind.startsWith('pre-');
     const exceeds = isThinned ? 'is not the newest backup' : exceededLimit(candidate, count, limits, now);
     if (count === 0) return keptAsNewest(candidate, lastStart);
-    if (exceeds === undefined)
-      return { key, reasons: [candidate.mayBeOnlyCopy ? 'ReplacedData' : 'WithinLimits'] };
+    if (exceeds === undefined) return { key, reasons: [candidate.mayBeOnlyCopy ? 'ReplacedData' : 'WithinLimits'] };
     const newer = newest.find((other) => displaces(other, candidate))?.key;
     return newer === undefined ? keptAsNewest(candidate, lastStart) : { key, reasons: [], exceeds, newer };
   });
@@ -261,9 +251,7 @@ function toLimitedBackup(manifest: ListedBackup, { damaged }: LimitScope): Found
  */
 function buildTimeline(candidates: readonly Found[], scope: LimitScope): Timed[] {
   const timeline: Timed[] = scope.history.filter((backup) => findExemption(backup, scope) === undefined);
-  const archived = candidates.filter(
-    ({ key, manifest }) => manifest === undefined && !scope.damaged?.has(key),
-  );
+  const archived = candidates.filter(({ key, manifest }) => manifest === undefined && !scope.damaged?.has(key));
   for (const { key, kind, started } of archived) {
     // The verified backup is later than every archived one here, so the search always finds a position.
     const at = timeline.findIndex((backup) => backup.started > started);
@@ -308,7 +296,6 @@ function findExemption(
 /** Prepares an archived backup for the limits, if its key shows that it is an older backup of the verified cluster. */
 function archivedCandidate(key: string, { cluster, started }: BackupManifest): Found | undefined {
   const parts = parseObjectKey(key);
-  if (parts === undefined || !cluster.id.startsWith(parts.clusterId) || parts.time >= started)
-    return undefined;
+  if (parts === undefined || !cluster.id.startsWith(parts.clusterId) || parts.time >= started) return undefined;
   return { key, kind: parts.kind, started: parts.time };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { contentsWith, type Day, run, repeatDay } from './testing/days.ts';
+import { contentsWith, type Day, repeatDay, run } from './testing/days.ts';
 
 const production: Day = { origin: 'production', contents: contentsWith('a:9') };
 const clone: Day = { origin: 'staging', contents: contentsWith('a:9 b:9') };

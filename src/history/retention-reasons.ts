@@ -34,7 +34,8 @@ const KEEP_REASONS = {
   OtherServer:
     'it is the last one from a server that is not among the given addresses, which may be a clone of this cluster',
   OtherMembers:
-    'its servers share no member with those of the newest backup, which may be of a clone. Accepting a later backup ends that',
+    'its servers share no member with those of the newest backup, which may be of a clone. ' +
+    'Accepting a later backup ends that',
   NewServers: 'the newest backup has no server in common with the one before it, so this run deletes nothing',
   Restored: 'it was restored, and no backup has been made since',
   MayBeRestored: 'the record of a restore cannot be read, and no backup has been made since',
@@ -90,9 +91,7 @@ export function reasonLabels(kept: {
 }): string[] {
   const { key, reasons, periods = [] } = kept;
   // A listing verifies nothing, so `Verified` is left out, or shown as "newest" if it is the only reason.
-  const others = reasons.filter(
-    (reason) => !OF_PERIODS.has(reason) && (reason !== 'Verified' || reasons.length === 1),
-  );
+  const others = reasons.filter((reason) => !OF_PERIODS.has(reason) && (reason !== 'Verified' || reasons.length === 1));
   const newest = /Z-pre-[^/]*$/.test(key) ? 'newest of its kind' : 'newest';
   const words = others.map((reason) =>
     reason === 'Verified' || reason === 'Newest' ? newest : reason.replace(/\B[A-Z]/g, ' $&').toLowerCase(),

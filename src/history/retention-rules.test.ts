@@ -1,13 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import { objectKey } from '../archive/keys.ts';
-import { wantedInCopy, type RetentionPlan } from './retention.ts';
-import { firstOfPeriods } from './retention-calendar.ts';
-import { EMPTY_PAST } from './history.ts';
-import { parseLimits, type Limits } from './retention-limits.ts';
 import { shortId } from '../archive/short-id.ts';
-import { contentsWith, DAY_MS } from './testing/days.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
-import { planWithMarks, type MarkedBackup, type GivenBackups } from './testing/past.ts';
+import { EMPTY_PAST } from './history.ts';
+import { type RetentionPlan, wantedInCopy } from './retention.ts';
+import { firstOfPeriods } from './retention-calendar.ts';
+import { type Limits, parseLimits } from './retention-limits.ts';
+import { contentsWith, DAY_MS } from './testing/days.ts';
+import { type GivenBackups, type MarkedBackup, planWithMarks } from './testing/past.ts';
 
 const LOCATION = { pathPrefix: 'all', namespace: 'ns', cluster: 'bao', clusterId: aManifest().cluster.id };
 
@@ -22,11 +22,7 @@ function made(...dates: readonly (string | readonly [string, Partial<MarkedBacku
 }
 
 /** The plan of the run that has made the last backup. */
-function plan(
-  manifests: readonly MarkedBackup[],
-  limits: Limits,
-  more: Partial<GivenBackups> = {},
-): RetentionPlan {
+function plan(manifests: readonly MarkedBackup[], limits: Limits, more: Partial<GivenBackups> = {}): RetentionPlan {
   const verified = manifests.at(-1) as MarkedBackup;
   const { modified = new Map(manifests.map(({ key, finished }) => [key, finished])) } = more;
   const now = new Date(Math.min(verified.finished.getTime(), modified.get(verified.key)?.getTime() ?? 0));
@@ -40,24 +36,11 @@ function kept(manifests: readonly MarkedBackup[], limits: Limits, more?: Partial
   return [...manifests.keys()].filter((at) => keys.includes(manifests[at]?.key ?? ''));
 }
 
-const storedAt = (
-  manifests: readonly MarkedBackup[],
-  ...dates: string[]
-): Pick<GivenBackups, 'modified'> => ({
-  modified: new Map(
-    manifests.map(({ key, finished }, at) => [key, dates[at] ? new Date(dates[at]) : finished]),
-  ),
+const storedAt = (manifests: readonly MarkedBackup[], ...dates: string[]): Pick<GivenBackups, 'modified'> => ({
+  modified: new Map(manifests.map(({ key, finished }, at) => [key, dates[at] ? new Date(dates[at]) : finished])),
 });
 
-const MONTHS = made(
-  '2026-01-05',
-  '2026-01-20',
-  '2026-02-01',
-  '2026-02-27',
-  '2026-06-09',
-  '2026-06-10',
-  '2026-06-11',
-);
+const MONTHS = made('2026-01-05', '2026-01-20', '2026-02-01', '2026-02-27', '2026-06-09', '2026-06-10', '2026-06-11');
 const keyAt = (at: number): string => MONTHS[at]?.key ?? '';
 
 describe('the calendar in keep', () => {
@@ -89,9 +72,7 @@ describe('the calendar in keep', () => {
     ['2027-01-01T12:00:00Z', '2026-W53'],
   ])('%s is in the ISO week %s', (date, name) => {
     const time = new Date(date);
-    expect(firstOfPeriods([{ key: 'a', time: time.getTime() }], { weekly: 1 }, time)).toMatchObject([
-      { name },
-    ]);
+    expect(firstOfPeriods([{ key: 'a', time: time.getTime() }], { weekly: 1 }, time)).toMatchObject([{ name }]);
   });
 
   test('a backup from before an upgrade or restore fills no period', () => {
@@ -142,9 +123,7 @@ test("RET-5: minAge counts by the store's clock, also for backups from before an
     ...['01', '02', '03', '04', '05'].map((day) => [`2026-06-${day}`, { kind: 'pre-upgrade' }] as const),
   );
   expect(kept(upgrades, { maxCount: 1, minAge: 3.5 * DAY_MS })).toEqual([1, 2, 3, 4]);
-  expect(kept(MONTHS, { maxCount: 1, minAge: 1.5 * DAY_MS }, storedAt(MONTHS, '2026-06-10'))).toEqual([
-    0, 5, 6,
-  ]);
+  expect(kept(MONTHS, { maxCount: 1, minAge: 1.5 * DAY_MS }, storedAt(MONTHS, '2026-06-10'))).toEqual([0, 5, 6]);
   expect(kept(MONTHS, { minAge: DAY_MS })).toHaveLength(7);
 });
 
@@ -229,9 +208,7 @@ describe('in a thinned history', () => {
 
   test('entries that go slowly are reported at the same backup, whether or not those between are kept', () => {
     const backups = made(
-      ...[1_000, 900, 700, 600, 450].map(
-        (entries, day) => [`2026-01-0${day + 1}`, has(`a:${entries}`)] as const,
-      ),
+      ...[1_000, 900, 700, 600, 450].map((entries, day) => [`2026-01-0${day + 1}`, has(`a:${entries}`)] as const),
     );
     expect(thin(backups.slice(0, -1))).toEqual([undefined, [0, 3]]);
     expect([thin(backups)[0]?.lastGood, plan(backups, limits).held?.lastGood]).toEqual([

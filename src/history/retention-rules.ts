@@ -1,11 +1,11 @@
 /** Applies the settings that keep backups in addition to the limits: `pinned`, the calendar `keep`, and `minAge`. */
+import { isShortId, shortId } from '../archive/short-id.ts';
 import { formatDuration } from '../base/units.ts';
 import { backupName } from './acceptance.ts';
 import { CLOCK_SKEW_MS, type StoredTimes } from './order.ts';
-import { firstOfPeriods, type Dated } from './retention-calendar.ts';
+import { type Dated, firstOfPeriods } from './retention-calendar.ts';
 import type { Limits, Timed } from './retention-limits.ts';
-import { PERIOD_REASONS, type AssessedBackup, type KeepReason } from './retention-reasons.ts';
-import { isShortId, shortId } from '../archive/short-id.ts';
+import { type AssessedBackup, type KeepReason, PERIOD_REASONS } from './retention-reasons.ts';
 
 /** The backups of one cluster, with the store's times for them and the current time. */
 export interface Timeline {
@@ -37,11 +37,7 @@ export function unmatchedPins(pinned: readonly string[], keys: readonly string[]
 /**
  * Adds the reasons from `pinned`, `keep` and `minAge`. These settings never cause a deletion here; they only keep more.
  */
-export function applyRules(
-  assessed: readonly AssessedBackup[],
-  limits: Limits,
-  timeline: Timeline,
-): AssessedBackup[] {
+export function applyRules(assessed: readonly AssessedBackup[], limits: Limits, timeline: Timeline): AssessedBackup[] {
   const { pinned = [], minAge = 0 } = limits;
   const periods = periodsByKey(limits, timeline);
   const started = new Map(timeline.backups.map((backup) => [backup.key, backup.started]));

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
-import { PERIODS, type Period } from '../api/retention.ts';
+import { type Period, PERIODS } from '../api/retention.ts';
 import { forAll, oracleTimeout } from '../base/testing/oracle.ts';
 import type { RetentionPlan } from './retention.ts';
 import type { Calendar } from './retention-calendar.ts';
 import { DAY_MS } from './testing/days.ts';
-import { HOUR_MS, Years, type Simulated } from './testing/years.ts';
+import { HOUR_MS, type Simulated, Years } from './testing/years.ts';
 
 /** Hourly backups take a minute for each seed, so only a long run makes them. */
 const STEP = process.env.ORACLE_SECONDS ? HOUR_MS : 97 * HOUR_MS;
@@ -31,7 +31,9 @@ function firstsOf(all: readonly Simulated[], calendar: Calendar): string[] {
   );
 }
 
-/** A backup that is dated in the future is kept until its date, unless a run with the same wrong clock has deleted it. */
+/**
+ * A backup that is dated in the future is kept until its date, unless a run with the same wrong clock has deleted it.
+ */
 function keptIn({ keep }: RetentionPlan): string[] {
   return keep.filter(({ reasons }) => !reasons.includes('AfterVerified')).map(({ key }) => key);
 }

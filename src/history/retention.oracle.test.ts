@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
-import { objectKey, type BackupKind } from '../archive/keys.ts';
+import { type BackupKind, objectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
-import { type RetentionPlan, type RetentionPolicy } from './retention.ts';
-import type { BreakMark } from './history.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
-import { type MarkedBackup, type RestoreMark, marksAfter, planWithMarks } from './testing/past.ts';
+import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
+import type { BreakMark } from './history.ts';
+import { type RetentionPlan, type RetentionPolicy } from './retention.ts';
+import { type MarkedBackup, marksAfter, planWithMarks, type RestoreMark } from './testing/past.ts';
 
 const DAY = 24 * 3_600_000;
 
@@ -49,11 +49,9 @@ class World {
   /** Engines come and grow; with `losses` they also shrink and go. */
   change(losses: boolean): void {
     const random = this.#random;
-    if (random.chance(0.1) && this.#engines.size < 6)
-      this.#engines.set(`e${this.#index}`, random.int(1, 300));
+    if (random.chance(0.1) && this.#engines.size < 6) this.#engines.set(`e${this.#index}`, random.int(1, 300));
     for (const [id, count] of this.#engines) {
-      const factor =
-        losses && random.chance(0.08) ? random.pick([0, 0.3, 0.6, 0.95]) : random.pick([1, 1, 1.02, 1.5]);
+      const factor = losses && random.chance(0.08) ? random.pick([0, 0.3, 0.6, 0.95]) : random.pick([1, 1, 1.02, 1.5]);
       this.#engines.set(id, Math.min(Math.floor(count * factor), 10_000));
       if (factor === 0 && random.chance()) this.#engines.delete(id);
       if (count === 0 && random.chance()) this.#engines.set(id, random.int(1, 300));
@@ -94,11 +92,7 @@ class World {
       accepted: this.#accepted,
       marks: this.#marks,
     };
-    const plan = planWithMarks(
-      stored,
-      this.policy,
-      new Date(Math.min(this.#time, verified.started.getTime())),
-    );
+    const plan = planWithMarks(stored, this.policy, new Date(Math.min(this.#time, verified.started.getTime())));
     const kept = new Set(plan.keep.map(({ key }) => key));
     this.backups = this.backups.filter(({ manifest }) => kept.has(manifest.key));
     this.#lastPlan = plan;
@@ -146,11 +140,7 @@ class World {
     const saved = this.#last;
     if (saved === undefined) return;
     const random = this.#random;
-    const [proven, repeated, addresses] = [
-      random.chance(),
-      random.chance(),
-      [random.pick(['here', 'alias'])],
-    ];
+    const [proven, repeated, addresses] = [random.chance(), random.chance(), [random.pick(['here', 'alias'])]];
     if (random.chance(0.7))
       saved.manifest = {
         ...saved.manifest,
@@ -280,10 +270,7 @@ test(
         const now = world.backups.at(-1)?.stored.getTime() ?? 0;
         times.push(now);
         const expected = times.slice(-maxCount).filter((time) => now - time <= maxAge);
-        expect([world.held, world.backups.map(({ stored }) => stored.getTime())]).toEqual([
-          undefined,
-          expected,
-        ]);
+        expect([world.held, world.backups.map(({ stored }) => stored.getTime())]).toEqual([undefined, expected]);
       }
     });
   },

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { inOrder } from './order.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
-import type { RetentionPlan, RetentionPolicy } from './retention.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
-import { planWithMarks, type GivenBackups } from './testing/past.ts';
+import { inOrder } from './order.ts';
+import type { RetentionPlan, RetentionPolicy } from './retention.ts';
+import { type GivenBackups, planWithMarks } from './testing/past.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -30,9 +30,7 @@ function backup(index: number, age: number, changes: Partial<BackupManifest> = {
 
 function deleted(manifests: BackupManifest[], policy: Partial<RetentionPolicy>): string[] {
   const plan = planOf({ manifests }, policy);
-  expect([...plan.keep, ...plan.delete].map(({ key }) => key).sort()).toEqual(
-    manifests.map(({ key }) => key).sort(),
-  );
+  expect([...plan.keep, ...plan.delete].map(({ key }) => key).sort()).toEqual(manifests.map(({ key }) => key).sort());
   return plan.delete.map(({ key }) => key);
 }
 
@@ -101,16 +99,13 @@ describe('when the clock or the log runs backwards', () => {
 });
 
 test('a rebuilt cluster leaves the backups of its predecessor alone, and gives that reason', () => {
-  const old = [1, 2, 3].map((age) =>
-    backup(900, age, { cluster: { ...CLUSTER, id: 'old' }, key: `old-${age}` }),
-  );
+  const old = [1, 2, 3].map((age) => backup(900, age, { cluster: { ...CLUSTER, id: 'old' }, key: `old-${age}` }));
   const plan = planOf({ manifests: [...old, backup(5, 0)] }, { maxCount: 1, maxAge: 1 });
   expect(plan.delete).toEqual([]);
   expect(plan.keep).toContainEqual({
     key: 'old-1',
     reasons: ['OtherCluster', 'Held', 'LostData'],
-    because:
-      'belongs to another cluster that had this name (old). Delete it manually if it is no longer needed',
+    because: 'belongs to another cluster that had this name (old). Delete it manually if it is no longer needed',
   });
 });
 
@@ -119,8 +114,7 @@ test('a cluster that was restored elsewhere rotates out none of the backups of t
   const rehearsed = [backup(41, 1, { origin: 'b' }), backup(42, 0, { origin: 'b' })];
   const plan = planOf({ manifests: [...live, ...rehearsed] }, { maxCount: 1, maxAge: 1 });
   expect(plan.delete.map(({ key }) => key)).toEqual(['41@1']);
-  const because =
-    'belongs to another origin, which may still exist. Delete it manually if it is no longer needed';
+  const because = 'belongs to another origin, which may still exist. Delete it manually if it is no longer needed';
   expect(plan.keep).toContainEqual({ key: '30@3', because, reasons: ['OtherOrigin'] });
 });
 

@@ -6,9 +6,9 @@
  * - retention-holds.ts adds the safeguards for breaks, restores and possible clones.
  */
 import type { LossList } from '../api/losses.ts';
-import { byKey } from '../base/paths.ts';
 import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
+import { byKey } from '../base/paths.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { backupsOfStrangers, MAX_OTHER_SERVERS } from './clones.ts';
 import type { Break, History, Past } from './history.ts';
@@ -18,34 +18,34 @@ import { findLineage, type Lineage } from './lineage.ts';
 import { listKeptLosses, listLosses } from './losses.ts';
 import { inOrder, type StoredTimes } from './order.ts';
 import {
-  holdingBreaks,
-  holdForBreaks,
-  rulesOfDecisions,
-  rulesOfRestores,
   assessLeftovers,
   expectedBackups,
+  type Hold,
+  holdForBreaks,
   holdForMissingSnapshots,
+  holdingBreaks,
   isFirstOfNewServers,
   lastOfOtherServers,
+  type Leftover,
   lossOfPredecessors,
   lossOfStrangers,
-  type Hold,
-  type Leftover,
+  rulesOfDecisions,
+  rulesOfRestores,
 } from './retention-holds.ts';
 import {
+  type AgeInMonths,
   applyLimits,
   findAgeInMonths,
   hasLimit,
-  splitByScope,
-  type AgeInMonths,
   type Limits,
+  splitByScope,
 } from './retention-limits.ts';
 import {
-  explainAssessment,
-  periodNames,
   type AssessedBackup,
+  explainAssessment,
   type KeepReason,
   type KeepRule,
+  periodNames,
 } from './retention-reasons.ts';
 import { applyRules, unmatchedPins } from './retention-rules.ts';
 
@@ -195,12 +195,7 @@ function reportFindings(
 }
 
 /** Builds the history from the stored backups, and finds the lineage and the open breaks of the verified backup. */
-function evaluateRun(
-  stored: StoredBackups,
-  verified: BackupManifest,
-  policy: Limits,
-  now: Date,
-): RunEvaluation {
+function evaluateRun(stored: StoredBackups, verified: BackupManifest, policy: Limits, now: Date): RunEvaluation {
   const { manifests, modified, past, failedChecks = new Map<string, string>(), damaged = [] } = stored;
   const newest: ListedBackup = { ...verified, stored: modified?.get(verified.key) };
   const others = manifests
@@ -212,9 +207,7 @@ function evaluateRun(
   const lineage = findLineage(history, newest, stored);
   const period = policy.keepLostFor ?? keepLostForAt(lineage.backups, newest);
   const breaks = keepLosses(holdingBreaks(history, newest, stored, doubtful), lineage.backups, period);
-  const strangers = hasLimit(policy)
-    ? backupsOfStrangers(lineage, newest).slice(0, MAX_OTHER_SERVERS).flat()
-    : [];
+  const strangers = hasLimit(policy) ? backupsOfStrangers(lineage, newest).slice(0, MAX_OTHER_SERVERS).flat() : [];
   return {
     history,
     newest,
@@ -238,12 +231,7 @@ function orderOwnBackups(
 }
 
 /** Assesses each backup by the user's settings alone: the limits, the calendar, `minAge` and pins. */
-function assessByRules(
-  stored: StoredBackups,
-  verified: ListedBackup,
-  policy: Limits,
-  now: Date,
-): AssessedBackup[] {
+function assessByRules(stored: StoredBackups, verified: ListedBackup, policy: Limits, now: Date): AssessedBackup[] {
   const { archived = [], failedChecks = new Map<string, string>() } = stored;
   const ordered = orderOwnBackups(stored.manifests, verified, stored.modified);
   const history = ordered.slice(0, ordered.indexOf(verified) + 1);
@@ -281,8 +269,7 @@ function findMissing(
     received: new Map([...(stored.received ?? []), ...expected.map(({ key }) => [key, now] as const)]),
   };
   // A backup that is later than the verified one is not reported, because a later run may be deleting it right now.
-  const isKept = ({ reasons }: AssessedBackup): boolean =>
-    reasons.some((reason) => reason !== 'AfterVerified');
+  const isKept = ({ reasons }: AssessedBackup): boolean => reasons.some((reason) => reason !== 'AfterVerified');
   return assessByRules(all, stored.verified, policy, now).flatMap((assessment) =>
     keys.has(assessment.key) && isKept(assessment) ? assessment.key : [],
   );
@@ -317,20 +304,14 @@ function addSafeguards(
     lastOfOtherServers(older, newest, run),
     isFirstOfNewServers(older, newest, run),
   ];
-  const [unwanted, withData] = [
-    keysWithoutReason(assessed),
-    new Set(breaks.flatMap((each) => each.withData)),
-  ];
+  const [unwanted, withData] = [keysWithoutReason(assessed), new Set(breaks.flatMap((each) => each.withData))];
   const guarded = addReasons(assessed, [
     ['Held', () => breaks[0]?.keepsAll === true],
     ['Verified', (key) => key === newest.key],
     ['LostData', (key) => withData.has(key)],
     ['ShowsLoss', (key) => datingLosses.has(key) || breaks.some(({ evidence }) => evidence === key)],
     // The manifest of a vanished backup stays, because deleting it would also delete the mark of the break.
-    [
-      'ShowsLoss',
-      (key) => breaks.some(({ isGone, lastGood }) => isGone === true && manifestKey(lastGood) === key),
-    ],
+    ['ShowsLoss', (key) => breaks.some(({ isGone, lastGood }) => isGone === true && manifestKey(lastGood) === key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
     ['OtherMembers', (key) => ofStrangers.has(key)],
     ['NewServers', (key) => hasNewServers && unwanted.has(key)],

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { forAll, oracleTimeout } from '../base/testing/oracle.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
-import { countSurpassing, surpasses } from './order.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
+import { forAll, oracleTimeout } from '../base/testing/oracle.ts';
+import { countSurpassing, surpasses } from './order.ts';
 
 /** The rule as decision 7 states it. */
 function isNewer(one: BackupManifest, other: BackupManifest): boolean {

@@ -2,26 +2,26 @@
  * Decides which backup `latest` is, and what speaks against restoring it. Every command reads this verdict, so that no
  * two commands can disagree.
  */
+import { nameOf } from '../archive/backup-names.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
-import {
-  isAfter,
-  openRestores,
-  restoredKey,
-  timeOfRestore,
-  type Break,
-  type History,
-  type Restore,
-} from './history.ts';
 import { findBreaks } from './breaks.ts';
 import { lastOfNamedServers, strangerMessage } from './clones.ts';
 import { listedEngines } from './counts.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
+import {
+  type Break,
+  type History,
+  isAfter,
+  openRestores,
+  type Restore,
+  restoredKey,
+  timeOfRestore,
+} from './history.ts';
 import { findPredecessors } from './identity-breaks.ts';
 import { isAlarm, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
-import { findLineage, sinceTakeOver, type Lineage, type CallerContext } from './lineage.ts';
+import { type CallerContext, findLineage, type Lineage, sinceTakeOver } from './lineage.ts';
 import { isOtherLog } from './raft-log.ts';
-import { nameOf } from '../archive/backup-names.ts';
 
 /** A reason why the latest backup may not have the live data. */
 export interface Doubt {
@@ -73,11 +73,7 @@ export function evaluateLatest(history: History, query: LatestQuery): LatestVerd
   const breaks = keepLosses(found, lineage.backups, keepLostForAt(lineage.backups, latest)).filter((each) =>
     isOpenAt(each, query.now),
   );
-  const against = breaksAgainst(
-    breaks,
-    before === undefined ? lineage : findLineage(history, latest, chosen),
-    latest,
-  );
+  const against = breaksAgainst(breaks, before === undefined ? lineage : findLineage(history, latest, chosen), latest);
   const restores = restoresAgainst(history, latest, query);
   const doubts = [
     ...doubtsOfRestores(history, latest, restores),
@@ -130,9 +126,7 @@ export function messagesBesidesPredecessors({
   const count = new Set(doubts.flatMap(({ engine }) => engine ?? [])).size - 1;
   const more = count > 0 ? `. ${count} more secrets engine(s) have lost data: see list` : '';
   return doubts
-    .filter(
-      (doubt) => !others.includes(doubt) && (doubt.reason !== 'OtherCluster' || predecessors.length === 0),
-    )
+    .filter((doubt) => !others.includes(doubt) && (doubt.reason !== 'OtherCluster' || predecessors.length === 0))
     .map((doubt) => (doubt === first ? doubt.message + more : doubt.message));
 }
 
@@ -157,11 +151,7 @@ function isChosenLater(history: History, latest: ListedBackup, query: LatestQuer
  * - restores of another cluster's data,
  * - restores of a backup older than `latest`, if no backup has followed them.
  */
-function restoresAgainst(
-  history: History,
-  latest: ListedBackup,
-  { before, ...query }: LatestQuery,
-): Restore[] {
+function restoresAgainst(history: History, latest: ListedBackup, { before, ...query }: LatestQuery): Restore[] {
   const open = openRestores(history, latest);
   if (before === undefined) return open;
   const newest = latestBackup(history.backups, query.now, query) ?? latest;
@@ -190,8 +180,7 @@ export function doubtsOfRestores(
   others.delete(key);
   const start = `backup ${nameOf(key)} may have data that was discarded`;
   // A short ID is looked up in this folder, so a backup from elsewhere needs its full name.
-  const named = (other: string): string =>
-    backups.some((backup) => backup.key === other) ? nameOf(other) : other;
+  const named = (other: string): string => (backups.some((backup) => backup.key === other) ? nameOf(other) : other);
   return [...others].map(([alternative, [restore]]) =>
     alternative === undefined
       ? {
@@ -202,9 +191,7 @@ export function doubtsOfRestores(
           reason: 'Restored',
           alternative,
           message: `${start}: ${named(alternative)} has since been restored`,
-          ...(last !== undefined &&
-            restore === last &&
-            replacesCluster(last, latest) && { isReplaced: true }),
+          ...(last !== undefined && restore === last && replacesCluster(last, latest) && { isReplaced: true }),
         },
   );
 }
@@ -217,8 +204,7 @@ export function doubtsOfRestores(
 function breaksAgainst(breaks: readonly Break[], lineage: Lineage, latest: ListedBackup): Break[] {
   const keys = lineage.backups.map(({ key }) => key);
   const later = new Set(keys.slice(keys.indexOf(latest.key) + 1));
-  const isLostLater = ({ kind, firstBad = '' }: Break): boolean =>
-    kind === 'EntriesLost' && later.has(firstBad);
+  const isLostLater = ({ kind, firstBad = '' }: Break): boolean => kind === 'EntriesLost' && later.has(firstBad);
   return breaks.filter((each) => isAlarm(each) && each.isGone !== true && !isLostLater(each));
 }
 
@@ -245,8 +231,7 @@ function doubtsOfStrangers(
  */
 function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {
   const others = history.backups.filter(
-    (backup) =>
-      canBeLatest(backup) && backup.origin !== latest.origin && backup.cluster.id === latest.cluster.id,
+    (backup) => canBeLatest(backup) && backup.origin !== latest.origin && backup.cluster.id === latest.cluster.id,
   );
   const isAsked = query.origin !== undefined && query.origin === latest.origin;
   const mayBeNewerOfSameServers = (backup: ListedBackup): boolean =>
@@ -256,9 +241,7 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
   // A clone that has replaced its servers no longer shows another log, but its Raft index is still behind.
   const isOfOtherServers = (backup: ListedBackup): boolean =>
     isOtherLog(backup, latest) ||
-    (backup.finished <= latest.started &&
-      latest.raft.index < backup.raft.index &&
-      latest.raft.members !== undefined);
+    (backup.finished <= latest.started && latest.raft.index < backup.raft.index && latest.raft.members !== undefined);
   const other = isAsked
     ? others.findLast(mayBeNewerOfSameServers)
     : others.findLast((backup) => isOfOtherServers(backup) && !isSuperseded(history, backup, latest, query));
@@ -271,18 +254,15 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
     {
       reason: 'OtherOrigin',
       alternative: other.key,
-      message: `backup ${nameOf(latest.key)} has the origin ${latest.origin ?? 'none'}, but ${nameOf(other.key)}, whose origin is ${theirs}, ${which}`,
+      message:
+        `backup ${nameOf(latest.key)} has the origin ${latest.origin ?? 'none'}, but ${nameOf(other.key)}, ` +
+        `whose origin is ${theirs}, ${which}`,
     },
   ];
 }
 
 /** Whether a take-over or an acceptance in the lineage of `latest` came after the other backup. */
-function isSuperseded(
-  history: History,
-  other: ListedBackup,
-  latest: ListedBackup,
-  query: LatestQuery,
-): boolean {
+function isSuperseded(history: History, other: ListedBackup, latest: ListedBackup, query: LatestQuery): boolean {
   const { backups, compared } = findLineage(history, latest, query);
   const decided =
     compared.findLast(({ takeOver }) => takeOver !== undefined) ??

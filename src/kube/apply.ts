@@ -4,15 +4,7 @@ import { Failure } from '../base/failure.ts';
 import type { KubeClient } from './client.ts';
 import { KubeFailure } from './failure.ts';
 import type { Informer } from './informer.ts';
-import {
-  type Kind,
-  type KubeObject,
-  type KubeManifest,
-  type Ref,
-  type Stored,
-  type Wire,
-  keyOf,
-} from './object.ts';
+import { keyOf, type Kind, type KubeManifest, type KubeObject, type Ref, type Stored, type Wire } from './object.ts';
 
 /** A desired object. */
 export interface Desired<T extends KubeObject = KubeObject> {
@@ -35,13 +27,15 @@ export interface ApplierOptions {
   readonly annotation: string;
   /** Caches of the applied kinds. Objects of a kind without an informer are read each time, and never deleted. */
   readonly informers: readonly Informer<KubeObject>[];
-  /** Called before objects are created. It rejects if their owner is gone: Kubernetes would delete them again at once. */
+  /**
+   * Called before objects are created. It rejects if their owner is gone: Kubernetes would delete them again at once.
+   */
   readonly confirmOwner?: (owner: Stored<KubeObject>, signal: AbortSignal) => Promise<void>;
 }
 
 /**
- * Keeps an owner's objects in their desired state. Each is annotated with a hash of what was applied, so an up-to-date object costs no
- * request, and an obsolete one is recognized as ours.
+ * Keeps an owner's objects in their desired state. Each is annotated with a hash of what was applied, so an up-to-date
+ * object costs no request, and an obsolete one is recognized as ours.
  */
 export class Applier {
   readonly #options: ApplierOptions;
@@ -51,16 +45,12 @@ export class Applier {
   }
 
   /**
-   * Applies objects that differ, then deletes those that this applier created for `owner` and that are no longer desired. `owner` becomes
-   * the controller of all objects without owner references.
+   * Applies objects that differ, then deletes those that this applier created for `owner` and that are no longer
+   * desired. `owner` becomes the controller of all objects without owner references.
    * @returns what was changed, as in `applied Service bao/main`
    * @throws {Failure} `config` if an object of that name was not created by an applier, or has another owner
    */
-  async apply(
-    owner: Stored<KubeObject>,
-    objects: readonly Desired[],
-    signal: AbortSignal,
-  ): Promise<string[]> {
+  async apply(owner: Stored<KubeObject>, objects: readonly Desired[], signal: AbortSignal): Promise<string[]> {
     const { client, informers } = this.#options;
     const changes: string[] = [];
     const wanted = new Set<string>();
@@ -98,8 +88,8 @@ export class Applier {
   }
 
   /**
-   * The existing object of that name. Taking over an object with another owner would lend `owner` its permissions, and delete
-   * it together with `owner`.
+   * The existing object of that name. Taking over an object with another owner would lend `owner` its permissions, and
+   * delete it together with `owner`.
    */
   async #find(
     owner: Stored<KubeObject>,
@@ -145,11 +135,7 @@ export class Applier {
 }
 
 /** Does something for an object, and reports a permanent refusal to its `refused` callback if there is one. */
-async function unlessRefused(
-  { refused }: Desired,
-  signal: AbortSignal,
-  act: () => Promise<void>,
-): Promise<void> {
+async function unlessRefused({ refused }: Desired, signal: AbortSignal, act: () => Promise<void>): Promise<void> {
   try {
     await act();
   } catch (error) {
@@ -176,18 +162,14 @@ export function nameTaken({ kind }: Kind<KubeObject>, { name }: Ref, hint: strin
 }
 
 /** Names `owner` as the one that controls an object: it is deleted with it, and its changes reconcile the owner. */
-export function controllerReference({
-  apiVersion,
-  kind,
-  metadata,
-}: Stored<KubeObject>): Wire<V1OwnerReference> {
+export function controllerReference({ apiVersion, kind, metadata }: Stored<KubeObject>): Wire<V1OwnerReference> {
   const { name, uid } = metadata;
   return { apiVersion, kind, name, uid, controller: true, blockOwnerDeletion: true };
 }
 
 /**
- * Whether `actual` contains everything in `wanted`. Extra fields are ignored. Lists must have the same length, and an empty value equals a
- * missing one, since the API server omits it.
+ * Whether `actual` contains everything in `wanted`. Extra fields are ignored. Lists must have the same length, and an
+ * empty value equals a missing one, since the API server omits it.
  */
 export function matches(actual: unknown, wanted: unknown): boolean {
   if (typeof wanted !== 'object' || wanted === null) return wanted === undefined || actual === wanted;
@@ -196,11 +178,11 @@ export function matches(actual: unknown, wanted: unknown): boolean {
   return Object.entries(wanted).every(([name, part]) => matches(fields[name], part));
 }
 
-/** An {@link ApplierOptions.confirmOwner} that asks the API server, since a cache may still have an owner that was deleted. */
-export function ownerCheck(
-  client: KubeClient,
-  kind: Kind<KubeObject>,
-): NonNullable<ApplierOptions['confirmOwner']> {
+/**
+ * An {@link ApplierOptions.confirmOwner} that asks the API server, since a cache may still have an owner that was
+ * deleted.
+ */
+export function ownerCheck(client: KubeClient, kind: Kind<KubeObject>): NonNullable<ApplierOptions['confirmOwner']> {
   return async ({ metadata }, signal) => {
     if ((await client.get(kind, metadata, signal))?.metadata.uid === metadata.uid) return;
     throw KubeFailure.refused(`create objects of ${kind.kind} ${keyOf(metadata)}`, {

@@ -6,7 +6,8 @@ export interface Backoff {
 }
 
 /**
- * Milliseconds to wait after `failures` consecutive failures. Up to half is subtracted at random, so that clients do not retry in step.
+ * Milliseconds to wait after `failures` consecutive failures. Up to half is subtracted at random, so that clients do
+ * not retry in step.
  * @param random from 0 to below 1, as `Math.random`
  */
 export function backoffDelay(failures: number, { first, longest }: Backoff, random = Math.random): number {

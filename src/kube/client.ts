@@ -1,18 +1,10 @@
 import type { KubeConnection } from './connection.ts';
 import { isRefusal } from './failure.ts';
 import { ServiceAccount } from './kinds.ts';
-import {
-  complete,
-  type Kind,
-  type KubeObject,
-  type KubeManifest,
-  type Ref,
-  type Stored,
-  stored,
-} from './object.ts';
+import { complete, type Kind, type KubeManifest, type KubeObject, type Ref, type Stored, stored } from './object.ts';
 import { requestFor, type Verb } from './request.ts';
 import { KubeTransport, type TransportOptions } from './transport.ts';
-import { type WatchEvent, eventIn } from './watch.ts';
+import { eventIn, type WatchEvent } from './watch.ts';
 
 /** Which objects of a kind. */
 export interface ObjectSelection {
@@ -58,12 +50,15 @@ const RulesReview: Kind<KubeObject> = {
 
 /** Page size of lists. */
 const PAGE = 500;
-/** The shortest time that a watch lasts; the longest is twice that. Each end costs two requests, and each namespace has 12 watches. */
+/**
+ * The shortest time that a watch lasts; the longest is twice that. Each end costs two requests, and each namespace has
+ * 12 watches.
+ */
 const WATCH_SECONDS = 7_200;
 
 /**
- * Client of the Kubernetes API. Every call has a timeout, retries transient errors, and fails with a `KubeFailure` or the reason of its
- * signal.
+ * Client of the Kubernetes API. Every call has a timeout, retries transient errors, and fails with a `KubeFailure` or
+ * the reason of its signal.
  */
 export class KubeClient {
   readonly #transport: KubeTransport;
@@ -76,11 +71,7 @@ export class KubeClient {
   }
 
   /** Undefined if the object does not exist. */
-  async get<T extends KubeObject>(
-    kind: Kind<T>,
-    ref: Ref,
-    signal?: AbortSignal,
-  ): Promise<Stored<T> | undefined> {
+  async get<T extends KubeObject>(kind: Kind<T>, ref: Ref, signal?: AbortSignal): Promise<Stored<T> | undefined> {
     try {
       return complete(kind, await this.#transport.json(requestFor('get', kind, ref), signal));
     } catch (error) {
@@ -118,8 +109,8 @@ export class KubeClient {
   }
 
   /**
-   * Watches changes since a {@link ConsistentList}, and resolves once the server responds. The server ends the watch after two to four hours. It
-   * fails with reason Expired or Gone if the version is too old: list again then.
+   * Watches changes since a {@link ConsistentList}, and resolves once the server responds. The server ends the watch
+   * after two to four hours. It fails with reason Expired or Gone if the version is too old: list again then.
    */
   async watch<T extends KubeObject>(
     kind: Kind<T>,
@@ -138,11 +129,7 @@ export class KubeClient {
   }
 
   /** Fails with reason AlreadyExists if the object exists. */
-  async create<T extends KubeObject>(
-    kind: Kind<T>,
-    object: KubeManifest<T>,
-    signal?: AbortSignal,
-  ): Promise<Stored<T>> {
+  async create<T extends KubeObject>(kind: Kind<T>, object: KubeManifest<T>, signal?: AbortSignal): Promise<Stored<T>> {
     return this.#write('create', kind, object, { signal });
   }
 
@@ -156,11 +143,7 @@ export class KubeClient {
   }
 
   /** Server-side apply, forced: takes over fields that others have set. Give only fields that are ours. */
-  async apply<T extends KubeObject>(
-    kind: Kind<T>,
-    object: KubeManifest<T>,
-    signal?: AbortSignal,
-  ): Promise<Stored<T>> {
+  async apply<T extends KubeObject>(kind: Kind<T>, object: KubeManifest<T>, signal?: AbortSignal): Promise<Stored<T>> {
     return this.#write('apply', kind, object, { signal });
   }
 
@@ -213,12 +196,7 @@ export class KubeClient {
   }
 
   /** Resolves once the server accepts the deletion, which finalizers may delay. False if the object did not exist. */
-  async delete(
-    kind: Kind<KubeObject>,
-    ref: Ref,
-    options: DeleteOptions = {},
-    signal?: AbortSignal,
-  ): Promise<boolean> {
+  async delete(kind: Kind<KubeObject>, ref: Ref, options: DeleteOptions = {}, signal?: AbortSignal): Promise<boolean> {
     const { uid, dependents = 'Background', gracePeriodSeconds } = options;
     const body = { propagationPolicy: dependents, gracePeriodSeconds, preconditions: { uid } };
     try {
@@ -231,7 +209,8 @@ export class KubeClient {
   }
 
   /**
-   * A new ServiceAccount token for `audience` and for the API server, so that the recipient can use it for a TokenReview.
+   * A new ServiceAccount token for `audience` and for the API server, so that the recipient can use it for a
+   * TokenReview.
    * @param seconds lifetime, at least 600
    */
   async createToken(
@@ -326,8 +305,7 @@ function allows(
   { verbs, apiGroups, resources, resourceNames = [] }: Rule,
   wanted: { readonly verb: string; readonly group: string; readonly resource: string },
 ): boolean {
-  const has = (list: readonly string[] = [], value: string): boolean =>
-    list.includes(value) || list.includes('*');
+  const has = (list: readonly string[] = [], value: string): boolean => list.includes(value) || list.includes('*');
   return (
     resourceNames.length === 0 &&
     has(verbs, wanted.verb) &&

@@ -9,8 +9,8 @@ export function isTrue<Type extends string>(
 }
 
 /**
- * Merges findings into conditions. A finding replaces the condition of its type, and other conditions stay. Of several findings of one type
- * the last one wins. `lastTransitionTime` changes only with the status.
+ * Merges findings into conditions. A finding replaces the condition of its type, and other conditions stay. Of several
+ * findings of one type the last one wins. `lastTransitionTime` changes only with the status.
  */
 export function mergeConditions<State extends ConditionState>(
   before: readonly StoredCondition<NoInfer<State>>[],

@@ -19,8 +19,8 @@ export async function connectToKubernetes(env: NodeJS.ProcessEnv): Promise<KubeC
 }
 
 /**
- * Connects with the token and CA that the kubelet keeps up to date in `folder`. Both are read for each request, which takes microseconds. A
- * `KubeConfig` would do the same for 20 MB more memory.
+ * Connects with the token and CA that the kubelet keeps up to date in `folder`. Both are read for each request, which
+ * takes microseconds. A `KubeConfig` would do the same for 20 MB more memory.
  */
 export function inCluster(host: string, port: string, folder = SERVICE_ACCOUNT): KubeConnection {
   return {

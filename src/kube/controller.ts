@@ -3,7 +3,7 @@ import { Failure } from '../base/failure.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
 import type { Informer } from './informer.ts';
-import { keyOf, type Key, type Kind, type KubeObject, type Stored } from './object.ts';
+import { type Key, keyOf, type Kind, type KubeObject, type Stored } from './object.ts';
 import { WorkQueue } from './queue.ts';
 
 /** The result of a successful reconcile. */
@@ -15,7 +15,9 @@ export interface Result {
 /** Maps object changes to keys to reconcile: see {@link reconciles}, {@link owns} and {@link watches}. */
 export interface WatchSource {
   readonly synced: Promise<void>;
-  /** Calls `add` with the keys of all existing objects, and then on each change. Returns a function that unsubscribes. */
+  /**
+   * Calls `add` with the keys of all existing objects, and then on each change. Returns a function that unsubscribes.
+   */
   readonly feed: (add: (key: Key) => void) => () => void;
 }
 
@@ -26,8 +28,8 @@ export interface ControllerOptions {
   /** Keys reconciled at the same time. One key is never reconciled twice at once. */
   readonly workers: number;
   /**
-   * Reconciles the object of `key`, or cleans up if it is gone. Must be idempotent. Its signal is aborted on shutdown, after {@link
-   * RECONCILE_TIMEOUT}, and when it ends. A rejection is logged, and the key is retried with backoff.
+   * Reconciles the object of `key`, or cleans up if it is gone. Must be idempotent. Its signal is aborted on shutdown,
+   * after {@link RECONCILE_TIMEOUT}, and when it ends. A rejection is logged, and the key is retried with backoff.
    */
   readonly reconcile: (key: Key, signal: AbortSignal) => Promise<Result | undefined>;
   readonly log: Logger;

@@ -5,7 +5,7 @@ import type { Logger } from '../telemetry/log.ts';
 import type { KubeClient } from './client.ts';
 import { KubeEvent } from './kinds.ts';
 import { microTime } from './lease.ts';
-import type { Kind, KubeObject, KubeManifest, Ref, Stored, Wire } from './object.ts';
+import type { Kind, KubeManifest, KubeObject, Ref, Stored, Wire } from './object.ts';
 
 /** Events by their older API: the role `view` of Kubernetes has no right to the newer one. */
 export const CoreEvent: Kind<Wire<CoreV1Event>> = {
@@ -78,9 +78,7 @@ export class EventRecorder {
     const key = JSON.stringify([about, details]);
     const known = this.#series.get(key);
     if (known !== undefined) this.#repeat(known, now);
-    else if (
-      [...this.#series.values()].filter((series) => series.about === about).length < MAX_EVENTS_PER_OBJECT
-    ) {
+    else if ([...this.#series.values()].filter((series) => series.about === about).length < MAX_EVENTS_PER_OBJECT) {
       const ref = newRef(object);
       const written = this.#write(this.#options.client.create(KubeEvent, this.#event(ref, object, details)));
       this.#series.set(key, { about, ref, begun: now, count: 1, lastWritten: now, written });
@@ -97,11 +95,7 @@ export class EventRecorder {
     await Promise.all([...this.#series.values()].map(({ written }) => written));
   }
 
-  #event(
-    ref: Ref,
-    { apiVersion, kind, metadata }: Stored<KubeObject>,
-    what: EventDetails,
-  ): KubeManifest<KubeEvent> {
+  #event(ref: Ref, { apiVersion, kind, metadata }: Stored<KubeObject>, what: EventDetails): KubeManifest<KubeEvent> {
     const { name, namespace, uid, resourceVersion } = metadata;
     return {
       metadata: ref,

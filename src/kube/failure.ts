@@ -1,7 +1,10 @@
 import { Failure, messageOf } from '../base/failure.ts';
 import { networkProblem } from '../base/network.ts';
 
-/** The `reason` of the API server's `Status`, or `Unreachable`. These are the ones that code decides by; the server has more. */
+/**
+ * The `reason` of the API server's `Status`, or `Unreachable`. These are the ones that code decides by; the server has
+ * more.
+ */
 export type StatusReason =
   | 'AlreadyExists'
   | 'BadRequest'
@@ -89,9 +92,7 @@ const REASONS: Record<number, StatusReason> = {
 };
 
 function reasonOf(status: Status, code: number): StatusReason {
-  return isInvalidPatch(status)
-    ? 'Invalid'
-    : ((status.reason ?? REASONS[code] ?? `HTTP ${code}`) as StatusReason);
+  return isInvalidPatch(status) ? 'Invalid' : ((status.reason ?? REASONS[code] ?? `HTTP ${code}`) as StatusReason);
 }
 
 /** Server-side apply reports an invalid object as a server error without a reason. */

@@ -8,7 +8,8 @@ export function hasFinalizer({ metadata }: Stored<KubeObject>, name: string): bo
 }
 
 /**
- * Removes a finalizer, also one of another field manager: an apply would keep the one that came with a copy of the object.
+ * Removes a finalizer, also one of another field manager: an apply would keep the one that came with a copy of the
+ * object.
  * @throws {KubeFailure} Conflict if the object has changed since it was read
  */
 export async function removeFinalizer(

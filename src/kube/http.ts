@@ -9,7 +9,7 @@ import {
 import https, { type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { PassThrough, pipeline, type Readable } from 'node:stream';
-import { type ConnectionOptions, type TLSSocket, connect as connectTls } from 'node:tls';
+import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { untilAborted } from '../base/time.ts';
 import { SilenceError } from './failure.ts';
 
@@ -53,8 +53,8 @@ export interface PingTimes {
 const PING: PingTimes = { interval: 30_000, timeout: 10_000 };
 
 /**
- * Sends requests over persistent connections. With HTTP/2 many requests share one: the operator has a dozen watches per namespace, and
- * HTTP/1.1 needs a connection for each.
+ * Sends requests over persistent connections. With HTTP/2 many requests share one: the operator has a dozen watches per
+ * namespace, and HTTP/1.1 needs a connection for each.
  */
 export class HttpClient {
   readonly #http1 = {

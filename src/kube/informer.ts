@@ -5,7 +5,7 @@ import type { Logger } from '../telemetry/log.ts';
 import { backoffDelay } from './backoff.ts';
 import type { KubeClient, ObjectSelection } from './client.ts';
 import { isRefusal, isSilence } from './failure.ts';
-import { type Key, type Kind, type KubeObject, type Stored, keyOf } from './object.ts';
+import { type Key, keyOf, type Kind, type KubeObject, type Stored } from './object.ts';
 import { LONGEST_RETRY_AFTER } from './transport.ts';
 import type { WatchEvent } from './watch.ts';
 
@@ -38,18 +38,15 @@ interface Progress {
 }
 
 /** Called for each change: `now` is undefined if the object was deleted, `before` if it is new. Must return quickly. */
-export type OnChange<T extends KubeObject> = (
-  now: Stored<T> | undefined,
-  before: Stored<T> | undefined,
-) => void;
+export type OnChange<T extends KubeObject> = (now: Stored<T> | undefined, before: Stored<T> | undefined) => void;
 
 const PAUSE = { first: 500, longest: 10_000 };
 /** A watch that ends within this many milliseconds counts as failed, to avoid a busy loop. */
 const STEADY = 10_000;
 
 /**
- * A cache of all objects of a kind, kept up to date until stopped, across API server failures. It lists again when a watch ends (after two
- * to four hours) or the server was unreachable or silent, which catches missed events.
+ * A cache of all objects of a kind, kept up to date until stopped, across API server failures. It lists again when a
+ * watch ends (after two to four hours) or the server was unreachable or silent, which catches missed events.
  */
 export class Informer<T extends KubeObject> {
   readonly kind: Kind<T>;
@@ -90,8 +87,8 @@ export class Informer<T extends KubeObject> {
   }
 
   /**
-   * Caches the object that a write returned, so that the next reconcile does not see stale data before the watch reports it. Objects that
-   * are not cached are ignored.
+   * Caches the object that a write returned, so that the next reconcile does not see stale data before the watch
+   * reports it. Objects that are not cached are ignored.
    */
   learn(object: Stored<T>): void {
     const known = this.#objects.get(keyOf(object.metadata));
@@ -123,8 +120,8 @@ export class Informer<T extends KubeObject> {
   }
 
   /**
-   * Lists and watches one more namespace until `signal` is aborted, and then drops its objects without notifying handlers. Resolves after
-   * the first list, or when it is aborted.
+   * Lists and watches one more namespace until `signal` is aborted, and then drops its objects without notifying
+   * handlers. Resolves after the first list, or when it is aborted.
    */
   watchNamespace(namespace: string, signal: AbortSignal): Promise<void> {
     return new Promise((listed) => {
@@ -244,8 +241,8 @@ function wasSteady({ watchingSince }: Progress, now: number): boolean {
 }
 
 /**
- * Whether a failed watch may continue without a list. A server that was away or silent may be back with older data: it accepts a watch
- * from a version that it has not reached, and sends nothing.
+ * Whether a failed watch may continue without a list. A server that was away or silent may be back with older data: it
+ * accepts a watch from a version that it has not reached, and sends nothing.
  */
 function mayResume(error: unknown, progress: Progress, now: number): boolean {
   if (isRefusal(error, 'TooManyRequests')) return true;

@@ -17,7 +17,9 @@ export const Namespace: Kind<Namespace> = {
 export type Node = Wire<k8s.V1Node>;
 export const Node: Kind<Node> = { apiVersion: 'v1', kind: 'Node', plural: 'nodes', namespaced: false };
 
-/** An object whose status has the fields of `Narrower` in place of those that the client library declares with strings. */
+/**
+ * An object whose status has the fields of `Narrower` in place of those that the client library declares with strings.
+ */
 type WithStatus<T extends { readonly status?: object | undefined }, Narrower> = Omit<T, 'status'> & {
   readonly status?: (Omit<NonNullable<T['status']>, keyof Narrower> & Narrower) | undefined;
 };

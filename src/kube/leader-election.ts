@@ -5,8 +5,8 @@ import type { Metrics } from '../telemetry/metrics.ts';
 import type { KubeClient } from './client.ts';
 import { isRefusal } from './failure.ts';
 import { Lease } from './kinds.ts';
-import { type LeaseSpec, type LeaseObservation, released, heldBy, mayTake, observeLease } from './lease.ts';
-import { type Ref, type Stored, keyOf } from './object.ts';
+import { heldBy, type LeaseObservation, type LeaseSpec, mayTake, observeLease, released } from './lease.ts';
+import { keyOf, type Ref, type Stored } from './object.ts';
 
 export interface LeaderElectionOptions {
   readonly client: KubeClient;
@@ -27,9 +27,9 @@ const PERIOD_MS = 2_000;
 const ATTEMPT_TIMEOUT = 5_000;
 
 /**
- * Runs `work` only while this process holds the lease. The first signal of `work` is aborted with `signal` or when the lease is lost; the
- * second only when it is lost. The lease is released after `work` ends, so that a successor need not wait. If `signal` is aborted before
- * the lease is acquired, `work` does not run.
+ * Runs `work` only while this process holds the lease. The first signal of `work` is aborted with `signal` or when the
+ * lease is lost; the second only when it is lost. The lease is released after `work` ends, so that a successor need not
+ * wait. If `signal` is aborted before the lease is acquired, `work` does not run.
  * @throws {Failure} `lease-lost`: the process should end, and be started again
  */
 export async function whileLeading(
@@ -125,7 +125,10 @@ class LeaseHolder {
     }
   }
 
-  /** Updates the lease while we hold it, even if our cached version is stale: the response to our last write may have been lost. */
+  /**
+   * Updates the lease while we hold it, even if our cached version is stale: the response to our last write may have
+   * been lost.
+   */
   async #write(change: (spec: LeaseSpec) => LeaseSpec, signal: AbortSignal): Promise<void> {
     const { client, lease: ref, identity } = this.#options;
     const put = async (lease: Stored<Lease>): Promise<void> => {

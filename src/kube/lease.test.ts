@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { released, heldBy, mayTake, observeLease } from './lease.ts';
+import { heldBy, mayTake, observeLease, released } from './lease.ts';
 
 const at = new Date('2026-01-02T03:04:05.678Z');
 

@@ -10,22 +10,13 @@ export interface LeaseObservation {
 }
 
 /** Records an observation of the lease, and keeps the earlier one while the lease is unchanged. */
-export function observeLease(
-  spec: LeaseSpec,
-  before: LeaseObservation | undefined,
-  now: number,
-): LeaseObservation {
+export function observeLease(spec: LeaseSpec, before: LeaseObservation | undefined, now: number): LeaseObservation {
   const same = before !== undefined && JSON.stringify(before.spec) === JSON.stringify(spec);
   return same ? before : { spec, since: now };
 }
 
 /** Whether `me` may take a lease: it has no holder, is already ours, or was not renewed for `duration` ms. */
-export function mayTake(
-  { spec, since }: LeaseObservation,
-  me: string,
-  now: number,
-  duration: number,
-): boolean {
+export function mayTake({ spec, since }: LeaseObservation, me: string, now: number, duration: number): boolean {
   return !spec.holderIdentity || spec.holderIdentity === me || now - since >= duration;
 }
 

@@ -1,8 +1,9 @@
 import type { V1ObjectMeta } from '@kubernetes/client-node';
 
 /**
- * The JSON form of a type of @kubernetes/client-node. Times are strings, and everything is read-only, since cached objects are shared.
- * Optional fields may be undefined, and are then not sent. Reserved words have their real names: `from` instead of `_from`.
+ * The JSON form of a type of @kubernetes/client-node. Times are strings, and everything is read-only, since cached
+ * objects are shared. Optional fields may be undefined, and are then not sent. Reserved words have their real names:
+ * `from` instead of `_from`.
  */
 export type Wire<T> = T extends Date
   ? string
@@ -22,7 +23,10 @@ export interface KubeObject {
   readonly metadata?: Wire<V1ObjectMeta> | undefined;
 }
 
-/** An object to be created or applied: it has at least a name. `apiVersion` and `kind` are filled in from its {@link Kind}. */
+/**
+ * An object to be created or applied: it has at least a name. `apiVersion` and `kind` are filled in from its
+ * {@link Kind}.
+ */
 export type KubeManifest<T extends KubeObject> = T & { readonly metadata: { readonly name: string } };
 
 /** An object as the API server returned it. `managedFields` are large, and kept only for objects read by name. */

@@ -5,7 +5,10 @@ import type { Key } from './object.ts';
 export interface QueueOptions {
   /** Keys worked on at the same time. */
   readonly workers: number;
-  /** Does the work for one key. Resolves to the milliseconds after which to repeat it; a rejection repeats it with backoff. */
+  /**
+   * Does the work for one key. Resolves to the milliseconds after which to repeat it; a rejection repeats it with
+   * backoff.
+   */
   readonly work: (key: Key) => Promise<number | undefined>;
   readonly backoff?: Backoff;
   readonly clock?: Clock;
@@ -15,8 +18,8 @@ export interface QueueOptions {
 const BACKOFF = { first: 1_000, longest: 300_000 };
 
 /**
- * A deduplicating work queue. A key is queued at most once and never runs concurrently. If it is added while it runs, it runs again
- * afterwards.
+ * A deduplicating work queue. A key is queued at most once and never runs concurrently. If it is added while it runs,
+ * it runs again afterwards.
  */
 export class WorkQueue {
   readonly #options: Required<QueueOptions>;

@@ -1,5 +1,5 @@
 import { Failure } from '../base/failure.ts';
-import { type Kind, type KubeObject, type Ref, keyOf } from './object.ts';
+import { keyOf, type Kind, type KubeObject, type Ref } from './object.ts';
 
 /** How each verb is sent. `once`: not idempotent, so it is retried only if it was certainly not applied. */
 const VERBS = {

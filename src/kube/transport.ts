@@ -54,8 +54,8 @@ export class KubeTransport {
   }
 
   /**
-   * A streaming response: resolves when it begins, then yields each line as parsed by `read`. It must be read to its end or aborted. Errors
-   * are not retried.
+   * A streaming response: resolves when it begins, then yields each line as parsed by `read`. It must be read to its
+   * end or aborted. Errors are not retried.
    */
   async lines<T>(
     request: ApiRequest,

@@ -16,7 +16,10 @@ export interface WatchedNamespacesOptions {
 /** Milliseconds that the first list of a namespace may take. */
 const FIRST_LIST_TIMEOUT_MS = 60_000;
 
-/** The namespaces in which the controller has work and permissions. It watches no others, so it needs no cluster-wide permissions. */
+/**
+ * The namespaces in which the controller has work and permissions. It watches no others, so it needs no cluster-wide
+ * permissions.
+ */
 export class WatchedNamespaces {
   readonly #options: WatchedNamespacesOptions;
   readonly #watched = new Map<string, { readonly known: Promise<unknown>; readonly end: AbortController }>();

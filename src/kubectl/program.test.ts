@@ -13,8 +13,7 @@ function newProgram(): Command {
 }
 
 const allOf = (command: Command): Command[] => [command, ...command.commands.flatMap(allOf)];
-const pathOf = (command: Command): string =>
-  (command.parent ? `${pathOf(command.parent)} ` : '') + command.name();
+const pathOf = (command: Command): string => (command.parent ? `${pathOf(command.parent)} ` : '') + command.name();
 
 function helpOf(command: Command): string {
   let text = '';

@@ -1,10 +1,10 @@
 import tab from '@bomb.sh/tab/commander';
 import { Command, CommanderError } from 'commander';
 import { asFailure, Failure, FAILURES, sentence, tonedLabel } from '../base/failure.ts';
+import { addHelp, addTopics, HELP_LAYOUT, type HelpText, IN_TOPIC } from '../base/help.ts';
 import { renderFor } from '../base/terminal.ts';
-import { isAlarming, words, type Words } from '../base/words.ts';
-import { HELP_LAYOUT, addTopics, addHelp, IN_TOPIC, type HelpText } from '../base/help.ts';
 import { causesOf, traceRequests } from '../base/verbose.ts';
+import { isAlarming, type Words, words } from '../base/words.ts';
 import { backupCommand } from './commands/backup.ts';
 import { browseCommand } from './commands/browse.ts';
 import { cardCommand } from './commands/card.ts';
@@ -12,6 +12,8 @@ import { changesCommand } from './commands/changes.ts';
 import { compareCommand } from './commands/compare.ts';
 import type { Context } from './commands/context.ts';
 import { doctorCommand } from './commands/doctor.ts';
+import { refuseExecutorWords } from './commands/executor-words.ts';
+import { programOptions, TOPICS } from './commands/flags.ts';
 import { listCommand } from './commands/list.ts';
 import { loginCommand } from './commands/login/command.ts';
 import { logsCommand } from './commands/logs.ts';
@@ -21,10 +23,8 @@ import { rescueCommand } from './commands/rescue.ts';
 import { restoreCommand } from './commands/restore.ts';
 import { sealKeyCommand } from './commands/seal-key/command.ts';
 import { statusCommand } from './commands/status.ts';
-import { describeTarget, openAccess, type OpenAccess } from './connection/access.ts';
+import { describeTarget, type OpenAccess, openAccess } from './connection/access.ts';
 import { globalFlagsIn, normalizeArguments } from './connection/global-flags.ts';
-import { refuseExecutorWords } from './commands/executor-words.ts';
-import { programOptions, TOPICS } from './commands/flags.ts';
 
 /** In the order of the help. */
 const COMMANDS = [

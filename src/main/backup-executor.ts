@@ -1,13 +1,13 @@
 import process from 'node:process';
 import { Command as Program, CommanderError } from 'commander';
 import { config as configureZod } from 'zod';
+import packageJson from '../../package.json' with { type: 'json' };
 import { FAILURES } from '../base/failure.ts';
 import { limitYoungGeneration } from '../executor/cli/collect-garbage.ts';
-import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
 import type { Command } from '../executor/cli/command.ts';
+import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
 import { COMMANDS } from '../executor/cli/commands.ts';
 import { ignoreClosedPipe, runCommand } from '../executor/cli/run.ts';
-import packageJson from '../../package.json' with { type: 'json' };
 
 // By then the code is loaded.
 setTimeout(limitYoungGeneration, 1_000).unref();

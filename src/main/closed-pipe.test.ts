@@ -1,7 +1,7 @@
-import { expect, test } from '@jest/globals';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
+import { expect, test } from '@jest/globals';
 
 test.each(['backup-executor', 'kubectl-openbao'])(
   '%s prints its help into a closed pipe without an error',

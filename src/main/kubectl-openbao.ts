@@ -1,5 +1,5 @@
 import process from 'node:process';
-import { runPlugin } from '../kubectl/program.ts';
 import packageJson from '../../package.json' with { type: 'json' };
+import { runPlugin } from '../kubectl/program.ts';
 
 await runPlugin(process, packageJson.version);

@@ -1,13 +1,12 @@
 import process from 'node:process';
 import { Command } from 'commander';
+import packageJson from '../../package.json' with { type: 'json' };
 import { asFailure, Failure } from '../base/failure.ts';
 import { checkClusters } from '../controller/run/check.ts';
 import { runOperator } from '../controller/run/run.ts';
 import { stopOperator } from '../controller/run/stop.ts';
 import { runProvisioner } from '../provisioner/run.ts';
 import { createLogger, LOG_LEVELS, type LogLevel } from '../telemetry/log.ts';
-
-import packageJson from '../../package.json' with { type: 'json' };
 
 const level = LOG_LEVELS.find((name) => name === process.env.LOG_LEVEL) satisfies LogLevel | undefined;
 const log = createLogger(level ?? 'info');

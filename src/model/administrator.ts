@@ -8,8 +8,8 @@ export const PASSWORD = 'password';
 export const ADMIN_TOKEN = 'token';
 
 /**
- * The Secret in which an administrator gives the operator a token, so that it can create or repair its logins and those of backups. It is
- * deleted as soon as it was used.
+ * The Secret in which an administrator gives the operator a token, so that it can create or repair its logins and those
+ * of backups. It is deleted as soon as it was used.
  */
 export function adminTokenSecret(cluster: string): string {
   return `${cluster}-admin-token`;

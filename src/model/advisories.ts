@@ -9,8 +9,8 @@ export interface Advisory {
 }
 
 /**
- * The advisories of supported versions that https://github.com/openbao/openbao/security/advisories rates critical. The newest is first,
- * so a version that fixes one also fixes those after it.
+ * The advisories of supported versions that https://github.com/openbao/openbao/security/advisories rates critical. The
+ * newest is first, so a version that fixes one also fixes those after it.
  */
 export const CRITICAL_ADVISORIES: readonly Advisory[] = [
   { id: 'GHSA-j6wc-jpvg-xfxq', fixedIn: ['2.6.3', '2.7.0'] },

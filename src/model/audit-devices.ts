@@ -1,5 +1,5 @@
 /** The audit devices in the configuration of a cluster. */
-import { summarizeAuditDevice, type AuditDevice } from '../api/audit-device.ts';
+import { type AuditDevice, summarizeAuditDevice } from '../api/audit-device.ts';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
 import { isRecord } from '../base/json.ts';
 
@@ -23,9 +23,7 @@ export function auditDevicesOf(spec: ClusterSpec): AuditDevice[] {
 function devicesIn(block: Fields): Fields[] {
   if (typeof block['type'] === 'string') return [block];
   return entriesIn(block).flatMap(([type, devices]) =>
-    entriesIn(devices).flatMap(([path, device]) =>
-      objectsIn(device).map((fields) => ({ type, path, ...fields })),
-    ),
+    entriesIn(devices).flatMap(([path, device]) => objectsIn(device).map((fields) => ({ type, path, ...fields }))),
   );
 }
 

@@ -10,8 +10,7 @@ const inFile = (path: string, file: string) => device(path, 'file', { file_path:
 const specOf = (audit: readonly object[], more: object = {}) =>
   ({ configuration: { audit }, ...more }) as unknown as ClusterSpec;
 const stored = (...audit: object[]): AuditDevice[] => auditDevicesOf(specOf(audit));
-const fromApi = (...audit: object[]): AuditDevice[] =>
-  stored(...audit).map((one) => ({ ...one, isFromApi: true }));
+const fromApi = (...audit: object[]): AuditDevice[] => stored(...audit).map((one) => ({ ...one, isFromApi: true }));
 
 const FILE = inFile('file', '/openbao/audit/audit.log');
 const STDOUT = inFile('stdout', 'stdout');
@@ -31,17 +30,9 @@ describe('members can lead with', () => {
     ['a removed device whose volume is still there', stored(FILE), specOf([STDOUT], VOLUME)],
     ['a removed device without its volume, beside one that opens', stored(FILE, STDOUT), specOf([])],
     ['a socket, which connects only to write', stored(device('s', 'socket', { address: 'a:1' })), specOf([])],
-    [
-      'a syslog whose socket is mounted',
-      stored(SYSLOG),
-      specOf([], { volumeMounts: [{ mountPath: '/dev/log' }] }),
-    ],
+    ['a syslog whose socket is mounted', stored(SYSLOG), specOf([], { volumeMounts: [{ mountPath: '/dev/log' }] })],
     ['an HTTP device whose variable is set', stored(HTTP), specOf([], { env: [{ name: 'URI' }] })],
-    [
-      'a lost device from the API, beside a configured one',
-      [...fromApi(FILE), ...stored(STDOUT)],
-      specOf([STDOUT]),
-    ],
+    ['a lost device from the API, beside a configured one', [...fromApi(FILE), ...stored(STDOUT)], specOf([STDOUT])],
   ])('%s', (_what, devices, spec) => {
     expect(misfitsOf(devices, spec)).toEqual([]);
   });
@@ -61,12 +52,7 @@ describe('no member can lead with', () => {
     ['a file without its volume', stored(FILE), specOf([STDOUT]), 'NoVolume file'],
     ['a configured file without its volume', stored(FILE, STDOUT), specOf([FILE, STDOUT]), 'NoVolume file'],
     ['a new file without a volume', [], specOf([FILE]), 'NewWithoutVolume file'],
-    [
-      'other settings under one name',
-      stored(STDOUT),
-      specOf([inFile('stdout', 'discard')]),
-      'OtherSettings stdout',
-    ],
+    ['other settings under one name', stored(STDOUT), specOf([inFile('stdout', 'discard')]), 'OtherSettings stdout'],
     ['the name of a device from the API', fromApi(STDOUT), specOf([STDOUT]), 'EnabledByApi stdout'],
     ['a name below another', stored(STDOUT), specOf([inFile('stdout/2', 'stdout')]), 'NestedName stdout'],
     ['syslog alone', fromApi(SYSLOG), specOf([STDOUT]), 'NoSyslog syslog'],
@@ -79,9 +65,7 @@ describe('no member can lead with', () => {
       'NoVolume file',
     ],
   ])('%s', (_what, devices, spec, expected) => {
-    expect(misfitsOf(devices, spec).map(({ reason, device: { path } }) => `${reason} ${path}`)).toEqual([
-      expected,
-    ]);
+    expect(misfitsOf(devices, spec).map(({ reason, device: { path } }) => `${reason} ${path}`)).toEqual([expected]);
   });
 
   test('the stored devices, if a change removes an HTTP device together with its variable', () => {
@@ -97,18 +81,18 @@ test.each([
   ['/openbao/audit/../audit.log', false],
   ['/openbao/audit/keys/audit.log', false],
 ])('whether members can write %s: %s', (file, expected) => {
-  const volumeMounts = [
-    { mountPath: '/openbao/audit/' },
-    { mountPath: '/openbao/audit/keys', readOnly: true },
-  ];
+  const volumeMounts = [{ mountPath: '/openbao/audit/' }, { mountPath: '/openbao/audit/keys', readOnly: true }];
   expect(misfitsOf(stored(inFile('main', file)), specOf([], { volumeMounts })).length === 0).toBe(expected);
 });
 
 test('the message for a backup names every device, its file, and the fields to change', () => {
   const misfits = misfitsOf(fromApi(inFile('file', '/var/log/vault/audit.log')), specOf([FILE], VOLUME));
   expect(describeBackupMisfits(misfits)).toBe(
-    'no member could lead with this backup: its audit device "file" was enabled through the API, and spec.configuration.audit has one ' +
-      'with that name; its audit device "file" writes to /var/log/vault/audit.log, which is on no writable volume. Give the device "file" ' +
-      'in spec.configuration.audit a new name, such as "file-2". Mount a writable volume at /var/log/vault with spec.volumes and spec.volumeMounts',
+    'no member could lead with this backup: its audit device "file" was enabled through the API, ' +
+      'and spec.configuration.audit has one ' +
+      'with that name; its audit device "file" writes to /var/log/vault/audit.log, which is on no writable volume. ' +
+      'Give the device "file" ' +
+      'in spec.configuration.audit a new name, such as "file-2". ' +
+      'Mount a writable volume at /var/log/vault with spec.volumes and spec.volumeMounts',
   );
 });

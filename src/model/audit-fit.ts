@@ -1,9 +1,9 @@
 /**
  * Whether members could lead with the audit devices that some data has: that of the cluster, or a backup.
  *
- * A member that is elected first opens the stored devices, and needs one of them to open. It then compares them with its configuration,
- * adds the new ones, and last removes those that are no longer configured. Devices that were enabled through the API stay. If any of
- * that fails it never becomes active, although it stays healthy.
+ * A member that is elected first opens the stored devices, and needs one of them to open. It then compares them with
+ * its configuration, adds the new ones, and last removes those that are no longer configured. Devices that were enabled
+ * through the API stay. If any of that fails it never becomes active, although it stays healthy.
  */
 import { posix } from 'node:path';
 import type { AuditDevice } from '../api/audit-device.ts';
@@ -64,16 +64,10 @@ export function auditMisfits(stored: readonly AuditDevice[], setUp: AuditSetUp):
 /** The misfit that is easiest to fix, if none of some devices opens. */
 function oneToOpen(devices: readonly AuditDevice[], closed: readonly AuditMisfit[]): AuditMisfit | undefined {
   const own = closed.filter(({ device }) => devices.includes(device));
-  return own.length < devices.length
-    ? undefined
-    : (own.find(({ reason }) => reason !== 'NoSyslog') ?? own[0]);
+  return own.length < devices.length ? undefined : (own.find(({ reason }) => reason !== 'NoSyslog') ?? own[0]);
 }
 
-function conflictOf(
-  wanted: AuditDevice,
-  stored: readonly AuditDevice[],
-  setUp: AuditSetUp,
-): AuditMisfit | undefined {
+function conflictOf(wanted: AuditDevice, stored: readonly AuditDevice[], setUp: AuditSetUp): AuditMisfit | undefined {
   const configured = wanted.path;
   const device = stored.find(({ path }) => isWithin(path, configured) || isWithin(configured, path));
   if (device === undefined) {
@@ -127,9 +121,7 @@ export function isWithin(path: string, folder: string): boolean {
  */
 export function setUpOfSpec(spec: ClusterSpec, served: ServedSpec | undefined): AuditSetUp {
   const configured = auditDevicesOf(spec);
-  const withoutNeeds = served?.auditDevices?.filter(
-    ({ file, variables }) => (file ?? variables) === undefined,
-  );
+  const withoutNeeds = served?.auditDevices?.filter(({ file, variables }) => (file ?? variables) === undefined);
   return {
     configured,
     proven: configured.filter((device) => withoutNeeds?.some((one) => isSame(one, device)) ?? true),

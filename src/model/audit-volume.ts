@@ -1,10 +1,16 @@
-/** The volumes of `spec.auditStorage`. No other member has a copy of a member's log, so only `deletionPolicy: Delete` deletes one. */
+/**
+ * The volumes of `spec.auditStorage`. No other member has a copy of a member's log, so only `deletionPolicy: Delete`
+ * deletes one.
+ */
 import type { Pod, StatefulSet } from '../kube/kinds.ts';
 
 /** Name of the volume in a member's pod, and of its claim template. */
 export const AUDIT_VOLUME = 'audit';
 
-/** The label that distinguishes the claims of audit volumes from those of data. Kubernetes gives both the labels of the members. */
+/**
+ * The label that distinguishes the claims of audit volumes from those of data. Kubernetes gives both the labels of the
+ * members.
+ */
 export const AUDIT_LABEL = { 'openbao.org/volume': AUDIT_VOLUME } as const;
 
 /** The claim of a member's audit volume. */
@@ -15,16 +21,13 @@ export function auditVolumeOf(member: string): string {
 /** Whether a member's pod has its own audit volume. */
 export function hasAuditVolume({ metadata, spec }: Pod): boolean {
   const claim = auditVolumeOf(metadata?.name ?? '');
-  return (
-    spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim) === true
-  );
+  return spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim) === true;
 }
 
 /** What a StatefulSet claims for the audit log of each member; undefined if nothing. */
 export function auditClaimIn(
   set: StatefulSet | undefined,
 ): { readonly size: string; readonly storageClassName?: string | undefined } | undefined {
-  const { spec } =
-    set?.spec?.volumeClaimTemplates?.find(({ metadata }) => metadata?.name === AUDIT_VOLUME) ?? {};
+  const { spec } = set?.spec?.volumeClaimTemplates?.find(({ metadata }) => metadata?.name === AUDIT_VOLUME) ?? {};
   return spec && { size: spec.resources?.requests?.storage ?? '', storageClassName: spec.storageClassName };
 }

@@ -3,15 +3,15 @@ import type { ClusterSpec } from '../api/cluster/spec.ts';
 import { trimSlashes } from '../base/paths.ts';
 
 /** The fields of a spec that say how backups log in. */
-export type BackupLogin = Pick<
-  BackupSpec,
-  'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'
-> & {
+export type BackupLogin = Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'> & {
   /** From `spec.external`. */
   readonly certAuthRole?: string | undefined;
 };
 
-/** The JWT auth method that the operator creates for backups. `auth/jwt` is the default path of every other JWT login too. */
+/**
+ * The JWT auth method that the operator creates for backups. `auth/jwt` is the default path of every other JWT login
+ * too.
+ */
 export const OWN_AUTH_PATH = 'openbao-operator-backup';
 
 /** Where the auth method is mounted that backups log in with. */
@@ -20,7 +20,10 @@ export function authPathOf({ authPath, appRoleSecretRef, certAuthRole }: BackupL
   return trimSlashes(authPath ?? (appRoleSecretRef === undefined ? 'jwt' : 'approle'));
 }
 
-/** Whether a Job has to try the login of backups. The operator itself can check only a JWT role of a cluster that it runs. */
+/**
+ * Whether a Job has to try the login of backups. The operator itself can check only a JWT role of a cluster that it
+ * runs.
+ */
 export function isLoginTried({ external, backup }: Pick<ClusterSpec, 'external' | 'backup'>): boolean {
   if (backup === undefined) return false;
   const isKnown = ['jwt', OWN_AUTH_PATH].includes(authPathOf(backup));
@@ -39,12 +42,6 @@ export const SNAPSHOT_POLICY_PATH = 'sys/storage/raft/snapshot';
 export const SNAPSHOT_POLICY = `path "${SNAPSHOT_POLICY_PATH}" { capabilities = ["read"] }`;
 
 /** A ServiceAccount as its tokens name it. */
-export function subjectOf({
-  namespace,
-  account,
-}: {
-  readonly namespace: string;
-  readonly account: string;
-}): string {
+export function subjectOf({ namespace, account }: { readonly namespace: string; readonly account: string }): string {
   return `system:serviceaccount:${namespace}:${account}`;
 }

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { isWithin, type AuditMisfit } from './audit-fit.ts';
+import { type AuditMisfit, isWithin } from './audit-fit.ts';
 import { PATHS } from './server-pod.ts';
 
 /** Why no member could lead with the data of a backup, and what to change in the spec. It ends without a full stop. */
@@ -31,7 +31,10 @@ function causeOf(misfit: AuditMisfit): string {
 
 function fixOf(misfit: AuditMisfit): string {
   if ('configured' in misfit)
-    return `Give the device "${misfit.configured}" in spec.configuration.audit a new name, such as "${otherName(misfit.configured)}"`;
+    return (
+      `Give the device "${misfit.configured}" in spec.configuration.audit a new name, ` +
+      `such as "${otherName(misfit.configured)}"`
+    );
   if (misfit.reason === 'NoVariable') return `Set ${misfit.variable} in spec.env`;
   const mount = 'with spec.volumes and spec.volumeMounts';
   if (misfit.reason === 'NoSyslog') return `Mount the socket of a syslog daemon at /dev/log ${mount}`;

@@ -1,13 +1,15 @@
-import { createHash, createPublicKey, privateDecrypt, publicEncrypt, type KeyObject } from 'node:crypto';
+import { createHash, createPublicKey, type KeyObject, privateDecrypt, publicEncrypt } from 'node:crypto';
 import * as z from 'zod';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
-import { Failure, FAILURES, type FailureCode } from '../base/failure.ts';
+import { Failure, type FailureCode, FAILURES } from '../base/failure.ts';
 import type { Secret } from '../kube/kinds.ts';
 import { isOwnedBy, type Ref, type Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
 
-/** The annotation of an OpenBaoCluster that requests an emergency login. The chart's admission policy has this name too. */
+/**
+ * The annotation of an OpenBaoCluster that requests an emergency login. The chart's admission policy has this name too.
+ */
 export const EMERGENCY_REQUEST = 'openbao.org/emergency-login';
 
 /** Condition for whether OpenBao has the emergency login. A cluster is healthy without it. */
@@ -44,8 +46,7 @@ export function encodeRequest({ uid, time, publicKey, user }: EmergencyRequest):
 
 /** The reverse of {@link encodeRequest}; undefined for anything else. */
 export function decodeRequest(text: string): EmergencyRequest | undefined {
-  const [, uid = '', written = '', key = '', user = ''] =
-    /^([^ ,]+),([^ ,]+),([\w-]+) (.*)$/.exec(text) ?? [];
+  const [, uid = '', written = '', key = '', user = ''] = /^([^ ,]+),([^ ,]+),([\w-]+) (.*)$/.exec(text) ?? [];
   const [time, publicKey] = [new Date(written), rsaKeyIn(key)];
   return publicKey === undefined || Number.isNaN(time.getTime()) ? undefined : { uid, time, publicKey, user };
 }
@@ -66,10 +67,7 @@ export function responseRef({ metadata: { namespace, name } }: Stored<OpenBaoClu
 }
 
 /** @throws {Failure} `config` if the Secret of {@link responseRef} exists, and is not the operator's */
-export function requireOwnResponse(
-  cluster: Stored<OpenBaoCluster>,
-  secret: Stored<Secret> | undefined,
-): void {
+export function requireOwnResponse(cluster: Stored<OpenBaoCluster>, secret: Stored<Secret> | undefined): void {
   if (secret === undefined || isOwnedBy(cluster, secret)) return;
   throw new Failure(
     'config',
@@ -85,7 +83,9 @@ export function refuseEmergencyLogin(cluster: Stored<OpenBaoCluster>): void {
   const { name } = cluster.metadata;
   if ((cluster.spec as Partial<ClusterSpec> | undefined)?.emergencyLogin !== false) return;
   throw new Failure('config', `spec.emergencyLogin: the emergency login of ${name} is switched off`, {
-    hint: 'Switching it on takes the token of an administrator. For other ways to your secrets, see the manual under "Locked out".',
+    hint:
+      'Switching it on takes the token of an administrator. ' +
+      'For other ways to your secrets, see the manual under "Locked out".',
   });
 }
 
@@ -109,10 +109,7 @@ export function encodeResponse(request: string, response: EmergencyResponse): Re
 }
 
 /** The response to a request; undefined if the Secret has none, or that to another request. */
-export function responseIn(
-  secret: Stored<Secret> | undefined,
-  request: string,
-): EmergencyResponse | undefined {
+export function responseIn(secret: Stored<Secret> | undefined, request: string): EmergencyResponse | undefined {
   if (secret === undefined || textIn(secret, 'request') !== idOf(request)) return undefined;
   try {
     return responseSchema.parse(JSON.parse(textIn(secret, 'response') ?? ''));

@@ -1,7 +1,7 @@
 import { isTrue } from '../kube/conditions.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
-import { isPartOf, memberNames, type ClusterNames } from './names.ts';
+import { type ClusterNames, isPartOf, memberNames } from './names.ts';
 import { hasOnlyOwnGate } from './permit.ts';
 import { ACTIVE, GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
 
@@ -88,9 +88,7 @@ function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Mem
     // Every member is uninitialized at startup.
     empty: labels['openbao-initialized'] === 'false' && runningFor(pod, now) > START_MS,
     image: imageIn(pod) ?? '',
-    current:
-      !volumeLeaving &&
-      (updateRevision === undefined || labels['controller-revision-hash'] === updateRevision),
+    current: !volumeLeaving && (updateRevision === undefined || labels['controller-revision-hash'] === updateRevision),
     ...placeOf(pod),
     nodeLost: isNodeLost(pod),
     volumeLeaving,
@@ -114,11 +112,7 @@ function isNodeLost(pod: Stored<Pod>): boolean {
   return status === 'False' && !reason && isTrue(pod.status?.conditions, 'ContainersReady');
 }
 
-function isIdle(
-  pod: Stored<Pod>,
-  { ready, since, sealed }: Pick<Member, 'ready' | 'since' | 'sealed'>,
-  now: Date,
-) {
+function isIdle(pod: Stored<Pod>, { ready, since, sealed }: Pick<Member, 'ready' | 'since' | 'sealed'>, now: Date) {
   const runs = serverContainerStatus(pod)?.state?.running !== undefined;
   return !ready && now.getTime() - since.getTime() > START_MS && (!runs || sealed === true);
 }
@@ -137,8 +131,8 @@ function failsBySidecar(pod: Stored<Pod>): boolean {
 }
 
 /**
- * Whether a member has stayed sealed since it started a while ago. Only the server knows whether it has data: OpenBao labels a pod as
- * initialized when it unseals.
+ * Whether a member has stayed sealed since it started a while ago. Only the server knows whether it has data: OpenBao
+ * labels a pod as initialized when it unseals.
  */
 export function hasNeverUnsealed(pod: Stored<Pod>, now: Date): boolean {
   const { labels = {} } = pod.metadata;
@@ -242,9 +236,7 @@ function whyWaiting({ state, lastState }: ContainerStatus, owner: string): Start
 /** The error that a program printed before it ended, or else its last line. */
 function errorIn(owner: string, output = ''): string | undefined {
   const lines = output.split('\n').filter((line) => line.trim() !== '');
-  const error = lines.find(
-    (line) => !/\[(TRACE|DEBUG|INFO|WARN)\]/.test(line) && /error|fail|invalid/i.test(line),
-  );
+  const error = lines.find((line) => !/\[(TRACE|DEBUG|INFO|WARN)\]/.test(line) && /error|fail|invalid/i.test(line));
   const words = (error ?? lines.at(-1))?.trim().slice(0, 500);
   // Kubernetes gives a volume to the group of its pod, but not one of type hostPath, nor some of NFS.
   const isForeign = words?.includes(PATHS.data) === true && words.includes('permission denied');

@@ -47,8 +47,8 @@ export const API_PORT = 8200;
 export const RAFT_PORT = 8201;
 
 /**
- * Names that the StatefulSet of a cluster may have. It has the first one, until a blue/green upgrade puts another set in
- * its place; the next such upgrade leads back.
+ * Names that the StatefulSet of a cluster may have. It has the first one, until a blue/green upgrade puts another set
+ * in its place; the next such upgrade leads back.
  */
 export function memberSets(cluster: string): readonly [string, string] {
   return [cluster, `${cluster}-green`];
@@ -58,10 +58,7 @@ export function memberSets(cluster: string): readonly [string, string] {
  * The names that belong to a cluster.
  * @param members the StatefulSet that is meant, if it is not the first one
  */
-export function namesOf(
-  { metadata }: Pick<OpenBaoCluster, 'metadata'>,
-  members = metadata.name,
-): ClusterNames {
+export function namesOf({ metadata }: Pick<OpenBaoCluster, 'metadata'>, members = metadata.name): ClusterNames {
   const { name, namespace } = metadata;
   return {
     namespace,
@@ -87,17 +84,24 @@ export function namesOf(
   };
 }
 
-/** The Secret with the certificate of the members and its CA: ours, or with mode External one that the user provides. */
+/**
+ * The Secret with the certificate of the members and its CA: ours, or with mode External one that the user provides.
+ */
 export function certificateOf({ certificate }: ClusterNames, { tls }: ClusterSpec): string {
   return tls.mode === 'External' && tls.secretRef !== undefined ? tls.secretRef.name : certificate;
 }
 
-/** The Secret with the CA of the servers under the key ca.crt; undefined where they have certificates of public ones. */
+/**
+ * The Secret with the CA of the servers under the key ca.crt; undefined where they have certificates of public ones.
+ */
 export function caSecretOf(names: ClusterNames, spec: ClusterSpec): string | undefined {
   return spec.external === undefined ? certificateOf(names, spec) : spec.external.caSecretRef?.name;
 }
 
-/** Like {@link caSecretOf}, but the one that members have now: they keep their Secret while the operator refuses that of the spec. */
+/**
+ * Like {@link caSecretOf}, but the one that members have now: they keep their Secret while the operator refuses that of
+ * the spec.
+ */
 export function servedCaSecretOf(
   cluster: Pick<OpenBaoCluster, 'metadata' | 'status'>,
   spec: ClusterSpec,
@@ -106,7 +110,10 @@ export function servedCaSecretOf(
   return served ?? caSecretOf(namesOf(cluster), spec);
 }
 
-/** The part that an object plays in its cluster. Services and budgets select by it, so that no Job's pod is taken for a server. */
+/**
+ * The part that an object plays in its cluster. Services and budgets select by it, so that no Job's pod is taken for a
+ * server.
+ */
 export type Component =
   'server' | 'backup' | 'inventory' | 'verification' | 'restore' | 'rehearsal' | 'isolation' | 'copy';
 
@@ -119,7 +126,10 @@ export function selectorOf(cluster: string, component: Component): Record<string
   };
 }
 
-/** Whether an object is labelled as part of the cluster with this name. Its own name does not show that: clusters may be named alike. */
+/**
+ * Whether an object is labelled as part of the cluster with this name. Its own name does not show that: clusters may be
+ * named alike.
+ */
 export function isPartOf(cluster: string, object: Pick<KubeObject, 'metadata'> | undefined): boolean {
   return object?.metadata?.labels?.['app.kubernetes.io/instance'] === cluster;
 }
@@ -128,8 +138,8 @@ export function isPartOf(cluster: string, object: Pick<KubeObject, 'metadata'> |
 export const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'openbao-operator' } as const;
 
 /**
- * Annotations of what holds data or keys, and outlives its cluster. Argo CD may take the label with the name of the cluster for
- * that of an application of its own, and would delete what is not in Git.
+ * Annotations of what holds data or keys, and outlives its cluster. Argo CD may take the label with the name of the
+ * cluster for that of an application of its own, and would delete what is not in Git.
  */
 export const KEPT = {
   'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',

@@ -8,7 +8,10 @@ type Claim = Stored<PersistentVolumeClaim>;
 
 /** Annotation of the claims of a rescued cluster: its {@link RescueRecord} as JSON. */
 export const RESCUED = 'openbao.org/rescued';
-/** Annotation with which a user states that the volume of a claim has the data of the cluster, and none from before a rescue. */
+/**
+ * Annotation with which a user states that the volume of a claim has the data of the cluster, and none from before a
+ * rescue.
+ */
 export const ACCEPT_VOLUME = 'openbao.org/accept-volume';
 /** Kubernetes sets it on a claim that did not name its volume. */
 const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
@@ -22,7 +25,10 @@ const recordSchema = z.object({
   newestClaim: z.string(),
 });
 
-/** What rescues have left behind. Raft cannot detect such a volume: its entries may have the same index and term as newer ones. */
+/**
+ * What rescues have left behind. Raft cannot detect such a volume: its entries may have the same index and term as
+ * newer ones.
+ */
 export type RescueRecord = z.infer<typeof recordSchema>;
 
 /** The records of some claims and `more` as one; undefined if the cluster was never rescued. */
@@ -49,14 +55,15 @@ export function isOldVolume(claim: Claim, record: RescueRecord | undefined): boo
   const { annotations = {}, creationTimestamp } = claim.metadata;
   if (record === undefined || annotations[ACCEPT_VOLUME] === 'true') return false;
   if (record.volumes.includes(claim.spec?.volumeName ?? '')) return true;
-  // A claim with this record was checked before, and may have been restored with its namespace. One with an earlier record is outdated.
+  // A claim with this record was checked before, and may have been restored with its namespace. One with an earlier
+  // record is outdated.
   const wasChecked = isDeepStrictEqual(rescueRecordOf([claim]), record);
   return creationTimestamp > record.newestClaim && !wasChecked && bringsData(claim);
 }
 
 /**
- * Whether a claim was bound by hand or to the volume of another claim, or filled from a snapshot or another claim. Any other volume may
- * have data too: some provisioners name its folder after the claim, and use it again.
+ * Whether a claim was bound by hand or to the volume of another claim, or filled from a snapshot or another claim. Any
+ * other volume may have data too: some provisioners name its folder after the claim, and use it again.
  */
 export function bringsData(claim: Claim): boolean {
   const { metadata, spec = {} } = claim;

@@ -1,8 +1,8 @@
 import { API_VERSION, type OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../api/restore.ts';
-import type { Kind, Stored } from '../kube/object.ts';
-import { backupName } from '../history/acceptance.ts';
 import { parseObjectKey } from '../archive/keys.ts';
+import { backupName } from '../history/acceptance.ts';
+import type { Kind, Stored } from '../kube/object.ts';
 import type { ClusterNames } from './names.ts';
 
 /** How OpenBaoRestores are found in the API. */
@@ -36,17 +36,20 @@ export function hasBegun({ status }: Pick<OpenBaoRestore, 'status'>): boolean {
   return status?.phase === 'Restoring' || status?.phase === 'Settling';
 }
 
-/** Annotation of a restore: the UID of the only cluster whose data it may replace. It is absent until that cluster exists. */
+/**
+ * Annotation of a restore: the UID of the only cluster whose data it may replace. It is absent until that cluster
+ * exists.
+ */
 export const CLUSTER_UID = 'openbao.org/cluster-uid';
 
-/** Annotation of a restore: its `source.key` was shown as the latest backup, and is restored only if it still is that, without a doubt. */
+/**
+ * Annotation of a restore: its `source.key` was shown as the latest backup, and is restored only if it still is that,
+ * without a doubt.
+ */
 export const AS_LATEST = 'openbao.org/as-latest';
 
 /** Whether a restore is for a cluster, and not for an earlier one with its name. */
-export function isRestoreOf(
-  cluster: Stored<OpenBaoCluster>,
-  { metadata, spec }: Stored<OpenBaoRestore>,
-): boolean {
+export function isRestoreOf(cluster: Stored<OpenBaoCluster>, { metadata, spec }: Stored<OpenBaoRestore>): boolean {
   const { name, uid } = cluster.metadata;
   return spec?.cluster === name && (metadata.annotations?.[CLUSTER_UID] ?? uid) === uid;
 }
@@ -56,9 +59,7 @@ export function isLiveClusterOf(
   cluster: Stored<OpenBaoCluster> | undefined,
   restore: Stored<OpenBaoRestore>,
 ): cluster is Stored<OpenBaoCluster> {
-  return (
-    cluster !== undefined && cluster.metadata.deletionTimestamp === undefined && isRestoreOf(cluster, restore)
-  );
+  return cluster !== undefined && cluster.metadata.deletionTimestamp === undefined && isRestoreOf(cluster, restore);
 }
 
 /** Annotation of the restore that `spec.initFrom` creates: a digest of what it depends on. */
@@ -75,8 +76,8 @@ export function isInitRestore({ metadata }: Pick<OpenBaoRestore, 'metadata'>): b
 }
 
 /**
- * What a restore waits for that has found the cluster unfit for the audit devices of its backup: a change of the spec, or members
- * that run it. It is `Pending` again then, so that members can be replaced.
+ * What a restore waits for that has found the cluster unfit for the audit devices of its backup: a change of the spec,
+ * or members that run it. It is `Pending` again then, so that members can be replaced.
  */
 export function auditWaitIn({ status }: Pick<OpenBaoRestore, 'status'>): 'spec' | 'members' | undefined {
   if (status?.phase !== 'Pending' || (status.audit?.devices ?? []).length === 0) return undefined;
@@ -93,8 +94,7 @@ export function restoresOf(
   { restores }: RestoreSource,
   { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
 ): Stored<OpenBaoRestore>[] {
-  const age = ({ metadata }: Stored<OpenBaoRestore>): string =>
-    `${metadata.creationTimestamp} ${metadata.name}`;
+  const age = ({ metadata }: Stored<OpenBaoRestore>): string => `${metadata.creationTimestamp} ${metadata.name}`;
   return restores
     .list(namespace)
     .filter((restore) => restore.spec?.cluster === cluster && !hasEnded(restore))
@@ -102,8 +102,8 @@ export function restoresOf(
 }
 
 /**
- * The last restore into a cluster, if it came after a backup and was of another one: that backup has the data that it discarded. A store
- * has no record of a restore from a copy or from another bucket.
+ * The last restore into a cluster, if it came after a backup and was of another one: that backup has the data that it
+ * discarded. A store has no record of a restore from a copy or from another bucket.
  * @param before later restores do not count
  */
 export function restoreAfter(
@@ -122,10 +122,9 @@ export function restoreAfter(
   return backupName(last?.status?.key ?? key) === backupName(key) ? undefined : last;
 }
 
-/** Whether the data of a cluster is being replaced, or about to be: its members and backups have to stay as they are. */
-export function isBeingRestored(
-  operator: RestoreSource,
-  names: Pick<ClusterNames, 'namespace' | 'cluster'>,
-): boolean {
+/**
+ * Whether the data of a cluster is being replaced, or about to be: its members and backups have to stay as they are.
+ */
+export function isBeingRestored(operator: RestoreSource, names: Pick<ClusterNames, 'namespace' | 'cluster'>): boolean {
   return restoresOf(operator, names).some(({ status }) => ACTIVE.has(status?.phase ?? 'Pending'));
 }

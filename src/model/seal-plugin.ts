@@ -20,7 +20,10 @@ export const WITHOUT_SEALS = '2.7.0';
 /** The first version that takes seals from plugins. */
 const WITH_PLUGINS = '2.6.0';
 
-/** The seal plugin that members of an image use; undefined if the seal is built in. An image without a version in its tag counts as new. */
+/**
+ * The seal plugin that members of an image use; undefined if the seal is built in. An image without a version in its
+ * tag counts as new.
+ */
 export function sealPluginOf({ unseal }: ClusterSpec, image: string): Plugin | undefined {
   const isOwn = isOlder(versionOf(image), MOVED_OUT.has(unseal.type) ? WITHOUT_SEALS : WITH_PLUGINS);
   return isOwn ? undefined : unseal.plugin;
@@ -35,8 +38,7 @@ export function pluginSettings(spec: ClusterSpec, image: string, folder: string)
   const { unseal, configuration = {} } = spec;
   const plugin = sealPluginOf(spec, image);
   if (plugin === undefined) return {};
-  const source =
-    plugin.image === undefined ? fileOf(plugin) : imageOf(plugin, plugin.image, versionOf(image));
+  const source = plugin.image === undefined ? fileOf(plugin) : imageOf(plugin, plugin.image, versionOf(image));
   const declared = [configuration.plugin ?? []].flat();
   return {
     plugin_directory: folder,

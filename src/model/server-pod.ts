@@ -6,8 +6,8 @@ import { AUDIT_VOLUME } from './audit-volume.ts';
 /** Annotation of a StatefulSet of members. If there are two, the one with the higher number is active. */
 export const TURN = 'openbao.org/turn';
 /**
- * Annotation of members' pods, and of their StatefulSet: the image that the operator gives them. An admission policy may write
- * another name of it into the container, such as its digest.
+ * Annotation of members' pods, and of their StatefulSet: the image that the operator gives them. An admission policy
+ * may write another name of it into the container, such as its digest.
  */
 export const IMAGE = 'openbao.org/image';
 
@@ -21,7 +21,9 @@ export function imageIn(object: Stored<Pod | StatefulSet> | undefined): string |
   return object?.metadata.annotations?.[IMAGE];
 }
 
-/** Annotation of members' pods. It changes when members have to start again, to read their configuration or certificate. */
+/**
+ * Annotation of members' pods. It changes when members have to start again, to read their configuration or certificate.
+ */
 export const RESTART_ON = 'openbao.org/restart-on';
 
 /** What {@link RESTART_ON} was when a StatefulSet was written. */
@@ -43,8 +45,8 @@ export function certificateSecretIn(pod: Pick<Stored<Pod>, 'spec'> | undefined):
 }
 
 /**
- * Annotation of a StatefulSet whose members request CPU and spread over zones by default. One from an earlier release stays as it is:
- * a change would restart its members, and a quota or a full node might not take them back.
+ * Annotation of a StatefulSet whose members request CPU and spread over zones by default. One from an earlier release
+ * stays as it is: a change would restart its members, and a quota or a full node might not take them back.
  */
 export const DEFAULTS = 'openbao.org/pod-defaults';
 
@@ -52,10 +54,7 @@ export const DEFAULTS = 'openbao.org/pod-defaults';
  * Whether a StatefulSet exists without {@link DEFAULTS}, or did before it was deleted without its pods.
  * @param pod one of its members
  */
-export function predatesDefaults(
-  set: Stored<StatefulSet> | undefined,
-  pod: Stored<Pod> | undefined,
-): boolean {
+export function predatesDefaults(set: Stored<StatefulSet> | undefined, pod: Stored<Pod> | undefined): boolean {
   if (set !== undefined) return set.metadata.annotations?.[DEFAULTS] === undefined;
   const server = pod?.spec?.containers.find(({ name }) => name === SERVER);
   if (server === undefined) return false;
@@ -72,7 +71,10 @@ export type ProxyState = 'none' | 'exempt';
 /** The label by which OpenBao marks the pod of its leader. */
 export const ACTIVE = 'openbao-active';
 
-/** Annotation of a member's pod: the generation of the spec for which it was asked to step down, how often, and when last. */
+/**
+ * Annotation of a member's pod: the generation of the spec for which it was asked to step down, how often, and when
+ * last.
+ */
 export const STEP_DOWNS = 'openbao.org/step-downs';
 
 /** The container of OpenBao in the pod of a member. */
@@ -103,9 +105,7 @@ export const PATHS = {
 } as const;
 
 /** The operator's volumes that a member can write to. The rest of its file system is read-only. */
-export function writableMounts(
-  spec: Pick<ClusterSpec, 'auditStorage'>,
-): { name: string; mountPath: string }[] {
+export function writableMounts(spec: Pick<ClusterSpec, 'auditStorage'>): { name: string; mountPath: string }[] {
   return [
     { name: 'data', mountPath: PATHS.data },
     { name: 'tmp', mountPath: '/tmp' },

@@ -6,7 +6,7 @@ import tls from 'node:tls';
 import { Failure } from '../base/failure.ts';
 import { requirePlainPath } from '../base/paths.ts';
 import { withoutPassword } from '../base/urls.ts';
-import { endpointOf, requestBase, type RequestBase, type Route } from './route.ts';
+import { endpointOf, type RequestBase, requestBase, type Route } from './route.ts';
 import { tlsOptionsFor } from './tls.ts';
 import { connectThrough } from './tunnel.ts';
 

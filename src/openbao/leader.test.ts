@@ -49,28 +49,23 @@ test('the nearest to an active server gives the code', () => {
 
 test('the active server that a standby knows is named only when it was not given', () => {
   expect(noLeader(['https://c'], [standby('https://d:8200')]).hint).toContain('https://d:8200');
-  expect(noLeader(['https://c', 'https://d:8200/'], [standby('https://d:8200'), away]).hint).toContain(
-    'election',
-  );
+  expect(noLeader(['https://c', 'https://d:8200/'], [standby('https://d:8200'), away]).hint).toContain('election');
 });
 
-test.each([302, 403, 500, 503])(
-  'a tenant does not get to read a response %d of another service',
-  async (status) => {
-    const response = {
-      status,
-      headers: { location: 'http://inner-words' },
-      body: { errors: ['inner-words is sealed'] },
-    };
-    await using server = await ReplayServer.start(() => response);
-    const cluster = { addresses: [server.address], timeout: 5_000 };
-    const search = { timeout: 0, signal: AbortSignal.timeout(10_000) };
-    await expect(findLeader(cluster, search)).rejects.toThrow('inner-words');
-    await expect(findLeader({ ...cluster, namespace: 'team' }, search)).rejects.toMatchObject({
-      message: `${server.address}: its response is not from OpenBao`,
-    });
-  },
-);
+test.each([302, 403, 500, 503])('a tenant does not get to read a response %d of another service', async (status) => {
+  const response = {
+    status,
+    headers: { location: 'http://inner-words' },
+    body: { errors: ['inner-words is sealed'] },
+  };
+  await using server = await ReplayServer.start(() => response);
+  const cluster = { addresses: [server.address], timeout: 5_000 };
+  const search = { timeout: 0, signal: AbortSignal.timeout(10_000) };
+  await expect(findLeader(cluster, search)).rejects.toThrow('inner-words');
+  await expect(findLeader({ ...cluster, namespace: 'team' }, search)).rejects.toMatchObject({
+    message: `${server.address}: its response is not from OpenBao`,
+  });
+});
 
 test.each([
   ['two clusters', 'other', 'http://second', true],

@@ -5,13 +5,13 @@ import { parseJson } from '../base/json.ts';
 import { sleep } from '../base/time.ts';
 import { connectionLost } from './connection.ts';
 import { noLeader, severalLeaders } from './no-leader.ts';
-import { leadershipSchema, OpenBaoNode, type ClusterAccess, type Leadership } from './node.ts';
+import { type ClusterAccess, type Leadership, leadershipSchema, OpenBaoNode } from './node.ts';
 import { withinQuota } from './rate-limit.ts';
-import { socketPathOf } from './route.ts';
 import { LEADER, type ServerRole } from './role.ts';
+import { socketPathOf } from './route.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
-import { readState, type ServerState } from './state.ts';
 import type { SnapshotConnection } from './snapshot-connection.ts';
+import { readState, type ServerState } from './state.ts';
 
 /** How {@link findLeader} looks. */
 export interface LeaderSearch {
@@ -72,11 +72,7 @@ function isTemporary(failure: Failure, conflict: Failure | undefined): boolean {
  * this server and no other goes over it.
  * @throws {Failure} `no-leader` when it has that role no more
  */
-export async function pinConnection(
-  server: OpenBaoNode,
-  signal: AbortSignal,
-  role = LEADER,
-): Promise<OpenBaoNode> {
+export async function pinConnection(server: OpenBaoNode, signal: AbortSignal, role = LEADER): Promise<OpenBaoNode> {
   return (await readLeadershipPinned(server, signal, role)).connection;
 }
 
@@ -116,8 +112,7 @@ export async function connectForSnapshot(
       const { body, headers } = await withinQuota(() => connection.get('sys/leader'), signal);
       // A sealed or failing server responds with an error, and has no role.
       const leadership = leadershipSchema.safeParse(parseJson(await shortText(body, STATE_LIMIT))).data;
-      if (leadership && role.fits(leadership) && headers.connection === 'close')
-        throw connectionLost(server.address);
+      if (leadership && role.fits(leadership) && headers.connection === 'close') throw connectionLost(server.address);
       return leadership;
     },
   );
@@ -232,7 +227,10 @@ function isAddress(host: string): boolean {
   return isIP(host.replace(/^\[|\]$/g, '')) !== 0;
 }
 
-/** Addresses of one family only, since a server that has both would be counted twice. Empty if the name does not resolve. */
+/**
+ * Addresses of one family only, since a server that has both would be counted twice. Empty if the name does not
+ * resolve.
+ */
 async function ipsOf(host: string): Promise<string[]> {
   if (isAddress(host)) return [];
   try {

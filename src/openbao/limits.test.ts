@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { exceededLimit, type SnapshotProgress, type SnapshotLimits } from './limits.ts';
+import { exceededLimit, type SnapshotLimits, type SnapshotProgress } from './limits.ts';
 
 const limits: SnapshotLimits = {
   healthSilence: 3_000,

@@ -1,12 +1,12 @@
 import { Failure } from '../base/failure.ts';
 import { formatBytes, formatDuration } from '../base/units.ts';
-import { byPlace, flag, words, type Words } from '../base/words.ts';
+import { byPlace, flag, joinWords, type Words, words } from '../base/words.ts';
 
 /**
  * How long a backup may block a leader change.
  *
- * While a snapshot is read, its server can neither step down nor seal nor stop, nor become leader when it is elected. The
- * cluster would wait for the reader, so the reader aborts first.
+ * While a snapshot is read, its server can neither step down nor seal nor stop, nor become leader when it is elected.
+ * The cluster would wait for the reader, so the reader aborts first.
  */
 export interface SnapshotLimits {
   /** Milliseconds after which a server that does not confirm its role counts as silent. */
@@ -60,14 +60,21 @@ export function exceededLimit(
     return abortedRead(
       'no-leader',
       `${silent.of}: no response for ${formatDuration(now - silent.at)} while a snapshot was being read`,
-      words`It is probably stepping down, becoming leader, sealing or stopping, and the cluster waits for that. If the server is only slow, raise ${flag('health-silence')}.`,
+      joinWords([
+        'It is probably stepping down, becoming leader, sealing or stopping, and the cluster waits for that. ',
+        words`If the server is only slow, raise ${flag('health-silence')}.`,
+      ]),
     );
   }
   if (now - begun > limits.budget) {
     return abortedRead(
       'yielded',
-      `${server}: reading its snapshot took longer than ${formatDuration(limits.budget)} (${formatBytes(bytes)} so far)`,
-      words`Raise ${flag('time-budget')}${byPlace({ kubernetes: ' (spec.backup.timeout)' })} if the cluster can go without a leader change for that long.`,
+      `${server}: reading its snapshot took longer than ${formatDuration(limits.budget)} ` +
+        `(${formatBytes(bytes)} so far)`,
+      joinWords([
+        words`Raise ${flag('time-budget')}${byPlace({ kubernetes: ' (spec.backup.timeout)' })} if the cluster can go `,
+        'without a leader change for that long.',
+      ]),
     );
   }
   if (firstByte === undefined) return undefined;
@@ -83,7 +90,8 @@ export function exceededLimit(
   if (now - firstByte > limits.grace && rate < limits.floorRate) {
     return abortedRead(
       serverIsSlow,
-      `${server}: its snapshot arrived at ${formatBytes(Math.round(rate))}/s, less than ${formatBytes(limits.floorRate)}/s`,
+      `${server}: its snapshot arrived at ${formatBytes(Math.round(rate))}/s, ` +
+        `less than ${formatBytes(limits.floorRate)}/s`,
       words`Check whether the server, the network or the store is slow, or lower ${flag('min-rate')}.`,
     );
   }
@@ -94,14 +102,10 @@ export function exceededLimit(
 export const ABORTED_READ = 'AbortedRead';
 
 /**
- * The failure of a reader that aborted by itself: `no-leader` when the leadership changes, and `server-failed` when a standby is
- * slow, so that another server can be read; `yielded` when the next try would be as slow.
+ * The failure of a reader that aborted by itself: `no-leader` when the leadership changes, and `server-failed` when a
+ * standby is slow, so that another server can be read; `yielded` when the next try would be as slow.
  */
-export function abortedRead(
-  code: 'yielded' | 'no-leader' | 'server-failed',
-  what: string,
-  hint: Words,
-): Failure {
+export function abortedRead(code: 'yielded' | 'no-leader' | 'server-failed', what: string, hint: Words): Failure {
   return new Failure(code, `${what}; aborted so that another member can become leader`, {
     hint,
     reason: ABORTED_READ,

@@ -1,9 +1,9 @@
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
-import { byPlace, words, type Words } from '../base/words.ts';
+import { byPlace, type Words, words } from '../base/words.ts';
 import type { OpenBaoNode } from './node.ts';
 import { isRefusedFor, Refused } from './refusal.ts';
-import { renewToken, verifyToken, type GivenToken, type Renewal } from './token.ts';
+import { type GivenToken, type Renewal, renewToken, verifyToken } from './token.ts';
 
 /** What we log in with. */
 export type Credentials =
@@ -79,8 +79,8 @@ async function useToken(node: OpenBaoNode, given: GivenToken, signal: AbortSigna
 const RENEWAL_AFTER_FAILURE_MS = 3_000;
 
 /**
- * Logs in, does the work, and ends the session. A given token is renewed afterwards, and verified only if the work is forbidden: it may be
- * good for a single request.
+ * Logs in, does the work, and ends the session. A given token is renewed afterwards, and verified only if the work is
+ * forbidden: it may be good for a single request.
  * @returns the result of the work, and how long a given token lasts
  * @throws {Failure} as {@link login} and the work do
  */
@@ -98,24 +98,14 @@ export async function withLogin<T>(
     const result = await work(credentials.token);
     return { result, ...(await renewToken(node, credentials, signal)) };
   } catch (error) {
-    if (error instanceof Failure && error.code === 'server-forbidden')
-      await verifyToken(node, credentials, signal);
+    if (error instanceof Failure && error.code === 'server-forbidden') await verifyToken(node, credentials, signal);
     // A periodic token has to outlive an outage of the store.
-    await renewToken(
-      node,
-      credentials,
-      AbortSignal.any([signal, AbortSignal.timeout(RENEWAL_AFTER_FAILURE_MS)]),
-    );
+    await renewToken(node, credentials, AbortSignal.any([signal, AbortSignal.timeout(RENEWAL_AFTER_FAILURE_MS)]));
     throw error;
   }
 }
 
-async function useMethod(
-  node: OpenBaoNode,
-  attempt: Attempt,
-  body: object,
-  signal: AbortSignal,
-): Promise<Session> {
+async function useMethod(node: OpenBaoNode, attempt: Attempt, body: object, signal: AbortSignal): Promise<Session> {
   const { path, role } = attempt;
   let response: unknown;
   try {
@@ -162,21 +152,22 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => Words][] = [
   [
     /audience|\baud\b/i,
     ({ role, jwt }) =>
-      `The token is for ${audienceOf(jwt)}. Allow that in ${role} (bound_audiences; audience for the Kubernetes auth method), or request a token for one of those.`,
+      `The token is for ${audienceOf(jwt)}. Allow that in ${role} (bound_audiences; ` +
+      'audience for the Kubernetes auth method), or request a token for one of those.',
   ],
   [
     /expired/i,
     () =>
       byPlace({
-        kubernetes:
-          'Kubernetes renews projected tokens: check that this is one, and the clocks of both sides.',
+        kubernetes: 'Kubernetes renews projected tokens: check that this is one, and the clocks of both sides.',
         machine: 'Renew what has expired, and check the clocks of both sides.',
       }),
   ],
   [
     /service account name not authorized|namespace not authorized/i,
     ({ role }) =>
-      `The ${role} is for other ServiceAccounts: compare its bound_service_account_names and bound_service_account_namespaces.`,
+      `The ${role} is for other ServiceAccounts: ` +
+      'compare its bound_service_account_names and bound_service_account_namespaces.',
   ],
   [/source address .* unauthorized/i, ({ role }) => `Add this machine to the bound CIDRs of ${role}.`],
   [
@@ -184,18 +175,21 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => Words][] = [
     ({ secretId = '' }) =>
       /^(hv)?s\./.test(secretId)
         ? 'The secret ID is wrapped, and can be unwrapped only once: give what bao unwrap -field=secret_id prints.'
-        : 'The role ID or the secret ID is wrong, or the secret ID has expired or was used up: create a new one. A restore causes this too, if the secret ID is newer than the backup.',
+        : 'The role ID or the secret ID is wrong, or the secret ID has expired or was used up: create a new one. ' +
+          'A restore causes this too, if the secret ID is newer than the backup.',
   ],
   [
     /client certificate|no chain matching|failed to match all constraints|tls connection required/i,
     ({ role }) =>
-      `The ${role} must exist and accept the client certificate, and OpenBao itself must terminate TLS: compare its certificate and allowed names.`,
+      `The ${role} must exist and accept the client certificate, and OpenBao itself must terminate TLS: ` +
+      'compare its certificate and allowed names.',
   ],
   [/role .*could not be found|invalid role name/i, ({ role }) => `Create the ${role}, or name another one.`],
   [
     /issuer|signature|no known key/i,
     ({ path }) =>
-      `The token is of another issuer than ${path.replace(/login$/, 'config')} trusts: a different Kubernetes cluster, or new signing keys.`,
+      `The token is of another issuer than ${path.replace(/login$/, 'config')} trusts: ` +
+      'a different Kubernetes cluster, or new signing keys.',
   ],
   [
     /claim|subject/i,
@@ -207,7 +201,8 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => Words][] = [
       `There seems to be no ${method} login at ${path}: enable it in the root namespace, or name its path.` +
       (jwt === undefined
         ? ''
-        : ' A Kubernetes auth method gives the same error when it may not review tokens: its ServiceAccount needs the ClusterRole system:auth-delegator.'),
+        : ' A Kubernetes auth method gives the same error when it may not review tokens: ' +
+          'its ServiceAccount needs the ClusterRole system:auth-delegator.'),
   ],
 ];
 

@@ -28,10 +28,7 @@ test.each<[string, boolean, ServerState, KnownMember[] | undefined]>([
 
 const serverWith = (health: object, leader: object = {}): Promise<ReplayServer> =>
   ReplayServer.start((_method, path) => ({
-    body:
-      path === 'sys/health'
-        ? { initialized: true, version: '2.0.1', ...health }
-        : { ha_enabled: true, ...leader },
+    body: path === 'sys/health' ? { initialized: true, version: '2.0.1', ...health } : { ha_enabled: true, ...leader },
   }));
 
 test('a restore waits neither for a Vault that was removed nor for a named server, but for a sealed one', async () => {
@@ -45,11 +42,7 @@ test('a restore waits neither for a Vault that was removed nor for a named serve
     timeout: 5_000,
   });
   const wait = (other: ReplayServer, notMembers: string[] = []) =>
-    waitUntilRestored(
-      accessTo(other),
-      { marker: undefined },
-      { timeout: 0, waited: 60_000, notMembers, signal },
-    );
+    waitUntilRestored(accessTo(other), { marker: undefined }, { timeout: 0, waited: 60_000, notMembers, signal });
 
   expect(await wait(removed)).toMatchObject({ servers: 1 });
   expect(await wait(behind, [behind.address])).toMatchObject({ servers: 1 });

@@ -1,7 +1,7 @@
 /**
- * Which of the given servers are no members of their cluster. Vault says so in its health. OpenBao (2.4.0 to 2.6.2) does not: after
- * `remove-peer` it stays a healthy standby that forwards requests, and only its Raft index stands still. Nor does it report its ID, so
- * it cannot be looked up among the leader's members.
+ * Which of the given servers are no members of their cluster. Vault says so in its health. OpenBao (2.4.0 to 2.6.2)
+ * does not: after `remove-peer` it stays a healthy standby that forwards requests, and only its Raft index stands
+ * still. Nor does it report its ID, so it cannot be looked up among the leader's members.
  */
 import * as z from 'zod';
 import type { ClusterAccess, OpenBaoNode } from './node.ts';
@@ -102,9 +102,6 @@ export function hostOf(address: string): string | undefined {
 }
 
 /** The servers that a restore waits for. */
-export function membersAmong(
-  states: readonly ServerState[],
-  notMembers: readonly string[] = [],
-): ServerState[] {
+export function membersAmong(states: readonly ServerState[], notMembers: readonly string[] = []): ServerState[] {
   return states.filter(({ address, isRemoved }) => isRemoved !== true && !notMembers.includes(address));
 }

@@ -1,6 +1,6 @@
 /** Why the given addresses have no leader, or more than one. */
 import { Failure, type FailureCode, type FailureDetails } from '../base/failure.ts';
-import { byPlace, flag, joinWords, words, type Words } from '../base/words.ts';
+import { byPlace, flag, joinWords, type Words, words } from '../base/words.ts';
 import type { ClusterAccess } from './node.ts';
 import type { ServerState } from './state.ts';
 
@@ -18,11 +18,8 @@ export function noLeader(
 /** One line for each server; only one if all fail in the same way, as without their CA. */
 function describeStates(states: readonly ServerState[]): string {
   const [first, ...others] = states;
-  const isAlike = others.every(
-    ({ role, description }) => role === 'unknown' && description === first?.description,
-  );
-  if (first !== undefined && isAlike)
-    return `${states.map(({ address }) => address).join(', ')}: ${first.description}`;
+  const isAlike = others.every(({ role, description }) => role === 'unknown' && description === first?.description);
+  if (first !== undefined && isAlike) return `${states.map(({ address }) => address).join(', ')}: ${first.description}`;
   const lines = states.map(({ address, description }) => `${address}: ${description}`);
   return ['none of these addresses is the leader', ...lines].join('\n  ');
 }
@@ -44,7 +41,9 @@ function diagnose(
   if (states.some(({ role }) => role === 'uninitialized')) {
     return {
       code: 'server-sealed',
-      hint: 'Initialize it only if it is new. If it had data, its volume was lost: recover the volume, or restore a backup.',
+      hint:
+        'Initialize it only if it is new. ' +
+        'If it had data, its volume was lost: recover the volume, or restore a backup.',
     };
   }
   const failures = states.flatMap(({ failure: each }) => each ?? []);
@@ -58,21 +57,22 @@ function diagnose(
 function whereToLook(given: readonly string[], standbys: readonly ServerState[]): Words {
   const known = standbys.map(({ leaderAddress }) => leaderAddress).find(Boolean);
   if (known === undefined || given.some((address) => URL.parse(address)?.host === URL.parse(known)?.host)) {
-    return words`An election is in progress, or the cluster has lost quorum. Check its ${byPlace({ kubernetes: 'pods', machine: 'servers' })}.`;
+    return joinWords([
+      'An election is in progress, or the cluster has lost quorum. ',
+      words`Check its ${byPlace({ kubernetes: 'pods', machine: 'servers' })}.`,
+    ]);
   }
   return words`Add the address of the leader (${flag('address')}). The standbys know it as ${known}.`;
 }
 
-/** The error for servers that lead different clusters, or clones of one; undefined if all leaders are the same server. */
+/**
+ * The error for servers that lead different clusters, or clones of one; undefined if all leaders are the same server.
+ */
 export function severalLeaders(states: readonly ServerState[]): Failure | undefined {
   const leaders = states.filter(({ role }) => role === 'active');
-  const identities = new Set(
-    leaders.map(({ clusterId, leaderAddress }) => [clusterId, leaderAddress].join()),
-  );
+  const identities = new Set(leaders.map(({ clusterId, leaderAddress }) => [clusterId, leaderAddress].join()));
   if (identities.size < 2) return undefined;
-  const lines = leaders.map(
-    ({ address, clusterId }) => `${address}: leads cluster ${clusterId ?? 'unknown'}`,
-  );
+  const lines = leaders.map(({ address, clusterId }) => `${address}: leads cluster ${clusterId ?? 'unknown'}`);
   return new Failure('config', ['these addresses belong to more than one cluster', ...lines].join('\n  '), {
     hint: words`Give only the servers of one cluster (${flag('address')}).`,
   });

@@ -45,12 +45,9 @@ test.each<[string, unknown, unknown, Partial<ServerState>]>([
   ],
   ['a sealed server', { initialized: true, sealed: true, version }, {}, { role: 'sealed' }],
   ['one that is not initialized', { sealed: true, version }, {}, { role: 'uninitialized' }],
-])(
-  '%s is known though Go leaves out fields that are false or empty',
-  async (_what, health, leader, state) => {
-    expect(await stateOf(health, leader)).toMatchObject(state);
-  },
-);
+])('%s is known though Go leaves out fields that are false or empty', async (_what, health, leader, state) => {
+  expect(await stateOf(health, leader)).toMatchObject(state);
+});
 
 test.each([
   ['an empty object', {}],

@@ -5,17 +5,20 @@ import { parseExactJson, parseJson } from '../base/json.ts';
 import { isAboutCertificate } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
 import type { Words } from '../base/words.ts';
-import { responseTo, Connection, type Call } from './connection.ts';
+import { type Call, Connection, responseTo } from './connection.ts';
 import { withinQuota } from './rate-limit.ts';
-import { routeTo, type ClientOptions, type Route } from './route.ts';
-import { BAD_CERTIFICATE, connectionProblemOf } from './tls.ts';
+import { isNotFound, notOpenBao, refused, ServerFailure, STATE_PATH } from './refusal.ts';
+import { type ClientOptions, type Route, routeTo } from './route.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
-import { isNotFound, refused, STATE_PATH, notOpenBao, ServerFailure } from './refusal.ts';
 import { SnapshotConnection } from './snapshot-connection.ts';
+import { BAD_CERTIFICATE, connectionProblemOf } from './tls.ts';
 
 /** How the servers of one OpenBao cluster are reached. */
 export interface ClusterAccess extends ClientOptions {
-  /** URLs of its servers, such as `https://bao-0.bao:8200` or `unix:///run/agent.sock`; a name that stands for several servers is fine too. */
+  /**
+   * URLs of its servers, such as `https://bao-0.bao:8200` or `unix:///run/agent.sock`; a name that stands for several
+   * servers is fine too.
+   */
   readonly addresses: readonly string[];
   /** Namespace of Kubernetes whose Services are named without it, such as `http://openbao-internal:8200`. */
   readonly namespace?: string;
@@ -43,8 +46,8 @@ export interface RawResponse {
 // Go leaves a field out if it is marked `omitempty`: then it has its zero value. So these schemas demand only what
 // is never zero in a real response, which distinguishes OpenBao from another service.
 
-// These texts end up in status fields, image names and printed commands, so a server must not be able to send just anything.
-// A version is empty where a listener of Vault has redact_version.
+// These texts end up in status fields, image names and printed commands, so a server must not be able to send just
+// anything. A version is empty where a listener of Vault has redact_version.
 const versionSchema = z.string().regex(/^[\w.+~-]{0,64}$/);
 const addressSchema = z.string().regex(/^[^\s\p{C}]{0,512}$/u);
 const labelSchema = z.string().regex(/^\P{Cc}{0,256}$/u);
@@ -65,20 +68,12 @@ export const healthSchema = z
   })
   .refine(({ initialized, sealed }) => initialized || sealed) // One that is not initialized reports being sealed.
   .transform(
-    ({
-      cluster_id: clusterId,
-      cluster_name: clusterName,
-      enterprise,
-      removed_from_cluster: isRemoved,
-      ...health
-    }) => ({
+    ({ cluster_id: clusterId, cluster_name: clusterName, enterprise, removed_from_cluster: isRemoved, ...health }) => ({
       ...health,
       ...(isRemoved === true && { isRemoved }),
       // The first release of OpenBao was 2.0, and it cannot hide its version.
       product:
-        enterprise === undefined && !/^([01]\.|$)/.test(health.version)
-          ? ('openbao' as const)
-          : ('vault' as const),
+        enterprise === undefined && !/^([01]\.|$)/.test(health.version) ? ('openbao' as const) : ('vault' as const),
       ...(clusterId !== undefined && { clusterId }),
       ...(clusterName !== undefined && { clusterName }),
     }),
@@ -154,7 +149,10 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Gives status 200 in every state, so that the state is read from the body alone. The last two states are known to Vault from 1.19 on. */
+/**
+ * Gives status 200 in every state, so that the state is read from the body alone. The last two states are known to
+ * Vault from 1.19 on.
+ */
 const HEALTH_QUERY = {
   standbyok: 'true',
   perfstandbyok: 'true',
@@ -173,7 +171,10 @@ export class OpenBaoNode {
   readonly #route: Route;
   readonly #connection: Connection;
 
-  /** @param options `ip`: the one server that is meant by a name of several; `single`: use one connection for all requests */
+  /**
+   * @param options `ip`: the one server that is meant by a name of several; `single`: use one connection for all
+   * requests
+   */
   constructor(
     access: Omit<ClusterAccess, 'addresses'>,
     address: string,
@@ -254,12 +255,7 @@ export class OpenBaoNode {
     return new ServerFailure('server-unreachable', this.address, description, { cause: error, hint, reason });
   }
 
-  async #read<T>(
-    path: string,
-    schema: z.ZodType<T>,
-    signal?: AbortSignal,
-    query?: Call['query'],
-  ): Promise<T> {
+  async #read<T>(path: string, schema: z.ZodType<T>, signal?: AbortSignal, query?: Call['query']): Promise<T> {
     const response = schema.safeParse(await this.request('GET', path, { query, ...(signal && { signal }) }));
     if (!response.success) throw notOpenBao(this.address, path);
     return response.data;
@@ -284,12 +280,7 @@ export class OpenBaoNode {
     return this.#parse(method, path, response, reading);
   }
 
-  #parse(
-    method: string,
-    path: string,
-    response: RawResponse,
-    { exact, readNotFound }: RequestOptions,
-  ): unknown {
+  #parse(method: string, path: string, response: RawResponse, { exact, readNotFound }: RequestOptions): unknown {
     const parse = exact ? parseExactJson : parseJson;
     if (isNotFound({ method, ...response })) return readNotFound ? parse(response.body) : undefined;
     if (response.status >= 300) throw refused({ server: this.address, method, path, ...response });

@@ -1,6 +1,6 @@
 /**
- * Whether a server serves requests. `sys/health` does not show that: it bypasses the audit devices, and a server that fails to become
- * active reports itself as a healthy standby.
+ * Whether a server serves requests. `sys/health` does not show that: it bypasses the audit devices, and a server that
+ * fails to become active reports itself as a healthy standby.
  */
 import { asFailure } from '../base/failure.ts';
 import { withNodes } from './leader.ts';
@@ -22,15 +22,10 @@ const PROBE_TIMEOUT_MS = 8_000;
  * - `unknown`: it was not reached, or a quota has rejected the request
  */
 export type Probe =
-  | { readonly outcome: 'serves' }
-  | { readonly outcome: 'fails' | 'not-leader' | 'unknown'; readonly problem: string };
+  { readonly outcome: 'serves' } | { readonly outcome: 'fails' | 'not-leader' | 'unknown'; readonly problem: string };
 
 /** Sends a real request to the server at one address. Rejects only if `signal` is aborted. */
-export async function probeServer(
-  access: ClusterAccess,
-  address: string,
-  signal: AbortSignal,
-): Promise<Probe> {
+export async function probeServer(access: ClusterAccess, address: string, signal: AbortSignal): Promise<Probe> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]);
   const [found] = await withNodes({ ...access, addresses: [address] }, (nodes) =>
     Promise.all(nodes.map((node) => probe(node, deadline))),

@@ -8,11 +8,7 @@ import { ReplayServer } from './testing/replay-server.ts';
 const signal = AbortSignal.timeout(60_000);
 
 /** Runs `work` with an active server behind a proxy that responds to one request itself. */
-async function behindProxy<T>(
-  request: string,
-  status: number,
-  work: (node: OpenBaoNode) => Promise<T>,
-): Promise<T> {
+async function behindProxy<T>(request: string, status: number, work: (node: OpenBaoNode) => Promise<T>): Promise<T> {
   await using server = await ReplayServer.start((method, path) => {
     if (`${method} ${path}` === request) return { status, body: '<h1>Sorry</h1>' };
     return { body: { ha_enabled: true, is_self: true, raft_applied_index: 7 } };
@@ -55,12 +51,7 @@ test('a restore that is interrupted before the response may have been applied', 
     return { body: { ha_enabled: true, is_self: true, raft_applied_index: 7 } };
   });
   const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
-  const error = await postSnapshot(
-    node,
-    's.token',
-    { bytes: 10, chunks },
-    { force: false, signal: stop.signal },
-  )
+  const error = await postSnapshot(node, 's.token', { bytes: 10, chunks }, { force: false, signal: stop.signal })
     .catch((thrown: unknown) => thrown)
     .finally(() => node.close());
   expect(error).toMatchObject({ code: 'interrupted', message: 'stopped' });

@@ -8,9 +8,10 @@ const RETRIES = 3;
 /**
  * Repeats a request that a rate-limit quota has rejected. That is safe for any method: the server has not processed it.
  */
-export async function withinQuota<
-  T extends { readonly status: number; readonly body: string | AsyncIterable<Buffer> },
->(send: () => Promise<T>, signal: AbortSignal): Promise<T> {
+export async function withinQuota<T extends { readonly status: number; readonly body: string | AsyncIterable<Buffer> }>(
+  send: () => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
   for (let retries = 0; ; retries += 1) {
     const response = await send();
     if (response.status !== 429 || retries === RETRIES) return response;

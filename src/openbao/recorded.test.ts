@@ -1,14 +1,14 @@
-import { expect, describe, test } from '@jest/globals';
-import { readLagging } from './replication.ts';
+import { describe, expect, test } from '@jest/globals';
 import { findLeader } from './leader.ts';
-import { login, type Credentials } from './login.ts';
+import { type Credentials, login } from './login.ts';
 import { OpenBaoNode } from './node.ts';
+import { readLagging } from './replication.ts';
 import { postSnapshot, readTimeoutOf } from './restore.ts';
+import { leaveMarker, readMarker } from './restore-marker.ts';
 import { STANDBY } from './role.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from './snapshot.ts';
 import { readState } from './state.ts';
 import { ID, recordings, replay } from './testing/recordings.ts';
-import { readMarker, leaveMarker } from './restore-marker.ts';
 
 const signal = AbortSignal.timeout(300_000);
 const jwt: Credentials = { kind: 'jwt', role: 'backup', jwt: 'a.b.c' };
@@ -31,10 +31,7 @@ describe.each(recordings())('OpenBao %s', (version, recording) => {
     ['without its leader', { role: 'standby' }],
     ['sealed', { role: 'sealed' }],
     ['uninitialized', { role: 'uninitialized' }],
-    [
-      'without Raft',
-      { role: 'unknown', description: 'uses inmem storage, and only Raft storage has snapshots' },
-    ],
+    ['without Raft', { role: 'unknown', description: 'uses inmem storage, and only Raft storage has snapshots' }],
   ])('a server that is %s is known as that', async (situation, state) => {
     expect(await at([situation], (node) => readState(node, signal))).toMatchObject(state);
     const seal = { type: 'static', version, sealed: /^(sealed|uninit)/.test(situation) };
@@ -79,8 +76,7 @@ describe.each(recordings())('OpenBao %s', (version, recording) => {
   });
 
   test('distinguishes a missing path from a forbidden one', async () => {
-    const read = (node: OpenBaoNode): Promise<unknown> =>
-      node.request('GET', 'auth/missing/role/backup', { signal });
+    const read = (node: OpenBaoNode): Promise<unknown> => node.request('GET', 'auth/missing/role/backup', { signal });
     expect(await at(['missing login'], read)).toBeUndefined();
     const snapshot = at(['active', 'token without rights'], (node) =>
       readSnapshot(node, 's.token', DEFAULT_SNAPSHOT_LIMITS, signal),

@@ -1,12 +1,5 @@
 import { expect, test } from '@jest/globals';
-import {
-  errorTextOf,
-  hideSecretValue,
-  isNotFound,
-  isRefusedFor,
-  refused,
-  type RefusalReason,
-} from './refusal.ts';
+import { errorTextOf, hideSecretValue, isNotFound, isRefusedFor, type RefusalReason, refused } from './refusal.ts';
 
 test.each([
   ['{"errors":["1 error occurred:\\n\\t* permission denied\\n\\n"]}', 'permission denied'],

@@ -1,6 +1,6 @@
 import { Failure, type FailureCode, type FailureDetails } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
-import { flag, words, type Words } from '../base/words.ts';
+import { flag, joinWords, type Words, words } from '../base/words.ts';
 
 /** A request and the response that refused it. */
 export interface Refusal {
@@ -98,7 +98,8 @@ const REASONS = [
 export type RefusalReason = (typeof REASONS)[number][0] | 'internal-error';
 
 function reasonOf(status: number, serverText: string): RefusalReason | undefined {
-  // The request may have been carried out, whatever else the text says: perhaps only its response could not be written to an audit log.
+  // The request may have been carried out, whatever else the text says: perhaps only its response could not be written
+  // to an audit log.
   if (status === 500 && serverText.startsWith('internal error')) return 'internal-error';
   return REASONS.find(([, pattern]) => pattern.test(serverText))?.[0];
 }
@@ -132,7 +133,10 @@ interface Meaning {
 }
 
 /** The hint for a response that is not from OpenBao. */
-export const CHECK_ADDRESS = words`Check the address (${flag('address')}): a proxy or another service seems to respond there.`;
+export const CHECK_ADDRESS = joinWords([
+  words`Check the address (${flag('address')}): `,
+  'a proxy or another service seems to respond there.',
+]);
 
 const RAISE_QUOTA = 'Raise the rate-limit quota of the server: bao list sys/quotas/rate-limit.';
 
@@ -176,8 +180,8 @@ function forbidden({ method, path }: Refusal, text: string): Meaning {
 }
 
 /**
- * For `catch` after reading a secret. KV version 1 returns a secret whose only key is `error` as a 400 with the value as its
- * reason, so the reason is removed.
+ * For `catch` after reading a secret. KV version 1 returns a secret whose only key is `error` as a 400 with the value
+ * as its reason, so the reason is removed.
  */
 export function hideSecretValue(error: unknown): never {
   if (!(error instanceof Refused) || error.code !== 'server-failed' || error.httpStatus !== 400) throw error;
@@ -198,8 +202,7 @@ export const STATE_PATH = /^sys\/(health|leader|seal-status)\b/;
 function redirected({ path, location: given = 'none' }: Refusal): Meaning {
   const location = printable(given);
   if (STATE_PATH.test(path)) {
-    const hint =
-      'OpenBao does not redirect this request, so a proxy does. Use the address that it redirects to.';
+    const hint = 'OpenBao does not redirect this request, so a proxy does. Use the address that it redirects to.';
     return { code: 'server-failed', problem: `redirects to ${location}`, hint };
   }
   return {

@@ -7,8 +7,8 @@ import { readState, type ServerState } from './state.ts';
 const HEARTBEAT_MS = 500;
 
 /**
- * Servers that do not have all data yet, or do not report it. All are read twice: by the second time each must have applied what
- * any of them had at the first. The second time is left out if they have that already.
+ * Servers that do not have all data yet, or do not report it. All are read twice: by the second time each must have
+ * applied what any of them had at the first. The second time is left out if they have that already.
  */
 export function readLagging(cluster: ClusterAccess, signal: AbortSignal): Promise<ServerState[]> {
   return withNodes(cluster, async (nodes) => {

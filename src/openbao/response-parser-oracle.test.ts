@@ -1,6 +1,6 @@
-import { expect, test } from '@jest/globals';
 import http from 'node:http';
 import { Duplex } from 'node:stream';
+import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { ResponseParser } from './response-parser.ts';
 
@@ -36,7 +36,8 @@ function parseWithNode(bytes: Buffer): Promise<Parsed | undefined> {
     let result = (): Parsed | undefined => undefined;
     request.on('response', (response) => {
       const { statusCode: status, headers } = response.on('error', () => undefined);
-      // Taken from the parser directly: an error after the end of the response would discard what the stream has buffered.
+      // Taken from the parser directly: an error after the end of the response would discard what the stream has
+      // buffered.
       let body = '';
       response.push = (chunk: Buffer | null) => ((body += chunk?.toString('latin1') ?? ''), true);
       const [type, location] = [headers['content-type'], headers.location];
@@ -53,38 +54,9 @@ function parseWithNode(bytes: Buffer): Promise<Parsed | undefined> {
 }
 
 const TOKENS = [
-  ...[
-    '\r\n',
-    '\r',
-    '\n',
-    ' ',
-    '\t',
-    '\0',
-    '\xa0',
-    ':',
-    ';',
-    '=',
-    '"',
-    '\\',
-    ',',
-    '-',
-    '+',
-    '0',
-    '0x',
-    'f'.repeat(16),
-  ],
-  ...[
-    'Content-Length: 3\r\n',
-    'Transfer-Encoding: chunked\r\n',
-    'gzip, ',
-    'Connection: close\r\n',
-    '0\r\n\r\n',
-  ],
-  ...[
-    'Connection: upgrade\r\nUpgrade: h2c\r\n',
-    'HTTP/1.1 100 Continue\r\n\r\n',
-    `X: ${'x'.repeat(16_400)}\r\n`,
-  ],
+  ...['\r\n', '\r', '\n', ' ', '\t', '\0', '\xa0', ':', ';', '=', '"', '\\', ',', '-', '+', '0', '0x', 'f'.repeat(16)],
+  ...['Content-Length: 3\r\n', 'Transfer-Encoding: chunked\r\n', 'gzip, ', 'Connection: close\r\n', '0\r\n\r\n'],
+  ...['Connection: upgrade\r\nUpgrade: h2c\r\n', 'HTTP/1.1 100 Continue\r\n\r\n', `X: ${'x'.repeat(16_400)}\r\n`],
 ];
 
 function generate(random: Random): Buffer {
@@ -99,9 +71,7 @@ function generate(random: Random): Buffer {
   ]);
   const headers = ['Content-Type: application/gzip', 'location:\t/a ', 'X-Empty:', 'Connection: keep-alive'];
   const lines = [
-    ...random.list(0, 1, () =>
-      random.pick(['HTTP/1.1 100 Continue\r\n', 'HTTP/1.1 103 Hints\r\nLocation: /b\r\n']),
-    ),
+    ...random.list(0, 1, () => random.pick(['HTTP/1.1 100 Continue\r\n', 'HTTP/1.1 103 Hints\r\nLocation: /b\r\n'])),
     `HTTP/1.${random.int(0, 1)} ${random.pick(['200 OK', '200', '204 No Content', '304 ', '307 Moved', '503 No'])}`,
     ...random.list(0, 3, () => random.pick(headers)),
     framed,

@@ -5,7 +5,10 @@ export interface ResponseHead {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** The most bytes between two pieces of the body, or before the first: all heads, a chunk size, or the trailers. As in Node. */
+/**
+ * The most bytes between two pieces of the body, or before the first: all heads, a chunk size, or the trailers. As in
+ * Node.
+ */
 const MAX_FRAMING_BYTES = 16_384;
 
 const TOKEN = "[!#$%&'*+.^_`|~0-9A-Za-z-]+";
@@ -21,8 +24,8 @@ const FRAMING_HEADERS = ['content-length', 'transfer-encoding'];
 type State = 'status' | 'header' | 'body' | 'until-close' | 'chunk-size' | 'chunk' | 'trailer' | 'done';
 
 /**
- * Parses one HTTP/1.1 response to a GET from the bytes of a connection: its head, and the body without its chunked coding.
- * It skips informational responses, and refuses whatever is malformed or ambiguous.
+ * Parses one HTTP/1.1 response to a GET from the bytes of a connection: its head, and the body without its chunked
+ * coding. It skips informational responses, and refuses whatever is malformed or ambiguous.
  */
 export class ResponseParser {
   /** Undefined until the final head is complete. */
@@ -52,11 +55,12 @@ export class ResponseParser {
    */
   write(bytes: Buffer): void {
     let at = 0;
-    while (at < bytes.length && !this.done)
-      at = this.#left > 0 ? this.#takeBody(bytes, at) : this.#takeLine(bytes, at);
+    while (at < bytes.length && !this.done) at = this.#left > 0 ? this.#takeBody(bytes, at) : this.#takeLine(bytes, at);
   }
 
-  /** Call it when the server has closed the connection without an error. For a truncated body, {@link done} stays false. */
+  /**
+   * Call it when the server has closed the connection without an error. For a truncated body, {@link done} stays false.
+   */
   end(): void {
     if (this.#state === 'until-close') this.#state = 'done';
   }
@@ -74,8 +78,7 @@ export class ResponseParser {
     const newline = bytes.indexOf(10, at);
     const end = newline < 0 ? bytes.length : newline + 1;
     this.#framingBytes += end - at;
-    if (this.#framingBytes > MAX_FRAMING_BYTES)
-      throw invalid(`its headers exceed ${MAX_FRAMING_BYTES} bytes`);
+    if (this.#framingBytes > MAX_FRAMING_BYTES) throw invalid(`its headers exceed ${MAX_FRAMING_BYTES} bytes`);
     this.#line += bytes.toString('latin1', at, end);
     if (newline < 0) return end;
     const line = this.#line;
@@ -131,9 +134,7 @@ export class ResponseParser {
 
   #skipInformational(): void {
     if (this.#status === 101) throw invalid('it switches the protocol');
-    const misplaced = [...FRAMING_HEADERS, 'connection', 'proxy-connection'].find((name) =>
-      this.#headers.has(name),
-    );
+    const misplaced = [...FRAMING_HEADERS, 'connection', 'proxy-connection'].find((name) => this.#headers.has(name));
     if (misplaced !== undefined) throw invalid(`an informational response has ${misplaced}`);
     this.#state = 'status';
   }

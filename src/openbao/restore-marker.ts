@@ -35,8 +35,8 @@ export async function leaveMarker(
 }
 
 /**
- * Whether the mark is still there: `gone` means that the data is another, `there` that it is that of before. `silent` when
- * there is no clear response yet.
+ * Whether the mark is still there: `gone` means that the data is another, `there` that it is that of before. `silent`
+ * when there is no clear response yet.
  */
 export type MarkerState = 'gone' | 'there' | 'silent';
 
@@ -48,9 +48,7 @@ export async function readMarker(
 ): Promise<MarkerState> {
   try {
     const response = await leader.request('GET', pathOf(marker.mark), { token: marker.token, signal });
-    return (response as { data?: { mark?: string } } | undefined)?.data?.mark === marker.mark
-      ? 'there'
-      : 'gone';
+    return (response as { data?: { mark?: string } } | undefined)?.data?.mark === marker.mark ? 'there' : 'gone';
   } catch (error) {
     signal.throwIfAborted();
     // The token is not known any more.

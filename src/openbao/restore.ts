@@ -3,21 +3,21 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import * as z from 'zod';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { parseDuration } from '../base/units.ts';
-import { byPlace, flag, words } from '../base/words.ts';
+import { byPlace, flag, joinWords, words } from '../base/words.ts';
 import { hasCapability } from './capabilities.ts';
 import { responseTo } from './connection.ts';
-import { shortText } from './short-text.ts';
 import { pinConnection } from './leader.ts';
 import type { OpenBaoNode } from './node.ts';
-import { isForeign, isRefusedFor, refused, type Refusal } from './refusal.ts';
+import { isForeign, isRefusedFor, type Refusal, refused } from './refusal.ts';
 import { leaveMarker, type RestoreMarker } from './restore-marker.ts';
+import { shortText } from './short-text.ts';
 
 /** A verified snapshot to send. */
 export interface SnapshotToRestore {
   readonly bytes: number;
   /**
-   * Sent only if it comes to its end: when it fails, the server gets no whole snapshot and keeps its data. The memory of a chunk
-   * may be reused for the next.
+   * Sent only if it comes to its end: when it fails, the server gets no whole snapshot and keeps its data. The memory
+   * of a chunk may be reused for the next.
    */
   readonly chunks: AsyncIterable<Buffer>;
 }
@@ -130,8 +130,7 @@ export async function postSnapshot(
     }
     return { marker };
   } catch (error) {
-    if (signal.aborted)
-      throw asFailure(signal.reason, 'interrupted').with({ cause: signal.reason, ...MAY_BE_APPLIED });
+    if (signal.aborted) throw asFailure(signal.reason, 'interrupted').with({ cause: signal.reason, ...MAY_BE_APPLIED });
     if (error instanceof Failure) throw error;
     throw new Failure(
       'server-failed',
@@ -166,10 +165,7 @@ interface Post {
   readonly signal: AbortSignal;
 }
 
-async function upload(
-  connection: OpenBaoNode,
-  { path, token, snapshot, signal }: Post,
-): Promise<IncomingMessage> {
+async function upload(connection: OpenBaoNode, { path, token, snapshot, signal }: Post): Promise<IncomingMessage> {
   const request = connection.begin({
     method: 'POST',
     path,
@@ -178,9 +174,7 @@ async function upload(
     sameConnection: true,
   });
   const response = responseTo(request);
-  const consent = once(request, 'continue', { signal: AbortSignal.timeout(CONSENT_MS) }).catch(
-    () => undefined,
-  );
+  const consent = once(request, 'continue', { signal: AbortSignal.timeout(CONSENT_MS) }).catch(() => undefined);
   const early = await Promise.race([response, consent.then(() => undefined)]);
   if (early) return early;
   const sent = sendBody(request, snapshot.chunks).then(
@@ -225,17 +219,23 @@ function withoutMarker(error: unknown): undefined {
 /** How OpenBao refuses a snapshot of another seal. */
 const OTHER_SEAL = /could not verify hash file|different autoseal key/i;
 const SET_FORCE = byPlace({ kubernetes: 'set force: true (or --force)', machine: 'add --force' });
-const SHAMIR_FIX = words`The backup has a Shamir seal with other unseal keys than the servers, as after a rekey. If you have its unseal keys, ${SET_FORCE}, and follow the steps that are shown then.`;
+const SHAMIR_FIX = joinWords([
+  'The backup has a Shamir seal with other unseal keys than the servers, as after a rekey. ',
+  words`If you have its unseal keys, ${SET_FORCE}, and follow the steps that are shown then.`,
+]);
 
 /** Common refusals, and the fix for each. */
 const FIXES: readonly [RegExp, string][] = [
   [
     OTHER_SEAL,
-    'The snapshot was taken under another seal key. Configure that key on the servers first. Do not use --force without it: that replaces the data, and a server without the key stays sealed. If the servers were migrated from that seal, add --force, and follow the steps that are shown then.',
+    'The snapshot was taken under another seal key. Configure that key on the servers first. ' +
+      'Do not use --force without it: that replaces the data, and a server without the key stays sealed. ' +
+      'If the servers were migrated from that seal, add --force, and follow the steps that are shown then.',
   ],
   [
     /i\/o timeout/i,
-    'The upload took longer than the listener allows: 30 s unless it is set. Copy the backup nearer first, or set http_read_timeout = "60m" in ' +
+    'The upload took longer than the listener allows: 30 s unless it is set. ' +
+      'Copy the backup nearer first, or set http_read_timeout = "60m" in ' +
       'the listener of each server, restart the servers and unseal them.',
   ],
   [
@@ -260,6 +260,9 @@ function refusedByProxy(failure: Failure, status: number): Failure {
   if (status >= 500) return failure.with(MAY_BE_APPLIED);
   return failure.with({
     code: 'restore-refused',
-    hint: words`A proxy refuses the upload: raise its limits, or give the addresses (${flag('address')}) of the servers behind it.`,
+    hint: joinWords([
+      'A proxy refuses the upload: raise its limits, ',
+      words`or give the addresses (${flag('address')}) of the servers behind it.`,
+    ]),
   });
 }

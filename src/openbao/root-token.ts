@@ -32,20 +32,12 @@ export async function readRootGeneration(
  * A root token, made with as many recovery or unseal keys as a server needs.
  * @throws {Failure} with the reason `root-generation-aborted` if they are not those of its data
  */
-export function makeRootToken(
-  node: OpenBaoNode,
-  keys: readonly string[],
-  signal: AbortSignal,
-): Promise<string> {
+export function makeRootToken(node: OpenBaoNode, keys: readonly string[], signal: AbortSignal): Promise<string> {
   return makeToken(node, ROOT, keys, signal);
 }
 
 /** The token of a server in recovery mode, made with the same keys. */
-export function makeRecoveryToken(
-  node: OpenBaoNode,
-  keys: readonly string[],
-  signal: AbortSignal,
-): Promise<string> {
+export function makeRecoveryToken(node: OpenBaoNode, keys: readonly string[], signal: AbortSignal): Promise<string> {
   return makeToken(node, 'sys/generate-recovery-token', keys, signal);
 }
 
@@ -59,8 +51,7 @@ async function makeToken(
   const { nonce, otp } = attemptSchema.parse(attempt);
   let done: unknown;
   try {
-    for (const key of keys)
-      done = await node.request('PUT', `${path}/update`, { body: { key, nonce }, signal });
+    for (const key of keys) done = await node.request('PUT', `${path}/update`, { body: { key, nonce }, signal });
   } catch (error) {
     // An attempt that stays open blocks the next one. A signal must not stop this request.
     await node.request('DELETE', `${path}/attempt`).catch(() => undefined);

@@ -35,7 +35,10 @@ export interface ClientOptions {
 export interface Route extends ClientOptions {
   /** Such as `https://bao-0.bao:8200`, without a slash at its end. It may have a path, which precedes `/v1/`. */
   readonly url: string;
-  /** The IP address to connect to, instead of what the name resolves to. Certificates are still checked against the name. */
+  /**
+   * The IP address to connect to, instead of what the name resolves to. Certificates are still checked against the
+   * name.
+   */
   readonly ip?: string | undefined;
 }
 

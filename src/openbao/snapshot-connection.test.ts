@@ -1,12 +1,10 @@
-import { expect, test } from '@jest/globals';
 import { once } from 'node:events';
 import net, { type AddressInfo } from 'node:net';
+import { expect, test } from '@jest/globals';
 import { SnapshotConnection } from './snapshot-connection.ts';
 
 /** Runs `work` with a connection, and the server's end of it. */
-async function connected(
-  work: (connection: SnapshotConnection, server: net.Socket) => Promise<void>,
-): Promise<void> {
+async function connected(work: (connection: SnapshotConnection, server: net.Socket) => Promise<void>): Promise<void> {
   const listener = net.createServer();
   await once(listener.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(listener.address() as AddressInfo).port}`;
@@ -39,7 +37,5 @@ test('a body without a length is not complete when the connection is reset', () 
 
 test('a header value cannot add a header', () =>
   connected(async (connection) => {
-    await expect(connection.get('x', { 'x-vault-token': 'a\r\nx-more: b' })).rejects.toThrow(
-      'Invalid character',
-    );
+    await expect(connection.get('x', { 'x-vault-token': 'a\r\nx-more: b' })).rejects.toThrow('Invalid character');
   }));

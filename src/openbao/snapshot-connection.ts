@@ -1,9 +1,9 @@
 import { validateHeaderValue } from 'node:http';
 import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
-import { ResponseParser, type ResponseHead } from './response-parser.ts';
 import { connect } from './connection.ts';
-import { requestBase, type RequestBase, type Route } from './route.ts';
+import { type ResponseHead, ResponseParser } from './response-parser.ts';
+import { type RequestBase, requestBase, type Route } from './route.ts';
 
 /** Bytes that are read at a time at the most. */
 const READ = 2 ** 16;
@@ -19,8 +19,8 @@ export interface StreamedResponse extends ResponseHead {
 /**
  * One connection for large responses, one request at a time.
  *
- * It reads into memory that it uses again and again. Node's HTTP client takes fresh memory for each of the 16 KB that TLS
- * gives at a time, which costs more than all decryption.
+ * It reads into memory that it uses again and again. Node's HTTP client takes fresh memory for each of the 16 KB that
+ * TLS gives at a time, which costs more than all decryption.
  */
 export class SnapshotConnection {
   readonly #base: RequestBase;
@@ -54,9 +54,7 @@ export class SnapshotConnection {
     const reader = new ResponseParser((from, start, end) => this.#keep(from, start, end));
     this.#reader = reader;
     this.#received = 0;
-    const lines = Object.entries({ ...this.#base.headers, ...headers }).map(
-      ([name, value]) => `${name}: ${value}`,
-    );
+    const lines = Object.entries({ ...this.#base.headers, ...headers }).map(([name, value]) => `${name}: ${value}`);
     this.#socket.write([`GET ${this.#base.prefix}${path} HTTP/1.1`, ...lines, '', ''].join('\r\n'));
     while (!reader.head) await this.#waitForData();
     return { ...reader.head, body: this.#bodyOf(reader) };

@@ -5,7 +5,7 @@ import { OpenBaoNode } from './node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from './snapshot.ts';
 import { lastCaughtUp, openSnapshot, type SourcedSnapshot } from './snapshot-source.ts';
 import type { ServerState } from './state.ts';
-import { ReplayServer, type CannedResponse } from './testing/replay-server.ts';
+import { type CannedResponse, ReplayServer } from './testing/replay-server.ts';
 
 const leaderAddress = 'https://bao-1:8200';
 const leader = { isSelf: true, leaderAddress, appliedIndex: 100, clusterId: 'c-1' };
@@ -89,9 +89,7 @@ test('a standby gives the snapshot, and the leader is not blocked', () =>
     expect((await Array.fromAsync(chunks, String)).join('')).toBe('a snapshot');
     expect(leaderBlockedMs()).toBe(0);
     expect(() => requireRecent({ index: 100 })).not.toThrow();
-    expect(() => requireRecent({ index: 99 })).toThrow(
-      'ends at Raft index 99, but the leader already had 100',
-    );
+    expect(() => requireRecent({ index: 99 })).toThrow('ends at Raft index 99, but the leader already had 100');
   }));
 
 test('the leader gives it where a standby points to it', () =>
@@ -159,7 +157,5 @@ test('behind a proxy that forwards to any server, a snapshot is compared with wh
   );
   await Array.fromAsync(snapshot.chunks, String);
   node.close();
-  expect(() => snapshot.requireRecent({ index: 50 })).toThrow(
-    'ends at Raft index 50, but the leader already had 100',
-  );
+  expect(() => snapshot.requireRecent({ index: 50 })).toThrow('ends at Raft index 50, but the leader already had 100');
 });

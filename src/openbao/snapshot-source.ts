@@ -1,11 +1,11 @@
 import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
-import { words, type Words } from '../base/words.ts';
+import { type Words, words } from '../base/words.ts';
 import { leadershipOf, nodesOf } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { ClusterAccess, Leadership, OpenBaoNode } from './node.ts';
 import { caughtUpWith, type ServerRole } from './role.ts';
-import { readSnapshot, type ReadOptions, type SnapshotStream, type StandbyOptions } from './snapshot.ts';
+import { type ReadOptions, readSnapshot, type SnapshotStream, type StandbyOptions } from './snapshot.ts';
 import { readState, type ServerState } from './state.ts';
 
 /** Milliseconds in which a standby has to have caught up: it hears within half a second what the leader has written. */
@@ -47,8 +47,8 @@ export interface SourcedSnapshot extends SnapshotStream {
 }
 
 /**
- * Begins to read a snapshot: from a standby that has all data, where there is one and its version serves snapshots itself;
- * else from the leader.
+ * Begins to read a snapshot: from a standby that has all data, where there is one and its version serves snapshots
+ * itself; else from the leader.
  * @throws {Failure} as {@link readSnapshot}
  */
 export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal): Promise<SourcedSnapshot> {
@@ -62,8 +62,8 @@ export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal
     const source = { role: standby ? 'standby' : 'leader', address: server.address } as const;
     return { ...snapshot, source, requireRecent: (raft) => requireRecent(source, before, raft) };
   };
-  // After a rekey, standbys seal the checksums of a snapshot with the old Shamir key until they restart. A restore would
-  // refuse that.
+  // After a rekey, standbys seal the checksums of a snapshot with the old Shamir key until they restart. A restore
+  // would refuse that.
   const maySend = standbys && sealType !== 'shamir';
   const standby = maySend ? await findStandby(request, before, signal) : undefined;
   if (standby === undefined) return read(leader);
@@ -81,8 +81,8 @@ export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal
 }
 
 /**
- * A standby that has all that the leader had. Close it when done. The address at which the leader was found is passed over:
- * if it responds as a standby now, it leads to any server, and no two connections to the same.
+ * A standby that has all that the leader had. Close it when done. The address at which the leader was found is passed
+ * over: if it responds as a standby now, it leads to any server, and no two connections to the same.
  */
 async function findStandby(
   { cluster, leader }: SnapshotRequest,
@@ -113,8 +113,8 @@ type LeaderState = Leadership & { readonly clusterId: string };
 /**
  * The index of the last standby that has all that the leader had; -1 if there is none.
  *
- * Of several the last: a leader that steps down gives the lead to the first that has all data, in the order in which they
- * joined. That one could not take it while it sends a snapshot.
+ * Of several the last: a leader that steps down gives the lead to the first that has all data, in the order in which
+ * they joined. That one could not take it while it sends a snapshot.
  */
 export function lastCaughtUp(states: readonly ServerState[], leader: LeaderState): number {
   const { fits } = caughtUpWith(leader);
@@ -125,8 +125,8 @@ export function lastCaughtUp(states: readonly ServerState[], leader: LeaderState
 }
 
 /**
- * Refuses a snapshot that lacks something the leader had before. The index is enough: servers of one cluster have the same
- * entry at the same index of their logs, so its term is the same too.
+ * Refuses a snapshot that lacks something the leader had before. The index is enough: servers of one cluster have the
+ * same entry at the same index of their logs, so its term is the same too.
  */
 function requireRecent(
   { role, address }: SnapshotSource,
@@ -136,6 +136,7 @@ function requireRecent(
   if (index >= before.appliedIndex) return;
   throw new Failure(
     'snapshot-unproven',
-    `${address}: the snapshot of this ${role} ends at Raft index ${index}, but the leader already had ${before.appliedIndex} before`,
+    `${address}: the snapshot of this ${role} ends at Raft index ${index}, ` +
+      `but the leader already had ${before.appliedIndex} before`,
   );
 }

@@ -1,14 +1,16 @@
 import { expect, test } from '@jest/globals';
 import { OpenBaoNode } from './node.ts';
-import { LEADER, STANDBY, type ServerRole } from './role.ts';
-import { ReplayServer } from './testing/replay-server.ts';
+import { LEADER, type ServerRole, STANDBY } from './role.ts';
 import { watchRole } from './snapshot-watchdog.ts';
+import { ReplayServer } from './testing/replay-server.ts';
 
 const leads = { ha_enabled: true, is_self: true, leader_address: 'https://bao-0:8200' };
 const follows = { ha_enabled: true, leader_address: 'https://bao-0:8200' };
 const knowsNoLeader = { ha_enabled: true };
 
-/** Watches a server that gives these responses to `sys/leader`, one after the other. Returns how often it had its role. */
+/**
+ * Watches a server that gives these responses to `sys/leader`, one after the other. Returns how often it had its role.
+ */
 async function watch(role: ServerRole, responses: readonly object[]): Promise<{ yes: number; end: unknown }> {
   const left = [...responses];
   const over = new AbortController();

@@ -54,17 +54,13 @@ export class SnapshotWatchdog {
    * @param watched first the server itself
    * @param lastDelivery when the reader last passed bytes on
    */
-  constructor(
-    server: string,
-    watched: readonly Watched[],
-    limits: SnapshotLimits,
-    lastDelivery = (): number => 0,
-  ) {
+  constructor(server: string, watched: readonly Watched[], limits: SnapshotLimits, lastDelivery = (): number => 0) {
     this.#lastDelivery = lastDelivery;
     this.#server = server;
     this.#limits = limits;
     this.#isFromStandby = watched[0]?.role.name === 'standby';
-    // The check comes after what has arrived meanwhile, so that a pause of this process is not taken for one of the server.
+    // The check comes after what has arrived meanwhile, so that a pause of this process is not taken for one of the
+    // server.
     this.#timer = setInterval(() => setImmediate(() => this.#checkLimits()), LIMIT_CHECK_INTERVAL_MS);
     this.#signs = watched.map((each) => this.#watch(each));
   }
@@ -95,7 +91,8 @@ export class SnapshotWatchdog {
   #watch({ server, role }: Watched): Sign {
     const sign = { of: server.address, at: this.#begun };
     const alive = (): void => void (sign.at = performance.now());
-    // Some servers report that their role ends, others only fall silent: either way they wait for us. One that never had it does not.
+    // Some servers report that their role ends, others only fall silent: either way they wait for us. One that never
+    // had it does not.
     watchRole(server, role, alive, this.#ended.signal).catch((error: unknown) =>
       this.#break(
         sign.at === this.#begun
@@ -140,9 +137,9 @@ export class SnapshotWatchdog {
 /**
  * Polls a server for its role until `signal` is aborted. Calls `alive` each time it still has it.
  *
- * It polls `sys/leader`, since that needs the lock which a snapshot holds, and for which a server waits that is to step down,
- * to take the lead or to stop. `sys/health` needs it up to OpenBao 2.4 only: later ones report good health there while the
- * whole cluster stands still.
+ * It polls `sys/leader`, since that needs the lock which a snapshot holds, and for which a server waits that is to step
+ * down, to take the lead or to stop. `sys/health` needs it up to OpenBao 2.4 only: later ones report good health there
+ * while the whole cluster stands still.
  *
  * Silence and network errors do not end it: the caller knows when `alive` was called last.
  * @throws {Failure} `no-leader` when a leader reports that it has lost the leadership, or a standby that it has got it
@@ -180,7 +177,8 @@ async function watchConnection(
         const change = isLeader ? 'lost the leadership' : 'became leader';
         throw new Failure('no-leader', `${connection.address}: ${change} while a snapshot was read`);
       }
-      // A standby that knows no leader is as good as silent: it may have been elected, or another one behind its address.
+      // A standby that knows no leader is as good as silent: it may have been elected, or another one behind its
+      // address.
       if (role.fits(leadership)) alive();
     }
   } finally {

@@ -1,14 +1,14 @@
 import { Failure, messageOf } from '../base/failure.ts';
 import { formatBytes } from '../base/units.ts';
-import { SnapshotWatchdog, type Watched } from './snapshot-watchdog.ts';
-import { shortText } from './short-text.ts';
 import { connectForSnapshot } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
 import type { OpenBaoNode } from './node.ts';
 import { withinQuota } from './rate-limit.ts';
-import { refused, errorTextOf } from './refusal.ts';
-import { LEADER, STANDBY, type ServerRole } from './role.ts';
+import { errorTextOf, refused } from './refusal.ts';
+import { LEADER, type ServerRole, STANDBY } from './role.ts';
+import { shortText } from './short-text.ts';
 import type { SnapshotConnection, StreamedResponse } from './snapshot-connection.ts';
+import { SnapshotWatchdog, type Watched } from './snapshot-watchdog.ts';
 
 export { DEFAULT_SNAPSHOT_LIMITS, type SnapshotLimits } from './limits.ts';
 
@@ -32,7 +32,10 @@ export interface SnapshotStream {
 export interface StandbyOptions {
   /** What it has to be when it begins. */
   readonly role: ServerRole;
-  /** The active server. When it goes, the reader does too: the standby may be the one that is elected. Absent if there is none. */
+  /**
+   * The active server. When it goes, the reader does too: the standby may be the one that is elected. Absent if there
+   * is none.
+   */
   readonly leader?: OpenBaoNode;
 }
 
@@ -104,13 +107,9 @@ async function requireSnapshot({ status, headers, body }: StreamedResponse, serv
       body: text,
     });
   }
-  throw new Failure(
-    'server-failed',
-    `${server}: returned ${type} instead of a snapshot: ${errorTextOf(text)}`,
-    {
-      hint: 'Check the address: a proxy or another service seems to respond there.',
-    },
-  );
+  throw new Failure('server-failed', `${server}: returned ${type} instead of a snapshot: ${errorTextOf(text)}`, {
+    hint: 'Check the address: a proxy or another service seems to respond there.',
+  });
 }
 
 interface Reading {

@@ -1,8 +1,8 @@
 import { asFailure, type Failure } from '../base/failure.ts';
-import { flag, words } from '../base/words.ts';
-import type { ServerHealth, OpenBaoNode, SealStatus } from './node.ts';
-import { ServerFailure } from './refusal.ts';
 import { isOlder } from '../base/version.ts';
+import { flag, joinWords, words } from '../base/words.ts';
+import type { OpenBaoNode, SealStatus, ServerHealth } from './node.ts';
+import { ServerFailure } from './refusal.ts';
 
 /** Health as the server reports it, or unreachable. */
 export interface ServerState {
@@ -72,21 +72,22 @@ export const NOT_RAFT = 'not-raft';
  */
 export function storageFailure(address: string, storage = 'raft'): Failure | undefined {
   if (storage === 'raft') return undefined;
-  return new ServerFailure(
-    'config',
-    address,
-    `uses ${storage} storage, and only Raft storage has snapshots`,
-    {
-      reason: NOT_RAFT,
-      hint: words`Give the address (${flag('address')}) of an OpenBao with Raft storage, or move the data of this one there: bao operator migrate.`,
-    },
-  );
+  return new ServerFailure('config', address, `uses ${storage} storage, and only Raft storage has snapshots`, {
+    reason: NOT_RAFT,
+    hint: joinWords([
+      words`Give the address (${flag('address')}) of an OpenBao with Raft storage, `,
+      'or move the data of this one there: bao operator migrate.',
+    ]),
+  });
 }
 
 /** The first OpenBao whose standbys serve reads. */
 const READS_ON_STANDBYS = '2.5.0';
 
-/** Whether standbys of this server serve reads from memory. A restore does not reload their policies and mounts; a restart does. */
+/**
+ * Whether standbys of this server serve reads from memory. A restore does not reload their policies and mounts; a
+ * restart does.
+ */
 export function hasStandbyReads({ product, version }: Pick<ServerState, 'product' | 'version'>): boolean {
   return product !== 'vault' && version !== undefined && !isOlder(version, READS_ON_STANDBYS);
 }

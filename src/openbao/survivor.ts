@@ -2,7 +2,7 @@
 import { nodesOf } from './leader.ts';
 import type { ClusterAccess, OpenBaoNode } from './node.ts';
 import { SURVIVOR } from './role.ts';
-import { readSnapshot, type ReadOptions } from './snapshot.ts';
+import { type ReadOptions, readSnapshot } from './snapshot.ts';
 import type { SourcedSnapshot } from './snapshot-source.ts';
 import { readState, type ServerState } from './state.ts';
 

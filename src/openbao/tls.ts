@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import tls from 'node:tls';
 import { messageOf } from '../base/failure.ts';
 import { networkProblem, trustAlso } from '../base/network.ts';
-import { byPlace, flag, words, type Words } from '../base/words.ts';
+import { byPlace, flag, type Words, words } from '../base/words.ts';
 import type { ClientOptions } from './route.ts';
 
 /** The options of a TLS connection to `host`. */
@@ -24,8 +24,8 @@ function contextOf({ ca, extraCas, clientCertificate, secureContext }: ClientOpt
 }
 
 /**
- * Node's check of the name, which also accepts a wildcard before a single label, as Go does. The official charts have such names:
- * `*.vault-internal`.
+ * Node's check of the name, which also accepts a wildcard before a single label, as Go does. The official charts have
+ * such names: `*.vault-internal`.
  */
 export function checkName(name: string, certificate: tls.PeerCertificate): Error | undefined {
   const error = tls.checkServerIdentity(name, certificate);
@@ -56,7 +56,8 @@ const CLIENT_SETTINGS = byPlace({
 /** Only external servers have a field for another name. */
 const NAME_HINT = byPlace({
   kubernetes:
-    'Add that name to the certificate. Only for external servers, you can set spec.external.tlsServerName to a name that it has, ' +
+    'Add that name to the certificate. ' +
+    'Only for external servers, you can set spec.external.tlsServerName to a name that it has, ' +
     'and BAO_TLS_SERVER_NAME for kubectl openbao.',
   machine: words`Set ${flag('tls-server-name')} to a name that the certificate has.`,
 });
@@ -68,10 +69,7 @@ const ABOUT_CLIENT: readonly [RegExp, string][] = [
   [/^ERR_SSL_.*ALERT_(UNKNOWN_CA|BAD_CERTIFICATE)$/, 'demands a client certificate of a CA that it trusts'],
   [/^ERR_SSL_.*ALERT_HANDSHAKE_FAILURE$/, 'ends the TLS handshake, and may demand a client certificate'],
   [/^ERR_OSSL_X509_KEY_VALUES_MISMATCH$/, 'the client certificate and its key do not belong together'],
-  [
-    /^ERR_OSSL_(PEM_|ASN1_|UNSUPPORTED|BAD_DECRYPT)/,
-    'the client certificate or its key is not unencrypted PEM',
-  ],
+  [/^ERR_OSSL_(PEM_|ASN1_|UNSUPPORTED|BAD_DECRYPT)/, 'the client certificate or its key is not unencrypted PEM'],
 ];
 
 /** What is wrong, if `error` or one of its causes is such a problem. */

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { TOKEN_NOTICE_MS, type TokenEnd } from '../api/token-end.ts';
 import { Failure } from '../base/failure.ts';
-import { byPlace, flag, joinWords, words, type Words } from '../base/words.ts';
+import { byPlace, flag, joinWords, type Words, words } from '../base/words.ts';
 import type { OpenBaoNode } from './node.ts';
 
 /** A token that the user has given. */
@@ -63,7 +63,10 @@ export function addTokenRepair(error: unknown): never {
     kubernetes: 'in the Secret of spec.backup.tokenSecretRef',
     machine: 'where they read it, such as BAO_TOKEN in /etc/backup-executor.env',
   });
-  const repair = words`For scheduled backups, create a token as an administrator, and put it ${place}:\n  ${CREATE_TOKEN}`;
+  const repair = joinWords([
+    words`For scheduled backups, create a token as an administrator, and put it ${place}:\n`,
+    words`  ${CREATE_TOKEN}`,
+  ]);
   throw error.with({ hint: joinWords([error.hintWords ?? '', repair], '\n'), cause: error });
 }
 

@@ -3,9 +3,10 @@ import { findLeader } from './leader.ts';
 import { login } from './login.ts';
 import { OpenBaoNode } from './node.ts';
 import { readState } from './state.ts';
-import { ReplayServer, type CannedResponse } from './testing/replay-server.ts';
+import { type CannedResponse, ReplayServer } from './testing/replay-server.ts';
 
-// These responses are written after Vault's public API documentation and its client library. They were not recorded from a server.
+// These responses are written after Vault's public API documentation and its client library. They were not recorded
+// from a server.
 
 const clusterId = '00af5aa8-c87d-b5fc-e82e-97cd8dfaf731';
 const leaderAddress = 'https://vault-0.vault-internal:8200';
@@ -14,10 +15,7 @@ const leaderAddress = 'https://vault-0.vault-internal:8200';
 const HEALTH: readonly [version: string, more: object][] = [
   ['1.14.8', {}],
   ['1.16.0', { enterprise: false }],
-  [
-    '1.19.0',
-    { enterprise: false, echo_duration_ms: 0, clock_skew_ms: 0, replication_primary_canary_age_ms: 0 },
-  ],
+  ['1.19.0', { enterprise: false, echo_duration_ms: 0, clock_skew_ms: 0, replication_primary_canary_age_ms: 0 }],
 ];
 
 /** A Vault with Raft storage and a Shamir seal. */
@@ -80,11 +78,7 @@ describe.each(HEALTH)('Vault %s', (version, more) => {
   test('lets in by the Kubernetes auth method', async () => {
     await using server = await serve(version, more);
     const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
-    const session = await login(
-      node,
-      { kind: 'jwt', mount: 'kubernetes', role: 'backup', jwt: 'a.b.c' },
-      signal,
-    );
+    const session = await login(node, { kind: 'jwt', mount: 'kubernetes', role: 'backup', jwt: 'a.b.c' }, signal);
     node.close();
     expect(session.token).toBe('hvs.token');
   });

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { whatIsMissing } from './wait-until-restored.ts';
 import type { ServerState } from './state.ts';
+import { whatIsMissing } from './wait-until-restored.ts';
 
 const server = (role: ServerState['role'], more: Partial<ServerState> = {}): ServerState => ({
   address: 'https://bao',

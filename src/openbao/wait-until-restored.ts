@@ -2,13 +2,13 @@ import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
 import type { Words } from '../base/words.ts';
-import { readLagging } from './replication.ts';
 import { withNodes } from './leader.ts';
 import { membersAmong } from './membership.ts';
 import type { ClusterAccess } from './node.ts';
+import { readLagging } from './replication.ts';
 import type { PostedSnapshot } from './restore.ts';
+import { type MarkerState, readMarker, type RestoreMarker } from './restore-marker.ts';
 import { hasStandbyReads, readState, type ServerState } from './state.ts';
-import { readMarker, type MarkerState, type RestoreMarker } from './restore-marker.ts';
 
 /** How {@link waitUntilRestored} waits. */
 export interface RestoreWait {
@@ -49,10 +49,10 @@ const POLL_INTERVAL = 500;
 const APPLY_STARTED_MS = 10_000;
 
 /**
- * Waits until the snapshot is applied and every given member is back: all unsealed, one active, the others its standbys,
- * with the same cluster id and caught up.
- * @throws {Failure} `restore-dropped` when all are well and have the data of before; else `restore-unsettled`, with what
- *   each server last reported
+ * Waits until the snapshot is applied and every given member is back: all unsealed, one active, the others its
+ * standbys, with the same cluster id and caught up.
+ * @throws {Failure} `restore-dropped` when all are well and have the data of before; else `restore-unsettled`, with
+ * what each server last reported
  */
 export async function waitUntilRestored(
   cluster: ClusterAccess,
@@ -81,11 +81,7 @@ export async function waitUntilRestored(
 }
 
 /** @param wereSealed addresses of servers that were unsealed since the restore, which reloads everything */
-function settled(
-  states: readonly ServerState[],
-  verified: boolean,
-  wereSealed: ReadonlySet<string>,
-): RestoredCluster {
+function settled(states: readonly ServerState[], verified: boolean, wereSealed: ReadonlySet<string>): RestoredCluster {
   const [{ clusterId = '' } = {}] = states;
   const reading = states.filter(hasStandbyReads);
   const stale = reading.filter(({ role, address }) => role === 'standby' && !wereSealed.has(address));
@@ -142,7 +138,9 @@ function withCommand(state: ServerState, needsRestart: boolean): ServerState {
   const action = needsRestart && migration !== true ? 'Once it has restarted, unseal' : 'Unseal';
   return {
     ...state,
-    description: `is sealed. ${action} it with the keys of the backup: bao operator unseal${migration === true ? ' -migrate' : ''} -address=${url}`,
+    description:
+      `is sealed. ${action} it with the keys of the backup: ` +
+      `bao operator unseal${migration === true ? ' -migrate' : ''} -address=${url}`,
   };
 }
 
@@ -153,20 +151,15 @@ function needsUnsealKeys({ seal }: ServerState): boolean {
 /** What these servers lack to be one healthy cluster; undefined when it is nothing. */
 export function whatIsMissing(states: readonly ServerState[]): string | undefined {
   const back = states.filter(({ role }) => role === 'active' || role === 'standby');
-  if (back.length < states.length)
-    return `${states.length - back.length} of ${states.length} servers are not back`;
+  if (back.length < states.length) return `${states.length - back.length} of ${states.length} servers are not back`;
   const active = states.filter(({ role }) => role === 'active').length;
   if (active !== 1) return active === 0 ? 'there is no leader' : 'there is more than one leader';
-  if (new Set(states.map(({ clusterId }) => clusterId)).size > 1)
-    return 'the servers belong to different clusters';
+  if (new Set(states.map(({ clusterId }) => clusterId)).size > 1) return 'the servers belong to different clusters';
   return undefined;
 }
 
 /** A standby that has not got the snapshot yet is well, and few entries behind: it lacks all of the new data. */
-async function findLagging(
-  cluster: ClusterAccess,
-  { notMembers, signal }: RestoreWait,
-): Promise<string | undefined> {
+async function findLagging(cluster: ClusterAccess, { notMembers, signal }: RestoreWait): Promise<string | undefined> {
   const [behind] = membersAmong(await readLagging(cluster, signal), notMembers);
   return behind && `${behind.address} is not up to date`;
 }
@@ -189,16 +182,24 @@ function unsettled(
 
 /** What to do about a cluster that did not come back. */
 function nextStep(states: readonly ServerState[], missing: string): string {
-  if (missing === OLD_DATA)
-    return 'The server may have crashed before it applied the snapshot: restore again.';
+  if (missing === OLD_DATA) return 'The server may have crashed before it applied the snapshot: restore again.';
   if (states.some(needsUnsealKeys)) {
-    return 'Run the commands above, each as often as there are keys needed. The data is restored once every server is unsealed.';
+    return (
+      'Run the commands above, each as often as there are keys needed. ' +
+      'The data is restored once every server is unsealed.'
+    );
   }
   if (states.some(({ role }) => role === 'sealed')) {
-    return 'Restart each sealed server: a leader seals itself if it loses its leadership during a restore. If it stays sealed, check that it has the seal key of the backup.';
+    return (
+      'Restart each sealed server: a leader seals itself if it loses its leadership during a restore. ' +
+      'If it stays sealed, check that it has the seal key of the backup.'
+    );
   }
   if (states.every(({ role }) => role === 'standby')) {
-    return "Check the servers' logs. A common cause: the audit devices in their configuration differ from those in the snapshot.";
+    return (
+      "Check the servers' logs. A common cause: " +
+      'the audit devices in their configuration differ from those in the snapshot.'
+    );
   }
   return (
     'Check the log of each server that is not back, and restart it if it is stuck. ' +

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
+import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
 import { API_VERSION } from '../api/cluster/resource.ts';
 import type { OpenBaoTenant } from '../api/tenant.ts';
 import { ResourceQuota } from '../kube/kinds.ts';
-import { stored, type Stored } from '../kube/object.ts';
-import { ApiFixture } from '../../simulation/kubernetes/api-fixture.ts';
+import { type Stored, stored } from '../kube/object.ts';
 import { Grants } from './grants.ts';
 import { OpenBaoTenants } from './tenant.ts';
 

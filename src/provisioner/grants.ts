@@ -4,7 +4,7 @@ import type { KubeClient } from '../kube/client.ts';
 import { isRefusal } from '../kube/failure.ts';
 import { Informer } from '../kube/informer.ts';
 import { ClusterRole, ResourceQuota, RoleBinding } from '../kube/kinds.ts';
-import type { Kind, KubeObject, KubeManifest, Stored } from '../kube/object.ts';
+import type { Kind, KubeManifest, KubeObject, Stored } from '../kube/object.ts';
 import type { Logger } from '../telemetry/log.ts';
 
 const MANAGED_BY = 'app.kubernetes.io/managed-by';
@@ -94,12 +94,14 @@ export class Grants {
 
   /** Sorts the operator's tenants first, so that their quotas are set even if others fail. */
   #inOrder(tenants: readonly Stored<OpenBaoTenant>[]): Stored<OpenBaoTenant>[] {
-    const isOurs = ({ metadata }: OpenBaoTenant): boolean =>
-      metadata.namespace === this.#grantee.operatorNamespace;
+    const isOurs = ({ metadata }: OpenBaoTenant): boolean => metadata.namespace === this.#grantee.operatorNamespace;
     return [...tenants.filter(isOurs), ...tenants.filter((tenant) => !isOurs(tenant))];
   }
 
-  /** The name depends on the tenant's namespace, because the owners of a namespace may choose the name of one of the operator's tenants. */
+  /**
+   * The name depends on the tenant's namespace, because the owners of a namespace may choose the name of one of the
+   * operator's tenants.
+   */
   #quotaOf(namespace: string, { metadata, spec }: OpenBaoTenant): KubeManifest<ResourceQuota> | undefined {
     if (spec?.quota === undefined) return undefined;
     const prefix = metadata.namespace === this.#grantee.operatorNamespace ? 'openbao' : 'own-openbao';
@@ -110,7 +112,10 @@ export class Grants {
   }
 }
 
-/** Why the API server refused something that only a user can fix: a missing or terminating namespace, or an invalid quota. */
+/**
+ * Why the API server refused something that only a user can fix: a missing or terminating namespace, or an invalid
+ * quota.
+ */
 export async function refusalOf(work: Promise<unknown>): Promise<string | undefined> {
   try {
     await work;

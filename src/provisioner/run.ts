@@ -4,32 +4,30 @@ import { requireVariable } from '../base/environment.ts';
 import { matches } from '../kube/apply.ts';
 import { KubeClient } from '../kube/client.ts';
 import { connectToKubernetes } from '../kube/connect.ts';
-import { runController, type Result, type WatchSource, watches } from '../kube/controller.ts';
+import { type Result, runController, watches, type WatchSource } from '../kube/controller.ts';
 import { Informer } from '../kube/informer.ts';
 import type { KubeObject, Stored } from '../kube/object.ts';
 import type { Logger } from '../telemetry/log.ts';
 import { createMetrics } from '../telemetry/metrics.ts';
 import { serveTelemetry, telemetryPort } from '../telemetry/server.ts';
 import { Grants, refusalOf, watchGrants } from './grants.ts';
-import { isAllowed, ClustersByNamespace, OpenBaoTenants, tenantStatus, targetNamespaceOf } from './tenant.ts';
+import { ClustersByNamespace, isAllowed, OpenBaoTenants, targetNamespaceOf, tenantStatus } from './tenant.ts';
 
 /** Namespaces reconciled at the same time. */
 const WORKERS = 2;
-/** Milliseconds after which a namespace is reconciled although nothing changed: its RoleBinding may have been edited. */
+/**
+ * Milliseconds after which a namespace is reconciled although nothing changed: its RoleBinding may have been edited.
+ */
 const PERIOD_MS = 5 * 60_000;
 /** The same for a namespace that is missing or not ready. */
 const RETRY_INTERVAL = 30_000;
 
 /**
- * Runs the provisioner until `signal` is aborted. It grants the controller its permissions in the namespaces of OpenBaoTenants and, unless
- * OPERATOR_TENANTS is Required, of OpenBaoClusters. It also writes the status of each tenant. It needs no lease, since replicas write the
- * same objects.
+ * Runs the provisioner until `signal` is aborted. It grants the controller its permissions in the namespaces of
+ * OpenBaoTenants and, unless OPERATOR_TENANTS is Required, of OpenBaoClusters. It also writes the status of each
+ * tenant. It needs no lease, since replicas write the same objects.
  */
-export async function runProvisioner(
-  env: NodeJS.ProcessEnv,
-  log: Logger,
-  signal: AbortSignal,
-): Promise<void> {
+export async function runProvisioner(env: NodeJS.ProcessEnv, log: Logger, signal: AbortSignal): Promise<void> {
   const need = (name: string): string => requireVariable(env, name);
   const operatorNamespace = need('POD_NAMESPACE');
   const grantee = {
@@ -56,9 +54,7 @@ export async function runProvisioner(
   });
 
   const reconcile = async (namespace: string, stopped: AbortSignal): Promise<Result> => {
-    const asking = tenants
-      .list()
-      .filter((tenant) => targetNamespaceOf(tenant) === namespace && !isGoing(tenant));
+    const asking = tenants.list().filter((tenant) => targetNamespaceOf(tenant) === namespace && !isGoing(tenant));
     const allowed = asking.filter((tenant) => isAllowed(tenant, operatorNamespace));
     const isServed = allowed.length > 0 || clusters.list(namespace).length > 0;
     const problem = await refusalOf(grants.reconcileRoleBinding(namespace, isServed, stopped));

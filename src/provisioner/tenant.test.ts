@@ -30,17 +30,14 @@ test.each([
   ['team-a', undefined, 'team-a'],
   ['team-a', 'team-a', 'team-a'],
   ['openbao-system', 'team-a', 'team-a'],
-])(
-  'a tenant in %s that asks for %s gets %s, and its status has the audience',
-  (namespace, target, served) => {
-    const status = tenantStatus(tenantIn(namespace, target), AROUND);
-    expect(status).toMatchObject({ observedGeneration: 2, audience: 'bao' });
-    expect(status.conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
-      status: 'True',
-      message: `OpenBaoClusters in ${served} are served`,
-    });
-  },
-);
+])('a tenant in %s that asks for %s gets %s, and its status has the audience', (namespace, target, served) => {
+  const status = tenantStatus(tenantIn(namespace, target), AROUND);
+  expect(status).toMatchObject({ observedGeneration: 2, audience: 'bao' });
+  expect(status.conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
+    status: 'True',
+    message: `OpenBaoClusters in ${served} are served`,
+  });
+});
 
 test('a tenant does not get the namespace of another one', () => {
   const status = tenantStatus(tenantIn('team-a', 'team-b'), AROUND);

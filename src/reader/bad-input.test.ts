@@ -17,8 +17,8 @@ import {
   lent,
   opened,
   outcomeOf,
-  secretsIn,
   requireDiscreet,
+  secretsIn,
 } from './testing/reading.ts';
 import { Storage } from './testing/storage.ts';
 
@@ -66,12 +66,9 @@ describe('a wrong key', () => {
 });
 
 describe('a cut or changed snapshot', () => {
-  test.each([0, 5, 2_000, whole.length - 1_500, whole.length - 1])(
-    '%i bytes of it show nothing',
-    async (bytes) => {
-      expect(await failureOf(whole.subarray(0, bytes))).toMatchObject(unproven());
-    },
-  );
+  test.each([0, 5, 2_000, whole.length - 1_500, whole.length - 1])('%i bytes of it show nothing', async (bytes) => {
+    expect(await failureOf(whole.subarray(0, bytes))).toMatchObject(unproven());
+  });
 
   test('a changed bit in an entry that is not needed shows nothing', async () => {
     const changed = Buffer.from(whole);
@@ -83,11 +80,7 @@ describe('a cut or changed snapshot', () => {
 
   test('a removed secret does not pass for missing, although the checksums were made anew', async () => {
     const [, , sums] = snapshotFiles({ stateBytes: 0, content: storage.state() });
-    const sealed = sealBlob(
-      { key: storage.sealKey, id: 'k1' },
-      storage.bytes(12),
-      sums?.content ?? Buffer.of(),
-    );
+    const sealed = sealBlob({ key: storage.sealKey, id: 'k1' }, storage.bytes(12), sums?.content ?? Buffer.of());
     const content = storage.state(storage.paths().filter((path) => path !== engine.metadataPath('db')));
     const files = [
       ...snapshotFiles({ stateBytes: 0, content }).slice(0, 3),

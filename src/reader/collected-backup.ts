@@ -1,20 +1,20 @@
 import type { PolicySettings } from '../api/policy-settings.ts';
 import type { SecretLocation } from '../api/recovered.ts';
 import {
-  UnreadableEntry,
   type ListedName,
   type Metadata,
   type Mount,
   type MountStorage,
-  type TableName,
   type NamespaceState,
   type OpenedBackup,
+  type TableName,
+  UnreadableEntry,
   type Values,
 } from '../archive/opened-backup.ts';
 import { Failure } from '../base/failure.ts';
 import type { Collector, Engine, KvEngine } from './collector.ts';
 import { UnknownLayout } from './failures.ts';
-import { compareNames, foldersOf, type Folders } from './folders.ts';
+import { compareNames, type Folders, foldersOf } from './folders.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import { mountStorage } from './mount-storage.ts';
@@ -195,15 +195,13 @@ export class CollectedBackup implements OpenedBackup {
   /** The KV engine that has collected the names at a location. */
   #engineWith(location: SecretLocation, what: string): KvEngine {
     const engine = this.#engine(location);
-    if (engine instanceof OtherEngine || !engine.input.selection.covers(location.name))
-      throw outsideScope(what);
+    if (engine instanceof OtherEngine || !engine.input.selection.covers(location.name)) throw outsideScope(what);
     return engine;
   }
 
   #engineOfKind<T extends Engine>(location: EnginePath, kind: new (...input: never[]) => T): T {
     const engine = this.#engine(location);
-    if (!(engine instanceof kind) || engine.input.selection.roots.length === 0)
-      throw outsideScope('a secrets engine');
+    if (!(engine instanceof kind) || engine.input.selection.roots.length === 0) throw outsideScope('a secrets engine');
     return engine;
   }
 }
@@ -214,10 +212,7 @@ function prefixOf({ uuid }: ChildNamespace): string {
 
 /** What was not collected must not pass for missing. */
 function outsideScope(what: string): Failure {
-  return new Failure(
-    'internal',
-    `${what} was requested that is outside the scope in which the backup was opened`,
-  );
+  return new Failure('internal', `${what} was requested that is outside the scope in which the backup was opened`);
 }
 
 function unreadable({ input }: KvEngine, { namespace, mount, name }: SecretLocation, problem: string): never {

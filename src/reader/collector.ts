@@ -5,7 +5,7 @@ import { asFailure, Failure } from '../base/failure.ts';
 import type { StreamEnd } from './entry-stream.ts';
 import { malformedSnapshot, UnknownLayout, WrongKey } from './failures.ts';
 import { keyAfter } from './folders.ts';
-import { Keyring, unseal, type Keys } from './keys.ts';
+import { Keyring, type Keys, unseal } from './keys.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { KvSelection, type LatestScope } from './kv/selection.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
@@ -22,12 +22,15 @@ export type Engine = KvEngine | OtherEngine;
 /** What a scope may keep in memory. A sandbox reads more, since it has the data on disk. */
 const MAX_HELD_MIB = 1_024;
 /**
- * The beginning of a key: its namespace unless that is the root, and its folder if that can be large. Such a folder is that of a
- * secrets engine, whose UUID is the last group, or has logins, leases or tokens.
+ * The beginning of a key: its namespace unless that is the root, and its folder if that can be large. Such a folder is
+ * that of a secrets engine, whose UUID is the last group, or has logins, leases or tokens.
  */
 const PLACE = /^(namespaces\/[^/]+\/)?(logical\/([^/]+)\/|auth\/|sys\/(?:expire|token)\/)?/;
 
-/** Keeps those entries of a snapshot that a scope needs. A fault of one engine or namespace matters only if that is read later. */
+/**
+ * Keeps those entries of a snapshot that a scope needs. A fault of one engine or namespace matters only if that is read
+ * later.
+ */
 export class Collector {
   /** By the beginnings of their keys. */
   readonly namespaces = new Map<string, NamespaceStorage>();
@@ -52,8 +55,7 @@ export class Collector {
     this.#scope = scope;
     this.#keys = keys;
     // Any beginning of a path may be a namespace.
-    const mayBeIn = (segment: string): boolean =>
-      !('path' in scope) || scope.path.split('/').includes(segment);
+    const mayBeIn = (segment: string): boolean => !('path' in scope) || scope.path.split('/').includes(segment);
     this.hasPolicies = mayBeIn('sys') || scope.kind === 'names';
     this.hasRoles = mayBeIn('auth') || (scope.kind === 'names' && scope.isRecursive);
   }
@@ -98,8 +100,7 @@ export class Collector {
   /** The tables of the namespace whose keys have a beginning. */
   storage(prefix: string): NamespaceStorage {
     const storage =
-      this.namespaces.get(prefix) ??
-      new NamespaceStorage(prefix, () => this.#requireKeyring(), this.#unpacker);
+      this.namespaces.get(prefix) ?? new NamespaceStorage(prefix, () => this.#requireKeyring(), this.#unpacker);
     this.namespaces.set(prefix, storage);
     return storage;
   }
@@ -116,8 +117,7 @@ export class Collector {
     if (signed.some((list) => linesOf(list) !== linesOf(sums.plain)))
       throw malformedSnapshot('was changed: its checksums are not those that the seal has signed');
     // The identity store always has some.
-    if (this.#mounts === undefined)
-      throw new UnknownLayout('has no data of secrets engines where it is expected');
+    if (this.#mounts === undefined) throw new UnknownLayout('has no data of secrets engines where it is expected');
   }
 
   #addToNamespace(key: string, value: Buffer): void {

@@ -1,4 +1,4 @@
-import { summarizeAuditDevice, type AuditDevice } from '../api/audit-device.ts';
+import { type AuditDevice, summarizeAuditDevice } from '../api/audit-device.ts';
 import { Keyring, type Keys } from './keys.ts';
 import { NamespaceStorage } from './namespace-storage.ts';
 import { Unpacker } from './unpacker.ts';

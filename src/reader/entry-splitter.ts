@@ -70,18 +70,14 @@ export class EntrySplitter {
     const length = varintAt(beginning, 0);
     const size = length === undefined ? beginning.length + 1 : length.end + length.value;
     if (size <= beginning.length) throw this.#unparsable();
-    if (size > this.#left)
-      throw malformedSnapshot('has an entry whose length reaches past the end of state.bin');
-    if (size > MAX_ENTRY_MIB * 2 ** 20)
-      throw malformedSnapshot(`has an entry of more than ${MAX_ENTRY_MIB} MiB`);
+    if (size > this.#left) throw malformedSnapshot('has an entry whose length reaches past the end of state.bin');
+    if (size > MAX_ENTRY_MIB * 2 ** 20) throw malformedSnapshot(`has an entry of more than ${MAX_ENTRY_MIB} MiB`);
     this.#begun = [Buffer.from(beginning)];
     this.#missing = size - beginning.length;
   }
 
   #unparsable(): Failure {
-    return this.#lastKey === undefined
-      ? new UnknownLayout('has a state.bin of an unknown format')
-      : wrongLength();
+    return this.#lastKey === undefined ? new UnknownLayout('has a state.bin of an unknown format') : wrongLength();
   }
 }
 

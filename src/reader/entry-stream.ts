@@ -10,7 +10,10 @@ export interface StreamEnd {
   readonly sums: { readonly plain: Buffer; readonly sealed: Buffer };
 }
 
-/** Verifies a snapshot, and passes on its entries meanwhile. They prove nothing before {@link advance} has returned the end. */
+/**
+ * Verifies a snapshot, and passes on its entries meanwhile. They prove nothing before {@link advance} has returned the
+ * end.
+ */
 export class EntryStream implements AsyncDisposable {
   readonly #chunks: AsyncIterator<Buffer>;
   readonly #verifier: ArchiveVerifier;
@@ -36,7 +39,8 @@ export class EntryStream implements AsyncDisposable {
   /**
    * Reads one chunk.
    * @returns undefined until the snapshot has ended
-   * @throws {Failure} `snapshot-unproven`, that of the chunks, or at the end the first one of splitting and of `onEntry`
+   * @throws {Failure} `snapshot-unproven`, that of the chunks, or at the end the first one of splitting and of
+   * `onEntry`
    */
   async advance(): Promise<StreamEnd | undefined> {
     const next = await this.#chunks.next();

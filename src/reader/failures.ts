@@ -1,9 +1,14 @@
-/** Why the reader does not read a snapshot. No message has a value, a key, or a name from inside the snapshot's entries. */
+/**
+ * Why the reader does not read a snapshot. No message has a value, a key, or a name from inside the snapshot's entries.
+ */
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { invalidSnapshot } from '../archive/invalid-snapshot.ts';
 import { Failure } from '../base/failure.ts';
 
-/** A snapshot has something that the reader does not understand, and that a server may. It never means that a secret is not there. */
+/**
+ * A snapshot has something that the reader does not understand, and that a server may. It never means that a secret is
+ * not there.
+ */
 export class UnknownLayout extends Failure {
   /** @param description follows the words "the snapshot" */
   constructor(description: string) {
@@ -25,7 +30,10 @@ export class WrongKey extends Failure {
   }
 }
 
-/** The failure for contents that no server writes, although their checksums match. `description` follows the words "the snapshot". */
+/**
+ * The failure for contents that no server writes, although their checksums match. `description` follows the words "the
+ * snapshot".
+ */
 export function malformedSnapshot(description: string): Failure {
   return invalidSnapshot(
     description,

@@ -23,8 +23,8 @@ export function compareNames(one: string, other: string): number {
 }
 
 /**
- * The first key that sorts after all in a folder. Comparing with it is several times quicker than `startsWith`, which counts where
- * it runs for every entry.
+ * The first key that sorts after all in a folder. Comparing with it is several times quicker than `startsWith`, which
+ * counts where it runs for every entry.
  * @param folder with its trailing slash
  */
 export function keyAfter(folder: string): string {

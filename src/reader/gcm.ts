@@ -1,4 +1,4 @@
-import { createDecipheriv, type CipherKey } from 'node:crypto';
+import { type CipherKey, createDecipheriv } from 'node:crypto';
 
 /** The cipher of the seals that the reader opens, of the barrier, and of the names in KV version 2. */
 export const CIPHER = 'aes-256-gcm';

@@ -1,4 +1,7 @@
-/** From the seal to an entry: the seal key decrypts the root key, that decrypts the keyring, and its keys decrypt all other entries. */
+/**
+ * From the seal to an entry: the seal key decrypts the root key, that decrypts the keyring, and its keys decrypt all
+ * other entries.
+ */
 import { createSecretKey, type KeyObject } from 'node:crypto';
 import * as z from 'zod';
 import { bytesField } from '../archive/protobuf.ts';
@@ -18,7 +21,9 @@ export interface Keys {
   readonly rootKeys?: readonly Buffer[] | undefined;
 }
 
-/** Field numbers in `BlobInfo` of go-kms-wrapping. A Shamir seal has no nonce there, but at the start of the ciphertext. */
+/**
+ * Field numbers in `BlobInfo` of go-kms-wrapping. A Shamir seal has no nonce there, but at the start of the ciphertext.
+ */
 const [CIPHERTEXT, NONCE] = [1, 2];
 /** An encrypted entry begins with the term of its key in four bytes, and the version of its format in one. */
 const [VERSION_AT, HEADER_BYTES] = [4, 5];
@@ -82,20 +87,15 @@ export class Keyring {
    * @returns undefined if the keys are wrong
    * @throws {UnknownLayout}
    */
-  static open(
-    entries: ReadonlyMap<string, Buffer>,
-    { sealKeys = [], rootKeys = [] }: Keys,
-  ): Keyring | undefined {
+  static open(entries: ReadonlyMap<string, Buffer>, { sealKeys = [], rootKeys = [] }: Keys): Keyring | undefined {
     const [stored, keyring] = [entries.get(STORED_ROOT_KEY), entries.get(KEYRING)];
     if (keyring === undefined) throw new UnknownLayout('has no keyring where it is expected');
     requireKnownVersion(keyring);
     const unsealed = sealKeys.flatMap((key) => (stored && decryptRootKey(stored, key)) ?? []);
     const rootKey = [...rootKeys, ...unsealed].find((key) => opensKeyring(keyring, key));
     if (rootKey === undefined) {
-      if (stored === undefined)
-        throw new UnknownLayout('has no stored root key, like the data of an old Vault');
-      if (unsealed.length > 0)
-        throw new UnknownLayout('has a keyring that its own root key does not decrypt');
+      if (stored === undefined) throw new UnknownLayout('has no stored root key, like the data of an old Vault');
+      if (unsealed.length > 0) throw new UnknownLayout('has a keyring that its own root key does not decrypt');
       return undefined;
     }
     const keys = jsonIn(decryptEntry(rootKey, KEYRING, keyring), keyringSchema)?.Keys;
@@ -104,13 +104,12 @@ export class Keyring {
   }
 
   /**
-   * The root keys that may open another snapshot of the same cluster: its own, and that of the other unless its encryption key is newer.
+   * The root keys that may open another snapshot of the same cluster: its own, and that of the other unless its
+   * encryption key is newer.
    * @param copies the entries in which the other has its root key under its newest encryption key, for its standbys
    */
   rootKeysWith(copies: readonly (readonly [key: string, value: Buffer])[]): Buffer[] {
-    const inCopies = copies.flatMap(
-      ([key, value]) => jsonIn(this.decrypt(key, value), rootKeyCopySchema)?.Value ?? [],
-    );
+    const inCopies = copies.flatMap(([key, value]) => jsonIn(this.decrypt(key, value), rootKeyCopySchema)?.Value ?? []);
     return [this.#rootKey, ...inCopies];
   }
 

@@ -11,20 +11,8 @@ function cluster() {
   const team = Namespace.initialize(storage).child('team');
   const folderOf = (table: 'mounts' | 'auth', type: string) =>
     `${team.prefix}${table === 'auth' ? 'auth' : 'logical'}/${team.mount(table, `${type}/`, type).uuid}/`;
-  const [pki, ssh, approle] = [
-    folderOf('mounts', 'pki'),
-    folderOf('mounts', 'ssh'),
-    folderOf('auth', 'approle'),
-  ];
-  for (const key of [
-    'certs/01',
-    'config/issuers',
-    'crls/1',
-    'crls/config',
-    'revoked/02',
-    'role/wéb',
-    'wal/1',
-  ])
+  const [pki, ssh, approle] = [folderOf('mounts', 'pki'), folderOf('mounts', 'ssh'), folderOf('auth', 'approle')];
+  for (const key of ['certs/01', 'config/issuers', 'crls/1', 'crls/config', 'revoked/02', 'role/wéb', 'wal/1'])
     storage.put(pki + key, `of ${key}`);
   for (const key of ['otp/1', 'roles/a', 'roles/b', 'salt']) storage.put(ssh + key, `of ${key}`);
   for (const key of ['role/ci', 'role_id/1', 'secret_id/1/2']) storage.put(approle + key, `of ${key}`);

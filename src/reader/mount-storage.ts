@@ -1,7 +1,7 @@
-import { UnreadableEntry, type MountStorage } from '../archive/opened-backup.ts';
+import { type MountStorage, UnreadableEntry } from '../archive/opened-backup.ts';
 import { UnknownLayout } from './failures.ts';
 import type { Keyring } from './keys.ts';
-import { encodeKeyPart, decodeKeyPart } from './namespace-storage.ts';
+import { decodeKeyPart, encodeKeyPart } from './namespace-storage.ts';
 import type { StoredMount } from './tables.ts';
 
 /** The encrypted entries of one mount. */

@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { policySettingsIn, type PolicySettings } from '../api/policy-settings.ts';
+import { type PolicySettings, policySettingsIn } from '../api/policy-settings.ts';
 import { ROLES } from '../archive/lasting-entries.ts';
 import { parseJson } from '../base/json.ts';
 import { malformedSnapshot, UnknownLayout } from './failures.ts';
 import type { Keyring } from './keys.ts';
-import { tableEntrySchema, type StoredMount, type Table } from './tables.ts';
+import { type StoredMount, type Table, tableEntrySchema } from './tables.ts';
 import type { Unpacker } from './unpacker.ts';
 
 /** The entries below `core/` that say what a namespace has, and how it is encrypted. */
@@ -57,7 +57,10 @@ export function decodeKeyPart(key: string): string {
   return Buffer.from(key, 'latin1').toString();
 }
 
-/** The tables, policies and roles of one namespace. Some sort before the keys that decrypt them, so all are held as they are stored. */
+/**
+ * The tables, policies and roles of one namespace. Some sort before the keys that decrypt them, so all are held as they
+ * are stored.
+ */
 export class NamespaceStorage {
   /** By their keys, relative to the namespace. */
   readonly entries = new Map<string, Buffer>();
@@ -78,7 +81,10 @@ export class NamespaceStorage {
     return this.prefix !== '' && this.entries.has('core/seal-config');
   }
 
-  /** Whether it has tables that the keyring of the root namespace decrypts. Below a namespace with its own seal, none has. */
+  /**
+   * Whether it has tables that the keyring of the root namespace decrypts. Below a namespace with its own seal, none
+   * has.
+   */
   get hasReadableTables(): boolean {
     return this.#below('core/mounts').some(
       ([key, value]) => this.#keyring().decrypt(this.prefix + key, value) !== undefined,
@@ -148,9 +154,7 @@ export class NamespaceStorage {
   /** The roles of an auth method as they are stored, by their keys relative to it. */
   rolesOf(mount: StoredMount): { prefix: string; entries: Map<string, Buffer>; keyring: Keyring } {
     const folder = `auth/${mount.uuid}/`;
-    const roles = this.#below(folder.slice(0, -1)).map(
-      ([key, value]) => [key.slice(folder.length), value] as const,
-    );
+    const roles = this.#below(folder.slice(0, -1)).map(([key, value]) => [key.slice(folder.length), value] as const);
     return { prefix: this.prefix + folder, entries: new Map(roles), keyring: this.#keyring() };
   }
 

@@ -18,7 +18,10 @@ export class OtherEngine {
     if (isLastingEntry('mounts', mount.type, relative)) this.entries.set(relative, hold(value));
   }
 
-  /** Whether a comparison needs an entry that both snapshots share: the issuers and settings of a PKI engine refer to each other. */
+  /**
+   * Whether a comparison needs an entry that both snapshots share: the issuers and settings of a PKI engine refer to
+   * each other.
+   */
   isReferredTo(key: string): boolean {
     const { prefix, mount } = this.input;
     return mount.type === 'pki' && !key.startsWith('revoked/', prefix.length);

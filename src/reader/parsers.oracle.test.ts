@@ -44,10 +44,7 @@ test(
         1,
         6,
         (at) =>
-          [
-            `${at}/${random.text('ab/', 0, random.pick([5, 140]))}`,
-            random.bytes(random.pick([0, 3, 130])),
-          ] as const,
+          [`${at}/${random.text('ab/', 0, random.pick([5, 140]))}`, random.bytes(random.pick([0, 3, 130]))] as const,
       );
       const whole = Buffer.concat(written.map(([key, value]) => stateEntry(key, value)));
       const state = random.chance(0.2) ? whole : random.mutate(whole, TOKENS);
@@ -56,11 +53,10 @@ test(
 
       expect({ entries, hasFailed }).toEqual(await split([Buffer.from(state)]));
       if (whole.indexOf(state) === 0 && !hasFailed)
-        expect(
-          Buffer.concat(written.slice(0, entries.length).map(([key, value]) => stateEntry(key, value))),
-        ).toEqual(state);
-      if (state === whole)
-        expect(entries).toEqual(written.map(([key, value]) => [key, value.toString('hex')]));
+        expect(Buffer.concat(written.slice(0, entries.length).map(([key, value]) => stateEntry(key, value)))).toEqual(
+          state,
+        );
+      if (state === whole) expect(entries).toEqual(written.map(([key, value]) => [key, value.toString('hex')]));
     });
   },
   oracleTimeout(),

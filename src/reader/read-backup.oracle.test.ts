@@ -5,7 +5,7 @@ import { field } from '../archive/testing/entries.ts';
 import { Failure } from '../base/failure.ts';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { STORED_ROOT_KEY } from './keys.ts';
-import { readBackup, type SnapshotToRead, type ReadBackup } from './read-backup.ts';
+import { type ReadBackup, readBackup, type SnapshotToRead } from './read-backup.ts';
 import { readPair } from './read-pair.ts';
 import { openBlob, sealBlob } from './testing/ciphers.ts';
 import { RandomCluster, type WrittenSecret } from './testing/random-cluster.ts';
@@ -23,7 +23,9 @@ import {
 } from './testing/reading.ts';
 import { spoil, TOKENS } from './testing/spoil.ts';
 
-/** The entries that say where engines and namespaces are. If they say something else, a server finds other secrets too. */
+/**
+ * The entries that say where engines and namespaces are. If they say something else, a server finds other secrets too.
+ */
 const TABLE = /(?:^|\/)core\/(?:(?:local-)?mounts|namespaces)/;
 /** Each has a parser of its own. */
 const KINDS = [
@@ -35,15 +37,7 @@ const KINDS = [
     /core\/(?:auth|audit)/,
     /sys\/(?:password_)?policy\//,
   ],
-  ...[
-    /\/archive\/metadata$/,
-    /\/config$/,
-    /\/salt$/,
-    /\/metadata\//,
-    /\/metadata\//,
-    /\/versions\//,
-    /logical\//,
-  ],
+  ...[/\/archive\/metadata$/, /\/config$/, /\/salt$/, /\/metadata\//, /\/metadata\//, /\/versions\//, /logical\//],
 ];
 
 function chunked(random: Random, { storage }: RandomCluster, snapshot: Buffer): SnapshotToRead {
@@ -71,14 +65,11 @@ test(
         backup,
         kind === 'everything' ? undefined : [{ ...target, name: `${target.name}/` }],
       );
-      const below = [...secrets.keys()].filter(
-        (each) => kind === 'everything' || each.startsWith(`${path}/`),
-      );
+      const below = [...secrets.keys()].filter((each) => kind === 'everything' || each.startsWith(`${path}/`));
       expect(listed.map(pathOf).sort()).toEqual(below.sort());
       for (const secret of kind === 'secret' ? [target] : [target, ...listed]) {
         const history = secrets.get(pathOf(secret))?.history;
-        const expected =
-          history && Object.fromEntries(Object.entries(history).slice(kind === 'folder' ? -1 : 0));
+        const expected = history && Object.fromEntries(Object.entries(history).slice(kind === 'folder' ? -1 : 0));
         expect(await historyOf(backup, secret, kind === 'folder' ? 'latest' : 'all')).toEqual(expected);
       }
     });
@@ -159,9 +150,7 @@ test(
       // Most bytes are ciphertext, so half of the changes aim at the lengths and the key of one entry.
       const path = random.pick(paths);
       const start = Math.max(0, whole.indexOf(field(1, path)) - 2);
-      const [from, to] = random.chance()
-        ? [0, whole.length]
-        : [start, start + random.pick([5, path.length + 8])];
+      const [from, to] = random.chance() ? [0, whole.length] : [start, start + random.pick([5, path.length + 8])];
       const state = Buffer.concat([
         whole.subarray(0, from),
         random.mutate(whole.subarray(from, to), TOKENS),

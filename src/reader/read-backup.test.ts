@@ -29,9 +29,7 @@ describe('keys', () => {
       const { backup } = await readBackup(inputOf(storage, { keys }), EVERYTHING);
 
       const names = (await backup.list(at('plain/', 'before/'))).map(({ name }) => `before/${name}`);
-      const values = await Promise.all(
-        [...names, 'last'].map((name) => backup.readPlain(at('plain/', name))),
-      );
+      const values = await Promise.all([...names, 'last'].map((name) => backup.readPlain(at('plain/', name))));
       expect(values.map((each) => each?.which)).toEqual(['barrier', 'root', 'barrier', 'seal', 'none']);
     },
   );
@@ -263,23 +261,18 @@ describe('one unreadable entry', () => {
   };
 
   describe.each(Object.entries(entries))('%s', (_kind, [mount, own, other]) => {
-    test.each(Object.entries(damages))(
-      '%s: is listed and named, and its neighbour is read',
-      async (_how, damage) => {
-        const storage = whole.clone();
-        storage.entries.set(own, damage(own, other));
+    test.each(Object.entries(damages))('%s: is listed and named, and its neighbour is read', async (_how, damage) => {
+      const storage = whole.clone();
+      storage.entries.set(own, damage(own, other));
 
-        const backup = await opened(storage);
+      const backup = await opened(storage);
 
-        expect(await backup.list(at(mount, 'app/'))).toEqual([{ name: 'bad' }, { name: 'good' }]);
-        const reading = historyOf(backup, at(mount, 'app/bad'));
-        await expect(reading).rejects.toThrow(UnreadableEntry);
-        await expect(reading).rejects.toThrow(`${mount}app/bad: `);
-        expect(Object.values((await historyOf(backup, at(mount, 'app/good'))) ?? {})).toEqual([
-          { name: 'app/good' },
-        ]);
-      },
-    );
+      expect(await backup.list(at(mount, 'app/'))).toEqual([{ name: 'bad' }, { name: 'good' }]);
+      const reading = historyOf(backup, at(mount, 'app/bad'));
+      await expect(reading).rejects.toThrow(UnreadableEntry);
+      await expect(reading).rejects.toThrow(`${mount}app/bad: `);
+      expect(Object.values((await historyOf(backup, at(mount, 'app/good'))) ?? {})).toEqual([{ name: 'app/good' }]);
+    });
   });
 
   test('a version that the metadata lists and the snapshot lacks is unreadable', async () => {

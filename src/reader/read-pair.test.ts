@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { UnreadableEntry, wasDeleted, type OpenedBackup } from '../archive/opened-backup.ts';
+import { type OpenedBackup, UnreadableEntry, wasDeleted } from '../archive/opened-backup.ts';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
 import { UnknownLayout, WrongKey } from './failures.ts';
 import { readBackup, type SnapshotToRead } from './read-backup.ts';
@@ -118,9 +118,7 @@ async function differences(pair: readonly { backup: OpenedBackup }[]): Promise<u
 
 /** Moves or disables an engine, if the tables have an entry for each. */
 function remount({ storage: stored }: RandomCluster, random: Random): void {
-  const tables = stored
-    .paths()
-    .filter((path) => path.includes('mounts/') && stored.get(path).includes('"type":"kv"'));
+  const tables = stored.paths().filter((path) => path.includes('mounts/') && stored.get(path).includes('"type":"kv"'));
   if (tables.length === 0) return;
   const path = random.pick(tables);
   if (random.chance()) stored.entries.delete(path);
@@ -152,10 +150,7 @@ test(
   async () => {
     await forAll(60, async (random) => {
       const cluster = new RandomCluster(random);
-      const inputNow = (
-        { storage: now }: RandomCluster,
-        more: Partial<SnapshotToRead> = {},
-      ): SnapshotToRead =>
+      const inputNow = ({ storage: now }: RandomCluster, more: Partial<SnapshotToRead> = {}): SnapshotToRead =>
         inputOf(now, {
           chunks: lent(random.chunks(now.snapshot(now.state(), random.pick([0, 0, 1])))),
           ...more,

@@ -1,4 +1,7 @@
-/** Reads two snapshots in step, to compare them. A server encrypts with a new nonce at each write, so equal bytes are an unchanged entry. */
+/**
+ * Reads two snapshots in step, to compare them. A server encrypts with a new nonce at each write, so equal bytes are an
+ * unchanged entry.
+ */
 import { withKey } from '../archive/backup-names.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { Collector, type Engine } from './collector.ts';
@@ -7,19 +10,16 @@ import { EntryStream, type StreamEnd } from './entry-stream.ts';
 import { UnknownLayout, WrongKey } from './failures.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import { OtherEngine } from './other-engine.ts';
-import { resultOf, type SnapshotToRead, type ReadBackup } from './read-backup.ts';
+import { type ReadBackup, resultOf, type SnapshotToRead } from './read-backup.ts';
 
 type Pair<T> = readonly [T, T];
 
 /**
- * Verifies two snapshots, and keeps their policies and roles, and the latest KV secrets and entries of other engines that may differ. Both
- * results lack the others, so memory grows only with the difference.
+ * Verifies two snapshots, and keeps their policies and roles, and the latest KV secrets and entries of other engines
+ * that may differ. Both results lack the others, so memory grows only with the difference.
  * @throws {Failure} as `readBackup`. Damage names the key of its snapshot.
  */
-export async function readPair(
-  one: SnapshotToRead,
-  other: SnapshotToRead,
-): Promise<[ReadBackup, ReadBackup]> {
+export async function readPair(one: SnapshotToRead, other: SnapshotToRead): Promise<[ReadBackup, ReadBackup]> {
   const { pair, unfinished } = await readPairOnce(one, other);
   // The key of a version does not show its secret, and by then the unchanged secrets have passed.
   return unfinished.size === 0 ? pair : new PairReading([one, other], unfinished).run();
@@ -27,7 +27,8 @@ export async function readPair(
 
 /**
  * As {@link readPair}, for a snapshot that can be read only once.
- * @returns also the UUIDs of the engines that would need the second pass: a secret that is left out there may be unreadable on one side
+ * @returns also the UUIDs of the engines that would need the second pass: a secret that is left out there may be
+ * unreadable on one side
  */
 export async function readPairOnce(
   one: SnapshotToRead,
@@ -38,7 +39,10 @@ export async function readPairOnce(
 }
 
 class PairReading {
-  /** The UUIDs of the engines in which a version has changed although its metadata has not, as after a deletion that was cut short. */
+  /**
+   * The UUIDs of the engines in which a version has changed although its metadata has not, as after a deletion that was
+   * cut short.
+   */
   readonly withStrays = new Set<string>();
   readonly #inputs: Pair<SnapshotToRead>;
   readonly #times: Pair<Date>;
@@ -94,9 +98,7 @@ class PairReading {
   #named(side: MergeSide, error: unknown): Failure {
     const failure = asFailure(error);
     const isKnownByClass = failure instanceof UnknownLayout || failure instanceof WrongKey;
-    return isKnownByClass || failure.code === 'interrupted'
-      ? failure
-      : withKey(this.#inputs[side].key, failure);
+    return isKnownByClass || failure.code === 'interrupted' ? failure : withKey(this.#inputs[side].key, failure);
   }
 
   #addShared(key: string, value: Buffer): void {
@@ -106,11 +108,13 @@ class PairReading {
     other.add(key, value);
   }
 
-  /** The secrets of an engine that was moved have other paths, and one that expired between the snapshots is gone from the later. */
+  /**
+   * The secrets of an engine that was moved have other paths, and one that expired between the snapshots is gone from
+   * the later.
+   */
   #isUnchanged(one: Engine | undefined, other: Engine | undefined, key: string, value: Buffer): boolean {
     if (one === undefined || one.constructor !== other?.constructor) return false;
-    if (one.input.mount.path !== other.input.mount.path || this.#keptWhole.has(one.input.mount.uuid))
-      return false;
+    if (one.input.mount.path !== other.input.mount.path || this.#keptWhole.has(one.input.mount.uuid)) return false;
     if (one instanceof OtherEngine) return !one.isReferredTo(key);
     if (!(one instanceof VersionedEngine)) return true;
     return this.#collectors[0].guarded(one, () => one.isSameAt(key, value, this.#times)) === true;
@@ -119,8 +123,7 @@ class PairReading {
   #addOwn(side: MergeSide, key: string, value: Buffer): void {
     const collector = this.#collectors[side];
     const engine = collector.engineAt(key);
-    if (engine instanceof VersionedEngine && engine.isStrayVersion(key))
-      this.withStrays.add(engine.input.mount.uuid);
+    if (engine instanceof VersionedEngine && engine.isStrayVersion(key)) this.withStrays.add(engine.input.mount.uuid);
     collector.add(key, value);
   }
 }

@@ -5,9 +5,7 @@ import { readBackup } from './read-backup.ts';
 import { BACKUP_TIME, EVERYTHING, historyOf, lent, pathOf, secretsIn } from './testing/reading.ts';
 
 const RELEASED = join(import.meta.dirname, '../../integration/released');
-const releases = globSync('*/seal-key.txt', { cwd: RELEASED }).map((path) =>
-  path.slice(0, path.indexOf('/')),
-);
+const releases = globSync('*/seal-key.txt', { cwd: RELEASED }).map((path) => path.slice(0, path.indexOf('/')));
 /** The numbers in `secret/greeting`, where they are not those of the backups. */
 const GREETINGS: Readonly<Record<string, readonly number[]>> = { f4e0ad1: [1, 2, 3, 4, 5, 7, 8, 9] };
 

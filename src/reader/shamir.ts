@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { combine } from 'shamir-secret-sharing';
 import { fittingKeys, type UnsealKeys } from '../api/unseal-keys.ts';
 import { Failure } from '../base/failure.ts';
-import { flag, words } from '../base/words.ts';
+import { flag, joinWords, words } from '../base/words.ts';
 import { decryptRootKey } from './keys.ts';
 
 /** Sets that are combined at most, in a minute or two. This covers 5 of 43 keys, or 3 of 182. */
@@ -43,7 +43,8 @@ export async function combineShares(
 }
 
 /**
- * Each set of keys that could open a backup, once. The keys of one seal usually stand together, so the closest come first.
+ * Each set of keys that could open a backup, once. The keys of one seal usually stand together, so the closest come
+ * first.
  * @throws {Failure} `config` in place of a set beyond `limit`
  */
 export function* keySets(given: UnsealKeys, limit: number): Generator<string[]> {
@@ -58,11 +59,16 @@ export function* keySets(given: UnsealKeys, limit: number): Generator<string[]> 
 function cutShort(limit: number, threshold: number, count: number): Failure {
   const tried = `${limit.toLocaleString('en')} sets of ${threshold} of the ${count} unseal keys`;
   return new Failure('config', `the search was cut short after ${tried}: another set may open the backup`, {
-    hint: words`In ${flag('unseal-keys-file')}, put the keys that were made together next to each other, or leave out those of other clusters and times.`,
+    hint: joinWords([
+      words`In ${flag('unseal-keys-file')}, put the keys that were made together next to each other, `,
+      'or leave out those of other clusters and times.',
+    ]),
   });
 }
 
-/** With a threshold of one, the key is not split. Shares of two seals may have the same index, and cannot be combined. */
+/**
+ * With a threshold of one, the key is not split. Shares of two seals may have the same index, and cannot be combined.
+ */
 async function sealKeyOf(shares: readonly string[]): Promise<Buffer | undefined> {
   const parts = shares.map((hex) => Uint8Array.from(Buffer.from(hex, 'hex')));
   const whole = parts.length === 1 ? parts[0] : await combine(parts).catch(() => undefined);

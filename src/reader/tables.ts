@@ -66,7 +66,10 @@ const mountSchema = z.object({
 /** One entry of a table. */
 export type StoredMount = z.output<typeof mountSchema>;
 
-/** Vault stores a whole table in one entry. OpenBao does so only for audit devices, and has an entry for each other mount. */
+/**
+ * Vault stores a whole table in one entry. OpenBao does so only for audit devices, and has an entry for each other
+ * mount.
+ */
 export const tableEntrySchema = z.union([
   mountSchema.transform((mount) => [mount]),
   z.object({ entries: z.array(mountSchema).nullable() }).transform(({ entries }) => entries ?? []),
@@ -80,7 +83,10 @@ export function asAuditDevice({ path, type, description, options, local }: Store
   return { path, type, description, options, local };
 }
 
-/** An entry of the table `mounts` or `auth`, as the API shows it. It lacks what only a running server knows, such as the running version. */
+/**
+ * An entry of the table `mounts` or `auth`, as the API shows it. It lacks what only a running server knows, such as the
+ * running version.
+ */
 export function asMount(stored: StoredMount, table: Table): Mount {
   const { type, uuid, accessor, description, options, local, seal_wrap, plugin_version } = stored;
   const { token_type: tokenType = 'default', ...config } = stored.config;

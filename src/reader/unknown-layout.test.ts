@@ -38,10 +38,7 @@ function remove({ storage }: Cluster, prefix: string): void {
 }
 
 async function readAll(storage: Storage, state: Buffer): Promise<void> {
-  const { backup } = await readBackup(
-    inputOf(storage, { chunks: lent([storage.snapshot(state)]) }),
-    EVERYTHING,
-  );
+  const { backup } = await readBackup(inputOf(storage, { chunks: lent([storage.snapshot(state)]) }), EVERYTHING);
   await backup.policies('', 'acl');
   for (const secret of await secretsIn(backup)) await historyOf(backup, secret);
 }
@@ -59,14 +56,9 @@ test.each<[change: string, cause: string, make: (cluster: Cluster) => unknown]>(
   [
     'a keyring under another root key',
     'its own root key does not decrypt',
-    ({ storage }) =>
-      storage.entries.set(KEYRING, Storage.create('other').entries.get(KEYRING) ?? Buffer.of()),
+    ({ storage }) => storage.entries.set(KEYRING, Storage.create('other').entries.get(KEYRING) ?? Buffer.of()),
   ],
-  [
-    'a keyring that is no JSON',
-    'keyring of an unknown format',
-    ({ storage }) => storage.put(KEYRING, CONFIDENTIAL),
-  ],
+  ['a keyring that is no JSON', 'keyring of an unknown format', ({ storage }) => storage.put(KEYRING, CONFIDENTIAL)],
   [
     'a third format of the barrier',
     'encrypted in an unknown way',
@@ -102,11 +94,7 @@ test.each<[change: string, cause: string, make: (cluster: Cluster) => unknown]>(
   ],
   ['a tainted engine', 'being disabled or moved', ({ root }) => root.kv1('plain/', { tainted: true })],
   ['KV version 3', 'unknown version', ({ root }) => root.kv1('next/', { options: { version: '3' } })],
-  [
-    'secrets of both versions in one engine',
-    'middle of its upgrade',
-    ({ root }) => root.kv1('secret/').put('old', {}),
-  ],
+  ['secrets of both versions in one engine', 'middle of its upgrade', ({ root }) => root.kv1('secret/').put('old', {})],
   [
     'a new folder in KV version 2',
     'unknown entries',
@@ -157,11 +145,7 @@ test('an entry with a third field is an unknown layout', async () => {
   const { storage } = cluster();
   const message = Buffer.concat([stateEntry('z', 'value').subarray(1), field(3, 'new')]);
 
-  await expectUnknown(
-    storage,
-    'unknown field',
-    Buffer.concat([storage.state(), varint(message.length), message]),
-  );
+  await expectUnknown(storage, 'unknown field', Buffer.concat([storage.state(), varint(message.length), message]));
 });
 
 test('a secret in a folder whose path is too long to derive its key is an unknown layout', async () => {

@@ -1,5 +1,5 @@
 /** The result of `browse`, for programs and for people. */
-import type { NameEntry, EntryState, NameList, Names, TreeEntry } from '../api/names.ts';
+import type { EntryState, NameEntry, NameList, Names, TreeEntry } from '../api/names.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { Failure, type FailureCode } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
@@ -80,9 +80,7 @@ export function browsedOf(
 /** One line for each entry, which begins with its path. */
 export function describeBrowsed(browsed: Browsed): string {
   const { backup, made, namespace, entries } = browsed;
-  const rows = entries.map(
-    (entry) => [printableName(entry.path), printableName(describeEntry(entry))] as const,
-  );
+  const rows = entries.map((entry) => [printableName(entry.path), printableName(describeEntry(entry))] as const);
   const width = rows.reduce((most, [{ length }]) => (length > MAX_COLUMN ? most : Math.max(most, length)), 0);
   const heading = `${namespace === '' ? '' : `namespace ${namespace} in `}${backup}, made ${made}`;
   const lines = rows.map(([path, text]) => `${path.padEnd(width)}  ${text}`);
@@ -97,9 +95,7 @@ function describeEntry({ kind, type, engine, state }: NameEntry): string {
 function remarksOn({ path, entries: [first, second], note, hidden }: Browsed): string[] {
   const isOne = first?.path === path && second === undefined && !hidden;
   return [
-    ...(isOne
-      ? [printableName(`This path is one ${first.kind}, not a folder. To get it back, use recover.`)]
-      : []),
+    ...(isOne ? [printableName(`This path is one ${first.kind}, not a folder. To get it back, use recover.`)] : []),
     ...(note === undefined ? [] : [printableName(note)]),
     ...(hidden ? ['Some names are hidden, because your token may not list them.'] : []),
   ];

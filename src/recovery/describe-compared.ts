@@ -1,4 +1,4 @@
-import { MORE_PARTS, PARTS, type Compared } from '../api/difference.ts';
+import { type Compared, MORE_PARTS, PARTS } from '../api/difference.ts';
 import type { Preview } from '../api/preview.ts';
 import { printableName } from './versions.ts';
 
@@ -7,7 +7,8 @@ const NOT_COMPARED =
 const NOT_COMPARED_BY_OLDER =
   'Not compared: users and roles of auth methods, identities, settings, and the data of engines other than KV.';
 const OLDER_EXECUTOR =
-  'The backup executor is older than this plugin. It misses changes of the policy default, mounts that were enabled again, ' +
+  'The backup executor is older than this plugin. ' +
+  'It misses changes of the policy default, mounts that were enabled again, ' +
   'and secrets with #, ? or % in their names.';
 
 /** Formats the differences, one per line. */
@@ -16,9 +17,7 @@ export function describeCompared(compared: Compared): string {
   const withId = (path: string): string => printableName(path) + describeIds(engineIds[path]);
   const lines = PARTS.flatMap((part) =>
     section(part, parts[part], part === 'secrets engines' ? withId : undefined),
-  ).concat(
-    Object.entries(items ?? {}).flatMap(([title, difference]) => section(printableName(title), difference)),
-  );
+  ).concat(Object.entries(items ?? {}).flatMap(([title, difference]) => section(printableName(title), difference)));
   // A report of lost data names its engine by the UUID alone, also if that engine is still there.
   const listed = new Set(Object.values(parts['secrets engines']).flat());
   const kept = Object.keys(engineIds).filter((path) => !listed.has(path));
@@ -31,9 +30,7 @@ export function describeCompared(compared: Compared): string {
       : ['', `These are backups of DIFFERENT clusters: ${clusters.from} and ${clusters.to}.`]),
     ...(lines.length === 0 ? same : lines),
     ...MORE_PARTS.flatMap((part) => section(part, moreParts?.[part])),
-    ...(kept.length === 0
-      ? []
-      : ['', 'secrets engines in both backups', ...kept.map((path) => `    ${withId(path)}`)]),
+    ...(kept.length === 0 ? [] : ['', 'secrets engines in both backups', ...kept.map((path) => `    ${withId(path)}`)]),
     '',
     ...describeGaps({ ...compared, comparesItems: items !== undefined }),
   ].join('\n');
@@ -51,9 +48,7 @@ export function describeGaps({
   return [
     comparesItems === true ? NOT_COMPARED : NOT_COMPARED_BY_OLDER,
     ...(namespaces ?? [OLDER_EXECUTOR]),
-    ...unreadable.map(
-      (path) => `Not compared: ${printableName(path)}, which OpenBao lists but does not return.`,
-    ),
+    ...unreadable.map((path) => `Not compared: ${printableName(path)}, which OpenBao lists but does not return.`),
   ];
 }
 
@@ -63,11 +58,7 @@ function describeIds({ from, to }: NonNullable<Compared['engineIds']>[string] = 
   return ids.length === 0 ? '' : ` (UUID ${ids.join(', now ')})`;
 }
 
-function section(
-  title: string,
-  difference: Compared['parts']['secrets'] | undefined,
-  label = printableName,
-): string[] {
+function section(title: string, difference: Compared['parts']['secrets'] | undefined, label = printableName): string[] {
   const { added = [], removed = [], changed = [] } = difference ?? {};
   const found = [
     ...added.map((name) => `  + ${label(name)}`),

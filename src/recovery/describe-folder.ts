@@ -1,15 +1,15 @@
-import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import type { OlderBackup } from '../api/recovered.ts';
+import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { shellWord } from '../base/shell.ts';
-import { isSameMount, type Destination } from './destination.ts';
+import { type Destination, isSameMount } from './destination.ts';
 import type { EngineAction } from './live/engine.ts';
 import {
-  OVERWRITTEN,
   type FolderPlan,
   type FolderSession,
-  type UnrecoverableSecrets,
+  OVERWRITTEN,
   type PlannedSecret,
   type SecretState,
+  type UnrecoverableSecrets,
 } from './live/folder-plan.ts';
 import { whyFileOnly, whyUnaddressable } from './odd-secrets.ts';
 import { describeUnread, printableName, warningsAboutBackup } from './versions.ts';
@@ -102,23 +102,21 @@ export function describeFolderPlan(
 ): string[] {
   const namesOf = (isWanted: (secret: PlannedSecret) => boolean): string[] =>
     plan.secrets.filter(isWanted).map(({ secret }) => secret.name);
-  const rows = Object.entries(destination.isUnrelated ? UNRELATED_STATES : STATES).flatMap(
-    ([state, label]) => {
-      const effect = OVERWRITTEN.has(state) ? 'overwritten' : 'written';
-      return [
-        ...row(
-          `${label}, to be ${effect}`,
-          namesOf((each) => each.state === state && each.willWrite),
-          maySee,
-        ),
-        ...row(
-          label,
-          namesOf((each) => each.state === state && !each.willWrite),
-          maySee,
-        ),
-      ];
-    },
-  );
+  const rows = Object.entries(destination.isUnrelated ? UNRELATED_STATES : STATES).flatMap(([state, label]) => {
+    const effect = OVERWRITTEN.has(state) ? 'overwritten' : 'written';
+    return [
+      ...row(
+        `${label}, to be ${effect}`,
+        namesOf((each) => each.state === state && each.willWrite),
+        maySee,
+      ),
+      ...row(
+        label,
+        namesOf((each) => each.state === state && !each.willWrite),
+        maySee,
+      ),
+    ];
+  });
   return [
     ...describeEngine(folder, destination, plan.engine),
     ...rows,
@@ -145,9 +143,13 @@ function describeEngine(folder: RecoveredFolder, destination: Destination, actio
     .map(([name, value]) => `${name}=${String(value)}`)
     .join(', ');
   const text = {
-    enable: `${isOwn ? 'is gone' : 'does not exist'}, to be enabled as KV version ${engine}${config && ` with ${config}`}`,
+    enable:
+      `${isOwn ? 'is gone' : 'does not exist'}, ` +
+      `to be enabled as KV version ${engine}${config && ` with ${config}`}`,
     configure: `${isOwn ? 'was enabled again and ' : ''}is empty, to be configured with ${config}`,
-    differs: `${isOwn ? 'was enabled again, and ' : ''}keeps its configuration. The backup has ${config || 'the defaults'}`,
+    differs:
+      `${isOwn ? 'was enabled again, and ' : ''}keeps its configuration. ` +
+      `The backup has ${config || 'the defaults'}`,
     keep: undefined,
   }[action];
   return text === undefined ? [] : [`  the secrets engine ${namespace}${mount} ${text}`];
@@ -170,7 +172,8 @@ export function describeEnd(
 }
 
 /**
- * The backups to recover from, in order. The first one that has a secret decides its value, so those that a restore has discarded come last.
+ * The backups to recover from, in order. The first one that has a secret decides its value, so those that a restore has
+ * discarded come last.
  * @param older the newest first
  * @param replaced key of a pre-restore backup
  */
@@ -186,10 +189,7 @@ export function backupFlags(older: readonly OlderBackup[], replaced?: string): s
 
 /** Why other backups may have more, or later values. */
 export function folderWarnings(
-  folder: Pick<
-    RecoveredFolder,
-    'damaged' | 'moved' | 'rolledBackTo' | 'passedOver' | 'replaced' | 'unchecked'
-  >,
+  folder: Pick<RecoveredFolder, 'damaged' | 'moved' | 'rolledBackTo' | 'passedOver' | 'replaced' | 'unchecked'>,
   { older, olderDeleted, recreated = [] }: UnrecoverableSecrets,
   maySee: MaySee,
 ): string[] {
@@ -198,28 +198,34 @@ export function folderWarnings(
     ...warningsAboutBackup(folder),
     ...older.map(
       (each) =>
-        `the ${each.rolledBackTo === undefined ? 'older' : 'discarded'} backup of ${each.made} has ${countOf(each.names.length)} more${leadingNames(each.names, maySee)}. ` +
+        `the ${each.rolledBackTo === undefined ? 'older' : 'discarded'} backup of ${each.made} has ` +
+        `${countOf(each.names.length)} more${leadingNames(each.names, maySee)}. ` +
         `If you need them, run the command again, without --overwrite, with ${backupFlags([each])}`,
     ),
     ...recreated.map(
       (each) =>
-        `${countOf(each.names.length)} created again, and the older backup of ${each.made} has the earlier values${leadingNames(each.names, maySee)}. ` +
-        `If you need those, recover each without --recursive, or the whole folder as it was then with --overwrite, with --backup=${shellWord(each.backup)}`,
+        `${countOf(each.names.length)} created again, ` +
+        `and the older backup of ${each.made} has the earlier values${leadingNames(each.names, maySee)}. ` +
+        'If you need those, recover each without --recursive, or the whole folder as it was then with --overwrite, ' +
+        `with --backup=${shellWord(each.backup)}`,
     ),
     ...(olderDeleted.length === 0
       ? []
       : [
-          `older backups have ${countOf(olderDeleted.length)} more, but only as deleted${leadingNames(olderDeleted, maySee)}. If you need them, recover each without --recursive`,
+          `older backups have ${countOf(olderDeleted.length)} more, but only as ` +
+            `deleted${leadingNames(olderDeleted, maySee)}. If you need them, recover each without --recursive`,
         ]),
     ...(folder.replaced === undefined
       ? []
       : [
-          `a restore may have removed secrets of this folder. For those, run the command again, without --overwrite, with --backup=${shellWord(folder.replaced)}`,
+          'a restore may have removed secrets of this folder. ' +
+            `For those, run the command again, without --overwrite, with --backup=${shellWord(folder.replaced)}`,
         ]),
     ...(unchecked === undefined
       ? []
       : [
-          `${folder.unchecked.length} older backups may have more of this folder, and were not read. To try one, add --backup=${shellWord(unchecked)}`,
+          `${folder.unchecked.length} older backups may have more of this folder, and were not read. ` +
+            `To try one, add --backup=${shellWord(unchecked)}`,
         ]),
   ];
 }

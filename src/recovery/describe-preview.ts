@@ -1,6 +1,6 @@
 import { PARTS } from '../api/difference.ts';
 import { describeKeyChanges, type KeyChanges } from '../api/key-changes.ts';
-import { EFFECTS, type Effect, type Preview } from '../api/preview.ts';
+import { type Effect, EFFECTS, type Preview } from '../api/preview.ts';
 import { table, wrap } from '../base/layout.ts';
 import { describeGaps } from './describe-compared.ts';
 import { printableName } from './versions.ts';
@@ -23,31 +23,22 @@ type Part = readonly [title: string, names: Preview['parts'][string]];
  */
 export function describePreview(preview: Preview, backup: string, keys?: KeyChanges): string {
   const { clusters, unfinished } = preview;
-  const parts = Object.entries(preview.parts).filter(([, names]) =>
-    EFFECTS.some((each) => names[each].length),
-  );
+  const parts = Object.entries(preview.parts).filter(([, names]) => EFFECTS.some((each) => names[each].length));
   const restore = `A restore of ${printableName(backup)}`;
   return [
     ...(clusters === undefined
       ? []
-      : [
-          `The backup is of ANOTHER cluster: ${clusters.backup}, while the live one is ${clusters.live}.`,
-          '',
-        ]),
+      : [`The backup is of ANOTHER cluster: ${clusters.backup}, while the live one is ${clusters.live}.`, '']),
     ...(parts.length === 0
       ? [`${restore} would change no ${PARTS.slice(0, -1).join(', ')} or KV secrets.`]
-      : [
-          `${restore} would change this in the live data:`,
-          '',
-          describeCounts(parts),
-          ...describeNames(parts),
-        ]),
+      : [`${restore} would change this in the live data:`, '', describeCounts(parts), ...describeNames(parts)]),
     ...(keys === undefined ? [] : ['', ...describeKeys(keys)]),
     '',
     ...describeGaps(preview),
     ...unfinished.map(
       (engine) =>
-        `Not compared: secrets of ${printableName(engine)} that are half written or half deleted. Comparing two backups names them.`,
+        `Not compared: secrets of ${printableName(engine)} that are half written or half deleted. ` +
+        'Comparing two backups names them.',
     ),
   ].join('\n');
 }
@@ -62,9 +53,7 @@ function describeCounts(parts: readonly Part[]): string {
     ['', ...EFFECTS.map((effect) => VERBS[effect].many)],
     ...parts.map(([title, names]) => [
       title,
-      ...EFFECTS.map((effect) =>
-        names[effect].length.toLocaleString('en').padStart(VERBS[effect].many.length),
-      ),
+      ...EFFECTS.map((effect) => names[effect].length.toLocaleString('en').padStart(VERBS[effect].many.length)),
     ]),
   ]);
 }
@@ -74,9 +63,7 @@ function describeNames(parts: readonly Part[]): string[] {
   const most = fairShare(counts);
   const lines = (effect: Effect, names: readonly string[]): string[] => [
     ...names.slice(0, most).map((name) => `  ${VERBS[effect].one.padEnd(10)}  ${printableName(name)}`),
-    ...(names.length > most
-      ? [`${''.padEnd(14)}and ${(names.length - most).toLocaleString('en')} more`]
-      : []),
+    ...(names.length > most ? [`${''.padEnd(14)}and ${(names.length - most).toLocaleString('en')} more`] : []),
   ];
   return [
     '',

@@ -1,10 +1,10 @@
 /** Where `recover` writes KV secrets: back to their own path, or to that of `--to`. No I/O. */
 import { engineOf, isKv } from '../api/kv-engine.ts';
-import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import type { SecretLocation } from '../api/recovered.ts';
+import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { requirePlainPath, trimSlashes } from '../base/paths.ts';
-import { asFolder, inFolder, pathOf, UNPRINTABLE, type KvPath } from './kv-path.ts';
+import { asFolder, inFolder, type KvPath, pathOf, UNPRINTABLE } from './kv-path.ts';
 import type { LiveEngine, LivePath } from './live/mounts.ts';
 import { whyFileOnly } from './odd-secrets.ts';
 import { printableName } from './versions.ts';
@@ -12,13 +12,19 @@ import { printableName } from './versions.ts';
 /** A secret or a folder in a backup. The path of a folder ends in a slash. */
 type Source = SecretLocation & { readonly path: string };
 
-/** A secret or a folder of the live server. An engine that does not have its `mountId` may get the settings of the one in the backup. */
+/**
+ * A secret or a folder of the live server. An engine that does not have its `mountId` may get the settings of the one
+ * in the backup.
+ */
 export interface Destination extends SecretLocation {
   /** From the root namespace. That of a folder ends in a slash. */
   readonly path: string;
   /** Whether the user has named it with `--to`. */
   readonly isNamed: boolean;
-  /** Whether it is not what the backup was made of, so that the times and version numbers of the backup say nothing about it. */
+  /**
+   * Whether it is not what the backup was made of, so that the times and version numbers of the backup say nothing
+   * about it.
+   */
   readonly isUnrelated: boolean;
 }
 
@@ -123,7 +129,8 @@ export function isSameMount(one: KvPath, other: KvPath): boolean {
 }
 
 /**
- * The secrets of a folder that would be written to the original path of another one. That takes a destination inside or above the folder.
+ * The secrets of a folder that would be written to the original path of another one. That takes a destination inside or
+ * above the folder.
  * @param original where the live server has the folder
  */
 export function findCollisions(
@@ -133,9 +140,7 @@ export function findCollisions(
 ): string[] {
   if (pathOf(original) === pathOf(destination)) return [];
   const names = secrets.map(({ name }) => name);
-  const originals = new Set(
-    [...names, ...deleted, ...unreadable].map((name) => pathOf(inFolder(original, name))),
-  );
+  const originals = new Set([...names, ...deleted, ...unreadable].map((name) => pathOf(inFolder(original, name))));
   return names.filter((name) => originals.has(pathOf(inFolder(destination, name))));
 }
 

@@ -1,7 +1,10 @@
-/** Why the values that a search has found may not be the last ones that the server had. Nothing is written then, until the user chooses. */
+/**
+ * Why the values that a search has found may not be the last ones that the server had. Nothing is written then, until
+ * the user chooses.
+ */
+import type { Origin, RecoveredSecret } from '../api/recovered.ts';
 import type { Found, RecoveredFolder } from '../api/recovered-folder.ts';
 import type { RecoveredItems } from '../api/recovered-items.ts';
-import type { Origin, RecoveredSecret } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
 import { countOf, leadingNames, type MaySee } from './describe-folder.ts';
@@ -34,16 +37,15 @@ interface Doubt {
 /** For a caller that does not know the user's command. */
 export const flagsFor: CommandFor = ({ backup, version, path }) =>
   [
-    `the same command${path === undefined ? '' : ` for ${shellWord(path)}`}, without --before, with --backup=${shellWord(backup)}`,
+    `the same command${path === undefined ? '' : ` for ${shellWord(path)}`}, without --before, ` +
+      `with --backup=${shellWord(backup)}`,
     ...(version === undefined ? [] : [`--secret-version=${version}`]),
   ].join(' ');
 
-/** Refuses a secret whose value is in doubt. It also judges the result of an older executor, which has searched less. */
-export function doubtAboutSecret(
-  secret: RecoveredSecret,
-  named: Named,
-  commandFor: CommandFor,
-): Failure | undefined {
+/**
+ * Refuses a secret whose value is in doubt. It also judges the result of an older executor, which has searched less.
+ */
+export function doubtAboutSecret(secret: RecoveredSecret, named: Named, commandFor: CommandFor): Failure | undefined {
   if (named.backup !== undefined) return undefined;
   const isLatest = named.secretVersion === undefined;
   const doubts = [
@@ -94,7 +96,10 @@ export function doubtAboutItems(found: RecoveredItems, commandFor: CommandFor): 
   );
 }
 
-/** A result for the plugin. Older plugins would write doubtful values and know no items, so they get a miss: they ignore the other field. */
+/**
+ * A result for the plugin. Older plugins would write doubtful values and know no items, so they get a miss: they ignore
+ * the other field.
+ */
 export function withholdDoubtful(found: Found, named: Named): Found {
   if ('miss' in found) return found;
   if ('items' in found) {
@@ -136,10 +141,7 @@ function ofNewerBackups({ damaged, moved = [], movedTo }: Origin): Doubt[] {
   };
   const ofMoved = (backup: string): Doubt => ({
     reason: `the newer backup ${backup} has this engine at another path`,
-    other: [
-      'the later values',
-      movedTo === undefined ? "use the engine's new path" : { backup, path: movedTo },
-    ],
+    other: ['the later values', movedTo === undefined ? "use the engine's new path" : { backup, path: movedTo }],
   });
   return [...(damaged.length === 0 ? [] : [ofDamaged]), ...moved.slice(0, 1).map(ofMoved)];
 }

@@ -1,7 +1,7 @@
 import { compactDecrypt, CompactEncrypt, exportJWK, generateKeyPair, importJWK } from 'jose';
+import { type Found, foundSchema } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { parseExactJson } from '../base/json.ts';
-import { foundSchema, type Found } from '../api/recovered-folder.ts';
 
 const HEADER = { alg: 'ECDH-ES', enc: 'A256GCM' } as const;
 const CURVE = 'X25519';
@@ -41,13 +41,9 @@ export async function createOneTimeKey(): Promise<OneTimeKey> {
  * @throws {Failure} `config` if it is not a key
  */
 export async function encryptorFor(publicKey: string): Promise<(result: Found) => Promise<string>> {
-  const key = await importJWK({ kty: 'OKP', crv: CURVE, x: publicKey }, HEADER.alg).catch(
-    (error: unknown) => {
-      throw new Failure('config', '--for: is not a key of kubectl openbao recover', { cause: error });
-    },
-  );
+  const key = await importJWK({ kty: 'OKP', crv: CURVE, x: publicKey }, HEADER.alg).catch((error: unknown) => {
+    throw new Failure('config', '--for: is not a key of kubectl openbao recover', { cause: error });
+  });
   return (result) =>
-    new CompactEncrypt(Uint8Array.from(Buffer.from(JSON.stringify(result))))
-      .setProtectedHeader(HEADER)
-      .encrypt(key);
+    new CompactEncrypt(Uint8Array.from(Buffer.from(JSON.stringify(result)))).setProtectedHeader(HEADER).encrypt(key);
 }

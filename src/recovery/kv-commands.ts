@@ -1,8 +1,10 @@
-import { shellWord } from '../base/shell.ts';
-import { pathOf, type KvPath } from './kv-path.ts';
 import type { RecoveredSecret } from '../api/recovered.ts';
+import { shellWord } from '../base/shell.ts';
+import { type KvPath, pathOf } from './kv-path.ts';
 
-/** A `bao` command to copy and paste. Its `-namespace` overrides BAO_NAMESPACE, so it is right with and without that. */
+/**
+ * A `bao` command to copy and paste. Its `-namespace` overrides BAO_NAMESPACE, so it is right with and without that.
+ */
 export function baoCommand(command: string, namespace: string, args: readonly string[]): string {
   const flags = namespace === '' ? [] : [`-namespace=${namespace.slice(0, -1)}`];
   return ['bao', command, ...[...flags, ...args].map(shellWord)].join(' ');
@@ -14,10 +16,7 @@ function pathArguments({ mount, name }: KvPath): string[] {
 
 /** The command that brings back a deleted version from the live server itself. */
 export function undeleteCommand(secret: KvPath, version: number | undefined): string {
-  return baoCommand('kv undelete', secret.namespace, [
-    `-versions=${String(version)}`,
-    ...pathArguments(secret),
-  ]);
+  return baoCommand('kv undelete', secret.namespace, [`-versions=${String(version)}`, ...pathArguments(secret)]);
 }
 
 /** The end of a hint, for secrets that cannot go back to their own path. */
@@ -49,7 +48,8 @@ export function describeWriteBack(
       .filter(([key]) => key.includes('='))
       .map(
         ([key]) =>
-          `bao cannot write the custom metadata ${JSON.stringify(key)}, whose key contains =: use the HTTP API, or kubectl openbao recover.`,
+          `bao cannot write the custom metadata ${JSON.stringify(key)}, whose key contains =: use the HTTP API, ` +
+          'or kubectl openbao recover.',
       ),
     `To bring the secret back: ${command}`,
     ...(cas ? ['If the secret still has versions, give the latest as -cas.'] : []),

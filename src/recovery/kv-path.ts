@@ -1,7 +1,7 @@
-import { requirePlainPath } from '../base/paths.ts';
+import * as z from 'zod';
 import { baoVariable } from '../base/environment.ts';
 import { Failure } from '../base/failure.ts';
-import * as z from 'zod';
+import { requirePlainPath } from '../base/paths.ts';
 
 /** Where a secret is, or a folder of secrets. */
 export interface KvPath {
@@ -61,13 +61,11 @@ export const UNPRINTABLE = /(?! )[\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Z}]/u;
 
 function cleanPath(path: string): string {
   if (UNPRINTABLE.test(path)) {
-    throw new Failure(
-      'config',
-      `${JSON.stringify(path)}: a path of OpenBao must have only printable characters`,
-      {
-        hint: 'Remove line breaks, tabs and invisible characters. If a backup has such a name, recover its folder with --recursive and --file.',
-      },
-    );
+    throw new Failure('config', `${JSON.stringify(path)}: a path of OpenBao must have only printable characters`, {
+      hint:
+        'Remove line breaks, tabs and invisible characters. ' +
+        'If a backup has such a name, recover its folder with --recursive and --file.',
+    });
   }
   requirePlainPath(path);
   return path.split('/').filter(Boolean).join('/');

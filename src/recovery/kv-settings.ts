@@ -26,15 +26,20 @@ export function isSameJson(one: unknown, other: unknown): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }
 
-/** Whether a secret has the same values in two places. KV version 2 stores the digits of a number, but its API rounds them to a float. */
+/**
+ * Whether a secret has the same values in two places. KV version 2 stores the digits of a number, but its API rounds
+ * them to a float.
+ */
 export function isSameValues(engine: 1 | 2, one: object | undefined, other: object): boolean {
   if (one === undefined) return false;
-  const asReturned = (values: object): unknown =>
-    engine === 2 ? JSON.parse(JSON.stringify(values)) : values;
+  const asReturned = (values: object): unknown => (engine === 2 ? JSON.parse(JSON.stringify(values)) : values);
   return isSameJson(asReturned(one), asReturned(other));
 }
 
-/** Whether two times of KV version 2 are the same. A backup has their nanoseconds, which the API of OpenBao 2.4 leaves out. */
+/**
+ * Whether two times of KV version 2 are the same. A backup has their nanoseconds, which the API of OpenBao 2.4 leaves
+ * out.
+ */
 export function isSameTime(one: string | undefined, other: string | undefined): boolean {
   const inSeconds = (time: string | undefined): string | undefined => time?.replace(/\.\d+/, '');
   return one === other || inSeconds(one) === other || one === inSeconds(other);

@@ -19,12 +19,7 @@ test('RECOVER-5: a recovery of a folder fails if one is only in a deleted versio
 });
 
 test.each([
-  [
-    'an older backup has one more',
-    { older: [{ backup: 'old', made: '1', names: ['a'] }] },
-    0,
-    '--backup=old',
-  ],
+  ['an older backup has one more', { older: [{ backup: 'old', made: '1', names: ['a'] }] }, 0, '--backup=old'],
   ['an older backup has one as deleted', { olderDeleted: ['a'] }, 0, 'without --recursive'],
   ['an older backup was not read', { unchecked: ['unread'] }, 0, '--backup=unread'],
   ['a pre-restore backup has one more', { replaced: 'saved' }, 1, '--backup=saved'],

@@ -6,8 +6,8 @@ import {
   countOf,
   folderWarnings,
   leadingNames,
-  unreadableByReason,
   type MaySee,
+  unreadableByReason,
 } from './describe-folder.ts';
 import type { UnrecoverableSecrets } from './live/folder-plan.ts';
 import { whyUnaddressable } from './odd-secrets.ts';
@@ -24,9 +24,12 @@ export function notBackFailure(
   if (onlyDeleted.length === 0) return undefined;
   return new Failure(
     'object-missing',
-    `${path}: not all is back: the backups have ${countOf(onlyDeleted.length)} only as deleted${leadingNames(onlyDeleted, maySee)}`,
+    `${path}: not all is back: ` +
+      `the backups have ${countOf(onlyDeleted.length)} only as deleted${leadingNames(onlyDeleted, maySee)}`,
     {
-      hint: 'Try bao kv undelete. Otherwise recover each of them without --recursive. If they were deleted on purpose, nothing is left to do.',
+      hint:
+        'Try bao kv undelete. Otherwise recover each of them without --recursive. ' +
+        'If they were deleted on purpose, nothing is left to do.',
     },
   );
 }
@@ -35,11 +38,7 @@ export function notBackFailure(
  * Fails if entries of the backup were passed over.
  * @param isFile whether the secrets went to a file, which can have more than a server
  */
-export function unreadableFailure(
-  folder: RecoveredFolder,
-  isFile: boolean,
-  maySee: MaySee,
-): Failure | undefined {
+export function unreadableFailure(folder: RecoveredFolder, isFile: boolean, maySee: MaySee): Failure | undefined {
   const groups = unreadableByReason(folder).filter(({ isInFile }) => !(isFile && isInFile));
   if (groups.length === 0) return undefined;
   const reasons = groups.map(
@@ -57,7 +56,8 @@ export function unreadableFailure(
 }
 
 /**
- * Whether values or settings came back that a restore has discarded. Only the user knows whether they were its cause, or were lost by it.
+ * Whether values or settings came back that a restore has discarded. Only the user knows whether they were its cause,
+ * or were lost by it.
  * @param names the secrets that now have the values of the backup
  */
 export function discardedNotice(
@@ -82,14 +82,17 @@ export function discardedNotice(
     'object-missing',
     `${path}: ${countOf(back.length)} may have values that a restore had discarded${leadingNames(back, maySee)}`,
     {
-      hint: `If you want these values, nothing is left to do. Otherwise recover each of them without --recursive, with ${flag}`,
+      hint:
+        'If you want these values, nothing is left to do. ' +
+        `Otherwise recover each of them without --recursive, with ${flag}`,
     },
   );
 }
 
 /**
- * For a run with nothing to write: whether an older or a pre-restore backup has, or may have, a missing secret. Either the loss is not in
- * the chosen backup, or an earlier run has recovered it. Only the user knows which, so the text must fit both.
+ * For a run with nothing to write: whether an older or a pre-restore backup has, or may have, a missing secret. Either
+ * the loss is not in the chosen backup, or an earlier run has recovered it. Only the user knows which, so the text must
+ * fit both.
  */
 export function elsewhereNotice(
   { path, unchecked, replaced }: Pick<RecoveredFolder, 'path' | 'unchecked' | 'replaced'>,
@@ -124,7 +127,8 @@ export function elsewhereNotice(
   if (unchecked[0] === undefined) return undefined;
   return notice(
     'older backups may have more, and were not read',
-    `add --before with a time before the loss, or --backup=${shellWord(unchecked[0])}. If the engine was moved, write the path as it was in that backup.`,
+    `add --before with a time before the loss, or --backup=${shellWord(unchecked[0])}. ` +
+      'If the engine was moved, write the path as it was in that backup.',
   );
 }
 
@@ -144,7 +148,10 @@ function outdatedWarnings(folder: Outdated, names: readonly string[], maySee: Ma
       group.map(({ name }) => name),
       maySee,
     );
-    return `a later, deleted version exists of ${countOf(group.length)}${shown}. For those values: ${HOW.toLowerCase()}, with --backup=${shellWord(backup)}`;
+    return (
+      `a later, deleted version exists of ${countOf(group.length)}${shown}. ` +
+      `For those values: ${HOW.toLowerCase()}, with --backup=${shellWord(backup)}`
+    );
   });
 }
 
@@ -167,7 +174,9 @@ export function outdatedFailure(folder: Outdated, names: readonly string[]): Fai
     'object-missing',
     `${folder.path}: not all is back: a newer backup has a later, deleted version of ${countOf(length)}`,
     {
-      hint: `${HOW}, with the --backup in the warning. If those versions were deleted on purpose, nothing is left to do.`,
+      hint:
+        `${HOW}, with the --backup in the warning. ` +
+        'If those versions were deleted on purpose, nothing is left to do.',
     },
   );
 }

@@ -1,11 +1,13 @@
-/** Secrets that a backup can have, and that OpenBao's API cannot reach or return. They can go to a file, but not back to a server. */
+/**
+ * Secrets that a backup can have, and that OpenBao's API cannot reach or return. They can go to a file, but not back to
+ * a server.
+ */
 import type { RecoveredVersion } from '../api/recovered.ts';
 import { UNPRINTABLE } from './kv-path.ts';
 
 /** Why no request can have a relative name; undefined for an ordinary one. A folder's name ends in a slash. */
 export function whyUnaddressable(name: string): string | undefined {
-  if (UNPRINTABLE.test(name))
-    return "OpenBao's API refuses a name with a tab or another unprintable character";
+  if (UNPRINTABLE.test(name)) return "OpenBao's API refuses a name with a tab or another unprintable character";
   const segments = name.replace(/\/$/, '').split('/');
   if (segments.some((each) => each === '.' || each === '..'))
     return "OpenBao's API refuses a name with the segment . or ..";

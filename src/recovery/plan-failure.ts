@@ -4,13 +4,7 @@ import { countOf, leadingNames, type MaySee } from './describe-folder.ts';
 import type { Destination } from './destination.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
-import {
-  leftAs,
-  namesFromBackup,
-  secretNames,
-  type FolderPlan,
-  type FolderSession,
-} from './live/folder-plan.ts';
+import { type FolderPlan, type FolderSession, leftAs, namesFromBackup, secretNames } from './live/folder-plan.ts';
 import { discardedNotice, notBackFailure, outdatedFailure, unreadableFailure } from './not-back.ts';
 
 /** Why secrets may be missing or wrong although all that was planned is written. */
@@ -32,13 +26,11 @@ export function planFailure(
 /** Fails if the token may not recover some secrets of the backup. */
 export function forbiddenFailure({ path }: RecoveredFolder, count: number): Failure | undefined {
   if (count === 0) return undefined;
-  return new Failure(
-    'server-forbidden',
-    `${path}: ${countOf(count)} not recovered: your token is not permitted`,
-    {
-      hint: 'It needs read, create and update on each secret, or read and list for --file. With --to, the plugin also needs read on the original. Run the command again with such a token.',
-    },
-  );
+  return new Failure('server-forbidden', `${path}: ${countOf(count)} not recovered: your token is not permitted`, {
+    hint:
+      'It needs read, create and update on each secret, or read and list for --file. ' +
+      'With --to, the plugin also needs read on the original. Run the command again with such a token.',
+  });
 }
 
 function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): Failure | undefined {
@@ -62,7 +54,8 @@ function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Fa
   if (folder.isUnrelated) {
     return new Failure(
       'object-missing',
-      `${folder.path}: not all is back: ${countOf(left.length)} left out, because a deleted secret has the same path${names}`,
+      `${folder.path}: not all is back: ${countOf(left.length)} left out, ` +
+        `because a deleted secret has the same path${names}`,
       { hint: 'To write a new version there, add --overwrite. That can drop old versions, by max_versions.' },
     );
   }
@@ -75,7 +68,8 @@ function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Fa
   const later = [
     undeletable.length > 0 && `OpenBao still has the latest ones: undelete each, as in ${command}`,
     undeletable.length < left.length &&
-      'Where the latest version is destroyed, OpenBao may have an earlier one: see bao kv metadata get and bao kv rollback',
+      'Where the latest version is destroyed, OpenBao may have an earlier one: ' +
+        'see bao kv metadata get and bao kv rollback',
   ];
   return new Failure(
     'object-missing',

@@ -1,44 +1,38 @@
-import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import type { OlderBackup } from '../api/recovered.ts';
+import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { requireNewFile, writePrivateFile } from '../base/new-file.ts';
 import { confirm, type Terminal } from '../base/prompt.ts';
-import { warning, words, type Words } from '../base/words.ts';
+import { warning, type Words, words } from '../base/words.ts';
 import {
   countOf,
   describeEnd,
   describeFolder,
-  describeLostMetadata,
   describeFolderPlan,
+  describeLostMetadata,
   leadingNames,
   type MaySee,
 } from './describe-folder.ts';
-import { reportedTo, requireValidTo, type Destination } from './destination.ts';
-import { doubtAboutFolder, type CommandFor } from './doubts.ts';
+import { type Destination, reportedTo, requireValidTo } from './destination.ts';
+import { type CommandFor, doubtAboutFolder } from './doubts.ts';
 import type { EngineAction } from './live/engine.ts';
 import type { FolderAccess } from './live/folder-access.ts';
 import {
+  type FolderPlan,
+  type FolderSession,
   gapsOf,
   leftAs,
   namesFromBackup,
-  secretNames,
   OVERWRITTEN,
   planFolder,
-  type FolderPlan,
-  type FolderSession,
   type PlannedSecret,
+  secretNames,
   type SecretState,
 } from './live/folder-plan.ts';
 import { openFolderSession, type RecoveringUser } from './live/folder-session.ts';
-import { writeFolder, type FolderWrites } from './live/folder-write.ts';
-import { describeServer, identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
-import {
-  allWarnings,
-  discardedNotice,
-  elsewhereNotice,
-  notBackFailure,
-  unreadableFailure,
-} from './not-back.ts';
+import { type FolderWrites, writeFolder } from './live/folder-write.ts';
+import { type Consent, describeServer, identifyServer, requireConsentToOverwrite } from './live/identity.ts';
+import { allWarnings, discardedNotice, elsewhereNotice, notBackFailure, unreadableFailure } from './not-back.ts';
 import { forbiddenFailure, planFailure } from './plan-failure.ts';
 import { checkReplaced, type SearchIn } from './replaced.ts';
 import { SAME_VALUES } from './versions.ts';
@@ -154,9 +148,7 @@ export async function recoverFolder(
   const failure =
     writeFailure(destination, wanted, writes) ??
     planFailure(session, plan) ??
-    (wanted === 0
-      ? elsewhereNotice(folder, plan, await checkReplaced(session, searchIn, open, log))
-      : undefined);
+    (wanted === 0 ? elsewhereNotice(folder, plan, await checkReplaced(session, searchIn, open, log)) : undefined);
   log(`${destination.path}: ${describeResult(plan, wanted, written)}`);
   for (const line of leftovers(session, plan, writes)) log(warning(line));
   warn();
@@ -239,10 +231,7 @@ function reportOf(
   };
 }
 
-function planReport(
-  { engine, secrets }: FolderPlan,
-  maySee: MaySee,
-): Pick<FolderReport, 'engineAction' | 'plan'> {
+function planReport({ engine, secrets }: FolderPlan, maySee: MaySee): Pick<FolderReport, 'engineAction' | 'plan'> {
   const states = [...Map.groupBy(secrets, ({ state }) => state)].map(
     ([state, group]) =>
       [state, { count: group.length, names: group.map(({ secret }) => secret.name).filter(maySee) }] as const,
@@ -275,7 +264,8 @@ function leftovers(
     ...line(
       writes.withoutMetadata,
       'written without the metadata of the backup',
-      'OpenBao has other metadata, or your token lacks read and create on metadata/. A second run with such a token adds it',
+      'OpenBao has other metadata, or your token lacks read and create on metadata/. ' +
+        'A second run with such a token adds it',
     ),
     ...line(
       secretNames(secrets.filter(({ gap, willWrite }) => gap !== undefined && !willWrite)),

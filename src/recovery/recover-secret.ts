@@ -3,12 +3,12 @@ import { Failure } from '../base/failure.ts';
 import { writePrivateFile } from '../base/new-file.ts';
 import { confirm } from '../base/prompt.ts';
 import { warning } from '../base/words.ts';
-import { destinationAt, inPlace, reportedTo, type Destination } from './destination.ts';
+import { type Destination, destinationAt, inPlace, reportedTo } from './destination.ts';
 import { undeleteCommand } from './kv-commands.ts';
 import { apiPath, secretPath } from './kv-path.ts';
 import { isSameTime, isSameValues } from './kv-settings.ts';
-import { describeServer, identifyServer, requireConsentToOverwrite, type Consent } from './live/identity.ts';
-import { readCurrent, writeBack, writeMetadata, type CurrentSecret } from './live/kv.ts';
+import { type Consent, describeServer, identifyServer, requireConsentToOverwrite } from './live/identity.ts';
+import { type CurrentSecret, readCurrent, writeBack, writeMetadata } from './live/kv.ts';
 import { closeMetadataGap, readMetadataGap } from './live/metadata.ts';
 import { resolvePath } from './live/mounts.ts';
 import type { LiveSession } from './live/permissions.ts';
@@ -51,9 +51,7 @@ export async function writeVersion(
     return { written: true };
   }
   const destination =
-    to === undefined
-      ? inPlace(secret)
-      : destinationAt(secret, await resolvePath(live, secretPath(live.namespace, to)));
+    to === undefined ? inPlace(secret) : destinationAt(secret, await resolvePath(live, secretPath(live.namespace, to)));
   const written = await writeToServer(session, { ...secret, ...destination }, version, options);
   return { ...reportedTo(destination), written };
 }
@@ -95,7 +93,10 @@ function settingsOf({ metadata }: RecoveredSecret): string {
   return Object.keys(metadata).join(', ');
 }
 
-/** Whether the live server has a secret at the destination that is not the one of the backup. A deleted one has versions to lose too. */
+/**
+ * Whether the live server has a secret at the destination that is not the one of the backup. A deleted one has versions
+ * to lose too.
+ */
 function isTaken({ isUnrelated }: Target, current: CurrentSecret): boolean {
   return isUnrelated && (hasValues(current) || Boolean(current.version));
 }
@@ -121,11 +122,7 @@ function requireWritable({ path, engine, name }: RecoveredSecret, { data }: Reco
 }
 
 /** For a secret that has the values already: writes the metadata that an earlier run had to leave out. */
-async function addMetadata(
-  { live, permissions }: LiveSession,
-  secret: Target,
-  terminal: Options,
-): Promise<boolean> {
+async function addMetadata({ live, permissions }: LiveSession, secret: Target, terminal: Options): Promise<boolean> {
   const gap = await readMetadataGap(live, secret);
   const settings = settingsOf(secret);
   if (gap?.state !== 'withoutMetadata' || !(await permissions.allow('update', apiPath(secret, 'metadata')))) {
@@ -163,8 +160,7 @@ async function agreesToWrite(
 async function restoreMetadata({ live, permissions }: LiveSession, secret: RecoveredSecret): Promise<string> {
   const dataPath = apiPath(secret, 'data');
   // Do not leave metadata behind for a secret that cannot be written.
-  if (!(await permissions.allow('create', dataPath)))
-    return `is not restored: your token may not create ${dataPath}.`;
+  if (!(await permissions.allow('create', dataPath))) return `is not restored: your token may not create ${dataPath}.`;
   return {
     written: 'is back.',
     exists: 'is not restored: the running OpenBao has other metadata, which stays.',
@@ -172,10 +168,7 @@ async function restoreMetadata({ live, permissions }: LiveSession, secret: Recov
   }[await writeMetadata(live, secret)];
 }
 
-function describeCurrent(
-  secret: Target,
-  { version, time, isDestroyed, unreadable, data }: CurrentSecret,
-): string {
+function describeCurrent(secret: Target, { version, time, isDestroyed, unreadable, data }: CurrentSecret): string {
   if (unreadable === 'damaged') return 'The running OpenBao fails to read this secret.';
   if (unreadable === 'error-key') return 'The running OpenBao has: error';
   if (data !== undefined) {
@@ -186,5 +179,7 @@ function describeCurrent(
   const deleted = `In the running OpenBao it was deleted after version ${version}.`;
   if (secret.isUnrelated || isDestroyed === true) return deleted;
   if (secret.versions.some((each) => isSameTime(each.time, time))) return deleted;
-  return `${deleted} The backup does not have that version. To get it back instead: ${undeleteCommand(secret, version)}`;
+  return (
+    `${deleted} The backup does not have that version. ` + `To get it back instead: ${undeleteCommand(secret, version)}`
+  );
 }

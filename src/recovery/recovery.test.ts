@@ -25,20 +25,14 @@ test('an envelope shows nothing, and opens only unchanged and with its key', asy
   const key = await createOneTimeKey();
   const envelope = await (await encryptorFor(key.publicKey))({ secret: SECRET });
   const parts = envelope.split('.');
-  expect(parts.map((part) => Buffer.from(part, 'base64url').toString()).join()).not.toMatch(
-    /planted|password|app\/db/,
-  );
+  expect(parts.map((part) => Buffer.from(part, 'base64url').toString()).join()).not.toMatch(/planted|password|app\/db/);
   expect(await key.decrypt(envelope)).toEqual({ secret: SECRET });
   await expect((await createOneTimeKey()).decrypt(envelope)).rejects.toThrow('cannot be read');
-  await expect(key.decrypt(parts.with(3, `AAAA${parts[3]?.slice(4)}`).join('.'))).rejects.toThrow(
-    'cannot be read',
-  );
+  await expect(key.decrypt(parts.with(3, `AAAA${parts[3]?.slice(4)}`).join('.'))).rejects.toThrow('cannot be read');
 });
 
 test('an invalid key is refused, and so is a report without an envelope', async () => {
-  await expect(encryptorFor('bm90IGEga2V5')).rejects.toThrow(
-    '--for: is not a key of kubectl openbao recover',
-  );
+  await expect(encryptorFor('bm90IGEga2V5')).rejects.toThrow('--for: is not a key of kubectl openbao recover');
   await expect((await createOneTimeKey()).decrypt(undefined)).rejects.toThrow('cannot be read');
 });
 

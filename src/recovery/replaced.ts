@@ -10,7 +10,8 @@ export type SearchIn = (backup: string) => Promise<Found>;
 export type ReplacedSecrets = number | 'unknown';
 
 /**
- * Opens the pre-restore backup that the search has named. That takes a sandbox, so call it only if there is nothing to write.
+ * Opens the pre-restore backup that the search has named. That takes a sandbox, so call it only if there is nothing to
+ * write.
  * @param open makes a session like the given one, for a folder with further names
  */
 export async function checkReplaced(
@@ -23,8 +24,7 @@ export async function checkReplaced(
   log(`checking whether the pre-restore backup ${folder.replaced} has more`);
   try {
     const found = await searchIn(folder.replaced);
-    if (!('folder' in found))
-      return 'miss' in found && found.miss.failure.code === 'object-missing' ? 0 : 'unknown';
+    if (!('folder' in found)) return 'miss' in found && found.miss.failure.code === 'object-missing' ? 0 : 'unknown';
     const { backup, made, secrets } = found.folder;
     const known = new Set(folder.secrets.map(({ name }) => name));
     const names = secrets.map(({ name }) => name).filter((name) => !known.has(name));

@@ -11,13 +11,9 @@ export const SAME_VALUES =
  * The version with a number, or the latest.
  * @throws {Failure} `config` if there is none
  */
-export function chooseVersion(
-  secret: RecoveredSecret,
-  number: string | boolean | undefined,
-): RecoveredVersion {
+export function chooseVersion(secret: RecoveredSecret, number: string | boolean | undefined): RecoveredVersion {
   const { path, versions } = secret;
-  const found =
-    number === undefined ? versions[0] : versions.find(({ version }) => String(version) === number);
+  const found = number === undefined ? versions[0] : versions.find(({ version }) => String(version) === number);
   if (found !== undefined) return found;
   const known = versions.map(({ version }) => version ?? 'one without a number').join(', ');
   const isUnreadable = secret.unreadableVersions?.includes(Number(number)) === true;
@@ -55,9 +51,7 @@ export function lostLatest({
   versions,
 }: RecoveredSecret): string | undefined {
   if (destroyedVersion !== undefined) return `its latest version, ${destroyedVersion}, was destroyed`;
-  return unreadable > (versions[0]?.version ?? 0)
-    ? `its latest version, ${unreadable}, is damaged`
-    : undefined;
+  return unreadable > (versions[0]?.version ?? 0) ? `its latest version, ${unreadable}, is damaged` : undefined;
 }
 
 /** What to know about the versions that were found, and about the backup that has them. */
@@ -86,12 +80,14 @@ export function warningsAboutBackup({
     ...(rolledBackTo === undefined
       ? []
       : [
-          `a restore of another backup has discarded the data of this one. For the restored values, use --backup=${shellWord(rolledBackTo)}`,
+          'a restore of another backup has discarded the data of this one. ' +
+            `For the restored values, use --backup=${shellWord(rolledBackTo)}`,
         ]),
     ...(passedOver === undefined
       ? []
       : [
-          `a restore has discarded the data of a newer backup. For the values from before that restore, use --backup=${shellWord(passedOver)}`,
+          'a restore has discarded the data of a newer backup. ' +
+            `For the values from before that restore, use --backup=${shellWord(passedOver)}`,
         ]),
     ...moved
       .slice(0, 1)
@@ -112,7 +108,8 @@ function earlierWarning({ created, earlier }: Pick<RecoveredSecret, 'created' | 
   return [
     earlier.backup === undefined
       ? `${what}: to look for an earlier secret at this path, use --before=${created ?? ''}`
-      : `${what}, and an older backup has an earlier secret at this path: for that, use --backup=${shellWord(earlier.backup)}`,
+      : `${what}, and an older backup has an earlier secret at this path: for that, ` +
+        `use --backup=${shellWord(earlier.backup)}`,
   ];
 }
 

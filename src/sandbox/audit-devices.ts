@@ -1,22 +1,19 @@
 import * as z from 'zod';
-import { summarizeAuditDevice, type AuditDevice } from '../api/audit-device.ts';
-import { parseJson } from '../base/json.ts';
+import { type AuditDevice, summarizeAuditDevice } from '../api/audit-device.ts';
 import { listsAuditDevices } from '../archive/audit-tables.ts';
 import { entryAt } from '../archive/state.ts';
+import { parseJson } from '../base/json.ts';
 import { makeRecoveryToken } from '../openbao/root-token.ts';
 import { tableEntrySchema } from '../reader/tables.ts';
 import { sendSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
-import { poll, startServer, type Server, type ServerInput } from './server.ts';
+import { poll, type Server, type ServerInput, startServer } from './server.ts';
 
 /** Timeout of each wait, in milliseconds. */
 const TIMEOUT = 30_000;
 
 /** An entry `core/mounts` that cannot be decrypted. A server that loads it fails before it sets up audit devices. */
-const BROKEN_MOUNTS = Buffer.from(
-  '\x17\x0a\x0bcore/mounts\x12\x08\x00\x00\x00\x01\x00\x00\x00\x00',
-  'latin1',
-);
+const BROKEN_MOUNTS = Buffer.from('\x17\x0a\x0bcore/mounts\x12\x08\x00\x00\x00\x01\x00\x00\x00\x00', 'latin1');
 
 const rawSchema = z.object({ data: z.object({ value: z.string() }) });
 
@@ -41,17 +38,15 @@ export interface UsedSandbox {
 /**
  * Reads the audit devices of a backup. This stops the sandbox.
  *
- * Their table can only be decrypted under its own name, and a server that finds it there writes to the devices. So it is read
- * in recovery mode, which sets up nothing.
+ * Their table can only be decrypted under its own name, and a server that finds it there writes to the devices. So it
+ * is read in recovery mode, which sets up nothing.
  * @param entries the keys and audit tables of the backup, as stored in `state.bin`
  */
 export async function readAuditDevices(sandbox: UsedSandbox, entries: Buffer): Promise<AuditDevice[]> {
   const { server, input, keys } = sandbox;
   const { signal } = input;
   await sendSnapshot(server.node, sandbox.token, snapshotOf(Buffer.concat([entries, BROKEN_MOUNTS])), signal);
-  await poll(server, TIMEOUT, signal, () =>
-    Promise.resolve(/mount table/.test(server.errors()) || undefined),
-  );
+  await poll(server, TIMEOUT, signal, () => Promise.resolve(/mount table/.test(server.errors()) || undefined));
   await server[Symbol.asyncDispose]();
   await using recovery = await startServer({ ...input, isRecovery: true });
   const token = await makeRecoveryToken(recovery.node, keys, signal);

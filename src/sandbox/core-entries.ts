@@ -3,8 +3,8 @@ import { entryAt, valueOfEntry } from '../archive/state.ts';
 import { STORED_ROOT_KEY } from '../reader/keys.ts';
 
 /**
- * The only entries that a server with a network gets: the encrypted keys and the cluster's name. Without mounts, leases,
- * tokens or audit devices it has nothing to act on.
+ * The only entries that a server with a network gets: the encrypted keys and the cluster's name. Without mounts,
+ * leases, tokens or audit devices it has nothing to act on.
  */
 export const KEY_ENTRIES: readonly string[] = [
   'cluster/local/info',
@@ -25,10 +25,7 @@ const AFTER_CORE = 'core0';
  * @param names their keys, without `core/`
  * @throws {Failure} `snapshot-unproven` if what was read is damaged
  */
-export async function readCoreEntries(
-  chunks: AsyncIterable<Buffer>,
-  names: readonly string[],
-): Promise<Buffer> {
+export async function readCoreEntries(chunks: AsyncIterable<Buffer>, names: readonly string[]): Promise<Buffer> {
   const { found } = await readBeginning(chunks, new Set(names.map((name) => `core/${name}`)));
   return Buffer.concat(found);
 }

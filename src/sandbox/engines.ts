@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { programName } from '../api/product.ts';
-import { Failure } from '../base/failure.ts';
-import { PROGRAM_SETTING } from './server.ts';
-import type { OpenBaoNode } from '../openbao/node.ts';
 import type { StateSummary } from '../archive/state.ts';
+import { Failure } from '../base/failure.ts';
 import { words } from '../base/words.ts';
+import type { OpenBaoNode } from '../openbao/node.ts';
+import { PROGRAM_SETTING } from './server.ts';
 
 /** Access to an open sandbox. */
 export interface SandboxAccess {
@@ -26,10 +26,7 @@ const mountsSchema = z.object({
 });
 const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
 
-async function readTypes(
-  { node, token, signal }: SandboxAccess,
-  namespace: string,
-): Promise<Map<string, string>> {
+async function readTypes({ node, token, signal }: SandboxAccess, namespace: string): Promise<Map<string, string>> {
   const response = await node.request('GET', `${namespace}sys/mounts`, { token, signal });
   return new Map(Object.values(mountsSchema.parse(response).data).map(({ uuid, type }) => [uuid, type]));
 }
@@ -58,10 +55,7 @@ export async function readMountedEngines(sandbox: SandboxAccess): Promise<Mounte
  * A program that does not understand the backup's mount table starts with an empty one, and logs no error.
  * @throws {Failure} `rehearsal-failed` if the sandbox has mounted none of the engines in the backup's root namespace
  */
-export async function requireAnyEngine(
-  sandbox: SandboxAccess,
-  { engines = [] }: StateSummary,
-): Promise<void> {
+export async function requireAnyEngine(sandbox: SandboxAccess, { engines = [] }: StateSummary): Promise<void> {
   const wanted = engines.filter(({ namespace }) => namespace === undefined);
   const types = await readTypes(sandbox, '');
   if (wanted.length === 0 || wanted.some(({ id }) => types.has(id))) return;

@@ -20,8 +20,7 @@ const SKIPPED = /^(?:[ \t\r\n]+|(?:#|\/\/)[^\n]*|\/\*[^]*?\*\/)*/;
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_.-]*/u;
 const NUMBER = /^-?(?:0x[0-9a-f]+|(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)/i;
 const HEREDOC = /^<<(-?)([\p{L}\p{Nd}_]+)\n((?:[^\n]*\n)*?)([ \t]*)\2(?=\n|$)/u;
-const ESCAPE =
-  /^\\(?:[abfnrtv\\"]|[0-3][0-7]{2}|x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U00(?:0[0-9a-fA-F]|10)[0-9a-fA-F]{4})/;
+const ESCAPE = /^\\(?:[abfnrtv\\"]|[0-3][0-7]{2}|x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U00(?:0[0-9a-fA-F]|10)[0-9a-fA-F]{4})/;
 const ESCAPED = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v', '\\': '\\', '"': '"' };
 
 /**
@@ -67,9 +66,7 @@ function word(text: string, isJson: boolean): Scanned | undefined {
   if (name === undefined) return undefined;
   const { length } = name;
   if (name === 'true' || name === 'false') return { kind: 'literal', value: name === 'true', length };
-  return isJson && name === 'null'
-    ? { kind: 'literal', value: null, length }
-    : { kind: 'name', value: name, length };
+  return isJson && name === 'null' ? { kind: 'literal', value: null, length } : { kind: 'name', value: name, length };
 }
 
 function number(text: string): Scanned | undefined {
@@ -115,10 +112,7 @@ function hclString(text: string, line: number): Scanned {
     const [escape] = ESCAPE.exec(rest) ?? [];
     const written = escape ?? interpolation(rest) ?? /^(?:[^"\\\n$]+|\$(?!\{))/.exec(rest)?.[0];
     if (written === undefined)
-      throw new HclError(
-        line,
-        rest.startsWith('\\') ? 'a string has an invalid escape' : 'a string is not closed',
-      );
+      throw new HclError(line, rest.startsWith('\\') ? 'a string has an invalid escape' : 'a string is not closed');
     pieces.push(escape === undefined ? Buffer.from(written) : unescape(escape));
     at += written.length;
   }

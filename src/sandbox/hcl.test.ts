@@ -7,8 +7,7 @@ test.each(SPELLINGS)('reads %s', (_name, text, v) => {
 });
 
 test('labels nest a block, repeated blocks add up, and of other values the last one counts', () => {
-  const text =
-    'plugin kms "a" { v = 1 }\nplugin "kms" "b" {}\nui = false\nui = true\nmap = { "__proto__" = 1 }';
+  const text = 'plugin kms "a" { v = 1 }\nplugin "kms" "b" {}\nui = false\nui = true\nmap = { "__proto__" = 1 }';
   expect(JSON.stringify(parseConfiguration(text))).toBe(
     '{"plugin":[{"kms":{"a":{"v":1}}},{"kms":{"b":{}}}],"ui":true,"map":{"__proto__":1}}',
   );
@@ -45,11 +44,9 @@ test.each([
   expect(() => parseConfiguration(`seal "static" {\n${text}`)).toThrow(expect.objectContaining({ message }));
 });
 
-test.each([
-  `a = ${'['.repeat(200_000)}`,
-  'a { '.repeat(50_000),
-  'a '.repeat(100_000),
-  '{"a":'.repeat(40_000),
-])('deep nesting is refused before the stack overflows: %#', (text) => {
-  expect(() => parseConfiguration(text)).toThrow('is nested more than 50 levels deep');
-});
+test.each([`a = ${'['.repeat(200_000)}`, 'a { '.repeat(50_000), 'a '.repeat(100_000), '{"a":'.repeat(40_000)])(
+  'deep nesting is refused before the stack overflows: %#',
+  (text) => {
+    expect(() => parseConfiguration(text)).toThrow('is nested more than 50 levels deep');
+  },
+);

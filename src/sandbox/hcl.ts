@@ -1,5 +1,5 @@
 import { MAX_DEPTH } from '../base/named-file.ts';
-import { HclError, tokensOf, type Token } from './hcl-tokens.ts';
+import { HclError, type Token, tokensOf } from './hcl-tokens.ts';
 
 /** The attributes and blocks in a configuration, or in one of its blocks. */
 export type Block = Record<string, unknown>;
@@ -71,8 +71,7 @@ function itemsUntil(end: '}' | 'end', tokens: Tokens): Block {
   const items: [string, unknown][] = [];
   while (tokens.take(end) === undefined) {
     const name = tokens.take('name', 'string');
-    if (name === undefined)
-      throw tokens.error(end === '}' ? 'a name or } is expected' : 'a name is expected');
+    if (name === undefined) throw tokens.error(end === '}' ? 'a name or } is expected' : 'a name is expected');
     items.push([String(name.value), tokens.nested(tokens.take('=') === undefined ? block : value)]);
     tokens.take(',');
   }

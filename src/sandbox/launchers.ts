@@ -5,8 +5,8 @@ import { dirname, join } from 'node:path';
 export type Confine = (program: string, ...args: readonly string[]) => readonly [string, readonly string[]];
 
 /**
- * A tool that restricts itself, without any privilege, and then becomes a program. Node cannot make the system calls for that.
- * The kernel kills the program when this process ends, because it has a cluster's keys in memory.
+ * A tool that restricts itself, without any privilege, and then becomes a program. Node cannot make the system calls
+ * for that. The kernel kills the program when this process ends, because it has a cluster's keys in memory.
  */
 export interface Launcher {
   readonly name: string;
@@ -20,7 +20,8 @@ export const NOT_EXECUTED = /^(setpriv|perl|python3): failed to execute /;
 /** The number of the system call `prctl`. */
 const PRCTL: Readonly<Record<string, number>> = { x64: 157, arm64: 167 };
 
-// Both scripts call prctl: 38 is PR_SET_NO_NEW_PRIVS, 1 PR_SET_PDEATHSIG with SIGKILL, and 22 PR_SET_SECCOMP with a filter.
+// Both scripts call prctl: 38 is PR_SET_NO_NEW_PRIVS, 1 PR_SET_PDEATHSIG with SIGKILL, and 22 PR_SET_SECCOMP with a
+// filter.
 const PERL = String.raw`
 my ($prctl, $file, @command) = @ARGV;
 sub prctl { my ($option, $first, $second) = @_; syscall($prctl + 0, $option, $first, $second, 0, 0) == 0 or die "prctl $option: $!\n" }
@@ -62,19 +63,15 @@ function launcher(name: string, options: (filter: string) => readonly string[], 
 }
 
 /**
- * The launchers to try, in this order. `setpriv` loads filters since util-linux 2.40, and our image has it next to Node. Every
- * Debian and Ubuntu has Perl; Red Hat's systems have Python.
+ * The launchers to try, in this order. `setpriv` loads filters since util-linux 2.40, and our image has it next to
+ * Node. Every Debian and Ubuntu has Perl; Red Hat's systems have Python.
  */
 export function launchers(): Launcher[] {
   const own = join(dirname(process.execPath), 'setpriv');
   return [
     launcher(
       'setpriv',
-      (filter) => [
-        '--no-new-privs',
-        '--pdeathsig=KILL',
-        ...(filter === '' ? [] : ['--seccomp-filter', filter]),
-      ],
+      (filter) => ['--no-new-privs', '--pdeathsig=KILL', ...(filter === '' ? [] : ['--seccomp-filter', filter])],
       existsSync(own) ? own : 'setpriv',
     ),
     launcher('perl', (filter) => ['-e', PERL, '--', String(PRCTL[process.arch]), filter]),

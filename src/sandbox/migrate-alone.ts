@@ -1,6 +1,6 @@
 import { explainFor } from './explain.ts';
-import { migrateSeal, type MigratedSeal, type MigrationInput } from './migrate-seal.ts';
-import { confineNetwork, type ConfinementInput } from './no-network.ts';
+import { type MigratedSeal, migrateSeal, type MigrationInput } from './migrate-seal.ts';
+import { type ConfinementInput, confineNetwork } from './no-network.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
 
 /**

@@ -3,20 +3,13 @@ import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SERVER_ENV } from '../api/sandbox.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
+import { words } from '../base/words.ts';
 import { makeRootToken } from '../openbao/root-token.ts';
+import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { initializeWithSeal, sendSnapshot, takeSandboxSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
-import { sealStanzas, type Seal } from './seal-configuration.ts';
-import {
-  quoteLogOf,
-  startServer,
-  waitUntilActive,
-  waitUntilStored,
-  type Server,
-  type ServerInput,
-} from './server.ts';
-import { words } from '../base/words.ts';
+import { type Seal, sealStanzas } from './seal-configuration.ts';
+import { quoteLogOf, type Server, type ServerInput, startServer, waitUntilActive, waitUntilStored } from './server.ts';
 
 /** The encrypted root key, and the type of its seal. */
 const SEAL_ENTRIES = ['hsm/barrier-unseal-keys', 'seal-config'];
@@ -37,18 +30,16 @@ export interface MigrationInput extends Omit<ServerInput, 'stanzas'> {
 }
 
 /**
- * Decrypts a backup's root key with the cluster's seal, and encrypts it with a new Shamir key. This uses OpenBao's own seal
- * migration, so it works for every built-in or plugin seal. The cluster and the backup do not change.
- * @throws {Failure} `rehearsal-failed` if the seal cannot be reached, or does not decrypt the key; or a failure of the store or backup
+ * Decrypts a backup's root key with the cluster's seal, and encrypts it with a new Shamir key. This uses OpenBao's own
+ * seal migration, so it works for every built-in or plugin seal. The cluster and the backup do not change.
+ * @throws {Failure} `rehearsal-failed` if the seal cannot be reached, or does not decrypt the key; or a failure of the
+ * store or backup
  */
 export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> {
   const { folder, signal } = input;
   const keys = await readCoreEntries(await input.chunks(), KEY_ENTRIES);
   const seal = await withPluginFolder(input.seal, folder);
-  const withServer = async <T>(
-    options: Seal['options'],
-    work: (server: Server) => Promise<T>,
-  ): Promise<T> => {
+  const withServer = async <T>(options: Seal['options'], work: (server: Server) => Promise<T>): Promise<T> => {
     const stanzas = sealStanzas({ ...seal, options });
     await using server = await startServer({ ...input, logsRestore: input.isQuick, stanzas });
     return await work(server).catch(quoteLogOf(server));
@@ -66,9 +57,11 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
       {
         cause: error,
         hint:
-          'Check that the rehearsal reaches the seal, that its credentials or workload identity may encrypt and decrypt with the seal key, ' +
+          'Check that the rehearsal reaches the seal, ' +
+          'that its credentials or workload identity may encrypt and decrypt with the seal key, ' +
           'and that this is the seal key under which the backup was made. ' +
-          `The seal does not get the login to the store or to the cluster: give it a variable with a prefix, such as ${SERVER_ENV}VAULT_TOKEN.`,
+          'The seal does not get the login to the store or to the cluster: give it a variable with a prefix, ' +
+          `such as ${SERVER_ENV}VAULT_TOKEN.`,
       },
     );
   }
@@ -86,11 +79,7 @@ async function withPluginFolder(seal: Seal, folder: string): Promise<Seal> {
  * Gives an empty server the keys of the backup, and waits until it has them.
  * @returns its recovery key
  */
-async function restoreKeys(
-  server: Server,
-  keys: Buffer,
-  { isQuick, signal }: MigrationInput,
-): Promise<string> {
+async function restoreKeys(server: Server, keys: Buffer, { isQuick, signal }: MigrationInput): Promise<string> {
   const { token, key, clusterId: initialId, recovery } = await initializeWithSeal(server, signal);
   await sendSnapshot(server.node, token, snapshotOf(Buffer.concat([keys, recovery])), signal);
   await (isQuick === true ? waitUntilStored : waitUntilActive)(server, initialId, signal);

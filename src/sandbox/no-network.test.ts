@@ -32,37 +32,34 @@ const CLOSE_ON_EXEC = 0o2000000;
 test.each([
   ['x64', 0xc000003e, { socket: 41, connect: 42, sendto: 44, sendmsg: 46, read: 0 }],
   ['arm64', 0xc00000b7, { socket: 198, connect: 203, sendto: 206, sendmsg: 211, read: 63 }],
-] as const)(
-  'on %s outgoing IP traffic is refused, and everything else is allowed',
-  (name, processor, call) => {
-    const filter = networkFilter(name);
-    const verdict = (number: number, ...args: number[]) => runFilter(filter, processor, number, ...args);
-    expect(verdict(call.read, 3, 0, 100)).toBe(ALLOWED);
-    // To listen on IPv4 and IPv6, and on Unix sockets, and to read names of interfaces.
-    for (const [family, type] of [
-      [2, STREAM],
-      [10, STREAM],
-      [1, DATAGRAM],
-      [16, 3],
-    ] as const)
-      expect(verdict(call.socket, family, type | CLOSE_ON_EXEC)).toBe(ALLOWED);
-    for (const [family, type] of [
-      [2, DATAGRAM],
-      [10, DATAGRAM],
-      [2, 3],
-      [17, 3],
-      [40, STREAM],
-    ] as const)
-      expect(verdict(call.socket, family, type | CLOSE_ON_EXEC)).toBe(REFUSED);
-    expect(verdict(call.connect, 3, 0, 11)).toBe(REFUSED);
-    expect(verdict(call.connect, 3, 0, 16)).toBe(REFUSED);
-    expect(verdict(call.connect, 3, 0, 28)).toBe(REFUSED);
-    expect(verdict(call.sendto, 3, 0, 10, 0, 0, 0)).toBe(ALLOWED);
-    expect(verdict(call.sendto, 3, 0, 10, 0x20000000, 0, 16)).toBe(REFUSED);
-    expect(verdict(call.sendmsg, 3, 0, 0)).toBe(ALLOWED);
-    expect(verdict(call.sendmsg, 3, 0, 0x20000000)).toBe(REFUSED);
-    // io_uring and other architectures have their own system calls.
-    expect(verdict(425)).toBe(REFUSED);
-    expect(runFilter(filter, 0x40000003, call.read)).toBe(REFUSED);
-  },
-);
+] as const)('on %s outgoing IP traffic is refused, and everything else is allowed', (name, processor, call) => {
+  const filter = networkFilter(name);
+  const verdict = (number: number, ...args: number[]) => runFilter(filter, processor, number, ...args);
+  expect(verdict(call.read, 3, 0, 100)).toBe(ALLOWED);
+  // To listen on IPv4 and IPv6, and on Unix sockets, and to read names of interfaces.
+  for (const [family, type] of [
+    [2, STREAM],
+    [10, STREAM],
+    [1, DATAGRAM],
+    [16, 3],
+  ] as const)
+    expect(verdict(call.socket, family, type | CLOSE_ON_EXEC)).toBe(ALLOWED);
+  for (const [family, type] of [
+    [2, DATAGRAM],
+    [10, DATAGRAM],
+    [2, 3],
+    [17, 3],
+    [40, STREAM],
+  ] as const)
+    expect(verdict(call.socket, family, type | CLOSE_ON_EXEC)).toBe(REFUSED);
+  expect(verdict(call.connect, 3, 0, 11)).toBe(REFUSED);
+  expect(verdict(call.connect, 3, 0, 16)).toBe(REFUSED);
+  expect(verdict(call.connect, 3, 0, 28)).toBe(REFUSED);
+  expect(verdict(call.sendto, 3, 0, 10, 0, 0, 0)).toBe(ALLOWED);
+  expect(verdict(call.sendto, 3, 0, 10, 0x20000000, 0, 16)).toBe(REFUSED);
+  expect(verdict(call.sendmsg, 3, 0, 0)).toBe(ALLOWED);
+  expect(verdict(call.sendmsg, 3, 0, 0x20000000)).toBe(REFUSED);
+  // io_uring and other architectures have their own system calls.
+  expect(verdict(425)).toBe(REFUSED);
+  expect(runFilter(filter, 0x40000003, call.read)).toBe(REFUSED);
+});

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Failure, messageOf } from '../base/failure.ts';
-import { launchers, type Confine, type Launcher } from './launchers.ts';
+import { type Confine, type Launcher, launchers } from './launchers.ts';
 
 /** The seccomp ID of each architecture, and its numbers of the filtered system calls. */
 const PROCESSORS = {
@@ -116,7 +116,8 @@ export interface ConfinementInput {
 /**
  * Prepares to run programs without a network, and verifies the isolation: a probe must fail to reach an open port.
  * @param candidates the first that runs the probe is used
- * @throws {Failure} `config` if none of them can load a filter on this machine; `network-open` if the network stays open
+ * @throws {Failure} `config` if none of them can load a filter on this machine; `network-open` if the network stays
+ * open
  */
 export async function confineNetwork(
   { folder, containerCommand, signal }: ConfinementInput,
@@ -148,13 +149,11 @@ async function verifyIsolation(confine: Confine, signal: AbortSignal): Promise<s
     const { result, problem } = await runProbe(confine, (open.address() as AddressInfo).port, signal);
     if (result === 'EACCES') return undefined;
     if (result === '') return problem;
-    throw new Failure(
-      'network-open',
-      `the network of the sandbox is open: a connection ended with "${result}"`,
-      {
-        hint: 'The sandbox was not started, since it could revoke leases of the live cluster. Run it on Linux with seccomp.',
-      },
-    );
+    throw new Failure('network-open', `the network of the sandbox is open: a connection ended with "${result}"`, {
+      hint:
+        'The sandbox was not started, since it could revoke leases of the live cluster. ' +
+        'Run it on Linux with seccomp.',
+    });
   } finally {
     open.close();
   }
@@ -174,11 +173,7 @@ async function runProbe(
       env: { PATH, LD_LIBRARY_PATH },
       signal,
     });
-    const [stdout, stderr] = await Promise.all([
-      text(probe.stdout),
-      text(probe.stderr),
-      once(probe, 'close'),
-    ]);
+    const [stdout, stderr] = await Promise.all([text(probe.stdout), text(probe.stderr), once(probe, 'close')]);
     return { result: stdout.trim(), problem: stderr.trim().split('\n')[0] || 'ended without a message' };
   } catch (error) {
     signal.throwIfAborted();
@@ -190,7 +185,6 @@ async function runProbe(
 function notConfined(problems: readonly string[], containerCommand?: () => string): Failure {
   const needs = 'It needs Linux with seccomp, and one of Perl, Python 3 and util-linux 2.40 or later.';
   return new Failure('config', `cannot run a sandbox without a network here (${problems.join('; ')})`, {
-    hint:
-      containerCommand === undefined ? needs : `${needs} Or run it in our image:\n\n${containerCommand()}`,
+    hint: containerCommand === undefined ? needs : `${needs} Or run it in our image:\n\n${containerCommand()}`,
   });
 }

@@ -10,8 +10,8 @@ export function killGroup(leader: number | undefined): void {
 }
 
 /**
- * Kills a group if this process is killed. The kernel does that too, except for a program with file capabilities, such as Vault
- * from its package. Our image has no shell, and no such program.
+ * Kills a group if this process is killed. The kernel does that too, except for a program with file capabilities, such
+ * as Vault from its package. Our image has no shell, and no such program.
  * @returns ends the watch
  */
 export function watchGroup(leader: number | undefined): () => void {

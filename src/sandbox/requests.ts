@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
 import { responseTo } from '../openbao/connection.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
@@ -8,8 +9,7 @@ import { refused } from '../openbao/refusal.ts';
 import { shortText } from '../openbao/short-text.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../openbao/snapshot.ts';
 import { readCoreEntries } from './core-entries.ts';
-import { waitUntilActive, type Server } from './server.ts';
-import * as z from 'zod';
+import { type Server, waitUntilActive } from './server.ts';
 
 const initSchema = z.object({
   root_token: z.string(),
@@ -27,9 +27,7 @@ export async function initialize(
   signal: AbortSignal,
 ): Promise<{ readonly token: string; readonly key: string }> {
   const body =
-    seal === 'auto'
-      ? { recovery_shares: 1, recovery_threshold: 1 }
-      : { secret_shares: 1, secret_threshold: 1 };
+    seal === 'auto' ? { recovery_shares: 1, recovery_threshold: 1 } : { secret_shares: 1, secret_threshold: 1 };
   const secrets = initSchema.parse(await node.request('PUT', 'sys/init', { body, signal }));
   const [key = ''] = seal === 'auto' ? secrets.recovery_keys : secrets.keys;
   if (seal === 'shamir') await node.request('PUT', 'sys/unseal', { body: { key }, signal });
@@ -54,10 +52,7 @@ export async function initializeWithSeal(
 }> {
   const { token, key } = await initialize(server.node, 'auto', signal);
   const clusterId = await waitUntilActive(server, undefined, signal);
-  const recovery = await readCoreEntries(
-    await takeSandboxSnapshot(server.node, token, signal),
-    RECOVERY_ENTRIES,
-  );
+  const recovery = await readCoreEntries(await takeSandboxSnapshot(server.node, token, signal), RECOVERY_ENTRIES);
   return { token, key, clusterId, recovery };
 }
 
@@ -98,8 +93,5 @@ export async function sendSnapshot(
   const { statusCode: status = 0 } = response;
   const body = await shortText(response);
   if (status < 300) return;
-  throw new Failure(
-    'restore-refused',
-    refused({ server: 'the sandbox', method: 'POST', path, status, body }).words,
-  );
+  throw new Failure('restore-refused', refused({ server: 'the sandbox', method: 'POST', path, status, body }).words);
 }

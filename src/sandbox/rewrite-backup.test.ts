@@ -1,8 +1,8 @@
-import { expect, test } from '@jest/globals';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { expect, test } from '@jest/globals';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { StateReader } from '../archive/state.ts';
 import { tarHeader } from '../archive/tar-header.ts';
@@ -58,8 +58,7 @@ test('a sandbox gets a snapshot with the same data, a recovery key, and no audit
 
 test('the result does not depend on the chunk size', async () => {
   const { archive } = await rewrite(backup);
-  for (const size of [1, 513, 100_000])
-    expect((await rewrite(backup, size)).archive.equals(archive)).toBe(true);
+  for (const size of [1, 513, 100_000]) expect((await rewrite(backup, size)).archive.equals(archive)).toBe(true);
 });
 
 test('a damaged backup gives no snapshot that a server would accept', async () => {
@@ -97,11 +96,7 @@ test('the keys are read from the beginning of a backup, and one that ends before
 
 test('a sandbox gets no rate limits, and the external plugins of the backup are named', async () => {
   const entry = (key: string) =>
-    Buffer.concat([
-      Buffer.from([key.length + 5, 0x0a, key.length]),
-      Buffer.from(key),
-      Buffer.from([0x12, 1, 7]),
-    ]);
+    Buffer.concat([Buffer.from([key.length + 5, 0x0a, key.length]), Buffer.from(key), Buffer.from([0x12, 1, 7])]);
   const added = ['core/plugin-catalog/secret/aws/v1', 'sys/quotas/config', 'sys/quotas/rate-limit/global'];
   const server = { Suffrage: 0, ID: 'a', Address: 'a' };
   const state = Buffer.concat(added.map(entry));
@@ -127,9 +122,5 @@ test('a sandbox gets no rate limits, and the external plugins of the backup are 
     rewriteBackup(unpackBackup(chunks), ADDED, (_archive, setup) => ({ plugins } = setup)),
   );
   expect(plugins).toEqual(['aws']);
-  expect((await read(Buffer.concat(pieces))).keys).toEqual([
-    ...added.slice(0, 2),
-    'sys/quotas/rate-limix/global',
-    KEY,
-  ]);
+  expect((await read(Buffer.concat(pieces))).keys).toEqual([...added.slice(0, 2), 'sys/quotas/rate-limix/global', KEY]);
 });

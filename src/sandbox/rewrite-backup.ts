@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { parseJson } from '../base/json.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { AUDIT_TABLES } from '../archive/audit-tables.ts';
 import { StateReader } from '../archive/state.ts';
 import { TAR_BLOCK, tarFile, tarHeader } from '../archive/tar-header.ts';
+import { parseJson } from '../base/json.ts';
 import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
 import type { BackupPiece } from './unpack-backup.ts';
 

@@ -1,20 +1,20 @@
 import { join } from 'node:path';
 import type { AuditDevice } from '../api/audit-device.ts';
 import type { UnsealKeys } from '../api/unseal-keys.ts';
-import { asFailure, Failure } from '../base/failure.ts';
-import type { ServerHealth, OpenBaoNode } from '../openbao/node.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
+import { asFailure, Failure } from '../base/failure.ts';
+import type { OpenBaoNode, ServerHealth } from '../openbao/node.ts';
+import { makeRootToken } from '../openbao/root-token.ts';
 import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
 import { storedRootKeyIn } from './core-entries.ts';
 import { requireAnyEngine } from './engines.ts';
 import { explainFor } from './explain.ts';
-import { migrateSeal, type MigratedSeal } from './migrate-seal.ts';
+import { type MigratedSeal, migrateSeal } from './migrate-seal.ts';
 import { confineNetwork } from './no-network.ts';
-import { makeRootToken } from '../openbao/root-token.ts';
 import { initialize, initializeWithSeal, sendSnapshot } from './requests.ts';
-import { rewriteBackup, type BackupSetup } from './rewrite-backup.ts';
-import { sealStanzas, type Seal } from './seal-configuration.ts';
-import { quoteLogOf, startServer, waitUntilActive, waitUntilStored, type Server } from './server.ts';
+import { type BackupSetup, rewriteBackup } from './rewrite-backup.ts';
+import { type Seal, sealStanzas } from './seal-configuration.ts';
+import { quoteLogOf, type Server, startServer, waitUntilActive, waitUntilStored } from './server.ts';
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
 import { requireKnownSeal, unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
@@ -37,8 +37,8 @@ export interface SandboxInput {
   /** Environment variables for the seal. */
   readonly env: Readonly<Record<string, string>>;
   /**
-   * Restarts the server as soon as it has stored the backup, instead of waiting out the five seconds that OpenBao gives its standbys. Not
-   * for a rehearsal, which measures a real restore.
+   * Restarts the server as soon as it has stored the backup, instead of waiting out the five seconds that OpenBao gives
+   * its standbys. Not for a rehearsal, which measures a real restore.
    */
   readonly isQuick?: boolean | undefined;
   /** The command that repeats the run in our image, for a machine that cannot run a sandbox. */
@@ -59,7 +59,8 @@ export interface Sandbox {
   /** Names of the backup's external plugins, which the sandbox does not run. */
   readonly plugins: readonly string[];
   /**
-   * Reads the backup's audit devices, which the sandbox does not use. Call it last: the sandbox cannot be read afterwards.
+   * Reads the backup's audit devices, which the sandbox does not use. Call it last: the sandbox cannot be read
+   * afterwards.
    * @returns undefined if there are some, and they cannot be read
    */
   readonly readAuditDevices: () => Promise<readonly AuditDevice[] | undefined>;
@@ -93,10 +94,11 @@ interface Loaded extends Sent {
 /**
  * Starts a sandbox from a backup.
  *
- * It runs without a network. Otherwise it would revoke leases that have expired in its old data, and rotate passwords, that the
- * live cluster still uses. So only a static seal unseals it directly: any other seal is migrated before the sandbox starts.
- * @throws {Failure} `snapshot-unproven` for a damaged backup, `restore-refused` if OpenBao rejects it, `rehearsal-failed` if
- *   it does not unseal
+ * It runs without a network. Otherwise it would revoke leases that have expired in its old data, and rotate passwords,
+ * that the live cluster still uses. So only a static seal unseals it directly: any other seal is migrated before the
+ * sandbox starts.
+ * @throws {Failure} `snapshot-unproven` for a damaged backup, `restore-refused` if OpenBao rejects it,
+ * `rehearsal-failed` if it does not unseal
  */
 export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
   return await startSandbox(input).catch(explainFor(input));
@@ -112,9 +114,7 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
   const migrated =
     seal === undefined || isStatic
       ? undefined
-      : await migrateSeal({ ...input, seal, folder: join(folder, 'seal'), confine: withNetwork }).catch(
-          asFailure,
-        );
+      : await migrateSeal({ ...input, seal, folder: join(folder, 'seal'), confine: withNetwork }).catch(asFailure);
   signal.throwIfAborted();
   const serverInput = {
     ...input,
@@ -137,8 +137,7 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
   const loaded = isStatic ? loadWithStaticSeal(loading, input) : loadWithShamir(loading, migrated, input);
   const { server, archive, setup, added, open } = await loaded.catch(quoteLog);
   const { node } = server;
-  if (open !== undefined)
-    await requireAnyEngine({ node, token: open.token, signal }, archive).catch(quoteLog);
+  if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive).catch(quoteLog);
   const auditDevices = async (): Promise<AuditDevice[] | undefined> => {
     if (usedAuditTables(setup.coreEntries).length === 0) return [];
     const entries = Buffer.concat([setup.coreEntries, added]);
@@ -219,8 +218,7 @@ async function sendBackup(
     onStage('verified');
   });
   await sendSnapshot(empty.node, token, tar, signal);
-  if (sent === undefined)
-    throw new Failure('internal', 'the sandbox accepted a backup that was not verified');
+  if (sent === undefined) throw new Failure('internal', 'the sandbox accepted a backup that was not verified');
   onStage('accepted');
   return sent;
 }

@@ -14,16 +14,12 @@ test.each([
   expect(sealIn(configuration)).toMatchObject({ type: 'awskms', options });
 });
 
-test.each([
-  undefined,
-  'seal',
-  {},
-  { seal: [] },
-  { seal: 'awskms' },
-  { seal: { awskms: { disabled: true } } },
-])('%j has no seal', (configuration) => {
-  expect(sealIn(configuration)).toBeUndefined();
-});
+test.each([undefined, 'seal', {}, { seal: [] }, { seal: 'awskms' }, { seal: { awskms: { disabled: true } } }])(
+  '%j has no seal',
+  (configuration) => {
+    expect(sealIn(configuration)).toBeUndefined();
+  },
+);
 
 test('of all plugins and settings, a server gets only those of seals', () => {
   const stanzasOf = (...plugin: object[]) => {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { SERVER_ENV } from '../api/sandbox.ts';
-import { words, field, byPlace, type Words } from '../base/words.ts';
+import { byPlace, field, type Words, words } from '../base/words.ts';
 
 /** How the servers of a cluster unseal themselves. */
 export interface Seal {
@@ -65,16 +65,11 @@ export function sealIn(configuration: unknown, choice: SealChoice = {}): Seal | 
     options: chosen.options,
     ...(chosen.isDisabled && { replacedBy: choose(seals, { override: choice.override })?.type ?? 'shamir' }),
     plugins: blocksIn(settings.plugin).flatMap(({ kms }) => (kms === undefined ? [] : [{ kms }])),
-    pluginSettings: Object.fromEntries(
-      Object.entries(settings).filter(([name]) => name.startsWith('plugin_')),
-    ),
+    pluginSettings: Object.fromEntries(Object.entries(settings).filter(([name]) => name.startsWith('plugin_'))),
   };
 }
 
-function choose(
-  seals: readonly SealStanza[],
-  { type, override, isDisabled }: SealChoice,
-): SealStanza | undefined {
+function choose(seals: readonly SealStanza[], { type, override, isDisabled }: SealChoice): SealStanza | undefined {
   if (isDisabled === true) return seals.find((each) => each.isDisabled && each.type === type);
   const written = seals.find(({ isDisabled }) => !isDisabled);
   const enabled = override ? { options: {}, ...written, type: override, isDisabled: false } : written;
@@ -87,10 +82,7 @@ export function variablesOf({ options }: Seal): string[] {
 }
 
 /** Advice for a seal with an `env://` option whose variable the sandbox does not get. */
-export function unsetVariableHint(
-  seal: Seal | undefined,
-  env: Readonly<Record<string, string>>,
-): Words | undefined {
+export function unsetVariableHint(seal: Seal | undefined, env: Readonly<Record<string, string>>): Words | undefined {
   const name = seal && variablesOf(seal).find((each) => env[each] === undefined);
   if (name === undefined) return undefined;
   const setting = byPlace({

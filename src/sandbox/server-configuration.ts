@@ -1,6 +1,6 @@
 import { once } from 'node:events';
-import { open, unlink, type FileHandle } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
+import { type FileHandle, open, unlink } from 'node:fs/promises';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 
 /** The configuration of a server that only its Unix socket gives access to. */
@@ -18,8 +18,9 @@ export async function serverConfiguration(
     // Disabled by default since 2.5.3.
     disable_unauthed_generate_root_endpoints: false,
   };
-  // Raft needs a TCP listener, and its own port demands a client certificate. The API port drops every connection, since
-  // the sandbox still accepts tokens that were revoked after the backup: the one authorized address is reserved for documentation.
+  // Raft needs a TCP listener, and its own port demands a client certificate. The API port drops every connection,
+  // since the sandbox still accepts tokens that were revoked after the backup: the one authorized address is reserved
+  // for documentation.
   const tcp = {
     address: api,
     cluster_address: raft,

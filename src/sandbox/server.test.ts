@@ -3,8 +3,8 @@ import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
 import { ServerFailure } from '../openbao/refusal.ts';
+import { quoteLogOf, type Server, waitUntilActive } from './server.ts';
 import { ServerLog } from './server-log.ts';
-import { quoteLogOf, waitUntilActive, type Server } from './server.ts';
 import { isUnloadable } from './unloadable.ts';
 
 const line = (error: string): string => `2026-12-18T03:00:00.000Z [ERROR] core: ${error}\n`;
@@ -33,7 +33,9 @@ test('stops waiting for a sandbox whose setup keeps failing, quotes each error o
   const failure = await wait(await serverWith(attempt().repeat(3)));
   expect(failure).toMatchObject({
     code: 'rehearsal-failed',
-    message: `the sandbox cannot load the data: core: failed to mount entry: error="${TWICE}"; core: post-unseal setup failed: error="${TWICE}"`,
+    message:
+      `the sandbox cannot load the data: core: failed to mount entry: error="${TWICE}"; core: ` +
+      `post-unseal setup failed: error="${TWICE}"`,
     hint: expect.stringContaining('The sandbox ran OpenBao 2.4.0. Use OpenBao 2.6.2'),
   });
   expect(isUnloadable(failure)).toBe(true);

@@ -8,16 +8,16 @@ import { programName } from '../api/product.ts';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
+import { byPlace, field, flag, joinWords, type Words, words } from '../base/words.ts';
 import { OpenBaoNode, type ServerHealth } from '../openbao/node.ts';
 import { ServerFailure } from '../openbao/refusal.ts';
-import { NOT_EXECUTED, type Confine } from './launchers.ts';
+import { type Confine, NOT_EXECUTED } from './launchers.ts';
 import { killGroup, watchGroup } from './process-group.ts';
 import { serverConfiguration, unnamedFile } from './server-configuration.ts';
 import { MAX_ERROR_LENGTH, ServerLog } from './server-log.ts';
 import { UNLOADABLE } from './unloadable.ts';
 import { socketIn } from './work-folder.ts';
 import { ANY_KEY_HINT, otherKeyBytes } from './wrong-key.ts';
-import { words, field, flag, byPlace, type Words } from '../base/words.ts';
 
 /** A temporary OpenBao or Vault server. */
 export interface ServerInput {
@@ -66,11 +66,8 @@ export async function startServer(input: ServerInput): Promise<Server> {
   const server = await spawnServer(input);
   const path = isRecovery ? 'sys/generate-recovery-token/attempt' : 'sys/seal-status';
   const responds = () => server.node.request('GET', path, { signal }).catch(() => undefined);
-  if ((await poll(server, START_TIMEOUT_MS, signal, responds).catch(() => undefined)) !== undefined)
-    return server;
-  const problem = server.hasEnded()
-    ? 'did not start'
-    : `did not respond within ${formatDuration(START_TIMEOUT_MS)}`;
+  if ((await poll(server, START_TIMEOUT_MS, signal, responds).catch(() => undefined)) !== undefined) return server;
+  const problem = server.hasEnded() ? 'did not start' : `did not respond within ${formatDuration(START_TIMEOUT_MS)}`;
   await server[Symbol.asyncDispose]();
   signal.throwIfAborted();
   throw serverFailure(
@@ -218,8 +215,12 @@ function unloadable(server: Server, { product, version }: ServerHealth, { maker 
   const program = programName(product, version);
   const hint =
     program === maker
-      ? `The sandbox ran ${program}, which made the backup, so the data is the likely cause. Servers that still have this data may not start again: keep them running.`
-      : words`The sandbox ran ${program}. Use ${maker ?? 'the version'}, which made the backup: set ${PROGRAM_SETTING}.`;
+      ? `The sandbox ran ${program}, which made the backup, so the data is the likely cause. ` +
+        'Servers that still have this data may not start again: keep them running.'
+      : joinWords([
+          words`The sandbox ran ${program}. `,
+          words`Use ${maker ?? 'the version'}, which made the backup: set ${PROGRAM_SETTING}.`,
+        ]);
   return serverFailure(server, 'cannot load the data', hint).with({ reason: UNLOADABLE });
 }
 
@@ -231,8 +232,8 @@ function stayedSealed(server: Server, { keyHint, rootKeyId }: BackupHints): Fail
 }
 
 /**
- * Waits until a server has stored the snapshot that it has accepted, and so may be started again. Its log shows that first, if it has
- * one. Otherwise it seals itself, or reports another cluster.
+ * Waits until a server has stored the snapshot that it has accepted, and so may be started again. Its log shows that
+ * first, if it has one. Otherwise it seals itself, or reports another cluster.
  * @param before id of the cluster whose data it is replacing
  * @throws {Failure} `rehearsal-failed`
  */
@@ -243,9 +244,7 @@ export async function waitUntilStored(server: Server, before: string, signal: Ab
     const health = await server.node.health(stop).catch(() => undefined);
     return health?.sealed === true || (health?.clusterId ?? before) !== before || undefined;
   });
-  const isStored = await Promise.race([replaced, server.restored.then(() => true)]).finally(() =>
-    done.abort(),
-  );
+  const isStored = await Promise.race([replaced, server.restored.then(() => true)]).finally(() => done.abort());
   if (isStored === undefined || NOT_STORED.test(server.errors()))
     throw serverFailure(server, 'did not apply the backup', RESOURCES_HINT);
 }
@@ -253,15 +252,16 @@ export async function waitUntilStored(server: Server, before: string, signal: Ab
 /** A server that could not store a snapshot seals itself too. */
 const NOT_STORED = /error while restoring raft snapshot/;
 
-const RESOURCES_HINT =
-  'Check that it has enough memory and disk space, and that its version fits the backup.';
+const RESOURCES_HINT = 'Check that it has enough memory and disk space, and that its version fits the backup.';
 
 const HAS_ENDED = 'has ended';
 
 /** Milliseconds after a broken connection in which the end of its server is noticed. */
 const END_DELAY_MS = 200;
 
-/** For `catch`: adds the log of a server to the error of a request to it, which says little more than "internal error". */
+/**
+ * For `catch`: adds the log of a server to the error of a request to it, which says little more than "internal error".
+ */
 export function quoteLogOf(server: Server): (error: unknown) => Promise<never> {
   return async (error) => {
     const failure = asFailure(error);

@@ -1,9 +1,9 @@
 /** The keys of a static seal, found as OpenBao's own wrapper of that seal finds them. */
 import { Failure } from '../base/failure.ts';
 import { readRepeatably } from '../base/named-file.ts';
-import { words, type Words } from '../base/words.ts';
+import { type Words, words } from '../base/words.ts';
 import { KEY_BYTES } from '../reader/gcm.ts';
-import { unsetVariableHint, type Seal } from './seal-configuration.ts';
+import { type Seal, unsetVariableHint } from './seal-configuration.ts';
 
 /** One key of a static seal. */
 export interface StaticKey {
@@ -54,11 +54,7 @@ function readKeyFile(path: string, option: string): Buffer {
     return readRepeatably(path);
   } catch (error) {
     const cause = error instanceof Failure ? 'too large' : (error as NodeJS.ErrnoException).code;
-    throw unusable(
-      option,
-      `is in ${path}, which cannot be read (${cause})`,
-      'Name the file of the seal key.',
-    );
+    throw unusable(option, `is in ${path}, which cannot be read (${cause})`, 'Name the file of the seal key.');
   }
 }
 

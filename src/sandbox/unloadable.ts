@@ -4,8 +4,8 @@ import { Failure } from '../base/failure.ts';
 export const UNLOADABLE = 'unloadable';
 
 /**
- * Whether a sandbox could not load a backup, so that an older one is worth a try. That is no damage, and marks no backup: another
- * program, or one with the plugins of the servers, may load the same data.
+ * Whether a sandbox could not load a backup, so that an older one is worth a try. That is no damage, and marks no
+ * backup: another program, or one with the plugins of the servers, may load the same data.
  */
 export function isUnloadable(error: unknown): boolean {
   return error instanceof Failure && error.reason === UNLOADABLE;

@@ -11,15 +11,15 @@ export type BackupPiece =
 /** The files of a backup, in their order. Disposing ends the reading. */
 export interface UnpackedBackup extends AsyncIterable<BackupPiece>, Disposable {}
 
-/** Pieces that are read ahead, of a MiB at most. That is the work of the one or two seconds in which an empty server elects itself. */
+/**
+ * Pieces that are read ahead, of a MiB at most. That is the work of the one or two seconds in which an empty server
+ * elects itself.
+ */
 const PIECES_AHEAD = 48;
 
 /** Begins at once to verify and unpack a backup. A failure is thrown by the iteration. */
 export function unpackBackup(chunks: AsyncIterable<Buffer> | Promise<AsyncIterable<Buffer>>): UnpackedBackup {
-  const stream = Readable.from(piecesOf(chunks), { highWaterMark: PIECES_AHEAD }).on(
-    'error',
-    () => undefined,
-  );
+  const stream = Readable.from(piecesOf(chunks), { highWaterMark: PIECES_AHEAD }).on('error', () => undefined);
   stream.read(0);
   return {
     [Symbol.asyncIterator]: () => stream[Symbol.asyncIterator](),
@@ -27,9 +27,7 @@ export function unpackBackup(chunks: AsyncIterable<Buffer> | Promise<AsyncIterab
   };
 }
 
-async function* piecesOf(
-  chunks: AsyncIterable<Buffer> | Promise<AsyncIterable<Buffer>>,
-): AsyncGenerator<BackupPiece> {
+async function* piecesOf(chunks: AsyncIterable<Buffer> | Promise<AsyncIterable<Buffer>>): AsyncGenerator<BackupPiece> {
   const pieces: BackupPiece[] = [];
   const listener: TarListener = {
     begin: (name, size) => pieces.push({ name, size }),

@@ -41,9 +41,6 @@ test.each([
   [OLD.shares, NEW.stored, 'no 4 of the 10 unseal keys open the backup'],
   [OLD.shares, undefined, 'no 4 of the 10 unseal keys open the backup'],
   [[...OLD.shares, ...OTHER.shares], undefined, 'cut short after 3,500 sets'],
-])(
-  'SHAMIR-1: only a finished search says that no keys open the backup (%#)',
-  async (keys, stored, message) => {
-    await expect(unseal(keys, stored).done).rejects.toThrow(message);
-  },
-);
+])('SHAMIR-1: only a finished search says that no keys open the backup (%#)', async (keys, stored, message) => {
+  await expect(unseal(keys, stored).done).rejects.toThrow(message);
+});

@@ -1,7 +1,7 @@
 import { fittingKeys, keysDoNotOpen, type UnsealKeys } from '../api/unseal-keys.ts';
 import { describeMisfit } from '../archive/describe-fit.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import type { ServerHealth, OpenBaoNode } from '../openbao/node.ts';
+import type { OpenBaoNode, ServerHealth } from '../openbao/node.ts';
 import { combineShares, keySets } from '../reader/shamir.ts';
 
 /** Sets of keys that are tried on a server at most. This covers 4 of 17 keys, or 5 of 15. */
@@ -36,10 +36,7 @@ export async function unsealWith(
  * @param stored as for {@link unsealWith}
  * @throws {Failure} `rehearsal-failed`
  */
-export function requireKnownSeal(
-  { product }: Pick<ServerHealth, 'product'>,
-  stored: Buffer | undefined,
-): void {
+export function requireKnownSeal({ product }: Pick<ServerHealth, 'product'>, stored: Buffer | undefined): void {
   if (stored !== undefined || product === 'vault') return;
   const { message, hint } = describeMisfit('LegacySeal', { backup: {}, servers: {}, force: '' });
   throw new Failure('rehearsal-failed', message, { hint: `A sandbox of Vault opens it. ${hint}` });
@@ -53,12 +50,11 @@ async function setsToTry(
   const all = keySets(given, MAX_SETS);
   if (stored === undefined) return all;
   const combined = await combineShares(given, stored, signal);
-  // A server may store its root key in a way that the reader does not know, so it still gets the keys that stand together.
+  // A server may store its root key in a way that the reader does not know, so it still gets the keys that stand
+  // together.
   return combined ? [combined.shares] : all.take(fittingKeys(given).length - given.threshold + 1);
 }
 
 function isWrongKey(error: unknown): boolean {
-  return /invalid key|message authentication failed|failed to (decrypt|compute)/i.test(
-    asFailure(error).message,
-  );
+  return /invalid key|message authentication failed|failed to (decrypt|compute)/i.test(asFailure(error).message);
 }

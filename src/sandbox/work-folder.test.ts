@@ -16,8 +16,7 @@ async function abandoned(name: string, host = hostname()): Promise<void> {
   const cwd = join(parent, name);
   await mkdir(cwd);
   await writeFile(join(cwd, 'owner.host'), host);
-  const script =
-    "require('net').createServer().listen('owner.sock', () => process.kill(process.pid, 'SIGKILL'))";
+  const script = "require('net').createServer().listen('owner.sock', () => process.kill(process.pid, 'SIGKILL'))";
   spawnSync(process.execPath, ['-e', script], { cwd });
 }
 

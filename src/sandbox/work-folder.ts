@@ -4,8 +4,8 @@ import { connect, createServer } from 'node:net';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Failure, messageOf } from '../base/failure.ts';
+import { flag, words } from '../base/words.ts';
 import { FILTER_FILE } from './no-network.ts';
-import { words, flag } from '../base/words.ts';
 
 /** Earlier releases use the same prefix, and their folders are swept too. */
 const PREFIX = 'copy-';
@@ -60,7 +60,9 @@ export async function createWorkFolder(parent: string): Promise<TemporaryPath> {
   }
 }
 
-/** Deletes the folders that killed runs of this user left on this host. Anything doubtful stays, and errors are ignored. */
+/**
+ * Deletes the folders that killed runs of this user left on this host. Anything doubtful stays, and errors are ignored.
+ */
 export async function sweepWorkFolders(parent: string, now: Date): Promise<void> {
   const names = await readdir(parent).catch(() => []);
   for (const name of names.filter((each) => NAME.test(each))) {

@@ -18,7 +18,8 @@ export function keyHint({ sealKeyId, rootKeyId = sealKeyId }: KeyIds): string | 
   if (rootKeyId === undefined) return undefined;
   return rootKeyId === sealKeyId
     ? `The backup needs seal key ${rootKeyId}.`
-    : `Its root key is still encrypted with the earlier seal key ${rootKeyId}: give that as previous_key_id and previous_key of the seal.`;
+    : `Its root key is still encrypted with the earlier seal key ${rootKeyId}: ` +
+        'give that as previous_key_id and previous_key of the seal.';
 }
 
 /** The seal has a key with the ID that the backup names, and other bytes. */

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
+import { aSealKey } from '../api/testing/seal-keys.ts';
 import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { formatSealKeyFile, keysById, keysInData, parseSealKeyFile } from './key-file.ts';
-import { aSealKey } from '../api/testing/seal-keys.ts';
 
 const [{ key }, { key: previous }] = [aSealKey('current'), aSealKey('previous')];
 const [KEY, PREVIOUS] = [key.toString('base64'), previous.toString('base64')];
@@ -11,7 +11,8 @@ const NAME = 'bao-unseal-key';
 const FILE = formatSealKeyFile(NAME, { key, previous });
 const SECRET = { apiVersion: 'v1', data: { key: KEY }, kind: 'Secret', metadata: { name: NAME } };
 /** As `kubectl create secret --dry-run=client` prints it. */
-const CREATED = `apiVersion: v1\ndata:\n  key: ${KEY}\nkind: Secret\nmetadata:\n  creationTimestamp: null\n  name: ${NAME}\n`;
+const CREATED =
+  `apiVersion: v1\ndata:\n  key: ${KEY}\nkind: Secret\nmetadata:\n  creationTimestamp: null\n` + `  name: ${NAME}\n`;
 const OTHER = 'apiVersion: v1\ndata:\n  accessKeyId: YWJj\nkind: Secret\nmetadata:\n  name: s3\n';
 
 const read = (content: string | Buffer) => parseSealKeyFile(Buffer.from(content), 'keys.yaml');
@@ -39,10 +40,7 @@ test('the file is an immutable Secret with all keys, marked as loaded, and witho
 
 test.each([
   ['kubectl create', CREATED],
-  [
-    'kubectl get',
-    `${CREATED}  namespace: a\n  ownerReferences:\n  - uid: '1'\nimmutable: true\ntype: Opaque`,
-  ],
+  ['kubectl get', `${CREATED}  namespace: a\n  ownerReferences:\n  - uid: '1'\nimmutable: true\ntype: Opaque`],
   ['a byte-order mark and CRLF', `\uFEFF${CREATED.replaceAll('\n', '\r\n')}`],
   ['PowerShell', Buffer.from(`\uFEFF${CREATED}`, 'utf16le')],
   ['a web page', CREATED.replaceAll('  ', '\u00A0\u00A0')],
@@ -78,10 +76,7 @@ test.each([
   [OTHER, /has no entry "key"$/],
   [CREATED.replace(KEY, '""'), /the entry key is not a complete key$/],
   [FILE.replace(PREVIOUS, PREVIOUS.slice(4)), /the entry previous is not a complete key$/],
-  [
-    FILE.replace('  previous:', `  retired-${digestOf(key)}:`),
-    /the entry retired-\w{8} is not a complete key$/,
-  ],
+  [FILE.replace('  previous:', `  retired-${digestOf(key)}:`), /the entry retired-\w{8} is not a complete key$/],
   [CREATED.replace(KEY, `${KEY.slice(0, 9)}!${KEY.slice(9)}`), /is not a complete key$/],
   [CREATED.replace(KEY, `"${KEY}`), /is not valid YAML or JSON \(line \d\)$/],
   [CREATED.replace(KEY, `*${KEY}`), /is not valid YAML or JSON$/],

@@ -1,12 +1,12 @@
 import { isUtf8 } from 'node:buffer';
 import { parseAllDocuments, stringify } from 'yaml';
 import * as z from 'zod';
+import { LOADED, RETIRED_PREFIX } from '../api/cluster/unseal-rotation.ts';
 import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { readText } from '../base/given-text.ts';
 import { mapValues } from '../base/map-values.ts';
 import { requireShallowYaml } from '../base/yaml-depth.ts';
-import { LOADED, RETIRED_PREFIX } from '../api/cluster/unseal-rotation.ts';
 
 export { RETIRED_PREFIX };
 
@@ -25,9 +25,7 @@ export interface SealKeyFile {
 
 /** Whether OpenBao takes these bytes as a static key: 32 bytes, as they are or in hex or base64. */
 export function isSealKey(bytes: Buffer): boolean {
-  return (
-    bytes.length === 32 || /^([0-9a-fA-F]{64}|[A-Za-z0-9+/]{43}=|[\w-]{43})$/.test(bytes.toString().trim())
-  );
+  return bytes.length === 32 || /^([0-9a-fA-F]{64}|[A-Za-z0-9+/]{43}=|[\w-]{43})$/.test(bytes.toString().trim());
 }
 
 /** The keys in the `data` of a Secret. Other entries are left out. */
@@ -65,8 +63,8 @@ export function withRetired(keys: KeyEntries, ...others: readonly SomeKeys[]): K
 }
 
 /**
- * The text of a key file. It has no namespace and no owner, so `kubectl apply` takes it anywhere. The Secret is immutable, so
- * that applying an earlier file cannot overwrite its keys.
+ * The text of a key file. It has no namespace and no owner, so `kubectl apply` takes it anywhere. The Secret is
+ * immutable, so that applying an earlier file cannot overwrite its keys.
  * @param name of the Secret
  */
 export function formatSealKeyFile(name: string, keys: KeyEntries): string {
@@ -117,16 +115,11 @@ export function parseSealKeyFile(bytes: Buffer, source: string): SealKeyFile {
 
 /** A key with a typo is still a valid key, so only the comment of {@link formatSealKeyFile} reveals it. */
 function requireNotedIds(text: string, keys: KeyEntries, refuse: Refuse): void {
-  for (const [, entry = '', id = ''] of text.matchAll(
-    /^ *# (key|previous) has the ID ([0-9a-f]{8})[ \t]*$/gm,
-  )) {
+  for (const [, entry = '', id = ''] of text.matchAll(/^ *# (key|previous) has the ID ([0-9a-f]{8})[ \t]*$/gm)) {
     const key = keys[entry];
     if (key === undefined || digestOf(key) === id) continue;
     const hint = `${ANOTHER_COPY} If you have replaced that key on purpose, delete the comment.`;
-    throw refuse(
-      `is damaged: the entry ${entry} has the ID ${digestOf(key)}, but its comment names ${id}`,
-      hint,
-    );
+    throw refuse(`is damaged: the entry ${entry} has the ID ${digestOf(key)}, but its comment names ${id}`, hint);
   }
 }
 

@@ -4,8 +4,8 @@ import { digestOf } from '../base/digest.ts';
 import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
-import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './rotation.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../model/server-pod.ts';
+import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './rotation.ts';
 
 export { digestOf, LOADED, RETIRED_PREFIX };
 
@@ -37,7 +37,10 @@ export function usableRetiredKeys(spec: ClusterSpec, secret: Stored<Secret>): st
   return [...retiredKeysIn(secret).keys()].filter((id) => id !== keyIdIn(secret));
 }
 
-/** IDs of the seal keys that are lost if the data of `after` replaces that of `before`. Only current and retired keys of `after` count. */
+/**
+ * IDs of the seal keys that are lost if the data of `after` replaces that of `before`. Only current and retired keys of
+ * `after` count.
+ */
 export function keysLostBy(before: Pick<Secret, 'data'>, after: Pick<Secret, 'data'>): string[] {
   const idOf = (value: string): string => digestOf(Buffer.from(value, 'base64'));
   const kept = [idOf(after.data?.[UNSEAL_KEY_FILE] ?? ''), ...retiredKeysIn(after).keys()];
@@ -54,11 +57,7 @@ export interface BackupKeys {
 }
 
 /** The retired key with which members open a backup; undefined if it needs none. */
-export function retiredKeyFor(
-  spec: ClusterSpec,
-  secret: Stored<Secret>,
-  backup: BackupKeys,
-): string | undefined {
+export function retiredKeyFor(spec: ClusterSpec, secret: Stored<Secret>, backup: BackupKeys): string | undefined {
   const retired = usableRetiredKeys(spec, secret);
   return [backup.rootSealKeyId, backup.sealKeyId].find((id) => id !== undefined && retired.includes(id));
 }
@@ -67,9 +66,7 @@ export function retiredKeyFor(
 export function rotationIn(spec: ClusterSpec, secret: Stored<Secret>): Rotation | undefined {
   const rotation = recordedRotation(secret);
   if (rotation === undefined || rotation.to !== keyIdIn(secret)) return undefined;
-  return !hasBothKeys(rotation.phase) || usableRetiredKeys(spec, secret).includes(rotation.from)
-    ? rotation
-    : undefined;
+  return !hasBothKeys(rotation.phase) || usableRetiredKeys(spec, secret).includes(rotation.from) ? rotation : undefined;
 }
 
 /** ID of the retired key that members get as their previous key. */
@@ -99,10 +96,7 @@ export function availableKeys(spec: ClusterSpec, secret: Stored<Secret>, id: str
 function hasPreviousKey({ unseal, env = [] }: ClusterSpec, secret: Stored<Secret>): boolean {
   const previous = unseal.config?.['previous_key'];
   if (typeof previous !== 'string')
-    return (
-      unseal.credentialsSecretRef !== undefined ||
-      env.some(({ name }) => name === 'BAO_STATIC_SEAL_PREVIOUS_KEY')
-    );
+    return unseal.credentialsSecretRef !== undefined || env.some(({ name }) => name === 'BAO_STATIC_SEAL_PREVIOUS_KEY');
   const folder = `file://${PATHS.unseal}/`;
   return !previous.startsWith(folder) || textIn(secret, previous.slice(folder.length)) !== undefined;
 }
@@ -141,7 +135,8 @@ export function missingSealKey(
   if (keys.state === 'elsewhere') return undefined;
   if (keys.state === 'missing') {
     return (
-      `backups need the seal key, but the cluster has none: its Secret is gone or empty. ${RESTART_NONE}. Run kubectl openbao ` +
+      `backups need the seal key, but the cluster has none: its Secret is gone or empty. ${RESTART_NONE}. ` +
+      'Run kubectl openbao ' +
       'seal-key load: it takes the key from a running member, or from your copy'
     );
   }
@@ -150,10 +145,14 @@ export function missingSealKey(
   if (lacking.length === 0) return undefined;
   const problem = `${key} needs seal key ${lacking.join(' and ')}, but the cluster has ${keys.ids.join(' and ')}`;
   if (isInherited)
-    return `${problem}. That backup is from before this cluster. Load its seal key file if you have it, or else back up now`;
+    return (
+      `${problem}. That backup is from before this cluster. ` +
+      'Load its seal key file if you have it, or else back up now'
+    );
   const fix =
     rootSealKeyId !== undefined && lacking.includes(rootSealKeyId)
-      ? `Seal key ${rootSealKeyId} still encrypts the root key, so new backups need it too: set it as previous_key in spec.unseal.config`
+      ? `Seal key ${rootSealKeyId} still encrypts the root key, so new backups need it too: ` +
+        'set it as previous_key in spec.unseal.config'
       : 'Put the seal key back with kubectl openbao seal-key load. To replace it afterwards, use seal-key rotate';
   return `${problem}. ${RESTART_NONE}. ${fix}`;
 }

@@ -1,19 +1,19 @@
+import { LOADED } from '../api/cluster/unseal-rotation.ts';
 import { digestOf } from '../base/digest.ts';
 import { isTrue } from '../kube/conditions.ts';
-import { LOADED } from '../api/cluster/unseal-rotation.ts';
 import {
   dataOfKeys,
   idsIn,
   isSealKey,
+  type KeyEntries,
   keysById,
   keysInData,
   lacking,
   RETIRED_PREFIX,
   withRetired,
-  type KeyEntries,
 } from './key-file.ts';
 import { manualKeyField } from './rotation.ts';
-import { keysOfBackups, managerOf, type FoundSealKeys, type SealKeyState } from './state.ts';
+import { type FoundSealKeys, keysOfBackups, managerOf, type SealKeyState } from './state.ts';
 
 /** Why keys are not loaded. The fields are key IDs. */
 export type LoadRefusal =
@@ -39,11 +39,7 @@ export interface LoadPlan {
  * The keys that the Secret has after a load. None of its present keys is dropped.
  * @param onlyAdd whether the current key stays, and the loaded ones need not be known as needed
  */
-export function keysAfterLoad(
-  state: SealKeyState,
-  loaded: KeyEntries,
-  onlyAdd: boolean,
-): LoadPlan | LoadRefusal {
+export function keysAfterLoad(state: SealKeyState, loaded: KeyEntries, onlyAdd: boolean): LoadPlan | LoadRefusal {
   const { key, ...others } = keysInData(state.secret?.data);
   if (key === undefined) {
     if (onlyAdd) return { reason: 'NoCurrentKey' };
@@ -72,17 +68,16 @@ export function keysAfterLoad(
 
 function ifComplete(state: SealKeyState, keys: KeyEntries): LoadPlan | LoadRefusal {
   const missing = lacking(state.needed, keys);
-  return missing.length > 0
-    ? { reason: 'KeyLacking', lacking: missing }
-    : { keys: retireNeededKeys(state, keys) };
+  return missing.length > 0 ? { reason: 'KeyLacking', lacking: missing } : { keys: retireNeededKeys(state, keys) };
 }
 
-/** Whether the data needs just the only key of the Secret, and that key came neither from a file nor from a rotation. */
+/**
+ * Whether the data needs just the only key of the Secret, and that key came neither from a file nor from a rotation.
+ */
 function hasGeneratedKey(state: SealKeyState, present: KeyEntries): boolean {
   const { secret, spec, needed, hasData } = state;
   // A managed Secret has a source, which would bring its key back.
-  if (!hasData || !secret || !spec || hasManualKeys(state) || managerOf(secret.metadata) !== undefined)
-    return false;
+  if (!hasData || !secret || !spec || hasManualKeys(state) || managerOf(secret.metadata) !== undefined) return false;
   return Object.keys(present).length === 1 && !wasLoaded(state) && needed.join() === digestOf(present.key);
 }
 
@@ -112,13 +107,19 @@ function isUndecidable(state: SealKeyState, present: KeyEntries, loaded: KeyEntr
   return !state.hasData && state.needed.length === 0 && wasLoaded(state) && isUnrelated;
 }
 
-/** A file knows which keys it has retired. Otherwise the volumes name the newer key last, and if they name neither, the loaded one wins. */
+/**
+ * A file knows which keys it has retired. Otherwise the volumes name the newer key last, and if they name neither, the
+ * loaded one wins.
+ */
 function newerKey(state: SealKeyState, present: KeyEntries, loaded: KeyEntries): Buffer {
   const rank = ({ key }: KeyEntries): number => state.needed.indexOf(digestOf(key));
   return !isSuccessor(state, present, loaded) && rank(present) > rank(loaded) ? present.key : loaded.key;
 }
 
-/** Whether a file has retired the current key. The operator then moves the data to the file's key, unless users configure keys themselves. */
+/**
+ * Whether a file has retired the current key. The operator then moves the data to the file's key, unless users
+ * configure keys themselves.
+ */
 function isSuccessor(state: SealKeyState, present: KeyEntries, loaded: KeyEntries): boolean {
   return isRetiredIn(present, loaded) && !hasManualKeys(state);
 }
@@ -143,24 +144,27 @@ function retireNeededKeys(state: SealKeyState, keys: KeyEntries): KeyEntries {
   return { ...keys, ...Object.fromEntries(earlier.map(([id, key]) => [RETIRED_PREFIX + id, key])) };
 }
 
-/** A single key in the encoding that the cluster knows. An ID is the digest of an entry, so it differs for raw bytes, hex and base64. */
+/**
+ * A single key in the encoding that the cluster knows. An ID is the digest of an entry, so it differs for raw bytes,
+ * hex and base64.
+ */
 export function inKnownEncoding(state: SealKeyState, found: FoundSealKeys): FoundSealKeys {
   const { key, ...others } = found.keys;
   if (Object.keys(others).length > 0) return found;
   const text = key.toString().trim();
   const raw = key.length === 32 ? key : Buffer.from(text, text.length === 64 ? 'hex' : 'base64');
   const forms = [key, raw, Buffer.from(raw.toString('hex')), Buffer.from(raw.toString('base64'))];
-  const [known = key] = [state.needed, idsIn(keysInData(state.secret?.data)), keysOfBackups(state)].flatMap(
-    (ids) => forms.filter((form) => ids.includes(digestOf(form))),
+  const [known = key] = [state.needed, idsIn(keysInData(state.secret?.data)), keysOfBackups(state)].flatMap((ids) =>
+    forms.filter((form) => ids.includes(digestOf(form))),
   );
   return { ...found, keys: { key: known } };
 }
 
-/** The `data` of the Secret after a load. An earlier entry that is no valid key may be a damaged copy of one, so it is kept too. */
-export function dataAfterLoad(
-  keys: KeyEntries,
-  earlier: Readonly<Record<string, string>>,
-): Record<string, string> {
+/**
+ * The `data` of the Secret after a load. An earlier entry that is no valid key may be a damaged copy of one, so it is
+ * kept too.
+ */
+export function dataAfterLoad(keys: KeyEntries, earlier: Readonly<Record<string, string>>): Record<string, string> {
   const kept = Object.entries(earlier).flatMap(([name, value]) => {
     const bytes = Buffer.from(value, 'base64');
     if (!(name in keys)) return isSealKey(bytes) ? [] : [[name, value] as const];

@@ -3,12 +3,14 @@ import type { Inventory } from '../api/report.ts';
 
 type Needed = Pick<NonNullable<ClusterStatus['backup']>, 'sealKeys' | 'moreSealKeys'>;
 
-/** The seal keys in a listing, for the status. An earlier executor reports none, and what was known may no longer be true. */
+/**
+ * The seal keys in a listing, for the status. An earlier executor reports none, and what was known may no longer be
+ * true.
+ */
 export function sealKeyFields({ sealKeys = [], sealKeyCount = 0 }: Inventory): Needed {
   const more = sealKeyCount - sealKeys.length;
   return {
-    sealKeys:
-      sealKeys.length === 0 ? undefined : sealKeys.map(({ id, count, until }) => ({ id, count, until })),
+    sealKeys: sealKeys.length === 0 ? undefined : sealKeys.map(({ id, count, until }) => ({ id, count, until })),
     moreSealKeys: more > 0 ? more : undefined,
   };
 }
@@ -16,8 +18,7 @@ export function sealKeyFields({ sealKeys = [], sealKeyCount = 0 }: Inventory): N
 /** Seal keys for people: `1215f4fd (30 backups, latest 2026-12-18)`. Empty if there are none. */
 export function describeSealKeys({ sealKeys = [], moreSealKeys }: Needed): string {
   const keys = sealKeys.map(
-    ({ id, count, until }) =>
-      `${id} (${count} backup${count === 1 ? '' : 's'}, latest ${until.slice(0, 10)})`,
+    ({ id, count, until }) => `${id} (${count} backup${count === 1 ? '' : 's'}, latest ${until.slice(0, 10)})`,
   );
   return [...keys, ...(moreSealKeys === undefined ? [] : [`${moreSealKeys} more`])].join(', ');
 }

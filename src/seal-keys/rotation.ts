@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { ClusterSpec } from '../api/cluster/spec.ts';
-import { rotationStatusSchema, type RotationStatus } from '../api/cluster/unseal-rotation.ts';
+import { type RotationStatus, rotationStatusSchema } from '../api/cluster/unseal-rotation.ts';
 import { parseJson } from '../base/json.ts';
 import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
@@ -9,7 +9,10 @@ import type { ClusterNames } from '../model/names.ts';
 /** Annotation of the seal key's Secret: a {@link Rotation} in JSON. */
 export const ROTATION = 'openbao.org/seal-key-rotation';
 
-/** Annotation of a cluster, with any value: the operator looks for a request. A change starts a reconcile, since Secrets are not watched. */
+/**
+ * Annotation of a cluster, with any value: the operator looks for a request. A change starts a reconcile, since Secrets
+ * are not watched.
+ */
 export const REQUESTED = 'openbao.org/next-seal-key';
 
 const rotationSchema = rotationStatusSchema.extend({

@@ -8,13 +8,13 @@ import type { ClusterNames } from '../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../model/server-pod.ts';
 import {
   idsIn,
+  type KeyEntries,
   keysById,
   keysInData,
   lacking,
   RETIRED_PREFIX,
-  withRetired,
-  type KeyEntries,
   type SomeKeys,
+  withRetired,
 } from './key-file.ts';
 
 /** What decides which seal keys a cluster needs, and where they are. */
@@ -53,11 +53,11 @@ export function keysOfBackups({ cluster }: Pick<SealKeyState, 'cluster'>): strin
   return [...new Set(ids)].filter((id) => id !== undefined);
 }
 
-/** The ID of a key that the file lacks, and that backups have needed since the last one with the file's current key. A rotation leaves that. */
-export function successorInBackups(
-  { cluster }: Pick<SealKeyState, 'cluster'>,
-  keys: KeyEntries,
-): string | undefined {
+/**
+ * The ID of a key that the file lacks, and that backups have needed since the last one with the file's current key. A
+ * rotation leaves that.
+ */
+export function successorInBackups({ cluster }: Pick<SealKeyState, 'cluster'>, keys: KeyEntries): string | undefined {
   const { sealKeys = [] } = cluster?.status?.backup ?? {};
   const own = sealKeys.find(({ id }) => id === digestOf(keys.key));
   return own && sealKeys.findLast(({ id, until }) => until > own.until && !idsIn(keys).includes(id))?.id;
@@ -89,22 +89,19 @@ export function previousEntry(spec: ClusterSpec | undefined): string | undefined
 export function foreignKeyField({ unseal, env = [] }: ClusterSpec): string | undefined {
   if (env.some(({ name }) => name.endsWith('_STATIC_SEAL_CURRENT_KEY'))) return 'spec.env';
   const option = unseal.config?.current_key;
-  return option === undefined || option === FOLDER + UNSEAL_KEY_FILE
-    ? undefined
-    : 'spec.unseal.config.current_key';
+  return option === undefined || option === FOLDER + UNSEAL_KEY_FILE ? undefined : 'spec.unseal.config.current_key';
 }
 
 /**
- * The keys for a key file. The key of a pending rotation becomes the current one: otherwise loading the file later would rotate back.
+ * The keys for a key file. The key of a pending rotation becomes the current one: otherwise loading the file later
+ * would rotate back.
  * @param found the keys that open the data
  * @param requested the keys of the Secret that requests a rotation
  */
 export function keysToSave({ secret }: SealKeyState, found: KeyEntries, requested: SomeKeys): KeyEntries {
   const { key } = requested;
   const isPending =
-    key !== undefined &&
-    lacking([digestOf(key)], found).length > 0 &&
-    lacking(idsIn(found), requested).length === 0;
+    key !== undefined && lacking([digestOf(key)], found).length > 0 && lacking(idsIn(found), requested).length === 0;
   const keys = isPending ? withRetired({ ...requested, key }, found) : found;
   return withRetired(keys, keysInData(secret?.data), requested);
 }
@@ -133,7 +130,5 @@ export function managerOf({
 }: Stored<Secret>['metadata']): string | undefined {
   const owner = ownerReferences.find(({ kind }) => kind !== 'OpenBaoCluster');
   const marks = { ...labels, ...annotations };
-  return owner
-    ? `${owner.kind} ${owner.name}`
-    : Object.entries(MANAGERS).find(([mark]) => mark in marks)?.[1];
+  return owner ? `${owner.kind} ${owner.name}` : Object.entries(MANAGERS).find(([mark]) => mark in marks)?.[1];
 }

@@ -37,13 +37,10 @@ test('KEY-1: lists and reads what was there before the time, and never what over
   for (const key of keys) expect(await text((await view.read(key, signal)).chunks)).toBe('good');
 });
 
-test.each(['a/later', 'a/stored-at-that-time', 'a/deleted-before'])(
-  '%s cannot be read by its key',
-  async (key) => {
-    expect(await viewOf().head(key, signal)).toBeUndefined();
-    await expect(viewOf().read(key, signal)).rejects.toMatchObject({ code: 'object-missing' });
-  },
-);
+test.each(['a/later', 'a/stored-at-that-time', 'a/deleted-before'])('%s cannot be read by its key', async (key) => {
+  expect(await viewOf().head(key, signal)).toBeUndefined();
+  await expect(viewOf().read(key, signal)).rejects.toMatchObject({ code: 'object-missing' });
+});
 
 test('changes nothing in the live bucket', async () => {
   const live = new MemoryStore(new Bucket({ now: () => 30_000 }, { isVersioned: true }));

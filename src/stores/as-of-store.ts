@@ -1,20 +1,20 @@
 import { Failure } from '../base/failure.ts';
 import { byKey } from '../base/paths.ts';
-import { byPlace, words } from '../base/words.ts';
+import { byPlace, joinWords, words } from '../base/words.ts';
 import {
-  versionAt,
   type ObjectBody,
   type ObjectInfo,
   type ObjectStore,
   type ObjectVersion,
+  versionAt,
   type Versions,
 } from './store.ts';
 
 const IN_RESOURCES = byPlace({ kubernetes: ' (source.before in an OpenBaoRestore or spec.initFrom)' });
 
 /**
- * A versioned bucket as it was just before a time, by the store's clock. It is read-only. Every read names its version, so nothing
- * that was stored later can get in: no snapshot, manifest, sidecar or index.
+ * A versioned bucket as it was just before a time, by the store's clock. It is read-only. Every read names its version,
+ * so nothing that was stored later can get in: no snapshot, manifest, sidecar or index.
  */
 export class AsOfStore implements ObjectStore {
   readonly live: ObjectStore;
@@ -30,13 +30,12 @@ export class AsOfStore implements ObjectStore {
   constructor(live: ObjectStore, time: Date) {
     if (live.versions === undefined) {
       live.close();
-      throw new Failure(
-        'config',
-        `--as-of: works only with versioned S3 buckets, not with ${live.location}`,
-        {
-          hint: words`Undelete the backups with the tools of the provider (see docs/back-up/protect-backups.md#google-and-azure), and select one with --before${IN_RESOURCES}.`,
-        },
-      );
+      throw new Failure('config', `--as-of: works only with versioned S3 buckets, not with ${live.location}`, {
+        hint: joinWords([
+          'Undelete the backups with the tools of the provider (see ',
+          words`docs/back-up/protect-backups.md#google-and-azure), and select one with --before${IN_RESOURCES}.`,
+        ]),
+      });
     }
     this.live = live;
     this.provider = live.provider;
@@ -81,13 +80,9 @@ export class AsOfStore implements ObjectStore {
     for (const [listed, objects] of this.#listings) if (prefix.startsWith(listed)) return objects;
     const histories = await this.#versions.list(prefix, signal);
     if (this.#versions.isSeen !== true && !(await this.#versions.isEnabled(signal))) {
-      throw new Failure(
-        'config',
-        `--as-of: ${this.live.location} has no versioning, so its past is unknown`,
-        {
-          hint: words`To select one of the backups that are there now, use --before instead${IN_RESOURCES}.`,
-        },
-      );
+      throw new Failure('config', `--as-of: ${this.live.location} has no versioning, so its past is unknown`, {
+        hint: words`To select one of the backups that are there now, use --before instead${IN_RESOURCES}.`,
+      });
     }
     const found = [...histories.values()].flatMap((history) => versionAt(history, this.#time) ?? []);
     const objects = new Map(found.sort(byKey).map((each) => [each.key, each]));

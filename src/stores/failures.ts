@@ -20,7 +20,10 @@ export function isStoreFull(error: unknown): boolean {
   return error instanceof Failure && ('isFull' in error || isStoreFull(error.cause));
 }
 
-/** The store no longer knows an upload that was not committed. Nothing of it is visible or can be resumed: start a new one. */
+/**
+ * The store no longer knows an upload that was not committed. Nothing of it is visible or can be resumed: start a new
+ * one.
+ */
 export class UploadLost extends Failure {
   constructor(subject: string, details: FailureDetails = {}) {
     super('store-failed', `${subject}: the store no longer knows the upload`, details);

@@ -38,16 +38,12 @@ describe('openStore', () => {
     const target: TargetInput = { bucket: 'any', region: 'eu-west-1', proxy: 'http://proxy.test' };
     const credentials = { region: '', caCert: '', proxy: '' };
     expect(await open(target, credentials)).toMatchObject({ location: 's3://any in eu-west-1' });
-    expect(new StoreTransport(target, { credentials, timeout: 1_000 }).proxies.https).toBe(
-      'http://proxy.test',
-    );
+    expect(new StoreTransport(target, { credentials, timeout: 1_000 }).proxies.https).toBe('http://proxy.test');
   });
 
   test('refuses credentials for a folder', async () => {
-    await expect(open({ provider: 'file', bucket: '/backups' }, { accountKey: 'any' })).rejects.toMatchObject(
-      {
-        code: 'config',
-      },
-    );
+    await expect(open({ provider: 'file', bucket: '/backups' }, { accountKey: 'any' })).rejects.toMatchObject({
+      code: 'config',
+    });
   });
 });

@@ -1,5 +1,5 @@
-import { unsupportedIn } from '../api/target-rules.ts';
 import type { Target } from '../api/target.ts';
+import { unsupportedIn } from '../api/target-rules.ts';
 import { Failure } from '../base/failure.ts';
 import { field, words } from '../base/words.ts';
 import { StoreTransport } from './common/transport.ts';

@@ -9,13 +9,15 @@ import type { Failure } from '../base/failure.ts';
  *
  * For every method:
  * - Keys are complete: the store adds no prefix.
- * - Errors are a `Failure` with a `store-…`, `bucket-missing`, `object-…` or `config` code, and name the object or bucket.
+ * - Errors are a `Failure` with a `store-…`, `bucket-missing`, `object-…` or `config` code, and name the object or
+ *   bucket.
  * - Transient network faults are retried internally, within limits. A call ends soon after its signal is aborted, and
  *   rejects with the signal's reason.
  *
- * A new provider has a folder with four files: `store.ts` implements this interface with the `Requests` of `common/`, which
- * retry and explain errors; `failure.ts` defines what the provider's errors mean; `upload.ts` has the steps of an upload, for
- * the `PartUpload` of `common/`; `credentials.ts` finds the login. `api/target-fields.ts` lists the fields that it supports.
+ * A new provider has a folder with four files: `store.ts` implements this interface with the `Requests` of `common/`,
+ * which retry and explain errors; `failure.ts` defines what the provider's errors mean; `upload.ts` has the steps of an
+ * upload, for the `PartUpload` of `common/`; `credentials.ts` finds the login. `api/target-fields.ts` lists the fields
+ * that it supports.
  */
 export interface ObjectStore extends AsyncDisposable {
   readonly provider: Provider;
@@ -33,8 +35,8 @@ export interface ObjectStore extends AsyncDisposable {
   readonly live?: ObjectStore;
 
   /**
-   * Begins an object that is invisible until {@link Upload.commit}. An existing object is never replaced: the call or the
-   * commit fails with `object-exists`.
+   * Begins an object that is invisible until {@link Upload.commit}. An existing object is never replaced: the call or
+   * the commit fails with `object-exists`.
    */
   begin(key: string, signal: AbortSignal): Promise<Upload>;
 
@@ -54,16 +56,11 @@ export interface ObjectStore extends AsyncDisposable {
   delete(key: string, signal: AbortSignal): Promise<void>;
 
   /**
-   * Aborts uploads below `prefix` that began before `before` and were never committed, as far as the store lists them. An
-   * upload whose key exists as an object is left unchanged.
+   * Aborts uploads below `prefix` that began before `before` and were never committed, as far as the store lists them.
+   * An upload whose key exists as an object is left unchanged.
    * @param only accepts the keys that the caller owns: a prefix can be shared with other programs
    */
-  abortStaleUploads(
-    prefix: string,
-    before: Date,
-    signal: AbortSignal,
-    only: KeyFilter,
-  ): Promise<StaleUploads>;
+  abortStaleUploads(prefix: string, before: Date, signal: AbortSignal, only: KeyFilter): Promise<StaleUploads>;
 
   /** What keeps deleted and overwritten objects. Absent where the store cannot report it, as for a folder. */
   protection?(signal: AbortSignal): Promise<Protection>;
@@ -85,20 +82,20 @@ export interface StaleUploads {
 /** An object that is being written. Exactly one of {@link commit} and {@link abort} ends it. */
 export interface Upload {
   /**
-   * Takes the next bytes. The chunk is copied, so the caller may reuse it at once. Resolves when there is room for more:
-   * awaiting it limits the memory.
+   * Takes the next bytes. The chunk is copied, so the caller may reuse it at once. Resolves when there is room for
+   * more: awaiting it limits the memory.
    */
   write(chunk: Uint8Array): Promise<void>;
 
   /**
-   * Makes the object visible and verifies that the store has what was written. If not, the object is deleted again, and this
-   * fails with `store-unproven`.
+   * Makes the object visible and verifies that the store has what was written. If not, the object is deleted again, and
+   * this fails with `store-unproven`.
    */
   commit(): Promise<StoredObject>;
 
   /**
-   * Aborts the upload: nothing becomes visible and what was sent is deleted. Never rejects; may be called after a failure.
-   * Resolves to what went wrong if parts may be left over.
+   * Aborts the upload: nothing becomes visible and what was sent is deleted. Never rejects; may be called after a
+   * failure. Resolves to what went wrong if parts may be left over.
    */
   abort(): Promise<Failure | undefined>;
 }
@@ -165,7 +162,10 @@ export interface StoreAccess {
   readonly asOf?: Date | undefined;
 }
 
-/** Whether objects of a storage class have to be restored in the store before they can be read. Google's ARCHIVE is read at once. */
+/**
+ * Whether objects of a storage class have to be restored in the store before they can be read. Google's ARCHIVE is read
+ * at once.
+ */
 export function isArchiveClass(name: string | undefined): boolean {
   return name === 'GLACIER' || name === 'DEEP_ARCHIVE';
 }
@@ -174,8 +174,8 @@ export function isArchiveClass(name: string | undefined): boolean {
 export const isMarker = ({ etag }: ObjectVersion): boolean => etag === undefined;
 
 /**
- * The object that a key had just before a time; undefined if there was none. We never overwrite an object, so a version that
- * directly follows another is ignored.
+ * The object that a key had just before a time; undefined if there was none. We never overwrite an object, so a version
+ * that directly follows another is ignored.
  * @param history oldest first
  */
 export function versionAt(history: readonly ObjectVersion[], time: Date): ObjectVersion | undefined {

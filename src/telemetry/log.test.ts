@@ -16,10 +16,7 @@ test('a line has its time, level and the fields of its logger', () => {
 
 test('secrets are redacted at any depth, but not the names of Secrets', () => {
   const line = logged((log) =>
-    log.info(
-      { request: [{ headers: { Authorization: 'Bearer x' }, clientToken: 'x' }], secretName: 'keys' },
-      '',
-    ),
+    log.info({ request: [{ headers: { Authorization: 'Bearer x' }, clientToken: 'x' }], secretName: 'keys' }, ''),
   );
   expect(line).toMatchObject({
     request: [{ headers: { Authorization: '[redacted]' }, clientToken: '[redacted]' }],

@@ -18,8 +18,8 @@ export interface TelemetryServer {
 }
 
 /**
- * The port in TELEMETRY_PORT, or 8080. A value such as `tcp://10.96.0.7:8080` is ignored: Kubernetes sets it in every container of a
- * namespace that has a Service called `telemetry`.
+ * The port in TELEMETRY_PORT, or 8080. A value such as `tcp://10.96.0.7:8080` is ignored: Kubernetes sets it in every
+ * container of a namespace that has a Service called `telemetry`.
  * @throws {Failure} `config` if it is anything else
  */
 export function telemetryPort({ TELEMETRY_PORT: given = '' }: NodeJS.ProcessEnv): number {
@@ -32,8 +32,8 @@ export function telemetryPort({ TELEMETRY_PORT: given = '' }: NodeJS.ProcessEnv)
 }
 
 /**
- * Serves `/healthz` (200 while the event loop runs), `/readyz` (503 with what is missing) and `/metrics`. It does not keep the process
- * alive.
+ * Serves `/healthz` (200 while the event loop runs), `/readyz` (503 with what is missing) and `/metrics`. It does not
+ * keep the process alive.
  */
 export async function serveTelemetry(options: TelemetryOptions): Promise<TelemetryServer> {
   const server = createServer((request, response) => {
@@ -52,11 +52,7 @@ export async function serveTelemetry(options: TelemetryOptions): Promise<Telemet
   };
 }
 
-async function respond(
-  path: string,
-  response: ServerResponse,
-  { metrics, missing }: TelemetryOptions,
-): Promise<void> {
+async function respond(path: string, response: ServerResponse, { metrics, missing }: TelemetryOptions): Promise<void> {
   switch (path) {
     case '/healthz':
       response.end('ok\n');

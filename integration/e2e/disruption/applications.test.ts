@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { examplesFor, linesNotPrinted, type Example } from '../../../scripts/docs/examples.ts';
+import { type Example, examplesFor, linesNotPrinted } from '../../../scripts/docs/examples.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
@@ -51,9 +51,7 @@ const typeInLogin = async (example: Example) =>
   expectAsShown(example, await terminal().inLogin('bao', scriptOf(example)));
 
 const mayMembers = (verb: string, resource: string, cluster = 'bao') =>
-  terminal().type(
-    `kubectl auth can-i ${verb} ${resource} --as=system:serviceaccount:${space().name}:${cluster}`,
-  );
+  terminal().type(`kubectl auth can-i ${verb} ${resource} --as=system:serviceaccount:${space().name}:${cluster}`);
 
 test('ACCESS-5: an application reads a secret as the manual shows, also after a restore', async () => {
   const { target } = await s3().backupFrom(space());
@@ -79,9 +77,7 @@ test('ACCESS-5: an application reads a secret as the manual shows, also after a 
   expect(await mayMembers('create', 'subjectaccessreviews')).toMatchObject({ code: 1 });
 
   expect(await terminal().type('kubectl openbao backup --wait')).toEqual(succeeds());
-  expect(await terminal().inLogin('', 'bao auth disable kubernetes; bao delete secret/shop')).toEqual(
-    succeeds(),
-  );
+  expect(await terminal().inLogin('', 'bao auth disable kubernetes; bao delete secret/shop')).toEqual(succeeds());
   expect(await terminal().type('kubectl openbao restore --yes --wait')).toEqual(succeeds());
   await shop().kubectl('delete', 'pod', 'shop');
   expect(await terminal().type(scriptOf(read))).toEqual(succeeds('for-the-shop'));
@@ -89,8 +85,7 @@ test('ACCESS-5: an application reads a secret as the manual shows, also after a 
 
 test('the commands for a public Ingress give its controller the CA, and nothing else', async () => {
   await type(take('A public certificate'));
-  const dataOf = async (name: string) =>
-    (await space().client.get(Secret, { namespace: space().name, name }))?.data;
+  const dataOf = async (name: string) => (await space().client.get(Secret, { namespace: space().name, name }))?.data;
   expect(await dataOf('bao-ingress-ca')).toEqual({ 'ca.crt': (await dataOf('bao-tls'))?.['ca.crt'] });
 });
 

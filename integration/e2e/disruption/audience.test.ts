@@ -28,18 +28,11 @@ test('AUTH-2, AUTH-3: a changed audience reaches tokens and tenants, and a role 
   );
   const mismatch = { type: 'BackupReady', status: 'False', reason: 'AudienceMismatch' } as const;
   const { message } = await untilCondition(space(), 'bao', mismatch);
-  expect(message).toContain(
-    `role backup accepts the audience ${DEFAULT_AUDIENCE}, but backup tokens have ${AUDIENCE}`,
-  );
+  expect(message).toContain(`role backup accepts the audience ${DEFAULT_AUDIENCE}, but backup tokens have ${AUDIENCE}`);
 
   const { apiVersion, kind } = OpenBaoTenants;
   await space().applyText(JSON.stringify({ apiVersion, kind, metadata: { name: 'us' }, spec: {} }));
-  await space().until(
-    OpenBaoTenants,
-    'us',
-    'has the new audience',
-    ({ status }) => status?.audience === AUDIENCE,
-  );
+  await space().until(OpenBaoTenants, 'us', 'has the new audience', ({ status }) => status?.audience === AUDIENCE);
 
   await bao.write('auth/jwt/role/backup', { role_type: 'jwt', bound_audiences: [AUDIENCE] });
   await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });

@@ -1,8 +1,8 @@
 import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
 import { run } from '../../../scripts/run.ts';
+import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
 import { serviceAccount, TokenIssuer } from '../../servers/identities.ts';
 import { shared } from '../../servers/shared.ts';
 import { drill } from '../drills/drill.ts';
@@ -33,8 +33,8 @@ async function backUp(name: string): Promise<void> {
 }
 
 /**
- * Makes the logins of a cluster those of another Kubernetes cluster: its issuer, signing key and CA. No token of this API server is
- * accepted afterwards, and the API server need not restart for that.
+ * Makes the logins of a cluster those of another Kubernetes cluster: its issuer, signing key and CA. No token of this
+ * API server is accepted afterwards, and the API server need not restart for that.
  * @returns the OpenBao token that backups get there
  */
 async function moveToOtherKubernetes(bao: ManagedCluster): Promise<string> {
@@ -74,14 +74,8 @@ test('DRILL-7: with another issuer, signing key and CA, three commands bring bac
   );
   await backUp('before');
   await saveSealKey(space(), terminal());
-  const selfInit = JSON.parse(
-    await space().kubectl('get', 'obc/bao', '--output=jsonpath={.spec.selfInit}'),
-  ) as object;
-  await writeManifests(
-    terminal(),
-    { replicas: 1, resources: CPU_SHARE, selfInit, backup, initFrom: {} },
-    s3(),
-  );
+  const selfInit = JSON.parse(await space().kubectl('get', 'obc/bao', '--output=jsonpath={.spec.selfInit}')) as object;
+  await writeManifests(terminal(), { replicas: 1, resources: CPU_SHARE, selfInit, backup, initFrom: {} }, s3());
   await symlink(CHART, join(terminal().folder, 'chart'));
   await writeFile(join(terminal().folder, 'values.yaml'), await helm('get', 'values', '--output=yaml'));
 

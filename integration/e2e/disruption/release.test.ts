@@ -1,13 +1,13 @@
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../../emulators/versions.ts';
 import { APP_IMAGES, type AppImages } from '../../../scripts/app-images.ts';
-import { surfaceOfCrd, type Crd } from '../../../scripts/release/surface.ts';
+import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
+import { type Crd, surfaceOfCrd } from '../../../scripts/release/surface.ts';
 import { run } from '../../../scripts/run.ts';
 import { crdOf } from '../../../src/api/crd.ts';
 import { KINDS } from '../../../src/api/kinds.ts';
 import { isOlder } from '../../../src/base/version.ts';
 import { CronJob, Job, Pod } from '../../../src/kube/kinds.ts';
-import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
 import { send } from '../../servers/http.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
@@ -16,8 +16,8 @@ import { TestNamespace } from '../harness/namespace.ts';
 import { signalProgram } from '../harness/node.ts';
 import {
   CONTROLLER,
-  installOperator,
   DEFAULT_VERSION,
+  installOperator,
   installRelease,
   operatorSpace,
   RELEASE,
@@ -155,8 +155,7 @@ describe.each(RELEASES.slice(-1))('while a backup of release $version is uploade
 });
 
 describe('while the operator is gone', () => {
-  const uninstall = () =>
-    run('helm', ['uninstall', RELEASE.name, `--namespace=${RELEASE.namespace}`, '--wait']);
+  const uninstall = () => run('helm', ['uninstall', RELEASE.name, `--namespace=${RELEASE.namespace}`, '--wait']);
   const space = shared(() => TestNamespace.create('release'));
   const bao = shared(async () => {
     return ManagedCluster.start(space(), 'bao', {
@@ -169,18 +168,11 @@ describe('while the operator is gone', () => {
     await bao().setSecret('greeting', 'hello');
     await uninstall();
     expect(await bao().secret('greeting')).toBe('hello');
-    expect(
-      await space().kubectl('get', 'openbaocluster/bao', '--output=jsonpath={.metadata.finalizers}'),
-    ).toBe('');
+    expect(await space().kubectl('get', 'openbaocluster/bao', '--output=jsonpath={.metadata.finalizers}')).toBe('');
 
     await installOperator();
     await bao().change({ podAnnotations: { changed: 'yes' } });
-    await space().until(
-      Pod,
-      'bao-0',
-      'is replaced',
-      ({ metadata }) => metadata.annotations?.changed === 'yes',
-    );
+    await space().until(Pod, 'bao-0', 'is replaced', ({ metadata }) => metadata.annotations?.changed === 'yes');
     await untilCondition(space(), 'bao', READY);
     expect(await bao().secret('greeting')).toBe('hello');
   });

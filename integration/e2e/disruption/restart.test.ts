@@ -27,9 +27,7 @@ const space = shared(() => TestNamespace.create('restart'));
 
 /** Every object that the operator makes or writes to, with its version. */
 async function versions(): Promise<string[]> {
-  const lists = await Promise.all(
-    KINDS.map((kind) => space().client.list(kind, { namespace: space().name })),
-  );
+  const lists = await Promise.all(KINDS.map((kind) => space().client.list(kind, { namespace: space().name })));
   return lists.flat().map(({ kind, metadata }) => `${kind} ${metadata.name} ${metadata.resourceVersion}`);
 }
 

@@ -39,12 +39,7 @@ test('an operator that is killed in every phase of a restore ends it, and restor
   await operator.kubectl('rollout', 'status', `deployment/${RELEASE.name}`);
   // Once the cluster is reconciled again, so is the restore.
   await bao.change({ podAnnotations: { looked: 'again' } });
-  await space().until(
-    Pod,
-    'bao-0',
-    'is replaced',
-    ({ metadata }) => metadata.annotations?.looked === 'again',
-  );
+  await space().until(Pod, 'bao-0', 'is replaced', ({ metadata }) => metadata.annotations?.looked === 'again');
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
   expect(await bao.secret('greeting')).toBe('since then');
   const jobs = await space().client.list(Job, { namespace: space().name });

@@ -3,8 +3,8 @@ import { decodeProtectedHeader } from 'jose';
 import { run } from '../../../scripts/run.ts';
 import { sleep } from '../../../src/base/time.ts';
 import { shared } from '../../servers/shared.ts';
-import { endOf } from '../harness/job.ts';
 import { NamespaceAccess } from '../harness/access.ts';
+import { endOf } from '../harness/job.ts';
 import { ManagedCluster } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { operatorSpace, RELEASE } from '../harness/release.ts';
@@ -54,10 +54,7 @@ test('backups continue after Kubernetes got a new signing key while the operator
   };
   expect(await backUp('before')).toMatchObject({ succeeded: true });
 
-  const { status } = await bao.until(
-    'knows the keys of Kubernetes',
-    ({ tokenKeys }) => tokenKeys !== undefined,
-  );
+  const { status } = await bao.until('knows the keys of Kubernetes', ({ tokenKeys }) => tokenKeys !== undefined);
   const known = status?.tokenKeys?.length ?? 0;
 
   await scale(0);

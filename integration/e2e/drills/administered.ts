@@ -14,10 +14,7 @@ export interface Administrator extends AsyncDisposable {
 }
 
 /** Starts the cluster `bao` from the shortest manifest with backups, so that a terminal needs no token. */
-export async function administeredCluster(
-  space: TestNamespace,
-  store: StoreInCluster,
-): Promise<Administrator> {
+export async function administeredCluster(space: TestNamespace, store: StoreInCluster): Promise<Administrator> {
   const { target } = await store.backupFrom(space);
   await applyCluster(space, 'bao', {
     replicas: 1,

@@ -6,14 +6,17 @@ import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { succeeds, type Terminal } from '../harness/terminal.ts';
 
-/** Starts the cluster of `manifests/`, and saves its seal key. `secret/precious` is `backed-up` in its backup, and `last-write` on its disks. */
+/**
+ * Starts the cluster of `manifests/`, and saves its seal key. `secret/precious` is `backed-up` in its backup, and
+ * `last-write` on its disks.
+ */
 export async function startWithLastWrite(space: TestNamespace, terminal: Terminal): Promise<void> {
   const asAdmin = (commands: string) => terminal.inLogin('--emergency', commands);
   expect(await terminal.type('kubectl apply --filename=manifests/')).toEqual(succeeds());
   await untilCondition(space, 'bao', { type: 'Ready', status: 'True' });
-  expect(
-    await asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=backed-up'),
-  ).toEqual(succeeds());
+  expect(await asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=backed-up')).toEqual(
+    succeeds(),
+  );
   expect(await terminal.type('kubectl openbao backup --wait')).toEqual(succeeds());
   expect(await asAdmin('bao write secret/precious value=last-write')).toEqual(succeeds());
   await saveSealKey(space, terminal);

@@ -3,12 +3,15 @@ import { dirname } from 'node:path';
 import { expect } from '@jest/globals';
 import { VERSIONS } from '../../../emulators/versions.ts';
 import { readDisasters } from '../../../scripts/docs/disasters.ts';
-import { linesNotPrinted, type Example } from '../../../scripts/docs/examples.ts';
+import { type Example, linesNotPrinted } from '../../../scripts/docs/examples.ts';
 import { shellWord } from '../../../src/base/shell.ts';
-import { typeExample, type Differences } from '../harness/manual.ts';
+import { type Differences, typeExample } from '../harness/manual.ts';
 import type { Terminal, Typing } from '../harness/terminal.ts';
 
-/** One line of JSON for each drill that has passed. The times of disasters in docs/reference/performance.md come from here. */
+/**
+ * One line of JSON for each drill that has passed. The times of disasters in docs/reference/performance.md come from
+ * here.
+ */
 const RESULTS = 'test-results/drills.jsonl';
 
 /** How {@link drill} runs. Without `replies`, it confirms what the plugin asks about the cluster `bao`. */
@@ -28,7 +31,8 @@ const CONFIRMATIONS = [
 ] as const;
 
 /**
- * Runs the commands of a section of docs/outage/disasters.md as they stand there, verifies the result, and records the time.
+ * Runs the commands of a section of docs/outage/disasters.md as they stand there, verifies the result, and records the
+ * time.
  * @param title the heading of the section
  * @returns what the commands have printed
  */
@@ -53,8 +57,7 @@ export async function runSection(
   options: Omit<DrillOptions, 'verify'>,
 ): Promise<{ readonly commands: number; readonly output: string }> {
   const disaster = readDisasters().find(({ section }) => section === title);
-  if (disaster === undefined)
-    throw new Error(`docs/outage/disasters.md has no section "${title}" with commands`);
+  if (disaster === undefined) throw new Error(`docs/outage/disasters.md has no section "${title}" with commands`);
   const { script, diagnosis } = await diagnose(terminal, disaster.script, options.repair);
   const { code, output } = await terminal.type(script, { replies: CONFIRMATIONS, ...options });
   if (code !== 0) throw new Error(`the commands of "${title}" ended with ${code}:\n${output}`);

@@ -63,8 +63,7 @@ test(
     expect(await plugin('browse transit/keys/')).toMatch(/payments +transit key/);
 
     const output = await drill(terminal(), 'A transit key is deleted', {
-      verify: async () =>
-        expect(await call('POST', 'transit/decrypt/payments', { ciphertext })).toEqual({ plaintext }),
+      verify: async () => expect(await call('POST', 'transit/decrypt/payments', { ciphertext })).toEqual({ plaintext }),
     });
     expect(await call('GET', 'transit/keys/payments')).toMatchObject({
       latest_version: 2,
@@ -72,9 +71,7 @@ test(
     });
     // A stored key has this field, and 32 bytes in base64.
     expect(output).not.toMatch(/hmac_key|[A-Za-z0-9+/]{43}=/);
-    expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toMatch(
-      /hmac_key|payments/,
-    );
+    expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toMatch(/hmac_key|payments/);
   },
   TIMEOUT,
 );
@@ -137,9 +134,7 @@ test(
     await call('DELETE', ROLE);
 
     const output = await drill(terminal(), 'A role is deleted', { verify: () => expectLogin(roleId) });
-    expect(output + (await space().kubectl('get', 'events,jobs,pods', '--output=json'))).not.toContain(
-      roleId,
-    );
+    expect(output + (await space().kubectl('get', 'events,jobs,pods', '--output=json'))).not.toContain(roleId);
   },
   TIMEOUT,
 );
@@ -166,10 +161,7 @@ test(
     await call('POST', 'team/sys/policies/acl/app', { policy });
     await plugin('backup --wait');
     await call('DELETE', 'sys/namespaces/team');
-    await until(
-      'the namespace is gone',
-      async () => (await bao().request('GET', 'sys/namespaces/team')) === undefined,
-    );
+    await until('the namespace is gone', async () => (await bao().request('GET', 'sys/namespaces/team')) === undefined);
     await call('POST', 'sys/namespaces/team', {});
 
     await drill(terminal(), 'A namespace of OpenBao is deleted', {

@@ -45,9 +45,7 @@ test('INIT-7: without the first disk, the others do not serve beside restored da
     kubectl openbao seal-key load bao-seal-key.yaml`;
   expect(await terminal().type(start)).toEqual(succeeds());
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'OtherData' });
-  expect(await space().kubectl('get', 'pods', '--selector=openbao-active=true', '--output=name')).toBe(
-    'pod/bao-0',
-  );
+  expect(await space().kubectl('get', 'pods', '--selector=openbao-active=true', '--output=name')).toBe('pod/bao-0');
   expect(await asAdmin(READ)).toEqual(succeeds('backed-up'));
 
   const { output } = await terminal().type('kubectl openbao status');
@@ -64,9 +62,7 @@ test('kept disks that came back before their key ask for it, and start with it',
     kubectl apply --filename=manifests/`;
   expect(await terminal().type(start)).toEqual(succeeds());
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'NeedsAttention' });
-  expect((await terminal().type('kubectl openbao status')).output).toContain(
-    'kubectl openbao seal-key load FILE',
-  );
+  expect((await terminal().type('kubectl openbao status')).output).toContain('kubectl openbao seal-key load FILE');
   expect(await terminal().type('kubectl openbao seal-key load bao-seal-key.yaml')).toEqual(succeeds());
   await untilReady();
   expect(await asAdmin(READ)).toEqual(succeeds('last-write'));

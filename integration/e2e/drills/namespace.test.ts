@@ -9,7 +9,7 @@ import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { saveSealKey, writeManifests } from '../harness/git.ts';
 import { endOf } from '../harness/job.ts';
-import { untilCondition, type SpecInput } from '../harness/managed.ts';
+import { type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
@@ -57,9 +57,7 @@ test('INIT-1: a namespace that is created again waits for the right seal key, an
   (await TestNamespace.create(space().name, { exactName: true })).client.close();
   await sync();
   await untilWaiting('SealKeyMissing');
-  expect(await space().kubectl('get', 'secrets,statefulsets,cronjobs,services', '--output=name')).toBe(
-    'secret/s3',
-  );
+  expect(await space().kubectl('get', 'secrets,statefulsets,cronjobs,services', '--output=name')).toBe('secret/s3');
   const { output } = await terminal().type('kubectl openbao status');
   expect(output).toContain('kubectl openbao seal-key load');
 
@@ -87,12 +85,9 @@ test('DRILL-6: after the loss of the namespace, the saved seal key brings back d
   });
   await backUp('after');
   expect(await secret('bao-admin')).toBeUndefined();
-  const { status } =
-    (await space().client.get(OpenBaoClusters, { namespace: space().name, name: 'bao' })) ?? {};
+  const { status } = (await space().client.get(OpenBaoClusters, { namespace: space().name, name: 'bao' })) ?? {};
   expect(status?.backup?.predecessor).toBeUndefined();
-  expect(status?.conditions).toContainEqual(
-    expect.objectContaining({ type: 'Initialized', reason: 'Restored' }),
-  );
+  expect(status?.conditions).toContainEqual(expect.objectContaining({ type: 'Initialized', reason: 'Restored' }));
 });
 
 test('INIT-2: a cluster that is created again keeps what its volume has, even without its labels', async () => {
@@ -111,9 +106,7 @@ test('INIT-2: a cluster that is created again keeps what its volume has, even wi
 const commandsIn = (output: string): string[] => output.match(/(?<=^ {2})kubectl .*/gm) ?? [];
 
 test('a refused restore and initFrom print a command for each candidate, which works as it is printed', async () => {
-  await asAdmin(
-    'bao secrets enable -path=spare kv; for n in 1 2 3 4; do bao write spare/$n value=spare; done',
-  );
+  await asAdmin('bao secrets enable -path=spare kv; for n in 1 2 3 4; do bao write spare/$n value=spare; done');
   await backUp('with-spare');
   await asAdmin('bao secrets disable spare');
   await backUp('without-spare');
@@ -142,8 +135,7 @@ test('a refused restore and initFrom print a command for each candidate, which w
 
 test('DRILL-18: a cluster that came back empty gets its data with the commands that status prints', async () => {
   await backUp('last');
-  const { spec } =
-    (await space().client.get(OpenBaoClusters, { namespace: space().name, name: 'bao' })) ?? {};
+  const { spec } = (await space().client.get(OpenBaoClusters, { namespace: space().name, name: 'bao' })) ?? {};
   (await TestNamespace.create(space().name, { exactName: true })).client.close();
   await writeManifests(terminal(), { ...(spec as SpecInput), initFrom: undefined }, s3());
   await sync();

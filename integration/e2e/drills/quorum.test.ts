@@ -11,7 +11,7 @@ import { TestNamespace } from '../harness/namespace.ts';
 import { killProgram, nodeOf, onNode } from '../harness/node.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
-import { drill, typeAndConfirm, type ExampleOptions } from './drill.ts';
+import { drill, type ExampleOptions, typeAndConfirm } from './drill.ts';
 
 /** A user that the image does not know, as on OpenShift. */
 const podSecurityContext = { runAsUser: 1_000_680_000, runAsGroup: 0, fsGroup: 1_000_680_000 };
@@ -33,8 +33,7 @@ let disks: readonly string[] = [];
 
 const refTo = (name: string) => ({ namespace: space().name, name });
 const claimOf = (pod: string) => space().client.get(PersistentVolumeClaim, refTo(volumeOf(pod)));
-const untilQuorumLost = () =>
-  untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'QuorumLost' });
+const untilQuorumLost = () => untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'QuorumLost' });
 const inPod = (pod: string, script: string) =>
   space().kubectl('exec', pod, '--', 'sh', '-ec', `cd /openbao/data; ${script}`);
 
@@ -54,12 +53,7 @@ async function writeToAll(value: string): Promise<void> {
 async function corrupt(name: string): Promise<void> {
   await inPod(name, 'mv vault.db vault.db.intact; head -c 65536 /dev/urandom >vault.db; chmod 600 vault.db');
   await killProgram(await space().until(Pod, name, 'exists', () => true));
-  await space().until(
-    Pod,
-    name,
-    'crashes',
-    (pod) => serverContainerStatus(pod)?.lastState?.terminated?.exitCode === 1,
-  );
+  await space().until(Pod, name, 'crashes', (pod) => serverContainerStatus(pod)?.lastState?.terminated?.exitCode === 1);
 }
 
 /** Leaves only `bao-1` with data, and returns the operator's message about that. */
@@ -117,9 +111,7 @@ test('DRILL-5: the survivor of a lost quorum brings the cluster back with its la
   });
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'False' });
   expect(output).toMatch(/^bao-1 +\d+ +\d+ .* has data$/m);
-  expect(output.replaceAll(/\s+/g, ' ')).toMatch(
-    /not ahead \(index and members\): the backup \w+, made .* by bao-/,
-  );
+  expect(output.replaceAll(/\s+/g, ' ')).toMatch(/not ahead \(index and members\): the backup \w+, made .* by bao-/);
   expect(await inPod('bao-1', 'ls . raft before-rescue-*')).not.toContain('peers.json');
   const [remove = 'false'] = /kubectl exec .* rm -r .*/.exec(output) ?? [];
   expect(await terminal().type(remove)).toMatchObject({ code: 0 });
@@ -191,7 +183,10 @@ test('RESCUE-6: a member that gets its old disk back is stopped, and status prin
   for (const disk of disks) await space().client.patch(PersistentVolume, { name: disk }, { spec });
 });
 
-/** Reserves a copy of a corrupted member's intact data for its next claim, as a class that names folders after claims would. */
+/**
+ * Reserves a copy of a corrupted member's intact data for its next claim, as a class that names folders after claims
+ * would.
+ */
 async function keepFolderOf(member: string, node: string): Promise<string> {
   const name = await space().kubectl('get', 'pvc', volumeOf(member), '--output=jsonpath={.spec.volumeName}');
   const { metadata, spec } = (await space().client.get(PersistentVolume, { name })) ?? {};

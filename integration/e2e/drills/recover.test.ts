@@ -34,8 +34,7 @@ async function expectSecrets(names: readonly string[]): Promise<void> {
   }
 }
 
-const countBulk = async (): Promise<number> =>
-  keysIn(await bao().request('LIST', 'secret/metadata/bulk/')).length;
+const countBulk = async (): Promise<number> => keysIn(await bao().request('LIST', 'secret/metadata/bulk/')).length;
 
 test(
   'DRILL-3: a secrets engine that was disabled comes back with its secrets and its configuration',
@@ -60,9 +59,7 @@ test(
     expect(output).toContain(`${SECRETS} of ${SECRETS} secrets written`);
     expect(await countBulk()).toBe(BULK.length);
     expect(await bao().request('GET', 'secret/config')).toMatchObject({ data: { max_versions: 7 } });
-    expect(output + (await space().kubectl('get', 'events,jobs,pods', '--output=json'))).not.toContain(
-      'planted',
-    );
+    expect(output + (await space().kubectl('get', 'events,jobs,pods', '--output=json'))).not.toContain('planted');
     expect(status.output).toMatch(/openbao recover PATH.* --recursive/);
     // The new engine has another UUID, so both say what is left to accept.
     for (const text of [status.output, output])
@@ -105,7 +102,8 @@ test(
   async () => {
     await bao().request('DELETE', 'sys/mounts/secret');
     const { status } = await space().until(OpenBaoClusters, 'bao', 'has backups', () => true);
-    const command = `kubectl openbao recover secret/bulk --recursive --yes --backup=${status?.backup?.recent?.[0]?.key}`;
+    const command =
+      'kubectl openbao recover secret/bulk --recursive --yes ' + `--backup=${status?.backup?.recent?.[0]?.key}`;
     await terminal().type(command, { closeAt: /\d+ of \d+ written/ });
     const { code, output } = await terminal().type(command);
     expect({ code, output }).toEqual({ code: 0, output: expect.stringMatching(/\d+ the same/) });
@@ -157,9 +155,7 @@ test(
     );
     expect(status?.backup?.verdict?.doubt).toBeUndefined();
     await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'False' });
-    expect((await terminal().type('kubectl openbao status')).output).toMatch(
-      /: healthy\n[^]*^Removed .*keepLostFor/m,
-    );
+    expect((await terminal().type('kubectl openbao status')).output).toMatch(/: healthy\n[^]*^Removed .*keepLostFor/m);
 
     const { code, output } = await terminal().type('kubectl openbao recover branch/ --recursive --yes');
     expect({ code, output }).toEqual({

@@ -78,18 +78,15 @@ test('INIT-9: after a blue/green upgrade, the kept disk of bao-green-0 starts wi
   await manifest({ version: VERSIONS.openbao });
   expect(await terminal().type('kubectl apply --filename=manifests/')).toEqual(succeeds());
   await untilReady();
-  expect(
-    await asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=before-upgrade'),
-  ).toEqual(succeeds());
-  // Its data says that this cluster has initialized it.
-  expect(await space().kubectl('get', 'openbaocluster', 'bao', '--output=jsonpath={.status.diskCheck}')).toBe(
-    '',
+  expect(await asAdmin('bao secrets enable -path=secret kv; bao write secret/precious value=before-upgrade')).toEqual(
+    succeeds(),
   );
+  // Its data says that this cluster has initialized it.
+  expect(await space().kubectl('get', 'openbaocluster', 'bao', '--output=jsonpath={.status.diskCheck}')).toBe('');
   disks.retired = await retainDisk();
   await manifest({ initFrom: {} });
   expect(await terminal().type('kubectl apply --filename=manifests/')).toEqual(succeeds());
-  const isGreen = async () =>
-    String((await claims()).map(({ metadata }) => metadata.name)) === 'data-bao-green-0';
+  const isGreen = async () => String((await claims()).map(({ metadata }) => metadata.name)) === 'data-bao-green-0';
   await until('only the new member is left', isGreen, 420_000);
   await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'True' });
   await untilReady();

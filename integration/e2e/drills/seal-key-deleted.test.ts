@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { formatSealKeyFile, keysInData, parseSealKeyFile } from '../../../src/seal-keys/key-file.ts';
 import { digestOf } from '../../../src/base/digest.ts';
 import { Pod, Secret } from '../../../src/kube/kinds.ts';
 import { isReady } from '../../../src/model/members.ts';
+import { formatSealKeyFile, keysInData, parseSealKeyFile } from '../../../src/seal-keys/key-file.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
@@ -30,12 +30,7 @@ async function savedKey(file: string): Promise<Buffer> {
 async function restartAndRead(): Promise<void> {
   const { metadata } = await space().until(Pod, 'bao-0', 'exists', () => true);
   await space().client.delete(Pod, metadata);
-  await space().until(
-    Pod,
-    'bao-0',
-    'is ready again',
-    (pod) => pod.metadata.uid !== metadata.uid && isReady(pod),
-  );
+  await space().until(Pod, 'bao-0', 'is ready again', (pod) => pod.metadata.uid !== metadata.uid && isReady(pod));
   expect(await until('the secret is read', () => bao().secret('precious'))).toBe('kept');
 }
 
@@ -49,9 +44,7 @@ test('DRILL-10, KEYFILE-1: the key of a deleted Secret comes back from a running
   );
   expect(before).toMatchObject({
     code: 0,
-    output: expect.stringMatching(
-      /needs attention[^]* kubectl openbao seal-key load --for=bao\n[^]*from member bao-0/,
-    ),
+    output: expect.stringMatching(/needs attention[^]* kubectl openbao seal-key load --for=bao\n[^]*from member bao-0/),
   });
   expect([await savedKey('saved.yaml'), (await stat(at('saved.yaml'))).mode & 0o777]).toEqual([key, 0o600]);
 
@@ -78,9 +71,7 @@ test('KEYFILE-2: a wrong key is refused from a file, and is kept aside when it i
   const load = 'kubectl openbao seal-key load saved.yaml';
   expect(await terminal().type(`${load} && kubectl openbao status && ${load}`)).toMatchObject({
     code: 0,
-    output: expect.stringMatching(
-      /Loaded from saved\.yaml[^]*kept as retired-[^]*healthy[^]*Nothing to change/,
-    ),
+    output: expect.stringMatching(/Loaded from saved\.yaml[^]*kept as retired-[^]*healthy[^]*Nothing to change/),
   });
   expect(await keysOf('bao-unseal-key')).toEqual({ key, [`retired-${digestOf(wrong)}`]: wrong });
   expect(await keysOf('bao-unseal-key-aside')).toEqual({});

@@ -2,23 +2,19 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from '@jest/globals';
-import { formatSealKeyFile, keysById, parseSealKeyFile } from '../../../src/seal-keys/key-file.ts';
-import { recoveryKey } from '../../../src/seal-keys/recovery-key.ts';
-import {
-  RECOVERY_MOUNT,
-  RECOVERY_ROLE,
-  recoveryToken,
-} from '../../../src/controller/openbao/operator-login.ts';
+import { RECOVERY_MOUNT, RECOVERY_ROLE, recoveryToken } from '../../../src/controller/openbao/operator-login.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { ConfigMap, CronJob, Job, Secret } from '../../../src/kube/kinds.ts';
 import type { KubeManifest } from '../../../src/kube/object.ts';
-import { jobFromCronJob } from '../../../src/model/job-from-cron-job.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
+import { jobFromCronJob } from '../../../src/model/job-from-cron-job.ts';
+import { formatSealKeyFile, keysById, parseSealKeyFile } from '../../../src/seal-keys/key-file.ts';
 import { digestOf } from '../../../src/seal-keys/keys.ts';
+import { recoveryKey } from '../../../src/seal-keys/recovery-key.ts';
 import { jsonOf } from '../../servers/openbao-client.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { applyCluster, ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { restore } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -53,14 +49,9 @@ function logIn(sealKey: Buffer) {
 /** Rehearses the latest backup with only this key. */
 async function rehearseWith(key: Buffer) {
   const { client, name: namespace } = space();
-  await space().apply(
-    desired(Secret, { metadata: { name: 'leaked' }, data: { key: key.toString('base64') } }),
-  );
+  await space().apply(desired(Secret, { metadata: { name: 'leaked' }, data: { key: key.toString('base64') } }));
   const cronJob = await client.get(CronJob, { namespace, name: 'bao-reader' });
-  const job = JSON.stringify(cronJob && jobFromCronJob(cronJob, 'leaked')).replace(
-    '"bao-unseal-key"',
-    '"leaked"',
-  );
+  const job = JSON.stringify(cronJob && jobFromCronJob(cronJob, 'leaked')).replace('"bao-unseal-key"', '"leaked"');
   await client.create(Job, JSON.parse(job) as KubeManifest<Job>);
   return endOf(space(), 'leaked');
 }
@@ -76,10 +67,7 @@ test('DRILL-11, ROTATE-1: after a rotation the leaked key neither logs in nor op
   const { keys } = parseSealKeyFile(await readFile(join(terminal().folder, 'new-seal-key.yaml')), 'file');
   const id = digestOf(keys.key);
   expect([...keysById(keys).keys()]).toEqual([id, digestOf(known.leaked)]);
-  const { status } = await bao().until(
-    'has rotated',
-    ({ sealKeyRotation }) => sealKeyRotation?.phase === 'Completed',
-  );
+  const { status } = await bao().until('has rotated', ({ sealKeyRotation }) => sealKeyRotation?.phase === 'Completed');
   const { key = '', ...latest } = status?.backup?.lastSuccess ?? {};
   expect(output).toContain(`the data needs only the seal key ${id}, and ${key} was rehearsed`);
   expect(latest).toMatchObject({ sealKeyId: id, rootKeyRead: true });
@@ -107,10 +95,7 @@ test('with only the old key file, the plugin shows the backups that it opens, an
     initFrom: { source },
   });
   await untilCondition(space(), 'second', { type: 'Initialized', status: 'False', reason: 'SealKeyMissing' });
-  await writeFile(
-    join(terminal().folder, 'old.yaml'),
-    formatSealKeyFile('bao-unseal-key', { key: known.leaked }),
-  );
+  await writeFile(join(terminal().folder, 'old.yaml'), formatSealKeyFile('bao-unseal-key', { key: known.leaked }));
   const load = 'kubectl openbao seal-key load old.yaml --for=second';
   const { code, output } = await terminal().type(load);
   const [choose = ''] = /kubectl annotate .*/.exec(output) ?? [];

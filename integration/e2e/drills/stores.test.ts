@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
-import { ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';

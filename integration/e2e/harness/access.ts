@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from '../../../scripts/run.ts';
 import { sleep } from '../../../src/base/time.ts';
-import { isReady } from '../../../src/model/members.ts';
 import type { Desired } from '../../../src/kube/apply.ts';
 import { KubeClient, type ObjectSelection } from '../../../src/kube/client.ts';
 import { connectToKubernetes } from '../../../src/kube/connect.ts';
 import { KubeFailure } from '../../../src/kube/failure.ts';
 import { Pod } from '../../../src/kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../../src/kube/object.ts';
+import { isReady } from '../../../src/model/members.ts';
 import { PortForward } from './port-forward.ts';
 
 /** Timeout for waits in the cluster. */
@@ -83,7 +83,8 @@ export class NamespaceAccess implements AsyncDisposable {
 
   /**
    * Lets this process reach a port in the cluster.
-   * @param pod its name, or `{ labels }`: each connection then goes to a pod with these that is ready, and not about to end
+   * @param pod its name, or `{ labels }`: each connection then goes to a pod with these that is ready, and not about to
+   * end
    * @param port of the container
    */
   forward(pod: string | { readonly labels: string }, port: number): Promise<PortForward> {

@@ -22,7 +22,8 @@ export interface CardKit {
 }
 
 /**
- * Runs the commands of a recovery card with Docker, as they are printed but for each `…`, the name of the container and its network.
+ * Runs the commands of a recovery card with Docker, as they are printed but for each `…`, the name of the container and
+ * its network.
  * @returns what the last one prints: the secret
  */
 export async function followCard(card: string, kit: CardKit): Promise<string> {
@@ -35,18 +36,14 @@ export async function followCard(card: string, kit: CardKit): Promise<string> {
     .replaceAll("}' … |", `}' ${kit.keyFile} |`)
     .replace('executor restore …', `executor restore ${kit.backup}`)
     .replace(/^docker exec -it bao bao login.*\n/m, '')
-    .replace(
-      'docker exec bao bao kv get …',
-      `docker exec -e BAO_TOKEN=${kit.token} bao bao kv get ${kit.secret}`,
-    )
+    .replace('docker exec bao bao kv get …', `docker exec -e BAO_TOKEN=${kit.token} bao bao kv get ${kit.secret}`)
     .replace('-p 127.0.0.1:8200:8200', `--network container:${kit.network.node}`)
     .replace('docker run', 'docker run --pull=never -v "$PWD/hosts:/etc/hosts"')
     // Only the node knows another image of OpenBao by the official name.
     .replace(`openbao/openbao:${VERSIONS.openbao}`, IMAGES.openbao)
     .replace(/(?<=--name |container:|docker top )bao\b|bao(?= bao )/g, name);
   try {
-    for (const [key, value] of Object.entries(kit.credentials))
-      await writeFile(join(folder, `kit-${key}`), value);
+    for (const [key, value] of Object.entries(kit.credentials)) await writeFile(join(folder, `kit-${key}`), value);
     await writeFile(join(folder, 'hosts'), `${kit.network.hosts}\n`);
     return await run('bash', ['-ec', script], { cwd: folder, signal: AbortSignal.timeout(300_000) });
   } finally {

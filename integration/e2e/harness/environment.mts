@@ -6,8 +6,8 @@ interface TestEvent {
 }
 
 /**
- * Records whether a test of the file has failed, so that its namespace keeps evidence. If the file gets a second try, its remaining
- * tests fail at once: they build on each other, and each would wait for its timeout.
+ * Records whether a test of the file has failed, so that its namespace keeps evidence. If the file gets a second try,
+ * its remaining tests fail at once: they build on each other, and each would wait for its timeout.
  */
 export default class Environment extends TestEnvironment {
   handleTestEvent({ name, test }: TestEvent): void {

@@ -8,8 +8,8 @@ import { messageOf } from '../../../src/base/failure.ts';
 const OBJECTS = 'all,configmaps,persistentvolumeclaims,serviceaccounts,endpointslices,poddisruptionbudgets';
 
 /**
- * Writes the objects, events and logs of a namespace to a new folder, and returns its path. Errors are written in place of the output, so
- * that they do not hide the test failure.
+ * Writes the objects, events and logs of a namespace to a new folder, and returns its path. Errors are written in place
+ * of the output, so that they do not hide the test failure.
  */
 export async function keepEvidence(namespace: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), `${namespace}-`));

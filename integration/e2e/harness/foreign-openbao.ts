@@ -1,6 +1,6 @@
 import { IMAGES } from '../../../emulators/images.ts';
 import { podSecurity } from '../../../src/controller/manifests/security-context.ts';
-import { desired, type Desired } from '../../../src/kube/apply.ts';
+import { type Desired, desired } from '../../../src/kube/apply.ts';
 import { ConfigMap, Pod, Service, StatefulSet } from '../../../src/kube/kinds.ts';
 import { until } from '../../servers/until.ts';
 import type { NamespaceAccess } from './access.ts';
@@ -25,8 +25,8 @@ export interface ForeignOptions {
 }
 
 /**
- * An unmanaged single-node OpenBao, as the official chart sets it up: http, Raft storage and a Shamir seal. It is operated only through
- * `kubectl exec … -- bao …`.
+ * An unmanaged single-node OpenBao, as the official chart sets it up: http, Raft storage and a Shamir seal. It is
+ * operated only through `kubectl exec … -- bao …`.
  */
 export class ForeignOpenBao {
   /** As pods of its namespace reach it. */
@@ -46,20 +46,12 @@ export class ForeignOpenBao {
   }
 
   /** Resolves when it is unsealed and active. */
-  static async start(
-    space: NamespaceAccess,
-    name: string,
-    options: ForeignOptions = {},
-  ): Promise<ForeignOpenBao> {
+  static async start(space: NamespaceAccess, name: string, options: ForeignOptions = {}): Promise<ForeignOpenBao> {
     await space.apply(...objects(name, options));
     const pod = `${name}-0`;
     await space.until(Pod, pod, 'runs', ({ status }) => status?.phase === 'Running');
     const init = options.seal === undefined ? INIT : INIT_SEALED;
-    const output = await until(
-      'OpenBao is initialized',
-      () => space.kubectl('exec', pod, '--', ...init),
-      TIMEOUT_MS,
-    );
+    const output = await until('OpenBao is initialized', () => space.kubectl('exec', pod, '--', ...init), TIMEOUT_MS);
     const keys = JSON.parse(output) as { unseal_keys_b64: string[]; root_token: string };
     const [unsealKey] = keys.unseal_keys_b64;
     const openbao = new ForeignOpenBao(space, name, { unsealKey, rootToken: keys.root_token });

@@ -1,22 +1,19 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatSealKeyFile, keysInData, type KeyEntries } from '../../../src/seal-keys/key-file.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
+import { formatSealKeyFile, type KeyEntries, keysInData } from '../../../src/seal-keys/key-file.ts';
 import type { NamespaceAccess } from './access.ts';
 import type { SpecInput } from './managed.ts';
 import type { StoreInCluster } from './stores/store.ts';
 import type { Terminal } from './terminal.ts';
 
 /**
- * Writes what Git has of the cluster `bao` into `manifests/` of a terminal: its manifest, and the credentials of its S3 store.
+ * Writes what Git has of the cluster `bao` into `manifests/` of a terminal: its manifest, and the credentials of its S3
+ * store.
  * @returns that folder
  */
-export async function writeManifests(
-  terminal: Terminal,
-  spec: SpecInput,
-  store: StoreInCluster,
-): Promise<string> {
+export async function writeManifests(terminal: Terminal, spec: SpecInput, store: StoreInCluster): Promise<string> {
   const folder = join(terminal.folder, 'manifests');
   const { apiVersion, kind } = OpenBaoClusters;
   const cluster = { apiVersion, kind, metadata: { name: 'bao' }, spec };

@@ -3,10 +3,10 @@ import type { BackupSpec } from '../../../src/api/cluster/backup.ts';
 import type { ClusterSpec } from '../../../src/api/cluster/spec.ts';
 import { backupAccount } from '../../../src/controller/manifests/backup-cron-job.ts';
 import { executorJob } from '../../../src/controller/manifests/executor-pod.ts';
-import { outcomeOf, type JobOutcome } from '../../../src/health/job-outcome.ts';
-import type { ClusterNames } from '../../../src/model/names.ts';
-import { desired, type Desired } from '../../../src/kube/apply.ts';
+import { type JobOutcome, outcomeOf } from '../../../src/health/job-outcome.ts';
+import { type Desired, desired } from '../../../src/kube/apply.ts';
 import { Job, Pod, ServiceAccount } from '../../../src/kube/kinds.ts';
+import type { ClusterNames } from '../../../src/model/names.ts';
 import { ADMIN_AUDIENCE } from '../../servers/openbao-config.ts';
 import type { NamespaceAccess } from './access.ts';
 
@@ -17,8 +17,8 @@ export interface Destination {
 }
 
 /**
- * A Job that restores the newest backup of the cluster `from`, with the ServiceAccount that it needs: that of a backup with
- * another command and more rights.
+ * A Job that restores the newest backup of the cluster `from`, with the ServiceAccount that it needs: that of a backup
+ * with another command and more rights.
  */
 export function restoreJob(name: string, from: string, to: Destination, backup: BackupSpec): Desired[] {
   const image = APP_IMAGES['backup-executor'];
@@ -31,12 +31,7 @@ export function restoreJob(name: string, from: string, to: Destination, backup: 
 
 /** Waits until a Job of the executor has succeeded or failed, and returns its outcome. */
 export async function endOf(space: NamespaceAccess, name: string): Promise<JobOutcome> {
-  const job = await space.until(
-    Job,
-    name,
-    'has ended',
-    (object) => outcomeOf(object, [], new Date()) !== undefined,
-  );
+  const job = await space.until(Job, name, 'has ended', (object) => outcomeOf(object, [], new Date()) !== undefined);
   const labels = `batch.kubernetes.io/job-name=${name}`;
   const pods = await space.client.list(Pod, { namespace: space.name, labels });
   const outcome = outcomeOf(job, pods, new Date());

@@ -4,11 +4,11 @@ import type { OpenBaoCluster } from '../../../src/api/cluster/resource.ts';
 import type { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { Condition } from '../../../src/api/condition.ts';
-import { OpenBaoClusters } from '../../../src/model/clusters.ts';
-import { API_PORT, memberNames, namesOf, type ClusterNames } from '../../../src/model/names.ts';
 import { readTokenIssuer } from '../../../src/controller/model/token-issuer.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
+import { API_PORT, type ClusterNames, memberNames, namesOf } from '../../../src/model/names.ts';
 import { ADMIN_AUDIENCE, selfInit } from '../../servers/openbao-config.ts';
 import type { NamespaceAccess } from './access.ts';
 import { CPU_SHARE } from './cpu-share.ts';
@@ -66,12 +66,7 @@ export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable 
    * Access to a cluster that runs, ready or not.
    * @param set the StatefulSet of the members, where it is not called like the cluster
    */
-  static async attach(
-    space: NamespaceAccess,
-    name: string,
-    replicas = 1,
-    set = name,
-  ): Promise<ManagedCluster> {
+  static async attach(space: NamespaceAccess, name: string, replicas = 1, set = name): Promise<ManagedCluster> {
     const names = namesOf({ metadata: { name, namespace: space.name, uid: '', generation: 1 } }, set);
     const secret = await space.client.get(Secret, { namespace: space.name, name: names.certificate });
     const ca = Buffer.from(secret?.data?.['ca.crt'] ?? '', 'base64').toString();
@@ -104,7 +99,10 @@ export class ManagedCluster extends ForwardedOpenBao implements AsyncDisposable 
   }
 }
 
-/** Applies an OpenBaoCluster with these options of `kubectl apply`, and waits for nothing. Its members get {@link CPU_SHARE} by default. */
+/**
+ * Applies an OpenBaoCluster with these options of `kubectl apply`, and waits for nothing. Its members get
+ * {@link CPU_SHARE} by default.
+ */
 export async function applyCluster(
   space: NamespaceAccess,
   name: string,

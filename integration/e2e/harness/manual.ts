@@ -1,5 +1,5 @@
 import { expect } from '@jest/globals';
-import { linesNotPrinted, type Example } from '../../../scripts/docs/examples.ts';
+import { type Example, linesNotPrinted } from '../../../scripts/docs/examples.ts';
 import type { Terminal, Typing } from './terminal.ts';
 
 /** How a test differs from the reader of an example. */
@@ -11,7 +11,8 @@ export interface Differences extends Typing {
 }
 
 /**
- * Types an example of the manual in `namespace`, which the manual calls `default`. Expects its exit code and the lines that it shows.
+ * Types an example of the manual in `namespace`, which the manual calls `default`. Expects its exit code and the lines
+ * that it shows.
  * @returns all that it has printed
  */
 export async function typeExample(

@@ -20,8 +20,8 @@ const OURS = { 'openbao.org/made-by': 'e2e' } as const;
 /**
  * A namespace for one suite: those that run at the same time do not see each other.
  *
- * With `shared` it lives as long as the tests of a file. If one of them has failed by then, the logs, events and objects
- * that are there are written to a folder, whose name is printed. `KEEP=1` leaves the namespace in the cluster.
+ * With `shared` it lives as long as the tests of a file. If one of them has failed by then, the logs, events and
+ * objects that are there are written to a folder, whose name is printed. `KEEP=1` leaves the namespace in the cluster.
  */
 export class TestNamespace extends NamespaceAccess {
   /** @param suite the prefix of the name */

@@ -23,8 +23,8 @@ export function nodeOf({ metadata, spec }: Stored<Pod>): string {
 }
 
 /**
- * Ends the program of a pod by SIGKILL, as the kernel does when memory runs out. Kubernetes itself always sends a SIGTERM
- * first, even for a forced deletion.
+ * Ends the program of a pod by SIGKILL, as the kernel does when memory runs out. Kubernetes itself always sends a
+ * SIGTERM first, even for a forced deletion.
  */
 export function killProgram(pod: Stored<Pod>): Promise<void> {
   return signalProgram(pod, 'SIGKILL');

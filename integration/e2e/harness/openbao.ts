@@ -1,7 +1,8 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { IMAGES } from '../../../emulators/images.ts';
 import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
-import { clusterSpecSchema, type ClusterSpec } from '../../../src/api/cluster/spec.ts';
+import { type ClusterSpec, clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
+import { authority } from '../../../src/base/testing/certificates.ts';
 import { clientServices, internalService, memberAccount } from '../../../src/controller/manifests/access.ts';
 import {
   CONFIGURATION_FILE,
@@ -9,20 +10,11 @@ import {
   memberConfiguration,
 } from '../../../src/controller/manifests/configuration.ts';
 import { statefulSet } from '../../../src/controller/manifests/stateful-set.ts';
-import { API_PORT, memberHost, memberNames, namesOf, type ClusterNames } from '../../../src/model/names.ts';
-import { UNSEAL_KEY_FILE } from '../../../src/model/server-pod.ts';
 import { readTokenIssuer } from '../../../src/controller/model/token-issuer.ts';
-import { desired, type Desired } from '../../../src/kube/apply.ts';
-import {
-  ConfigMap,
-  Role,
-  RoleBinding,
-  Secret,
-  Service,
-  ServiceAccount,
-  StatefulSet,
-} from '../../../src/kube/kinds.ts';
-import { authority } from '../../../src/base/testing/certificates.ts';
+import { type Desired, desired } from '../../../src/kube/apply.ts';
+import { ConfigMap, Role, RoleBinding, Secret, Service, ServiceAccount, StatefulSet } from '../../../src/kube/kinds.ts';
+import { API_PORT, type ClusterNames, memberHost, memberNames, namesOf } from '../../../src/model/names.ts';
+import { UNSEAL_KEY_FILE } from '../../../src/model/server-pod.ts';
 import { ADMIN_AUDIENCE, selfInit } from '../../servers/openbao-config.ts';
 import type { NamespaceAccess } from './access.ts';
 import { ForwardedOpenBao } from './forwarded-openbao.ts';
@@ -37,8 +29,8 @@ export interface OpenBaoOptions {
 }
 
 /**
- * An OpenBao of one member, with the objects that the operator would make for it, but without the operator. It trusts the
- * tokens of this Kubernetes cluster: see `selfInit`.
+ * An OpenBao of one member, with the objects that the operator would make for it, but without the operator. It trusts
+ * the tokens of this Kubernetes cluster: see `selfInit`.
  */
 export class OpenBaoInCluster extends ForwardedOpenBao implements AsyncDisposable {
   readonly names: ClusterNames;

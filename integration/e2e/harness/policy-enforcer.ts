@@ -1,18 +1,18 @@
-import { newClient } from './access.ts';
-import { onNode } from './node.ts';
+import { type EgressSees, type Network, policyRules } from '../../../scripts/fallback/policies/rules.ts';
 import type { KubeClient } from '../../../src/kube/client.ts';
 import { Informer } from '../../../src/kube/informer.ts';
 import { ConfigMap, Namespace, NetworkPolicy, Node, Pod, Service } from '../../../src/kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../src/kube/object.ts';
 import { createLogger } from '../../../src/telemetry/log.ts';
-import { policyRules, type EgressSees, type Network } from '../../../scripts/fallback/policies/rules.ts';
+import { newClient } from './access.ts';
+import { onNode } from './node.ts';
 
 /** The ConfigMap that marks a locally built node: see images/kind-node/pod-network.yaml. */
 const BUILT_NETWORK = { namespace: 'kube-system', name: 'pod-network' } as const;
 
 /**
- * Enforces the NetworkPolicies of a namespace where the cluster's network does not. It rewrites the node's nftables rules whenever a pod
- * or a policy changes. The published node image enforces policies itself, by endpoint addresses.
+ * Enforces the NetworkPolicies of a namespace where the cluster's network does not. It rewrites the node's nftables
+ * rules whenever a pod or a policy changes. The published node image enforces policies itself, by endpoint addresses.
  */
 export class PolicyEnforcer implements AsyncDisposable {
   readonly #client: KubeClient;

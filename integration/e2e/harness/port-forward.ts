@@ -1,5 +1,5 @@
-import { once, type EventEmitter } from 'node:events';
-import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { type EventEmitter, once } from 'node:events';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { KubeConfig, PortForward as Forwarder } from '@kubernetes/client-node';
 
@@ -9,8 +9,8 @@ type Tunnel = EventEmitter & { close(): void };
 /**
  * A port in the cluster that this process reaches on the loopback interface.
  *
- * Each connection has its own tunnel and looks up its pod again. (`kubectl port-forward` stays with one pod, and exits when any connection
- * is reset.)
+ * Each connection has its own tunnel and looks up its pod again. (`kubectl port-forward` stays with one pod, and exits
+ * when any connection is reset.)
  */
 export class PortForward implements AsyncDisposable {
   /** `127.0.0.1:port` */

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { VERSIONS } from '../../../emulators/versions.ts';
-import { APP_IMAGES, appImages, type AppImages } from '../../../scripts/app-images.ts';
+import { APP_IMAGES, type AppImages, appImages } from '../../../scripts/app-images.ts';
 import { ensureCluster } from '../../../scripts/kind.ts';
+import type { Release } from '../../../scripts/release/earlier-releases.ts';
+import { ensureReleasedImages, ReleasedSource } from '../../../scripts/release/earlier-source.ts';
 import { run } from '../../../scripts/run.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { retry } from '../../../src/base/time.ts';
-import type { Release } from '../../../scripts/release/earlier-releases.ts';
-import { ensureReleasedImages, ReleasedSource } from '../../../scripts/release/earlier-source.ts';
 import { NamespaceAccess } from './access.ts';
 
 /** The operator of all suites, as a user would install it. */

@@ -1,7 +1,7 @@
 import type { input } from 'zod';
 import type { OpenBaoRestore, restoreSpecSchema, RestoreStatus } from '../../../src/api/restore.ts';
-import { hasEnded, OpenBaoRestores } from '../../../src/model/restores.ts';
 import type { Stored } from '../../../src/kube/object.ts';
+import { hasEnded, OpenBaoRestores } from '../../../src/model/restores.ts';
 import type { NamespaceAccess } from './access.ts';
 
 /** `spec` of an OpenBaoRestore as users write it. */
@@ -25,11 +25,7 @@ export function untilPhase(
 }
 
 /** Applies an OpenBaoRestore, and returns its status when it has ended. */
-export async function restore(
-  space: NamespaceAccess,
-  name: string,
-  spec: RestoreInput,
-): Promise<RestoreStatus> {
+export async function restore(space: NamespaceAccess, name: string, spec: RestoreInput): Promise<RestoreStatus> {
   await createRestore(space, name, spec);
   const { status } = await space.until(OpenBaoRestores, name, 'has ended', hasEnded);
   return status ?? {};

@@ -1,17 +1,17 @@
 import { expect } from '@jest/globals';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import { MIN_PART_SIZE } from '../../../src/api/target.ts';
+import { manifestKey } from '../../../src/archive/keys.ts';
 import { hasBackup } from '../../../src/health/history.ts';
 import { terminatedOf } from '../../../src/health/job-failure.ts';
-import { outcomeOf, type JobOutcome } from '../../../src/health/job-outcome.ts';
-import { selectorOf } from '../../../src/model/names.ts';
+import { type JobOutcome, outcomeOf } from '../../../src/health/job-outcome.ts';
 import { Job, Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
-import { manifestKey } from '../../../src/archive/keys.ts';
+import { selectorOf } from '../../../src/model/names.ts';
 import { until } from '../../servers/until.ts';
 import type { NamespaceAccess } from './access.ts';
 import { endOf } from './job.ts';
-import { ManagedCluster, untilCondition, type SpecInput, type SpecPatch } from './managed.ts';
+import { ManagedCluster, type SpecInput, type SpecPatch, untilCondition } from './managed.ts';
 import { StoreInCluster } from './stores/store.ts';
 
 type BackupStatus = NonNullable<ClusterStatus['backup']>;
@@ -97,8 +97,7 @@ export class SlowBackups implements AsyncDisposable {
       within,
     );
     const end = terminatedOf(pod);
-    if (end !== undefined)
-      throw new Error(`${job} ended before anything was done to it: ${end.message ?? ''}`);
+    if (end !== undefined) throw new Error(`${job} ended before anything was done to it: ${end.message ?? ''}`);
     return pod;
   }
 
@@ -128,9 +127,7 @@ export class SlowBackups implements AsyncDisposable {
     const objects = await this.#store.objects(this.#bucket);
     const snapshots = objects.filter(({ key }) => key.endsWith('.snap')).reverse();
     const keys = snapshots.map(({ key }) => key);
-    expect(objects.map(({ key }) => key).sort()).toEqual(
-      keys.flatMap((key) => [key, manifestKey(key)]).sort(),
-    );
+    expect(objects.map(({ key }) => key).sort()).toEqual(keys.flatMap((key) => [key, manifestKey(key)]).sort());
     expect(keys.length).toBeLessThanOrEqual(KEPT);
     expect({ ...backup, recent: backup.recent?.map(({ key }) => key) }).toMatchObject({
       count: keys.length,
@@ -151,14 +148,9 @@ export class SlowBackups implements AsyncDisposable {
 
   /** How the Jobs have ended that are still there, in that order. */
   async #outcomes(): Promise<JobOutcome[]> {
-    const labels = Object.entries(selectorOf(this.cluster.names.cluster, 'backup')).map((label) =>
-      label.join('='),
-    );
+    const labels = Object.entries(selectorOf(this.cluster.names.cluster, 'backup')).map((label) => label.join('='));
     const selection = { namespace: this.#space.name, labels: labels.join() };
-    const [jobs, pods] = [
-      await this.#space.client.list(Job, selection),
-      await this.#space.client.list(Pod, selection),
-    ];
+    const [jobs, pods] = [await this.#space.client.list(Job, selection), await this.#space.client.list(Pod, selection)];
     return jobs
       .map((job) => outcomeOf(job, pods, new Date()))
       .filter((outcome) => outcome !== undefined)

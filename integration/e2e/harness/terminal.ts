@@ -6,10 +6,12 @@ import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect } from '@jest/globals';
 import { bundlePrograms } from '../../../scripts/bundle.ts';
-import { copyProgram } from '../../servers/program.ts';
 import { run } from '../../../scripts/run.ts';
+import { copyProgram } from '../../servers/program.ts';
 
-/** Node cannot open a pseudo-terminal. When this program is killed, the terminal closes and its processes get SIGHUP. */
+/**
+ * Node cannot open a pseudo-terminal. When this program is killed, the terminal closes and its processes get SIGHUP.
+ */
 const IN_TERMINAL = 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))';
 
 /** Milliseconds after which the terminal is closed: twice the time of a rotation, the slowest command. */

@@ -3,7 +3,7 @@ import { KubeClient } from '../../../src/kube/client.ts';
 import type { KubeConnection } from '../../../src/kube/connection.ts';
 import { ConfigMap, PersistentVolumeClaim, Secret, Service } from '../../../src/kube/kinds.ts';
 import { createMetrics } from '../../../src/telemetry/metrics.ts';
-import { openKubeFixture, type KubeFixture } from './fixture.ts';
+import { type KubeFixture, openKubeFixture } from './fixture.ts';
 
 let shop: KubeFixture;
 beforeAll(async () => void (shop = await openKubeFixture()));
@@ -47,9 +47,7 @@ test('a refusal names the field, or the right that is missing', async () => {
   const claim = client.create(PersistentVolumeClaim, { metadata: { namespace, name: 'x' }, spec: {} });
   await expect(claim).rejects.toMatchObject({
     reason: 'Invalid',
-    message: expect.stringMatching(
-      /^create PersistentVolumeClaim kube-\w+\/x: .*spec\.accessModes: Required/,
-    ),
+    message: expect.stringMatching(/^create PersistentVolumeClaim kube-\w+\/x: .*spec\.accessModes: Required/),
   });
   const stranger = new KubeClient(actingAs(connection, 'stranger'), { agent: 'workshop' });
   await expect(stranger.list(Secret, { namespace })).rejects.toMatchObject({

@@ -1,9 +1,9 @@
 import { ensureCluster } from '../../../scripts/kind.ts';
+import { testKubernetesContract } from '../../../simulation/kubernetes/contract/contract.ts';
+import { IMAGE } from '../../../simulation/kubernetes/contract/workloads.ts';
 import { sleep } from '../../../src/base/time.ts';
 import { connectToKubernetes } from '../../../src/kube/connect.ts';
 import { ServiceAccount } from '../../../src/kube/kinds.ts';
-import { testKubernetesContract } from '../../../simulation/kubernetes/contract/contract.ts';
-import { IMAGE } from '../../../simulation/kubernetes/contract/workloads.ts';
 import { shared } from '../../servers/shared.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 

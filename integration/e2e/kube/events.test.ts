@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { EventRecorder } from '../../../src/kube/events.ts';
 import { ConfigMap, KubeEvent } from '../../../src/kube/kinds.ts';
-import { openKubeFixture, type KubeFixture } from './fixture.ts';
+import { type KubeFixture, openKubeFixture } from './fixture.ts';
 
 let shop: KubeFixture;
 beforeAll(async () => void (shop = await openKubeFixture()));

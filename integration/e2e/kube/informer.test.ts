@@ -4,8 +4,8 @@ import { Informer } from '../../../src/kube/informer.ts';
 import { ConfigMap } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { until } from '../../servers/until.ts';
-import { TcpProxy } from './tcp-proxy.ts';
 import { openKubeFixture } from './fixture.ts';
+import { TcpProxy } from './tcp-proxy.ts';
 
 test('it knows what changed while the API server could not be reached', async () => {
   await using shop = await openKubeFixture();
@@ -14,9 +14,7 @@ test('it knows what changed while the API server could not be reached', async ()
   const client = new KubeClient({ ...connection, server: proxy.server }, { agent: 'workshop' });
   const informer = new Informer(client, ConfigMap, { namespaces: [namespace], labels: 'test=cable', log });
   const changes: string[] = [];
-  informer.onChange((now, before) =>
-    changes.push(`${before?.data?.text ?? '-'} → ${now?.data?.text ?? '-'}`),
-  );
+  informer.onChange((now, before) => changes.push(`${before?.data?.text ?? '-'} → ${now?.data?.text ?? '-'}`));
   const running = informer.run(stop.signal);
 
   const text = (name: string): string | undefined => informer.get(`${namespace}/${name}`)?.data?.text;
@@ -54,11 +52,7 @@ test('a watch from an expired resourceVersion fails', async () => {
   await using shop = await openKubeFixture();
   const { client, namespace } = shop;
   const watching = (async () => {
-    const events = await client.watch(
-      ConfigMap,
-      { namespace, resourceVersion: '1' },
-      AbortSignal.timeout(60_000),
-    );
+    const events = await client.watch(ConfigMap, { namespace, resourceVersion: '1' }, AbortSignal.timeout(60_000));
     for await (const { type } of events) return type;
     return 'ended';
   })();

@@ -4,8 +4,8 @@ import { Lease } from '../../../src/kube/kinds.ts';
 import { whileLeading } from '../../../src/kube/leader-election.ts';
 import { createMetrics } from '../../../src/telemetry/metrics.ts';
 import { until } from '../../servers/until.ts';
+import { type KubeFixture, openKubeFixture } from './fixture.ts';
 import { TcpProxy } from './tcp-proxy.ts';
-import { openKubeFixture, type KubeFixture } from './fixture.ts';
 
 interface Candidate {
   leads(): boolean;

@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -77,9 +77,7 @@ export class PluginFixture implements AsyncDisposable {
   /** Starts kubectl or the plugin in a process group of its own, with none of this machine's settings. */
   run(program: 'kubectl' | 'plugin', args: readonly string[], env: NodeJS.ProcessEnv): Running {
     const [command, ...first] =
-      program === 'kubectl'
-        ? [this.#kubectl]
-        : [process.execPath, join(this.folder, 'programs/kubectl-openbao.mjs')];
+      program === 'kubectl' ? [this.#kubectl] : [process.execPath, join(this.folder, 'programs/kubectl-openbao.mjs')];
     const TMPDIR = join(this.folder, 'tmp');
     const child = spawn(command, [...first, ...args], {
       cwd: TMPDIR,

@@ -31,8 +31,7 @@ function kubeconfig(name: 'staging' | 'prod', user: object = { token: name }, cl
   });
 }
 
-const plugin = (KUBECONFIG: string, ...args: string[]): Running =>
-  fixture().run('plugin', args, { KUBECONFIG });
+const plugin = (KUBECONFIG: string, ...args: string[]): Running => fixture().run('plugin', args, { KUBECONFIG });
 const leftovers = (): Promise<string[]> => readdir(join(fixture().folder, 'tmp'));
 
 function signalGroup({ child: { pid } }: Running, signal: NodeJS.Signals): void {
@@ -137,13 +136,10 @@ test('with two kubeconfigs, restore names and changes the cluster of the first o
   const files = `${await kubeconfig('staging')}:${await kubeconfig('prod')}`;
   const { code, stderr } = await plugin(files, 'restore', '--yes').ended;
   const [first] = stderr.split('\n');
-  expect([code, first]).toEqual([
-    0,
-    `Context staging, server ${fixture().addresses.staging}, namespace default`,
+  expect([code, first]).toEqual([0, `Context staging, server ${fixture().addresses.staging}, namespace default`]);
+  expect(takeReceived().filter(({ method, server }) => method === 'POST' || server !== 'staging')).toMatchObject([
+    { server: 'staging', method: 'POST', identity: { authorization: ['Bearer staging'] } },
   ]);
-  expect(
-    takeReceived().filter(({ method, server }) => method === 'POST' || server !== 'staging'),
-  ).toMatchObject([{ server: 'staging', method: 'POST', identity: { authorization: ['Bearer staging'] } }]);
 });
 
 test('printed commands are quoted and have no token', async () => {
@@ -161,9 +157,9 @@ test('a hangup deletes the Job, in the same cluster even if the current context 
   // As a closing terminal does it: kubectl gets the signal too.
   signalGroup(running, 'SIGHUP');
   expect(await running.ended).toEqual({ code: 3, stderr: expect.stringContaining('SIGHUP') });
-  expect(
-    takeReceived().filter(({ method, server }) => method === 'DELETE' || server === 'prod'),
-  ).toMatchObject([{ server: 'staging', method: 'DELETE', path: expect.stringContaining('/jobs/') }]);
+  expect(takeReceived().filter(({ method, server }) => method === 'DELETE' || server === 'prod')).toMatchObject([
+    { server: 'staging', method: 'DELETE', path: expect.stringContaining('/jobs/') },
+  ]);
   expect(await leftovers()).toEqual([]);
 });
 

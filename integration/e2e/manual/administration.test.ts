@@ -16,7 +16,7 @@ import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
-import { typeExample, type Differences } from '../harness/manual.ts';
+import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
@@ -39,19 +39,13 @@ const sealKey = reading('run/seal-key');
 const existingServers = reading('run/existing-servers');
 
 const refTo = (name: string) => ({ namespace: space().name, name });
-const keysInSecret = async () =>
-  keysInData((await space().client.get(Secret, refTo('bao-unseal-key')))?.data);
+const keysInSecret = async () => keysInData((await space().client.get(Secret, refTo('bao-unseal-key')))?.data);
 
 /** Does something that restarts the member, and waits until the new pod serves. */
 async function restarting(change: () => Promise<unknown>): Promise<void> {
   const before = await space().client.get(Pod, refTo('bao-0'));
   await change();
-  await space().until(
-    Pod,
-    'bao-0',
-    'is replaced',
-    (pod) => pod.metadata.uid !== before?.metadata.uid && isReady(pod),
-  );
+  await space().until(Pod, 'bao-0', 'is replaced', (pod) => pod.metadata.uid !== before?.metadata.uid && isReady(pod));
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
 }
@@ -94,9 +88,7 @@ test('the plugin shows a healthy cluster, and writes a report and a recovery car
 test('a made-up failure reaches the monitor, and the bucket is listed on request', async () => {
   await monitoring('What kubectl get shows');
   await monitoring('Notifications', { replace: { 'https://hc-ping.com': await startMonitor() } });
-  await space().until(CronJob, 'bao-backup', 'has the URLs', ({ spec }) =>
-    JSON.stringify(spec).includes('"pings"'),
-  );
+  await space().until(CronJob, 'bao-backup', 'has the URLs', ({ spec }) => JSON.stringify(spec).includes('"pings"'));
   await monitoring('Notifications');
   expect(await space().kubectl('logs', 'monitor')).toContain('/UUID/fail');
   await monitoring('How soon a loss is detected');
@@ -153,8 +145,7 @@ test('a wrong seal key is replaced, and a retired one is removed', async () => {
 });
 
 test('a rotation that has not started is cancelled', async () => {
-  const pause = (paused: boolean) =>
-    space().client.patch(OpenBaoClusters, refTo('bao'), { spec: { paused } });
+  const pause = (paused: boolean) => space().client.patch(OpenBaoClusters, refTo('bao'), { spec: { paused } });
   const keys = await keysInSecret();
   await pause(true);
   await terminal().type('kubectl openbao seal-key rotate --file=unused.yaml --yes', { closeAt: /Waiting: / });
@@ -185,13 +176,7 @@ test('the data moves out into a plain server', async () => {
     current_key_id = "${id}"
     current_key    = "file:///secrets/seal/seal.key"
   }`;
-  await space().kubectl(
-    'create',
-    'secret',
-    'generic',
-    'seal',
-    `--from-file=${join(terminal().folder, 'seal.key')}`,
-  );
+  await space().kubectl('create', 'secret', 'generic', 'seal', `--from-file=${join(terminal().folder, 'seal.key')}`);
   const plain = await ForeignOpenBao.start(space(), 'plain', { seal, secrets: ['seal'] });
   await using forward = await space().forward('plain-0', 8200);
   const as = (token: string) => ({ env: { BAO_ADDR: `http://${forward.host}`, BAO_TOKEN: token.trim() } });

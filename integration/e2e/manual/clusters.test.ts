@@ -1,14 +1,16 @@
-/** Types the commands of the pages on running a cluster, on one cluster of three members from its start to its deletion. */
+/**
+ * Types the commands of the pages on running a cluster, on one cluster of three members from its start to its deletion.
+ */
 import { expect, test } from '@jest/globals';
 import { VERSIONS } from '../../../emulators/versions.ts';
 import { examplesFor } from '../../../scripts/docs/examples.ts';
+import { DEFAULT_OPENBAO_VERSION } from '../../../src/api/cluster/spec.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../../src/kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../src/kube/object.ts';
-import { DEFAULT_OPENBAO_VERSION } from '../../../src/api/cluster/spec.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { shared } from '../../servers/shared.ts';
-import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
-import { typeExample, type Differences } from '../harness/manual.ts';
+import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
+import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
@@ -156,9 +158,7 @@ test(
 test(
   'an upgrade shows its progress, and names the backup from before it',
   async () => {
-    expect(await typeInLogin(UPGRADES, 'If the operator cannot check the mounts')).toMatch(
-      /userpass[^]*cubbyhole/,
-    );
+    expect(await typeInLogin(UPGRADES, 'If the operator cannot check the mounts')).toMatch(/userpass[^]*cubbyhole/);
     await type(UPGRADES, 'If the operator cannot check the mounts');
 
     await type(UPGRADES, 'Upgrade a cluster', {

@@ -1,17 +1,19 @@
-/** Types docs/run/existing-servers.md for a server with a Shamir seal: it is backed up, and then moves into a cluster. */
+/**
+ * Types docs/run/existing-servers.md for a server with a Shamir seal: it is backed up, and then moves into a cluster.
+ */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse, stringify } from 'yaml';
 import { examplesFor } from '../../../scripts/docs/examples.ts';
 import { run } from '../../../scripts/run.ts';
-import { merge, type ClusterManifest } from '../../../src/api/testing/examples.ts';
+import { type ClusterManifest, merge } from '../../../src/api/testing/examples.ts';
 import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { untilCondition } from '../harness/managed.ts';
-import { typeExample, type Differences } from '../harness/manual.ts';
+import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';

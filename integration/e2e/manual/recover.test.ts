@@ -7,7 +7,7 @@ import { shortId } from '../../../src/archive/short-id.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { administeredCluster } from '../drills/administered.ts';
-import { typeAndConfirm, type ExampleOptions } from '../drills/drill.ts';
+import { type ExampleOptions, typeAndConfirm } from '../drills/drill.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
@@ -32,8 +32,7 @@ const type = (page: string, heading: string, options?: ExampleOptions) =>
 const post = (path: string, body: object = {}) => bao().request('POST', path, body);
 const remove = (path: string) => bao().request('DELETE', path);
 const put = (name: string, data: object) => post(`secret/data/${name}`, { data });
-const dataOf = async (response: Promise<unknown>) =>
-  ((await response) as { data: Record<string, string> }).data;
+const dataOf = async (response: Promise<unknown>) => ((await response) as { data: Record<string, string> }).data;
 const read = (path: string) => dataOf(bao().request('GET', path));
 const decrypt = (key: string) => dataOf(post(`transit/decrypt/${key}`, { ciphertext }));
 

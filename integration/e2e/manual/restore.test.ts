@@ -7,11 +7,11 @@ import { isReady } from '../../../src/model/members.ts';
 import { API_PORT } from '../../../src/model/names.ts';
 import { shared } from '../../servers/shared.ts';
 import { loseNamespace, setReclaimPolicy, startWithLastWrite } from '../drills/disks.ts';
-import { typeAndConfirm, type ExampleOptions } from '../drills/drill.ts';
+import { type ExampleOptions, typeAndConfirm } from '../drills/drill.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
 import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { writeManifests } from '../harness/git.ts';
-import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
@@ -32,15 +32,12 @@ const type = (page: string, heading: string, options?: ExampleOptions) =>
   typeAndConfirm(terminal(), space().name, examples.take(`docs/${page}.md`, heading), options);
 
 async function restore(heading: string, options: ExampleOptions): Promise<void> {
-  const [, name = ''] =
-    /OpenBaoRestore (\S+): created/.exec(await type('outage/restore', heading, options)) ?? [];
+  const [, name = ''] = /OpenBaoRestore (\S+): created/.exec(await type('outage/restore', heading, options)) ?? [];
   ofLatestRestore = { replace: [/(?<=get openbaorestore )\S+/, name] };
 }
 
 async function expectSecret(value: string): Promise<void> {
-  expect(await terminal().inLogin('--emergency', 'bao read -field=value secret/precious')).toEqual(
-    succeeds(value),
-  );
+  expect(await terminal().inLogin('--emergency', 'bao read -field=value secret/precious')).toEqual(succeeds(value));
 }
 
 test(

@@ -14,8 +14,8 @@ import { namesOf } from '../../../src/model/names.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
-import { typeExample, type Differences } from '../harness/manual.ts';
+import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
+import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { RELEASE } from '../harness/release.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -33,11 +33,7 @@ function type(runbook: string, { section = 'What to do', ...rest }: Differences 
   return typeExample(terminal(), space().name, examples.take(`docs/runbooks/${runbook}.md`, section), rest);
 }
 
-const condition = <Type extends ConditionType>(
-  type: Type,
-  status: Finding['status'],
-  reason?: Reason<Type>,
-) =>
+const condition = <Type extends ConditionType>(type: Type, status: Finding['status'], reason?: Reason<Type>) =>
   untilCondition(space(), 'bao', { type, status, ...(reason !== undefined && { reason }) } as Pick<
     Finding,
     'type' | 'status'
@@ -82,9 +78,7 @@ test('OpenBaoBackupTooOld: a backup is made, and a suspended schedule is turned 
   const schedule = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
   await type('backup-too-old', { section: 'Turn on the schedule', replace: { '0 3 * * *': schedule } });
   await condition('BackupReady', 'True');
-  expect(await space().kubectl('get', 'cronjob/bao-backup', '--output=jsonpath={.spec.suspend}')).toBe(
-    'false',
-  );
+  expect(await space().kubectl('get', 'cronjob/bao-backup', '--output=jsonpath={.spec.suspend}')).toBe('false');
 });
 
 test('OpenBaoBackupLate: status names a mistyped time zone', async () => {
@@ -104,9 +98,7 @@ test('OpenBaoOperatorDown: a healthy operator holds its lease, and the Jobs of b
 });
 
 test('OpenBaoBackupFailed: status names a token that is refused', async () => {
-  await space().apply(
-    desired(Secret, { metadata: { name: 'backup-token' }, stringData: { token: 'expired' } }),
-  );
+  await space().apply(desired(Secret, { metadata: { name: 'backup-token' }, stringData: { token: 'expired' } }));
   await changeBackup({ tokenSecretRef: { name: 'backup-token' } });
   await condition('BackupHealthy', 'True');
   await runJob('bao-backup', 'bao-backup-1');
@@ -164,17 +156,12 @@ test('OpenBaoRetentionHeld: compare names the lost engine, and accepting ends th
 });
 
 test("OpenBaoOperatorLockedOut: an administrator's token brings back the operator's policies", async () => {
-  await asAdministrator(
-    'for name in $(bao policy list | grep ^openbao-operator); do bao policy delete $name; done',
-  );
+  await asAdministrator('for name in $(bao policy list | grep ^openbao-operator); do bao policy delete $name; done');
   // A change of the spec has the operator log in now, instead of within ten minutes.
   await changeBackup({ timeZone: 'UTC' });
   await condition('OperatorAccess', 'False', 'RightsMissing');
   await type('operator-locked-out');
-  const { script } = examples.take(
-    'docs/runbooks/operator-locked-out.md',
-    'Give the operator its rights back',
-  );
+  const { script } = examples.take('docs/runbooks/operator-locked-out.md', 'Give the operator its rights back');
   await asAdministrator(script.replace('=default', `=${space().name}`));
   await condition('OperatorAccess', 'True');
 });
@@ -224,12 +211,7 @@ test('OpenBaoBackupNotRestorable: after a damaged backup, a new one passes its r
 
 test('OpenBaoBackupsVanished: status and events report an emptied bucket', async () => {
   await store().empty(target.bucket);
-  await space().kubectl(
-    'annotate',
-    '--overwrite',
-    'obc/bao',
-    `openbao.org/list-backups=${new Date().toISOString()}`,
-  );
+  await space().kubectl('annotate', '--overwrite', 'obc/bao', `openbao.org/list-backups=${new Date().toISOString()}`);
   await condition('BackupsIntact', 'False', 'Vanished');
   await type('backup-vanished');
   await type('backup-vanished');
@@ -249,11 +231,7 @@ test('OpenBaoCertificateExpiring: status names the Secret', async () => {
   const issued = new Date(Date.now() - 350 * 86_400_000);
   const ca = await makeAuthority('company', issued);
   const names = namesOf({ metadata: { name: 'bao', namespace: space().name, uid: '', generation: 1 } });
-  const { certificate, key } = await issueCertificate(
-    ca,
-    certificateHosts(names, clusterSpecSchema.parse({})),
-    issued,
-  );
+  const { certificate, key } = await issueCertificate(ca, certificateHosts(names, clusterSpecSchema.parse({})), issued);
   const stringData = { 'tls.crt': certificate, 'tls.key': key, 'ca.crt': ca.certificate };
   await space().apply(desired(Secret, { metadata: { name: 'company-tls' }, stringData }));
   await applyCluster(space(), 'bao', {

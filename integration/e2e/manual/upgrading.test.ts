@@ -32,9 +32,7 @@ test('a cluster with a pinned executor backs up, and the patch removes the pin',
   await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
   await typeNext('In Kubernetes');
   await typeNext('Pinned executors');
-  expect(await space().kubectl('get', 'obc', 'bao', '--output=jsonpath={.spec.backup}')).not.toContain(
-    'executorImage',
-  );
+  expect(await space().kubectl('get', 'obc', 'bao', '--output=jsonpath={.spec.backup}')).not.toContain('executorImage');
 });
 
 test('backups still log in after the steps before a downgrade to 0.3.0', async () => {

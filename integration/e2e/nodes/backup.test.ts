@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
-import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { nodeOf } from '../harness/node.ts';
 import { Scene, secondsSince, TEST_TIMEOUT_MS } from './scene.ts';
 
@@ -22,11 +22,7 @@ test(
 
     const backupStatus = async () =>
       (await space.client.get(OpenBaoClusters, { namespace: space.name, name: 'bao' }))?.status?.backup;
-    const failure = await until(
-      'the run has failed',
-      async () => (await backupStatus())?.lastFailure,
-      600_000,
-    );
+    const failure = await until('the run has failed', async () => (await backupStatus())?.lastFailure, 600_000);
     const secondsUntilFailed = secondsSince(died);
     const status = await scene().untilStatus(new RegExp(`Terminating, node ${node} does not respond`));
     expect(failure.message).toContain(`node ${node} is not responding`);

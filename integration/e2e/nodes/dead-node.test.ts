@@ -14,9 +14,7 @@ test(
     const { pod, node } = await scene().leader('apart from the operator');
     const died = Date.now();
     await workers.switchOff(node);
-    const status = await scene().untilStatus(
-      new RegExp(`needs attention.* ${pod}: node ${node} does not respond`),
-    );
+    const status = await scene().untilStatus(new RegExp(`needs attention.* ${pod}: node ${node} does not respond`));
     const secondsUntilReported = secondsSince(died);
     const asked = Date.now();
     const backup = await terminal.type('kubectl openbao backup --wait');

@@ -7,9 +7,7 @@ import { Scene, secondsSince, TEST_TIMEOUT_MS } from './scene.ts';
 const scene = shared(() => Scene.start('drain'));
 
 const drain = (node: string, timeout = '180s') =>
-  scene().terminal.type(
-    `kubectl drain ${node} --ignore-daemonsets --delete-emptydir-data --timeout=${timeout}`,
-  );
+  scene().terminal.type(`kubectl drain ${node} --ignore-daemonsets --delete-emptydir-data --timeout=${timeout}`);
 
 test('members are in three zones, so ProductionReady finds no majority', async () => {
   const { message } = await untilCondition(scene().space, 'bao', {

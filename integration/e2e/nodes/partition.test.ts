@@ -27,12 +27,7 @@ test.each([
     await scene().untilHealthy();
     const back = { secondsUntilHealthy: secondsSince(healed) };
     expect(await scene().measure('that partition ends', healed, back)).toMatchObject({ lost: [] });
-    const leaders = await scene().space.kubectl(
-      'get',
-      'pods',
-      '--selector=openbao-active=true',
-      '--output=name',
-    );
+    const leaders = await scene().space.kubectl('get', 'pods', '--selector=openbao-active=true', '--output=name');
     expect(leaders.split('\n')).toHaveLength(1);
   },
   TEST_TIMEOUT_MS,

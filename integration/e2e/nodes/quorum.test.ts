@@ -1,13 +1,13 @@
 import { expect, test } from '@jest/globals';
-import { shared } from '../../servers/shared.ts';
 import { PersistentVolumeClaim } from '../../../src/kube/kinds.ts';
 import { PersistentVolume } from '../../../src/kubectl/rescue/survey.ts';
 import { volumeOf } from '../../../src/model/names.ts';
+import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { onNode } from '../harness/node.ts';
 import { succeeds } from '../harness/terminal.ts';
-import { Scene, secondsSince, TEST_TIMEOUT_MS, type Placed } from './scene.ts';
+import { type Placed, Scene, secondsSince, TEST_TIMEOUT_MS } from './scene.ts';
 
 const scene = shared(() => Scene.start('two-nodes'));
 
@@ -76,11 +76,7 @@ test(
     for (const member of lost) {
       const crowded = await diskOf(member);
       await space.kubectl('delete', 'pvc', volumeOf(member.pod), '--wait=false');
-      await until(
-        `${member.pod} has a new disk`,
-        async () => ![crowded, ''].includes(await diskOf(member)),
-        300_000,
-      );
+      await until(`${member.pod} has a new disk`, async () => ![crowded, ''].includes(await diskOf(member)), 300_000);
       await scene().untilHealthy();
     }
     const back = { secondsUntilSpread: secondsSince(booted) };

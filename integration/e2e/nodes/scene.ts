@@ -7,14 +7,14 @@ import { Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { isReady } from '../../../src/model/members.ts';
 import { until } from '../../servers/until.ts';
-import { untilCondition, type ManagedCluster } from '../harness/managed.ts';
+import { type ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { nodeOf } from '../harness/node.ts';
 import { CONTROLLER, RELEASE } from '../harness/release.ts';
 import { SlowBackups } from '../harness/slow-backups.ts';
 import { Terminal } from '../harness/terminal.ts';
 import { Workers } from './workers.ts';
-import { Writer, type Experience } from './writer.ts';
+import { type Experience, Writer } from './writer.ts';
 
 /** One line of JSON for each measured fault. The times of docs/reference/performance.md come from here. */
 const RESULTS = 'test-results/nodes.jsonl';
@@ -28,7 +28,10 @@ export interface Placed {
   readonly node: string;
 }
 
-/** The cluster `bao` with backups and a member on each worker, a client that writes to it, and an administrator's terminal. */
+/**
+ * The cluster `bao` with backups and a member on each worker, a client that writes to it, and an administrator's
+ * terminal.
+ */
 export class Scene implements AsyncDisposable {
   readonly space: TestNamespace;
   readonly workers: Workers;
@@ -85,21 +88,14 @@ export class Scene implements AsyncDisposable {
   async leader(where: 'with the operator' | 'apart from the operator'): Promise<Placed> {
     await this.writer.untilSteady();
     const leader = await until('a member leads', async () => (await this.members())[0]);
-    const wrong = this.workers.names.filter(
-      (node) => (node === leader.node) !== (where === 'with the operator'),
-    );
+    const wrong = this.workers.names.filter((node) => (node === leader.node) !== (where === 'with the operator'));
     const isPlaced = async (): Promise<boolean> => {
       const nodes = await this.operatorNodes();
       return nodes.length > 0 && !nodes.some((node) => wrong.includes(node));
     };
     if (await isPlaced()) return leader;
     await this.space.kubectl('cordon', ...wrong);
-    await this.space.kubectl(
-      'delete',
-      'pods',
-      `--namespace=${RELEASE.namespace}`,
-      `--selector=${CONTROLLER.labels}`,
-    );
+    await this.space.kubectl('delete', 'pods', `--namespace=${RELEASE.namespace}`, `--selector=${CONTROLLER.labels}`);
     await until(`the leader is ${where}`, isPlaced, 120_000);
     await this.space.kubectl('uncordon', ...wrong);
     return leader;

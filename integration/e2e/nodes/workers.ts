@@ -33,7 +33,8 @@ export class Workers implements AsyncDisposable {
   async cutOff(node: string, what: 'all' | 'raft'): Promise<void> {
     const matches = what === 'all' ? [''] : ['tcp dport 8201', 'tcp sport 8201'];
     const chain = (hook: string, device: string): string =>
-      `chain ${hook} { type filter hook ${hook} priority -300; ${matches.map((match) => `${device} eth0 ${match} drop;`).join(' ')} }`;
+      `chain ${hook} { type filter hook ${hook} priority -300; ` +
+      `${matches.map((match) => `${device} eth0 ${match} drop;`).join(' ')} }`;
     await onNode(
       node,
       'nft',

@@ -1,6 +1,6 @@
 /**
- * Runs in a pod, as an application would: writes a new secret four times a second, each on a new connection and without a retry.
- * For each it prints its number, when it was sent and answered, and the HTTP status, or 0 without one.
+ * Runs in a pod, as an application would: writes a new secret four times a second, each on a new connection and without
+ * a retry. For each it prints its number, when it was sent and answered, and the HTTP status, or 0 without one.
  */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -15,9 +15,7 @@ function write(number: number): Promise<number> {
   const headers = { 'x-vault-token': TOKEN };
   const options = { method: 'PUT', ca, headers, agent: false, signal: AbortSignal.timeout(TIMEOUT) };
   return new Promise((resolve) => {
-    request(`${ADDRESS}/v1/secret/writes/${number}`, options, (response) =>
-      resolve(response.resume().statusCode ?? 0),
-    )
+    request(`${ADDRESS}/v1/secret/writes/${number}`, options, (response) => resolve(response.resume().statusCode ?? 0))
       .on('error', () => resolve(0))
       .end(JSON.stringify({ value: String(number) }));
   });

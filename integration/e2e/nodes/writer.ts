@@ -85,9 +85,7 @@ export class Writer {
     const failures = recent.filter(({ isAcknowledged }) => !isAcknowledged).map(({ sent }) => sent);
     const seconds = (milliseconds: number): number => Math.round(milliseconds / 100) / 10;
     return {
-      secondsWithoutLeader: seconds(
-        Math.max(...times.map((time, index) => time - (times[index - 1] ?? time))),
-      ),
+      secondsWithoutLeader: seconds(Math.max(...times.map((time, index) => time - (times[index - 1] ?? time)))),
       secondsWithErrors: new Set(failures.map((sent) => Math.floor(sent / 1_000))).size,
       acknowledged: times.length - 1,
       failed: failures.length,

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { NetworkPolicy, Service } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 
 const space = shared(() => TestNamespace.create('api-address'));
 // Other suites test policies where the network sees the address of the endpoint, as most do.

@@ -4,7 +4,7 @@ import { Secret } from '../../../src/kube/kinds.ts';
 import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { applyCluster, ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { createRestore, untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';

@@ -8,7 +8,7 @@ import { CronJob, Job, Secret } from '../../../src/kube/kinds.ts';
 import type { KubeManifest } from '../../../src/kube/object.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { applyCluster, ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { restore } from '../harness/restored.ts';
 import { PROVIDERS, StoreInCluster } from '../harness/stores/store.ts';
@@ -110,12 +110,7 @@ test('AUTH-4, RET-1: a token from a Secret logs in as well, and of all backups t
 
 test('a run that is created while members change waits until they are done', async () => {
   await prod().change({ podAnnotations: { changed: 'yes' } });
-  await space().until(
-    CronJob,
-    'prod-backup',
-    'suspends runs',
-    ({ spec }) => spec.jobTemplate.spec?.suspend === true,
-  );
+  await space().until(CronJob, 'prod-backup', 'suspends runs', ({ spec }) => spec.jobTemplate.spec?.suspend === true);
   const made = await space().kubectl('create', 'job', '--from=cronjob/prod-backup', 'early', '--output=json');
   expect(JSON.parse(made)).toMatchObject({ spec: { suspend: true } });
   expect(await endOf(space(), 'early')).toMatchObject({ succeeded: true });
@@ -127,11 +122,7 @@ test('a sidecar that keeps running does not block a run, which is verified and n
   const sidecar = {
     name: 'a-proxy',
     image: APP_IMAGES['backup-executor'],
-    command: [
-      '/app/node',
-      '--eval',
-      'process.on("SIGTERM", () => process.exit()); setInterval(() => {}, 1e3)',
-    ],
+    command: ['/app/node', '--eval', 'process.on("SIGTERM", () => process.exit()); setInterval(() => {}, 1e3)'],
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
   };
   const pod = job.spec?.template.spec;
@@ -161,9 +152,7 @@ test('what is missing is reported before the first run: a Secret, a key in it, a
   await prod().until(
     'names the missing key',
     ({ conditions }) =>
-      conditions?.some(({ message }) =>
-        message.includes('lacks the key credentials.json (it has key.json)'),
-      ) === true,
+      conditions?.some(({ message }) => message.includes('lacks the key credentials.json (it has key.json)')) === true,
   );
   await space().apply(gcs.secret('absent'));
   const { message } = await untilCondition(space(), 'prod', { ...NOT_READY, reason: 'TargetNotUsable' });
@@ -171,28 +160,20 @@ test('what is missing is reported before the first run: a Secret, a key in it, a
 });
 
 test.each([
-  [
-    'none of the next one with its name',
-    'Delete',
-    'Unknown',
-    'Those in the bucket (1) are from an earlier cluster',
-  ],
+  ['none of the next one with its name', 'Delete', 'Unknown', 'Those in the bucket (1) are from an earlier cluster'],
   ['its own when it is applied again with its volumes', 'Retain', 'True', 'latest verified backup'],
-] as const)(
-  'backups of a cluster that was deleted are %s',
-  async (_whose, deletionPolicy, status, expected) => {
-    const name = `again-${deletionPolicy.toLowerCase()}`;
-    const spec = { deletionPolicy, backup: await s3().backupFrom(space()) };
-    await using first = await ManagedCluster.start(space(), name, spec);
-    await space().kubectl('create', 'job', `--from=cronjob/${name}-backup`, `of-${name}`);
-    await untilCondition(space(), name, HEALTHY);
-    await space().kubectl('delete', 'openbaocluster', first.names.cluster, '--cascade=foreground');
-    await applyCluster(space(), name, spec);
-    await first.until('has listed the bucket', ({ backup }) => backup?.count === 1);
-    const { message } = await untilCondition(space(), name, { type: 'BackupHealthy', status });
-    expect(message).toContain(expected);
-  },
-);
+] as const)('backups of a cluster that was deleted are %s', async (_whose, deletionPolicy, status, expected) => {
+  const name = `again-${deletionPolicy.toLowerCase()}`;
+  const spec = { deletionPolicy, backup: await s3().backupFrom(space()) };
+  await using first = await ManagedCluster.start(space(), name, spec);
+  await space().kubectl('create', 'job', `--from=cronjob/${name}-backup`, `of-${name}`);
+  await untilCondition(space(), name, HEALTHY);
+  await space().kubectl('delete', 'openbaocluster', first.names.cluster, '--cascade=foreground');
+  await applyCluster(space(), name, spec);
+  await first.until('has listed the bucket', ({ backup }) => backup?.count === 1);
+  const { message } = await untilCondition(space(), name, { type: 'BackupHealthy', status });
+  expect(message).toContain(expected);
+});
 
 describe('with the seal key of the cluster', () => {
   const other = shared(async () => {

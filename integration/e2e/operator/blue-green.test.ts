@@ -5,7 +5,7 @@ import { PersistentVolumeClaim, StatefulSet } from '../../../src/kube/kinds.ts';
 import { Clients } from '../../openbao/clients.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
-import { ManagedCluster, untilCondition, type SpecPatch } from '../harness/managed.ts';
+import { ManagedCluster, type SpecPatch, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
@@ -56,11 +56,7 @@ test('new members that do not get ready are removed again, and it is not tried f
   const given = { type: 'Upgraded', status: 'False', reason: 'RolledBack' } as const;
   const { message } = await untilCondition(space(), 'bao', given);
   expect(message).toContain('not ready to take over within 20s');
-  await until(
-    'they are gone',
-    async () => (await leftovers()).every((name) => !name.includes('green')),
-    120_000,
-  );
+  await until('they are gone', async () => (await leftovers()).every((name) => !name.includes('green')), 120_000);
   expect(await peers(cluster())).toEqual(bao);
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
 });
@@ -71,10 +67,7 @@ test('UPG-2: after a verified snapshot new members join without a vote, pass a c
   await change(blueGreen, { version: after, image: null });
   await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'False', reason: 'AwaitingPromotion' });
   await untilPeers(waiting);
-  const { status } = await cluster().until(
-    'has a snapshot',
-    ({ upgrade }) => upgrade?.snapshot !== undefined,
-  );
+  const { status } = await cluster().until('has a snapshot', ({ upgrade }) => upgrade?.snapshot !== undefined);
   const snapshot = status?.backup?.recent?.find(({ key }) => key === status.upgrade?.snapshot);
   expect(snapshot?.kind).toBe('pre-upgrade');
   const joined = await space().client.get(StatefulSet, { namespace: space().name, name: 'bao-green' });
@@ -100,7 +93,8 @@ test('UPG-2: they take over, clients hardly notice, and nothing is left of the o
   await until('clients are served', () => clients.successes > 0);
   await change({ autoPromote: true });
   await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'True' });
-  // Six members on a node that is busy elect their leader more than once. A frozen cluster would stand still for minutes.
+  // Six members on a node that is busy elect their leader more than once. A frozen cluster would stand still for
+  // minutes.
   expect(clients.longestStandstill).toBeLessThan(20_000);
   const written = await clients.end();
   expect(Number(await greens.secret('pulse'))).toBeGreaterThanOrEqual(written);

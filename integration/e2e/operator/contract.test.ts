@@ -2,10 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
+import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
 import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
 import { CronJob, Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
-import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
@@ -45,8 +45,7 @@ async function backUp(job: string, tries = 5): Promise<{ key: string | undefined
   await space().kubectl('create', 'job', '--from=cronjob/backup-cluster-backup', job);
   const { succeeded, failure, report } = await endOf(space(), job);
   // On a busy machine an election may outlast the tries of a run. 862b518 takes one of OpenBao 2.6 for another service.
-  const isElection =
-    failure?.code === 'no-leader' || failure?.message.includes('answer to sys/leader') === true;
+  const isElection = failure?.code === 'no-leader' || failure?.message.includes('answer to sys/leader') === true;
   if (tries > 1 && isElection) return backUp(`${job}-again`, tries - 1);
   expect({ succeeded, failure }).toEqual({ succeeded: true, failure: undefined });
   const labels = `batch.kubernetes.io/job-name=${job}`;
@@ -55,7 +54,10 @@ async function backUp(job: string, tries = 5): Promise<{ key: string | undefined
   return { key: report?.backup?.key, pod };
 }
 
-/** The commit of the program that a pod ran, whatever its image was called: containerd copies the labels of images to containers. */
+/**
+ * The commit of the program that a pod ran, whatever its image was called: containerd copies the labels of images to
+ * containers.
+ */
 async function commitOf(pod: Stored<Pod>): Promise<string | undefined> {
   const id = pod.status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '') ?? '';
   const info = await onNode(nodeOf(pod), 'ctr', '--namespace=k8s.io', 'containers', 'info', id);

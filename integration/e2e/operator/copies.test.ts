@@ -1,11 +1,11 @@
-import { expect, test } from '@jest/globals';
 import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
 import { run } from '../../../scripts/run.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { applyCluster, ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { restore } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -19,11 +19,7 @@ const PLUGIN = join(import.meta.dirname, '../../../src/main/kubectl-openbao.ts')
 test.each([
   ['two copies with one name', [{ bucket: 'a' }, { bucket: 'b' }], 'Duplicate value'],
   ['a copy at Azure without its account', [{ provider: 'azure', bucket: 'a' }], 'storageAccount is required'],
-  [
-    'an option of another provider than the default',
-    [{ bucket: 'a', gcs: { project: 'p' } }],
-    'only for provider gcs',
-  ],
+  ['an option of another provider than the default', [{ bucket: 'a', gcs: { project: 'p' } }], 'only for provider gcs'],
 ])('%s is refused when it is applied', async (_what, targets, message) => {
   const backup = {
     target: { bucket: 'first' },

@@ -16,8 +16,7 @@ const bao = shared(() => ManagedCluster.start(space(), 'bao', DELETE));
 
 /** The volumes and keys that exist, and are not being deleted. */
 async function dataIn(where = space()): Promise<string[]> {
-  const template =
-    '{{range .items}}{{if not .metadata.deletionTimestamp}}{{.kind}}/{{.metadata.name}} {{end}}{{end}}';
+  const template = '{{range .items}}{{if not .metadata.deletionTimestamp}}{{.kind}}/{{.metadata.name}} {{end}}{{end}}';
   const all = await where.kubectl('get', 'pvc,secrets', `--output=go-template=${template}`);
   return all
     .toLowerCase()
@@ -44,12 +43,7 @@ test('exported keys stay in another namespace, and that is not held up by a clus
   expect(exported).not.toContain('ownerReferences');
   await other.applyText(exported.replaceAll(space().name, other.name));
   await applyCluster(other, 'bao', { ...DELETE, replicas: 1, paused: true });
-  await other.until(
-    OpenBaoClusters,
-    'bao',
-    'has its finalizer',
-    ({ metadata }) => metadata.finalizers !== undefined,
-  );
+  await other.until(OpenBaoClusters, 'bao', 'has its finalizer', ({ metadata }) => metadata.finalizers !== undefined);
   expect(await dataIn(other)).toEqual(DATA.slice(1));
   await run('kubectl', ['delete', 'namespace', other.name, '--timeout=120s']);
   expect(await other.client.get(Namespace, { name: other.name })).toBeUndefined();
@@ -84,9 +78,7 @@ test('the controller may change nothing of a cluster but its finalizers', async 
 
 test('kubectl cannot delete the CRDs', async () => {
   const deleting = run('kubectl', ['delete', 'crd', 'openbaoclusters.openbao.org', '--dry-run=server']);
-  await expect(deleting).rejects.toThrow(
-    'kubectl annotate crd openbaoclusters.openbao.org helm.sh/resource-policy-',
-  );
+  await expect(deleting).rejects.toThrow('kubectl annotate crd openbaoclusters.openbao.org helm.sh/resource-policy-');
 });
 
 test('with Delete, volume and keys go with the cluster', async () => {

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
+import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { shared } from '../../servers/shared.ts';
 import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { createRestore, restore, untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -52,10 +52,7 @@ test(
   async () => {
     await space().apply(s3().secret('s3'));
     const bucket = await s3().newBucket();
-    const [from, to] = await Promise.all([
-      ForeignOpenBao.start(space(), 'from'),
-      ForeignOpenBao.start(space(), 'to'),
-    ]);
+    const [from, to] = await Promise.all([ForeignOpenBao.start(space(), 'from'), ForeignOpenBao.start(space(), 'to')]);
     await from.bao(['kv', 'put', 'secret/greeting', 'value=backed up']);
     await Promise.all([backUp('from', from, bucket), backUp('to', to, bucket)]);
     await space().kubectl('create', 'job', '--from=cronjob/from-backups-backup', 'first');
@@ -87,9 +84,7 @@ test(
       'asks for keys',
       ({ status: now }) => now?.message?.includes('sealed') === true,
     );
-    expect(asked.status?.message).toContain(
-      `kubectl exec -it to-0 --namespace=${space().name} -- bao operator unseal`,
-    );
+    expect(asked.status?.message).toContain(`kubectl exec -it to-0 --namespace=${space().name} -- bao operator unseal`);
     await to.unseal(from);
     const { status: end } = await untilPhase(space(), 'move', 'Completed', 'Failed', 'Unknown');
     expect(end).toMatchObject({

@@ -1,16 +1,16 @@
 import { expect, test } from '@jest/globals';
 import { partsOf } from '../../../src/advice/testing/parts.ts';
+import { backupSchema } from '../../../src/api/cluster/backup.ts';
+import { authority } from '../../../src/base/testing/certificates.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
-import { authority } from '../../../src/base/testing/certificates.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf, restoreJob } from '../harness/job.ts';
-import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { OpenBaoInCluster } from '../harness/openbao.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
-import { backupSchema } from '../../../src/api/cluster/backup.ts';
 
 const space = shared(() => TestNamespace.create('external'));
 const store = shared(() => StoreInCluster.open('s3'));

@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { VERSIONS } from '../../../emulators/versions.ts';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
-import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { isOlder } from '../../../src/base/version.ts';
 import { desired } from '../../../src/kube/apply.ts';
@@ -12,6 +11,7 @@ import { until } from '../../servers/until.ts';
 import { endOf } from '../harness/job.ts';
 import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const space = shared(() => TestNamespace.create('hardened'));
@@ -48,8 +48,7 @@ async function tryToReach(host: string, port: number, app: string, within = 8_00
   const securityContext = { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: 'RuntimeDefault' } };
   const spec = { restartPolicy: 'Never', securityContext, containers: [container] };
   await space().apply(desired(Pod, { metadata: { name, labels: { app } }, spec }));
-  const hasLogged = async (word: string): Promise<boolean> =>
-    (await space().kubectl('logs', name)).includes(word);
+  const hasLogged = async (word: string): Promise<boolean> => (await space().kubectl('logs', name)).includes(word);
   // The enforcer hears of the pod's address from its status, which a busy node reports late.
   await space().until(Pod, name, 'has an address', ({ status }) => status?.podIP !== undefined);
   await until('the pod tries', () => hasLogged('trying'));

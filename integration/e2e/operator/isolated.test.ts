@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { ManagedCluster } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
+import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
 import { restore } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 

@@ -4,9 +4,9 @@ import tls from 'node:tls';
 import { expect, test } from '@jest/globals';
 import { IMAGES } from '../../../emulators/images.ts';
 import { earlierVersion, missingImage, VERSIONS } from '../../../emulators/versions.ts';
+import { authority } from '../../../src/base/testing/certificates.ts';
 import { reloadsCertificate } from '../../../src/controller/manifests/configuration.ts';
 import { CronJob, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
-import { authority } from '../../../src/base/testing/certificates.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed.ts';
@@ -20,7 +20,9 @@ async function peers(cluster: ManagedCluster): Promise<string[]> {
   return (await cluster.peers()).map((server) => server.node_id).sort();
 }
 
-/** Any member may have won the last election. OpenBao does not demote a leader, and one that removes itself may hang. */
+/**
+ * Any member may have won the last election. OpenBao does not demote a leader, and one that removes itself may hang.
+ */
 async function standbys(): Promise<string[]> {
   const others = (await bao().peers()).filter(({ leader }) => !leader);
   return others.map(({ node_id: id }) => id).sort();
@@ -60,9 +62,9 @@ test('no root token remains', async () => {
 test('kubectl diff finds nothing to change', async () => {
   const manifest = await space().kubectl('apply', 'view-last-applied', 'obc', 'bao', '--output=json');
   await space().expectNoDifference(manifest);
-  await expect(
-    space().expectNoDifference(manifest.replace('"replicas": 3', '"replicas": 5')),
-  ).rejects.toThrow(/replicas: 5/);
+  await expect(space().expectNoDifference(manifest.replace('"replicas": 3', '"replicas": 5'))).rejects.toThrow(
+    /replicas: 5/,
+  );
 });
 
 test('members that go are taken out of the cluster first, and their volumes go with them', async () => {
@@ -97,13 +99,7 @@ test('members that were scaled down manually come back with their data', async (
   // A reconcile that began earlier would scale them up again.
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False', reason: 'Paused' });
   await space().kubectl('scale', 'statefulset', 'bao', '--replicas=0');
-  await space().kubectl(
-    'wait',
-    '--for=delete',
-    'pod',
-    '--selector=app.kubernetes.io/name=openbao',
-    '--timeout=3m',
-  );
+  await space().kubectl('wait', '--for=delete', 'pod', '--selector=app.kubernetes.io/name=openbao', '--timeout=3m');
   await bao().change({ paused: false });
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
   expect(await bao().secret('kept')).toBe('through all of this');
@@ -200,19 +196,12 @@ test('members get certificates of a new CA where the old one is lost, and new me
   const { namespace, authority, certificate } = bao().names;
   const members = ['bao-0', 'bao-1', 'bao-2'];
   const podIds = (): Promise<(string | undefined)[]> =>
-    Promise.all(
-      members.map(async (name) => (await space().client.get(Pod, { namespace, name }))?.metadata.uid),
-    );
+    Promise.all(members.map(async (name) => (await space().client.get(Pod, { namespace, name }))?.metadata.uid));
   const before = await podIds();
   const old = await space().client.get(Secret, { namespace, name: certificate });
   await space().client.delete(Secret, { namespace, name: authority });
   await space().kubectl('annotate', 'obc', 'bao', 'test=new-authority');
-  await space().until(
-    Secret,
-    certificate,
-    'has the new CA',
-    ({ data }) => data?.['ca.crt'] !== old?.data?.['ca.crt'],
-  );
+  await space().until(Secret, certificate, 'has the new CA', ({ data }) => data?.['ca.crt'] !== old?.data?.['ca.crt']);
   if (reloadsCertificate(IMAGES.openbao)) {
     for (const member of members)
       await until(`${member} serves the new certificate`, () => servesCurrentCertificate(member), 240_000);

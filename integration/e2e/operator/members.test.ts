@@ -100,8 +100,7 @@ test('members serve with variables, files and containers of the user, and one of
   const inside = 'echo $GREETING $GOMEMLIMIT; cat /openbao/keys/key';
   const output = await space().kubectl('exec', 'bao-0', '--container=openbao', '--', 'sh', '-c', inside);
   expect(output.split('\n')).toEqual(['hello 536870912', 'fetched']);
-  const logs = () =>
-    space().kubectl('logs', '--container=ship', '--selector=openbao-active=true', '--tail=-1');
+  const logs = () => space().kubectl('logs', '--container=ship', '--selector=openbao-active=true', '--tail=-1');
   await until('the audit log is shipped', async () => (await logs()).includes('/shipped'));
 });
 
@@ -155,8 +154,7 @@ test('a running cluster gets audit volumes, on which a log is rotated and outliv
   const leaders = () => space().client.list(Pod, { namespace: space().name, labels });
   await until('one member leads', async () => (await leaders()).length === 1);
   const { name = '', uid } = (await leaders())[0]?.metadata ?? {};
-  const inside = (script: string) =>
-    space().kubectl('exec', name, '--container=openbao', '--', 'sh', '-c', script);
+  const inside = (script: string) => space().kubectl('exec', name, '--container=openbao', '--', 'sh', '-c', script);
   const rotate = `
     const fs = require('node:fs');
     fs.renameSync('/openbao/audit/audit.log', '/openbao/audit/audit.log.1');
@@ -166,9 +164,7 @@ test('a running cluster gets audit volumes, on which a log is rotated and outliv
     (await inside(`test -s /openbao/audit/${file} && echo yes || true`)).includes('yes');
   await until('the leader has logged a request', () => has('audit.log'));
   await space().kubectl('exec', name, '--container=ship', '--', '/app/node', '--eval', rotate);
-  await until('it opens a new file', async () =>
-    (await inside('ls /openbao/audit')).split(/\s/).includes('audit.log'),
-  );
+  await until('it opens a new file', async () => (await inside('ls /openbao/audit')).split(/\s/).includes('audit.log'));
   await space().kubectl('delete', 'pod', name);
   await space().until(Pod, name, 'is back', (pod) => pod.metadata.uid !== uid && isReady(pod));
   expect(await has('audit.log.1')).toBe(true);

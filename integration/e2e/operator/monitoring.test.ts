@@ -23,9 +23,7 @@ const prometheus = shared(() =>
   PrometheusServer.start({
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
     rule_files: [`${process.cwd()}/chart/files/alerts.yaml`],
-    scrape_configs: [
-      { job_name: 'openbao', honor_labels: true, static_configs: [{ targets: [telemetry().host] }] },
-    ],
+    scrape_configs: [{ job_name: 'openbao', honor_labels: true, static_configs: [{ targets: [telemetry().host] }] }],
   }),
 );
 
@@ -50,9 +48,7 @@ test('Prometheus learns when the newest backup was made, and how long it blocked
   await backUp('first');
   const { status } = await bao().until('includes it', ({ backup }) => backup?.lastSuccess !== undefined);
   const { time = '', leaderSeconds = 0, source } = status?.backup?.lastSuccess ?? {};
-  const made = await until('Prometheus knows of it', () =>
-    valueOf('openbao_backup_last_success_timestamp_seconds'),
-  );
+  const made = await until('Prometheus knows of it', () => valueOf('openbao_backup_last_success_timestamp_seconds'));
   expect(Number(made)).toBe(Date.parse(time) / 1_000);
   expect(Number(await valueOf('openbao_backup_leader_hold_seconds'))).toBe(leaderSeconds);
   expect(leaderSeconds > 0).toBe(source?.role === 'leader');
@@ -80,8 +76,7 @@ test('an alert fires while the store refuses, until a run succeeds', async () =>
 });
 
 describe('`helm test`', () => {
-  const helm = (...args: readonly string[]): Promise<string> =>
-    run('helm', [...args, `--namespace=${space().name}`]);
+  const helm = (...args: readonly string[]): Promise<string> => run('helm', [...args, `--namespace=${space().name}`]);
 
   // A release that does nothing but look here: others have clusters too, in any state.
   beforeAll(async () => {

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, expect, test } from '@jest/globals';
-import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
+import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { endOf } from '../harness/job.ts';
-import { applyCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { createRestore, restore, untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -63,8 +63,7 @@ test('an OpenBao with a Shamir seal moves into a cluster, as the manual describe
 });
 
 test('the data of a cluster moves out into a plain server that gets its seal key', async () => {
-  const { data } =
-    (await space().client.get(Secret, { namespace: space().name, name: 'bao-unseal-key' })) ?? {};
+  const { data } = (await space().client.get(Secret, { namespace: space().name, name: 'bao-unseal-key' })) ?? {};
   const id = createHash('sha256')
     .update(Buffer.from(data?.['key'] ?? '', 'base64'))
     .digest('hex')

@@ -18,13 +18,7 @@ const bao = shared(async () => {
   backup = await s3().backupFrom(space());
   const cluster = await ManagedCluster.start(space(), 'bao', { backup });
   // It is in every backup, and so outlives a restore, unlike the token that the operator would make.
-  await space().kubectl(
-    'create',
-    'secret',
-    'generic',
-    'token',
-    `--from-literal=token=${await cluster.adminToken()}`,
-  );
+  await space().kubectl('create', 'secret', 'generic', 'token', `--from-literal=token=${await cluster.adminToken()}`);
   return cluster;
 });
 
@@ -97,8 +91,6 @@ test('a restore that was given up ends with its cluster, and one that is applied
   await createRestore(space(), 'early', { cluster: 'bao', preRestoreSnapshot: false });
   await untilPhase(space(), 'early', 'Pending');
   await using last = await ManagedCluster.start(space(), 'bao', { backup });
-  expect((await untilPhase(space(), 'early', 'Completed', 'Failed', 'Unknown')).status?.phase).toBe(
-    'Completed',
-  );
+  expect((await untilPhase(space(), 'early', 'Completed', 'Failed', 'Unknown')).status?.phase).toBe('Completed');
   expect(await until('the secret is read', () => last.secret('greeting'))).toBe('backed up');
 });

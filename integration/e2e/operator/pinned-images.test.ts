@@ -35,10 +35,7 @@ async function followStatus(): Promise<void> {
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
 }
 
-test(
-  'a new cluster whose executor cannot be pulled says so, and the printed patch leads to a backup',
-  followStatus,
-);
+test('a new cluster whose executor cannot be pulled says so, and the printed patch leads to a backup', followStatus);
 
 test('so does a healthy cluster that gets such a pin, although no backup is due', async () => {
   const patch = JSON.stringify({ spec: { backup: { executorImage } } });

@@ -7,7 +7,7 @@ import { CronJob, Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { endOf } from '../harness/job.ts';
-import { ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CONTROLLER, operatorSpace } from '../harness/release.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -31,10 +31,7 @@ async function run(cronJob: 'backup' | 'rehearsal', name: string): Promise<Backu
 }
 
 async function counted({ uid }: JobOutcome): Promise<BackupStatus> {
-  const { status } = await bao().until(
-    'contains the run',
-    ({ backup }) => backup?.countedJobs?.includes(uid) === true,
-  );
+  const { status } = await bao().until('contains the run', ({ backup }) => backup?.countedJobs?.includes(uid) === true);
   return status?.backup ?? {};
 }
 
@@ -59,9 +56,7 @@ test('REH-1, REH-3: a rehearsal on demand opens the latest backup, and reports h
   await restorable({ reason: 'Opened' });
   // Events are recorded after the status.
   await until('the rehearsal has its event', async () => {
-    expect(await space().kubectl('events', '--for=openbaocluster/bao')).toContain(
-      `on-demand: ${rehearsal?.message}`,
-    );
+    expect(await space().kubectl('events', '--for=openbaocluster/bao')).toContain(`on-demand: ${rehearsal?.message}`);
     return true;
   });
 
@@ -70,9 +65,7 @@ test('REH-1, REH-3: a rehearsal on demand opens the latest backup, and reports h
   const metrics = await (await fetch(`http://${telemetry.host}/metrics`)).text();
   const labels = `{namespace="${space().name}",name="bao"}`;
   expect(metrics).toContain(`openbao_cluster_rehearsal_level${labels} 4`);
-  expect(metrics).toContain(
-    `openbao_cluster_rehearsal_duration_seconds${labels} ${rehearsal?.recoverySeconds}`,
-  );
+  expect(metrics).toContain(`openbao_cluster_rehearsal_duration_seconds${labels} ${rehearsal?.recoverySeconds}`);
 });
 
 test('REH-1, REH-5: the second backup after it starts one, and another waits for its end', async () => {
@@ -85,10 +78,7 @@ test('REH-1, REH-5: the second backup after it starts one, and another waits for
     .split('\n')
     .filter((name) => name.includes('/bao-rehearsal-'));
   await space().kubectl('create', 'job', '--from=cronjob/bao-rehearsal', 'waits');
-  const [first, second] = await Promise.all([
-    endOf(space(), own.replace(/.*\//, '')),
-    endOf(space(), 'waits'),
-  ]);
+  const [first, second] = await Promise.all([endOf(space(), own.replace(/.*\//, '')), endOf(space(), 'waits')]);
   const { rehearsal } = await counted(first);
   expect(rehearsal?.backup).toBe(lastSuccess?.key);
   const started = await space().kubectl(
@@ -166,9 +156,7 @@ test('RET-3: of a cluster that was wiped and filled again, the good backups stay
   expect(message).toContain(`=${kept[0]}`);
   await space().kubectl(...message.replace(/^.*\nkubectl /s, '').split(' '));
   await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'False' });
-  await space().until(CronJob, 'bao-backup', 'has it', ({ spec }) =>
-    JSON.stringify(spec).includes('ACCEPTED'),
-  );
+  await space().until(CronJob, 'bao-backup', 'has it', ({ spec }) => JSON.stringify(spec).includes('ACCEPTED'));
   expect(await run('backup', 'accepted')).toMatchObject({ count: 2 });
 });
 

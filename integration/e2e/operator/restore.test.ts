@@ -6,7 +6,7 @@ import { Job, Pod, Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { endOf } from '../harness/job.ts';
-import { ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { killProgram } from '../harness/node.ts';
 import { RELEASE } from '../harness/release.ts';
@@ -52,8 +52,9 @@ async function untilSent(name: string): Promise<void> {
 }
 
 /**
- * The value of the secret `greeting` that the status of an interrupted restore implies. OpenBao has been seen to crash between
- * receiving a snapshot and applying it. Without the executor the snapshot is not sent again, so the data stays unchanged.
+ * The value of the secret `greeting` that the status of an interrupted restore implies. OpenBao has been seen to crash
+ * between receiving a snapshot and applying it. Without the executor the snapshot is not sent again, so the data stays
+ * unchanged.
  */
 function expectedGreeting(status: RestoreStatus | undefined, restored: string): string | undefined {
   return { Completed: restored, Failed: 'later' }[String(status?.phase)];

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { Pod } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
-import { ManagedCluster, untilCondition, type SpecInput, type SpecPatch } from '../harness/managed.ts';
+import { ManagedCluster, type SpecInput, type SpecPatch, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { Terminal } from '../harness/terminal.ts';
 
@@ -62,11 +62,7 @@ async function expectRefusal(bao: ManagedCluster, change: SpecPatch, text: strin
 }
 
 test('READY-2: a further option of an audit device is refused, and the member keeps serving', async () => {
-  await expectRefusal(
-    one(),
-    audit('file', { ...FILE, hmac_accessor: 'false' }),
-    'Give the changed device a new name',
-  );
+  await expectRefusal(one(), audit('file', { ...FILE, hmac_accessor: 'false' }), 'Give the changed device a new name');
 });
 
 test("READY-1: a leader whose audit volume is full is not ready, and status has the server's error", async () => {
@@ -92,8 +88,7 @@ test('READY-2, READY-3: of three members, the one that works is left alone', asy
   const toStdout = { ...audit('stdout', { file_path: 'stdout' }), volumes: null, volumeMounts: null };
   await expectRefusal(bao, toStdout, 'Put the volume back');
 
-  const { leader = '' } =
-    (await bao.until('has a leader', (status) => status.leader !== undefined)).status ?? {};
+  const { leader = '' } = (await bao.until('has a leader', (status) => status.leader !== undefined)).status ?? {};
   const working = (await podsOf('three'))[leader];
   await bao.change(UNUSABLE);
   await untilCondition(space(), 'three', { type: 'Stalled', status: 'True', reason: 'HandOverFailed' });

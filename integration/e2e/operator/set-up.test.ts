@@ -39,9 +39,7 @@ test('a quota that admits no member is named in the status, until the cluster fi
   await team.client.create(ResourceQuota, { metadata: { namespace: team.name, name: 'team' }, spec });
   await applyCluster(team, 'bao', { replicas: 1 });
   await team.until(OpenBaoClusters, 'bao', 'names the quota', ({ status }) =>
-    (status?.conditions ?? []).some(
-      ({ type, message }) => type === 'Ready' && message.includes('failed quota: team'),
-    ),
+    (status?.conditions ?? []).some(({ type, message }) => type === 'Ready' && message.includes('failed quota: team')),
   );
   await applyCluster(team, 'bao', { replicas: 1, resources: { ...CPU_SHARE, limits: { cpu: '1' } } });
   await untilCondition(team, 'bao', SERVING);

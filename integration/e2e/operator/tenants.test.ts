@@ -3,12 +3,12 @@ import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
 import type { TenantStatus } from '../../../src/api/tenant.ts';
 import { ResourceQuota, RoleBinding } from '../../../src/kube/kinds.ts';
 import { OpenBaoTenants } from '../../../src/provisioner/tenant.ts';
+import { shared } from '../../servers/shared.ts';
+import { until } from '../../servers/until.ts';
 import type { NamespaceAccess } from '../harness/access.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { operatorSpace, RELEASE } from '../harness/release.ts';
-import { shared } from '../../servers/shared.ts';
-import { until } from '../../servers/until.ts';
 
 const ROLE = `${RELEASE.name}-tenant`;
 const CONTROLLER = `--as=system:serviceaccount:${RELEASE.namespace}:${RELEASE.name}`;
@@ -18,11 +18,7 @@ const space = shared(() => TestNamespace.create('tenants'));
 const home = shared(operatorSpace);
 
 /** Applies a tenant and returns its status. */
-async function applyTenant(
-  where: NamespaceAccess,
-  name: string,
-  spec: object,
-): Promise<TenantStatus | undefined> {
+async function applyTenant(where: NamespaceAccess, name: string, spec: object): Promise<TenantStatus | undefined> {
   const { apiVersion, kind } = OpenBaoTenants;
   await where.applyText(JSON.stringify({ apiVersion, kind, metadata: { name }, spec }));
   const { status } = await where.until(
@@ -85,9 +81,7 @@ test('a tenant does not get the namespace of another one', async () => {
   expect(status?.conditions).toContainEqual(
     expect.objectContaining({ type: 'Ready', status: 'False', reason: 'ForeignNamespace' }),
   );
-  await expect(space().kubectl('get', 'pods', '--namespace=kube-system', CONTROLLER)).rejects.toThrow(
-    'Forbidden',
-  );
+  await expect(space().kubectl('get', 'pods', '--namespace=kube-system', CONTROLLER)).rejects.toThrow('Forbidden');
 });
 
 test('quotas from the namespace of the operator apply to a tenant, and are deleted with it', async () => {
@@ -97,12 +91,7 @@ test('quotas from the namespace of the operator apply to a tenant, and are delet
     // The owners of the namespace may have a tenant of the same name, which changes nothing.
     await applyTenant(space(), name, { quota: { 'count/openbaoclusters.openbao.org': '100' } });
     await applyTenant(home(), name, { targetNamespace: name, quota });
-    await space().until(
-      ResourceQuota,
-      `openbao-${name}`,
-      'counts',
-      ({ status }) => status?.used !== undefined,
-    );
+    await space().until(ResourceQuota, `openbao-${name}`, 'counts', ({ status }) => status?.used !== undefined);
     await applyCluster(space(), 'first', { paused: true });
     await expect(applyCluster(space(), 'second', { paused: true })).rejects.toThrow('exceeded quota');
     const many = applyTenant(home(), name, { targetNamespace: name, quota: { pods: 'many' } });

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { IMAGES } from '../../../emulators/images.ts';
 import { laterVersion } from '../../../emulators/versions.ts';
 import { shared } from '../../servers/shared.ts';
-import { ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { nameRelease } from '../harness/node.ts';
 import { PROVIDERS, StoreInCluster } from '../harness/stores/store.ts';
@@ -23,10 +23,7 @@ describe.each(PROVIDERS)('with a bucket at %s', (provider) => {
     const backup = { jwtAuthRole: 'backup', target: { ...nothing, ...target } };
     await bao().change({ image, backup, upgrade: { preUpgradeSnapshot: true } } as SpecInput);
     await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'True' });
-    const { status } = await bao().until(
-      'reports it',
-      ({ upgrade }) => upgrade?.to === image.replace(/.*:/, ''),
-    );
+    const { status } = await bao().until('reports it', ({ upgrade }) => upgrade?.to === image.replace(/.*:/, ''));
     const keys = (await store().objects(bucket)).map(({ key }) => key);
     expect(keys).toContain(status?.upgrade?.snapshot);
   });

@@ -12,7 +12,7 @@ import { Clients } from '../../openbao/clients.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { endOf, restoreJob } from '../harness/job.ts';
-import { ManagedCluster, untilCondition, type SpecInput } from '../harness/managed.ts';
+import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
@@ -36,9 +36,7 @@ async function members(): Promise<Stored<Pod>[]> {
   const labels = 'app.kubernetes.io/instance=bao,app.kubernetes.io/component=server';
   const pods = await space().client.list(Pod, { namespace: space().name, labels });
   const time = ({ metadata }: Stored<Pod>) => metadata.creationTimestamp;
-  return pods.toSorted(
-    (a, b) => time(a).localeCompare(time(b)) || a.metadata.name.localeCompare(b.metadata.name),
-  );
+  return pods.toSorted((a, b) => time(a).localeCompare(time(b)) || a.metadata.name.localeCompare(b.metadata.name));
 }
 
 const uids = async (): Promise<string[]> => (await members()).map(({ metadata }) => metadata.uid).sort();
@@ -131,9 +129,7 @@ test('a version that cannot be pulled stops at the first member, and can be reve
   const there = await uids();
   await bao().change({ image: missingImage(laterVersion(1)) });
   const stuck = { type: 'Upgraded', status: 'False', reason: 'MemberStuck' } as const;
-  expect((await untilCondition(space(), 'bao', stuck)).message).toContain(
-    `set spec.version back to ${after}`,
-  );
+  expect((await untilCondition(space(), 'bao', stuck)).message).toContain(`set spec.version back to ${after}`);
   expect((await uids()).filter((uid) => there.includes(uid))).toHaveLength(2);
   await bao().setSecret('greeting', 'two members serve');
   await bao().change({ image: null });

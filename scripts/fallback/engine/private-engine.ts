@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep } from '../../../src/base/time.ts';
@@ -11,7 +11,10 @@ import { runcWithout, withheldCapabilities } from './capabilities.ts';
 /** Generous, for a busy machine with many containers. */
 const WAIT_MS = { start: 120_000, stop: 120_000, poll: 200 };
 
-/** A private Docker engine. All its files are in one folder, so it does not disturb other engines. It outlives the process that starts it. */
+/**
+ * A private Docker engine. All its files are in one folder, so it does not disturb other engines. It outlives the
+ * process that starts it.
+ */
 export class PrivateEngine {
   readonly dockerHost: string;
   readonly #folder: string;

@@ -6,7 +6,7 @@ import { run } from '../../run.ts';
 import { ensureTool } from '../../tools.ts';
 import { fetchFromConda } from '../../tools/conda.ts';
 import { bundleNpm, compileGo, copyKindFiles, installDebian, type Workplace } from './contents.ts';
-import { RECIPES, type Recipe } from './recipes.ts';
+import { type Recipe, RECIPES } from './recipes.ts';
 
 /** The label that records which recipe built an image. */
 export const RECIPE_LABEL = 'openbao-operator.recipe';

@@ -21,10 +21,7 @@ export interface Workplace {
 }
 
 /** Compiles a static program. */
-export async function compileGo(
-  wanted: GoProgram,
-  { pins, context, at }: Omit<Workplace, 'scratch'>,
-): Promise<void> {
+export async function compileGo(wanted: GoProgram, { pins, context, at }: Omit<Workplace, 'scratch'>): Promise<void> {
   const { program, source, variables = {}, optimized } = wanted;
   const texts = Object.entries(variables).map(([name, text]) => `-X ${name}=${text}`);
   const flags = ['-v', '-trimpath', '-buildvcs=false', `-ldflags=${['-s -w', ...texts].join(' ')}`];
@@ -41,15 +38,12 @@ export async function copyKindFiles(module: string, { scratch, context }: Workpl
     readonly Dir: string;
   };
   // Go's modules are read-only, and a read-only copy could not be removed.
-  await run('cp', [
-    '--recursive',
-    '--no-preserve=mode',
-    join(Dir, 'images/base/files'),
-    join(context, 'kind'),
-  ]);
+  await run('cp', ['--recursive', '--no-preserve=mode', join(Dir, 'images/base/files'), join(context, 'kind')]);
 }
 
-/** Bundles a script into one file, which starts in half the time, and puts the Node beside it that runs this project. */
+/**
+ * Bundles a script into one file, which starts in half the time, and puts the Node beside it that runs this project.
+ */
 export async function bundleNpm(recipe: NonNullable<Recipe['npm']>, workplace: Workplace): Promise<void> {
   const { pins, scratch, context, at } = workplace;
   for (const file of ['package.json', 'package-lock.json']) await cp(join(pins, file), join(scratch, file));
@@ -88,14 +82,9 @@ const LEFT_OUT = [
 ];
 
 /** Installs a minimal Debian as `root.tar`: the packages of the published slim image, and no others. */
-export async function installDebian(
-  recipe: NonNullable<Recipe['debian']>,
-  workplace: Workplace,
-): Promise<void> {
+export async function installDebian(recipe: NonNullable<Recipe['debian']>, workplace: Workplace): Promise<void> {
   const { scratch, context, at } = workplace;
-  await run('debootstrap', ['--version']).catch(() =>
-    aptInstall(['debootstrap', 'debian-archive-keyring'], at),
-  );
+  await run('debootstrap', ['--version']).catch(() => aptInstall(['debootstrap', 'debian-archive-keyring'], at));
   const root = join(scratch, 'root');
   await mkdir(root);
   const { architecture = NATIVE_ARCHITECTURE, release } = recipe;
@@ -109,11 +98,5 @@ export async function installDebian(
   if (architecture !== NATIVE_ARCHITECTURE) await unpackRest(root);
   at('tar');
   const leftOut = LEFT_OUT.map((pattern) => `--exclude=${pattern}`);
-  await run('tar', [
-    '--create',
-    `--file=${join(context, 'root.tar')}`,
-    `--directory=${root}`,
-    ...leftOut,
-    '.',
-  ]);
+  await run('tar', ['--create', `--file=${join(context, 'root.tar')}`, `--directory=${root}`, ...leftOut, '.']);
 }

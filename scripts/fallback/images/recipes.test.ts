@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { IMAGES } from '../../../emulators/images.ts';
 import { folderOf } from './build.ts';
-import { RECIPES, type Recipe } from './recipes.ts';
+import { type Recipe, RECIPES } from './recipes.ts';
 
 const recipes = Object.values(RECIPES).filter((recipe): recipe is Recipe => recipe !== undefined);
 

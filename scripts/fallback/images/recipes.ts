@@ -1,6 +1,6 @@
-import { IMAGES, type ImageKey } from '../../../emulators/images.ts';
+import { type ImageKey, IMAGES } from '../../../emulators/images.ts';
 import { BUILDABLE_OPENBAO } from '../../../emulators/openbao.ts';
-import { TOOLS, type ToolName } from '../../tools.ts';
+import { type ToolName, TOOLS } from '../../tools.ts';
 import type { CondaPrograms } from '../../tools/conda.ts';
 
 /** A program that is compiled in the versions of a `go.mod`. */
@@ -42,9 +42,7 @@ function openbao(key: keyof typeof BUILDABLE_OPENBAO): Recipe | undefined {
 }
 
 /** An OpenBao that can be built. It reports the version in its image's tag. */
-export function openbaoFromSource(
-  key: keyof typeof BUILDABLE_OPENBAO,
-): Recipe & { readonly go: readonly [GoProgram] } {
+export function openbaoFromSource(key: keyof typeof BUILDABLE_OPENBAO): Recipe & { readonly go: readonly [GoProgram] } {
   const source = 'github.com/openbao/openbao';
   const variables = { [`${source}/version.fullVersion`]: versionIn(BUILDABLE_OPENBAO[key]) };
   return {

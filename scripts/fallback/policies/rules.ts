@@ -11,8 +11,8 @@ export interface Network {
 }
 
 /**
- * Which address of a connection to a Service egress rules see: its own, as with the VPC CNI of AWS, or that of the endpoint that takes its
- * place, as with Calico. Kubernetes leaves that to the network.
+ * Which address of a connection to a Service egress rules see: its own, as with the VPC CNI of AWS, or that of the
+ * endpoint that takes its place, as with Calico. Kubernetes leaves that to the network.
  */
 export type EgressSees = 'Service' | 'endpoint';
 
@@ -50,8 +50,8 @@ const WAYS = {
 
 /**
  * The nftables rules that enforce NetworkPolicies on one node, as
- * https://kubernetes.io/docs/concepts/services-networking/network-policies/ specifies: a selected pod may do only what some policy allows,
- * per direction, and responses pass. IPv4 only, and no named ports.
+ * https://kubernetes.io/docs/concepts/services-networking/network-policies/ specifies: a selected pod may do only what
+ * some policy allows, per direction, and responses pass. IPv4 only, and no named ports.
  * @param table replaces the one of this name
  */
 export function policyRules(table: string, network: Network, egressSees: EgressSees): string {
@@ -64,9 +64,7 @@ export function policyRules(table: string, network: Network, egressSees: EgressS
       const allowed = selecting.flatMap((policy) =>
         rulesOf(policy, direction).flatMap((rule) => matches(rule, direction, { policy, network })),
       );
-      return [...new Set(allowed).values()]
-        .map((match) => `${self} ${match} return`)
-        .concat(`${self} ${REFUSED}`);
+      return [...new Set(allowed).values()].map((match) => `${self} ${match} return`).concat(`${self} ${REFUSED}`);
     });
     return [`chain ${direction} {`, ...lines, '}'].join('\n');
   });

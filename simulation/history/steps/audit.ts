@@ -53,8 +53,7 @@ export const AUDIT_STEPS = [
     weight: 1,
     async run(scene) {
       const { site } = scene;
-      if (site.cluster.auditMistake !== undefined || (await auditedLeader(scene)) === undefined)
-        return undefined;
+      if (site.cluster.auditMistake !== undefined || (await auditedLeader(scene)) === undefined) return undefined;
       await site.backUp();
       for (const auditMove of ['keeps-volume', 'without-volume'] as const) {
         site.cluster = { ...site.cluster, auditMove };
@@ -69,8 +68,7 @@ export const AUDIT_STEPS = [
     parameters: { mistake: oneOf<AuditMistake>('option', 'volume', 'prefix') },
     async run(scene, { mistake }) {
       const { world, site, model, ask } = scene;
-      if (site.cluster.auditMistake !== undefined || (await auditedLeader(scene)) === undefined)
-        return undefined;
+      if (site.cluster.auditMistake !== undefined || (await auditedLeader(scene)) === undefined) return undefined;
       ask.forget();
       // A single member has no standby to hand over to, so only a refusal saves it.
       model.mustKeepServing =

@@ -53,8 +53,7 @@ export const BACKUP_STEPS = [
     parameters: { retention },
     run({ site, model }, parameters) {
       // Without the setting, an engine that was removed is rightly a break.
-      if (model.hasRemovedEngine && parameters.retention.keepLostForDays === undefined)
-        model.isOrdinary = false;
+      if (model.hasRemovedEngine && parameters.retention.keepLostForDays === undefined) model.isOrdinary = false;
       site.configure(parameters);
       return `A person sets the retention to ${JSON.stringify(parameters.retention)}.`;
     },

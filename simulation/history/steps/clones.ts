@@ -20,13 +20,14 @@ async function restoreInto(
   const key = keyInRow(scene, row);
   if (key === undefined) return false;
   await world.clock.run(15_000);
-  const run = await world.finish(
-    site.startExecutor(['restore', key, ...flags], { env: site.serverVariables(target) }),
-  );
+  const run = await world.finish(site.startExecutor(['restore', key, ...flags], { env: site.serverVariables(target) }));
   return run.exitCode === 0;
 }
 
-/** Disables all KV engines of test servers, and restores `latest` into them on a terminal, which first backs up what is left. */
+/**
+ * Disables all KV engines of test servers, and restores `latest` into them on a terminal, which first backs up what is
+ * left.
+ */
 async function loseAndRestore(scene: Scene<ServerSite>, target: Installation): Promise<void> {
   const { world, site } = scene;
   const leader = target.servers.find((server) => server.isLeader);
@@ -62,7 +63,8 @@ export const CLONE_STEPS = [
       }
       site.destroy(scratch);
       return isRestored
-        ? 'A person restores a spare server, adds a second, deletes their secrets, and practises restore latest --test on a terminal.'
+        ? 'A person restores a spare server, adds a second, deletes their secrets, ' +
+            'and practises restore latest --test on a terminal.'
         : undefined;
     },
   }),
@@ -76,9 +78,12 @@ export const CLONE_STEPS = [
       const isRestored = site.clone === undefined && (await restoreInto(scene, clone, 0, flags));
       if (isRestored) site.clone = clone;
       else site.destroy(clone);
-      const changes = `the retention ${JSON.stringify(clone.retention)}${parameters.ownOrigin ? ' and an origin of its own' : ''}`;
+      const changes =
+        'the retention ' +
+        `${JSON.stringify(clone.retention)}${parameters.ownOrigin ? ' and an origin of its own' : ''}`;
       return isRestored
-        ? `A person restores a clone${parameters.asTest ? ' with --test' : ''}, and gives it production's configuration with ${changes}.`
+        ? `A person restores a clone${parameters.asTest ? ' with --test' : ''}, ` +
+            `and gives it production's configuration with ${changes}.`
         : undefined;
     },
   }),

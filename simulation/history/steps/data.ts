@@ -33,9 +33,7 @@ export const DATA_STEPS = [
       const { model } = scene;
       const leader = servingLeader(scene);
       const [secret] = model.live.keys();
-      const neighbours = [...model.live.keys()].filter(
-        (other) => other.split('/')[0] === secret?.split('/')[0],
-      );
+      const neighbours = [...model.live.keys()].filter((other) => other.split('/')[0] === secret?.split('/')[0]);
       // More would be the loss of an engine, which is no ordinary life.
       if (leader === undefined || secret === undefined || neighbours.length < 3 * (model.deleted.length + 1))
         return undefined;

@@ -46,8 +46,7 @@ export const HOUSEKEEPING_STEPS = [
     weight: 1,
     run(scene) {
       const leader = servingLeader(scene);
-      if (!leader?.replica || mountAt(leader.replica.entries, 'mounts', UNUSED) === undefined)
-        return undefined;
+      if (!leader?.replica || mountAt(leader.replica.entries, 'mounts', UNUSED) === undefined) return undefined;
       administer(scene, leader, `DELETE sys/mounts/${UNUSED}`);
       return `A person disables the engine ${UNUSED}/, which never had a secret.`;
     },
@@ -66,8 +65,6 @@ export const NAMESPACE_STEPS = [
     isReaction: true,
     weight: 1,
     run: (scene) =>
-      changeStorage(scene, removeNamespaces)
-        ? 'A person deletes the namespaces that nobody has used.'
-        : undefined,
+      changeStorage(scene, removeNamespaces) ? 'A person deletes the namespaces that nobody has used.' : undefined,
   }),
 ];

@@ -15,18 +15,17 @@ async function loadKey({ site }: InKubernetes): Promise<void> {
   await site.plugin(['seal-key', 'load', site.keys.fileAtHand ?? '', `--for=${CLUSTER}`]);
 }
 
-/** Which kept disks come back. `retired` ones had no claim any more. With `folders`, those of the last members return under new volumes. */
+/**
+ * Which kept disks come back. `retired` ones had no claim any more. With `folders`, those of the last members return
+ * under new volumes.
+ */
 type Return = 'all' | 'last' | 'retired' | 'folders';
 
 /**
  * Makes kept disks available to new claims, and says how.
  * @param last the volumes that members had
  */
-function bringBack(
-  scene: InKubernetes,
-  last: readonly Stored<PersistentVolume>[],
-  what: Return = 'all',
-): string {
+function bringBack(scene: InKubernetes, last: readonly Stored<PersistentVolume>[], what: Return = 'all'): string {
   const names = last.map(({ metadata }) => metadata.name);
   const own = volumesOf(scene).filter(({ metadata }) => names.includes(metadata.name));
   const retired = volumesOf(scene).filter(({ metadata }) => !names.includes(metadata.name));
@@ -68,9 +67,7 @@ export const KUBERNETES_DISASTER_STEPS = [
     weight: 1,
     run({ site: { kubernetes } }) {
       const secret = kubernetes.api.get(Secret, { namespace: NAMESPACE, name: `${CLUSTER}-unseal-key` });
-      return (
-        secret && `The Secret ${kubernetes.api.delete(Secret, secret.metadata).metadata.name} is deleted.`
-      );
+      return secret && `The Secret ${kubernetes.api.delete(Secret, secret.metadata).metadata.name} is deleted.`;
     },
   }),
   step('loseNamespace', {
@@ -118,7 +115,10 @@ export const KUBERNETES_DISASTER_STEPS = [
       if (!model.isDataGone || site.resource === undefined) return undefined;
       await createAgain(scene);
       await loadKey(scene);
-      return 'A person deletes the cluster and its claims, applies it with initFrom, and loads the key, as the manual says.';
+      return (
+        'A person deletes the cluster and its claims, applies it with initFrom, and loads the key, ' +
+        'as the manual says.'
+      );
     },
   }),
 ];

@@ -61,7 +61,10 @@ export const KUBERNETES_LIFE_STEPS = [
       const leader = servingLeader(scene);
       if (leader !== undefined) scene.model.acknowledge(writeSecrets(scene, leader, 'secret', 1));
       await site.backUp();
-      return `A person upgrades OpenBao to ${version} blue/green, on storage that keeps the old disks. A secret is written, and a backup made.`;
+      return (
+        `A person upgrades OpenBao to ${version} blue/green, on storage that keeps the old disks. ` +
+        'A secret is written, and a backup made.'
+      );
     },
   }),
   step('evictMember', {
@@ -92,7 +95,9 @@ export const KUBERNETES_LIFE_STEPS = [
         model.leakedKeys.add(leaked);
         scene.reached('a rotation completes');
       }
-      return `The seal key ${leaked} has leaked. A person rotates it${mislaysFile ? ', and mislays the new file' : ''}.`;
+      return (
+        `The seal key ${leaked} has leaked. ` + `A person rotates it${mislaysFile ? ', and mislays the new file' : ''}.`
+      );
     },
   }),
   step('restartOperator', {

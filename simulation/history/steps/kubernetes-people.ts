@@ -40,7 +40,10 @@ export const KUBERNETES_PEOPLE_STEPS = [
       ];
       const { process } = await restoreByPlugin(scene, flags, patienceSeconds * 1_000);
       const isGivenUp = scene.world.clock.now() - process.started >= patienceSeconds * 1_000;
-      return `A person runs ${['restore', ...flags].join(' ')}${isGivenUp ? `, and presses Ctrl-C after ${patienceSeconds} seconds` : ''}.`;
+      return (
+        'A person runs ' +
+        `${['restore', ...flags].join(' ')}${isGivenUp ? `, and presses Ctrl-C after ${patienceSeconds} seconds` : ''}.`
+      );
     },
   }),
   step('restoreByExecutor', {
@@ -61,10 +64,7 @@ export const KUBERNETES_PEOPLE_STEPS = [
       const { site } = scene;
       const key = wantedBackup(scene);
       if (site.condition('Initialized')?.status !== 'False' || key === undefined) return undefined;
-      await runPrinted(
-        scene,
-        `kubectl annotate openbao.org/init-from-${site.resource?.metadata.uid ?? ''}=${key}`,
-      );
+      await runPrinted(scene, `kubectl annotate openbao.org/init-from-${site.resource?.metadata.uid ?? ''}=${key}`);
       await site.settle();
       await runPrinted(scene, `kubectl openbao seal-key load FILE --for=${CLUSTER}`);
       return `A person chooses ${key}, which the key file at hand opens, as the first data, and loads that file.`;
@@ -88,7 +88,10 @@ export const KUBERNETES_PEOPLE_STEPS = [
       const args = lost === undefined ? model.deleted.slice(-1) : [lost.replace(/\/.*/, '/'), '--recursive'];
       if (args.length === 0 || servingLeader(scene) === undefined) return undefined;
       await site.plugin(['recover', ...args, '--yes']);
-      return `A person runs recover ${args[0] ?? ''}, and gets ${counted(noteRecovered(scene, [...model.lost, ...model.deleted]), 'secret')} back.`;
+      return (
+        `A person runs recover ${args[0] ?? ''}, ` +
+        `and gets ${counted(noteRecovered(scene, [...model.lost, ...model.deleted]), 'secret')} back.`
+      );
     },
   }),
 ];

@@ -58,7 +58,10 @@ export const SERVER_STEPS = [
       if (Object.keys(site.settings.retention).length === 0) return undefined;
       if (besideBackup) site.startBackup(site.production);
       site.startOn(site.production, ['prune'], { diesAfterWrites: diesAfter || undefined, latency: 7 });
-      return `prune runs${besideBackup ? ' beside a backup' : ''}${diesAfter ? `, and is killed after ${counted(diesAfter, 'write')}` : ''}.`;
+      return (
+        'prune ' +
+        `runs${besideBackup ? ' beside a backup' : ''}${diesAfter ? `, and is killed after ${counted(diesAfter, 'write')}` : ''}.`
+      );
     },
   }),
   step('copy', {
@@ -107,10 +110,11 @@ export const SERVER_STEPS = [
     run({ site }, { onWorkstation }) {
       const origin = `${site.production.origin ?? 'production'}-b`;
       site.production.origin = origin;
-      site.originOnWorkstation = { old: site.originOnWorkstation, new: origin, none: undefined }[
-        onWorkstation
-      ];
-      return `A person changes the origin to ${origin}. The machine that restores has ${onWorkstation === 'none' ? 'none' : `the ${onWorkstation} one`}.`;
+      site.originOnWorkstation = { old: site.originOnWorkstation, new: origin, none: undefined }[onWorkstation];
+      return (
+        `A person changes the origin to ${origin}. ` +
+        `The machine that restores has ${onWorkstation === 'none' ? 'none' : `the ${onWorkstation} one`}.`
+      );
     },
   }),
   step('accept', {
@@ -128,11 +132,13 @@ export const SERVER_STEPS = [
     async run(scene) {
       const { world, site, model } = scene;
       const [lost] = model.lost;
-      const args =
-        lost === undefined ? model.deleted.slice(-1) : [lost.replace(/\/.*/, '/'), '--recursive', '--yes'];
+      const args = lost === undefined ? model.deleted.slice(-1) : [lost.replace(/\/.*/, '/'), '--recursive', '--yes'];
       if (args.length === 0 || model.isDataGone) return undefined;
       await world.finish(site.startExecutor(['recover', ...args]));
-      return `A person runs recover ${args[0] ?? ''}, and gets ${counted(noteRecovered(scene, [...model.lost, ...model.deleted]), 'secret')} back.`;
+      return (
+        `A person runs recover ${args[0] ?? ''}, ` +
+        `and gets ${counted(noteRecovered(scene, [...model.lost, ...model.deleted]), 'secret')} back.`
+      );
     },
   }),
 ];

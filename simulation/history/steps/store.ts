@@ -72,7 +72,10 @@ export const STORE_STEPS = [
       const before = bucket.objects().length;
       bucket.expire({ days, minBytes: onlyLarge ? SNAPSHOT_BYTES : 0 });
       if (bucket.objects().length === before) return undefined;
-      return `A lifecycle rule deletes all ${onlyLarge ? 'snapshots' : 'objects'}${days > 0 ? ' older than a day' : ''}.`;
+      return (
+        'A lifecycle rule deletes all ' +
+        `${onlyLarge ? 'snapshots' : 'objects'}${days > 0 ? ' older than a day' : ''}.`
+      );
     },
   }),
   step('damageSnapshot', {

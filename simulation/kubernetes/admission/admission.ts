@@ -26,13 +26,13 @@ export function invalid(kind: string, name: string, problem: string): Refusal {
   return new Refusal(422, 'Invalid', `${kind} "${name}" is invalid: ${problem}`);
 }
 
-/** Checks what is applied to a custom resource. @throws {Refusal} for an unknown field or a wrong type, as a server error */
+/**
+ * Checks what is applied to a custom resource.
+ * @throws {Refusal} for an unknown field or a wrong type, as a server error
+ */
 export function requireTypedPatch(kind: string, patch: Json, before: AnyObject | undefined): void {
-  const fault = faultsOf(kind, patch, before).find(
-    ({ cause }) => cause === 'unknown field' || cause === 'wrong type',
-  );
-  if (fault !== undefined)
-    throw new Refusal(500, '', `failed to create typed patch object: ${describe(fault)}`);
+  const fault = faultsOf(kind, patch, before).find(({ cause }) => cause === 'unknown field' || cause === 'wrong type');
+  if (fault !== undefined) throw new Refusal(500, '', `failed to create typed patch object: ${describe(fault)}`);
 }
 
 /** `fieldValidation=Strict`, for custom resources. @throws {Refusal} for an unknown field */

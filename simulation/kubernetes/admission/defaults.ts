@@ -41,7 +41,10 @@ export function initialized(object: AnyObject): AnyObject {
   return patch === undefined ? object : (merged(object, patch) as AnyObject);
 }
 
-/** An object in the form in which it is stored: with the defaults of its CRD, and without unknown fields or empty metadata. */
+/**
+ * An object in the form in which it is stored: with the defaults of its CRD, and without unknown fields or empty
+ * metadata.
+ */
 export function normalized(given: AnyObject, before?: AnyObject): AnyObject {
   const object = { ...given, metadata: withoutEmpty(given.metadata) };
   const schema = schemaOf(object.kind);
@@ -58,9 +61,7 @@ function withoutEmpty(metadata: AnyObject['metadata']): AnyObject['metadata'] {
 
 function withData(object: AnyObject): AnyObject {
   const { stringData = {}, type = 'Opaque' } = object as Secret;
-  const texts = Object.entries(stringData).map(
-    ([key, text]) => [key, Buffer.from(text).toString('base64')] as const,
-  );
+  const texts = Object.entries(stringData).map(([key, text]) => [key, Buffer.from(text).toString('base64')] as const);
   const data = { ...(object as Secret).data, ...Object.fromEntries(texts) };
   return merged(object, {
     type,

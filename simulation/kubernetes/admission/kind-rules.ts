@@ -66,15 +66,10 @@ export function kindProblems(object: AnyObject, before: AnyObject | undefined): 
 }
 
 function fixedFieldsOf(object: AnyObject): string[] {
-  const fields = [
-    ...(IMMUTABLE[object.kind] ?? []),
-    ...(object.immutable === true ? ['data', 'immutable'] : []),
-  ];
+  const fields = [...(IMMUTABLE[object.kind] ?? []), ...(object.immutable === true ? ['data', 'immutable'] : [])];
   if (object.kind !== 'Job') return fields;
   const { spec, status } = object as Job;
-  return spec?.suspend === true && status?.startTime === undefined
-    ? fields
-    : [...fields, 'spec.template.metadata'];
+  return spec?.suspend === true && status?.startTime === undefined ? fields : [...fields, 'spec.template.metadata'];
 }
 
 function* dataProblems({ data = {} }: Secret | ConfigMap, encoding: BufferEncoding): Generator<string> {
@@ -134,8 +129,7 @@ function* containerProblems(
   for (const [index, { image, volumeMounts = [] }] of containers.entries()) {
     if (!image) yield `${path}[${index}].image: Required value`;
     for (const [position, { name }] of volumeMounts.entries()) {
-      if (!volumes.includes(name))
-        yield `${path}[${index}].volumeMounts[${position}].name: Not found: "${name}"`;
+      if (!volumes.includes(name)) yield `${path}[${index}].volumeMounts[${position}].name: Not found: "${name}"`;
     }
   }
 }

@@ -34,8 +34,7 @@ export function* metadataProblems(object: AnyObject, before: AnyObject | undefin
     return;
   }
   const old = before.metadata;
-  if (!isSame([labels, annotations], [old.labels, old.annotations]))
-    yield* markProblems(object.metadata, 'metadata');
+  if (!isSame([labels, annotations], [old.labels, old.annotations])) yield* markProblems(object.metadata, 'metadata');
   if (isTerminating(before) && finalizers.some((one) => old.finalizers?.includes(one) !== true))
     yield 'metadata.finalizers: no new finalizers can be added if the object is being deleted';
 }
@@ -45,8 +44,7 @@ export function* markProblems({ labels = {}, annotations = {} }: Marks, path: st
   for (const [key, value = ''] of Object.entries(labels)) {
     if (!KEY.test(key) || !LABEL_VALUE.test(value)) yield `${path}.labels: Invalid value: "${key}=${value}"`;
   }
-  for (const key of Object.keys(annotations))
-    if (!KEY.test(key)) yield `${path}.annotations: Invalid value: "${key}"`;
+  for (const key of Object.keys(annotations)) if (!KEY.test(key)) yield `${path}.annotations: Invalid value: "${key}"`;
   if (Buffer.byteLength(Object.entries(annotations).flat().join('')) > MAX_ANNOTATION_BYTES)
     yield `${path}.annotations: Too long`;
 }

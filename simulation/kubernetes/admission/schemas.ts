@@ -89,8 +89,7 @@ function faultsInItems(items: readonly unknown[], schema: Schema, old: unknown, 
   const identities = items.map(keyOf);
   return items.flatMap((item, index): Fault[] => {
     const at = `${path}[${index}]`;
-    if (keys && identities.indexOf(identities[index]) < index)
-      return [{ path: at, cause: 'Duplicate value' }];
+    if (keys && identities.indexOf(identities[index]) < index) return [{ path: at, cause: 'Duplicate value' }];
     const before: unknown =
       keys && Array.isArray(old) ? old.find((one) => keyOf(one) === identities[index]) : undefined;
     return faultsIn(item, schema.items ?? ANYTHING, before, at);

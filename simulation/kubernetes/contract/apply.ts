@@ -62,9 +62,7 @@ export const APPLY: Scenarios = {
     await other.patch(Secret, ref, { metadata: { labels: { a: '1' } } });
     const { managedFields = [] } = (await client.get(Secret, ref))?.metadata ?? {};
     const time = expect.stringMatching(/Z$/);
-    expect(
-      managedFields.map((entry) => ({ ...entry, parts: Object.keys(entry.fieldsV1 as object) })),
-    ).toMatchObject([
+    expect(managedFields.map((entry) => ({ ...entry, parts: Object.keys(entry.fieldsV1 as object) }))).toMatchObject([
       { manager: 'contract', operation: 'Apply', time, parts: ['f:data'] },
       { manager: 'other', operation: 'Update', time, parts: ['f:metadata'] },
     ]);

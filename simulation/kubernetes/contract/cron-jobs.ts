@@ -8,7 +8,10 @@ import { hasEnded, jobOf, podSpec } from './workloads.ts';
 
 const HOUR = 3_600_000;
 
-/** A daily CronJob whose Jobs are suspended, and complete at once when resumed. No scenario waits for a time: runs are missed ones. */
+/**
+ * A daily CronJob whose Jobs are suspended, and complete at once when resumed. No scenario waits for a time: runs are
+ * missed ones.
+ */
 class Schedule {
   readonly cronJob: Stored<CronJob>;
   readonly #stage: Stage;
@@ -67,11 +70,7 @@ export const CRON_JOBS: Scenarios = {
       annotations: { 'batch.kubernetes.io/cronjob-scheduled-timestamp': first.time },
       ownerReferences: [{ uid: schedule.cronJob.metadata.uid, controller: true }],
     });
-    const { status } = await stage.untilIs(
-      CronJob,
-      stage.ref,
-      (one) => one.status?.lastScheduleTime === first.time,
-    );
+    const { status } = await stage.untilIs(CronJob, stage.ref, (one) => one.status?.lastScheduleTime === first.time);
     expect(status?.active).toMatchObject([{ name: first.name }]);
     const second = await schedule.miss(2);
     await stage.idle();

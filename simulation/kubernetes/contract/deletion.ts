@@ -69,9 +69,7 @@ export const DELETION: Scenarios = {
     await client.delete(ConfigMap, owner.metadata, { dependents: 'Foreground' });
     for (const { metadata } of [grandchild, loose]) await stage.untilIs(ConfigMap, metadata, isTerminating);
     await stage.idle();
-    expect((await client.get(ConfigMap, owner.metadata))?.metadata.finalizers).toEqual([
-      'foregroundDeletion',
-    ]);
+    expect((await client.get(ConfigMap, owner.metadata))?.metadata.finalizers).toEqual(['foregroundDeletion']);
     await client.patch(ConfigMap, grandchild.metadata, RELEASE);
     await stage.untilGone(ConfigMap, owner.metadata);
     await client.patch(ConfigMap, loose.metadata, RELEASE);

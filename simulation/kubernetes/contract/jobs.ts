@@ -20,10 +20,7 @@ export const JOBS: Scenarios = {
   async 'a Job completes, and its pod keeps the termination message'(stage) {
     const [job, pod] = await run(stage, podSpec({ exit: 0, message: 'a report' }));
     const { name, uid } = job.metadata;
-    expect(conditionsOf(job)).toEqual([
-      'SuccessCriteriaMet CompletionsReached',
-      'Complete CompletionsReached',
-    ]);
+    expect(conditionsOf(job)).toEqual(['SuccessCriteriaMet CompletionsReached', 'Complete CompletionsReached']);
     expect(job.status).toMatchObject({
       succeeded: 1,
       startTime: expect.any(String),
@@ -49,11 +46,7 @@ export const JOBS: Scenarios = {
     const policy = { terminationMessagePolicy: 'FallbackToLogsOnError' };
     const [job, pod] = await run(stage, podSpec({ exit: 3 }, {}, policy));
     expect(conditionsOf(job)).toEqual(['FailureTarget BackoffLimitExceeded', 'Failed BackoffLimitExceeded']);
-    expect([job.status?.failed, job.status?.completionTime, pod.status?.phase]).toEqual([
-      1,
-      undefined,
-      'Failed',
-    ]);
+    expect([job.status?.failed, job.status?.completionTime, pod.status?.phase]).toEqual([1, undefined, 'Failed']);
     expect(stateOf(pod).terminated).toMatchObject({ exitCode: 3, reason: 'Error', message: 'a log' });
   },
 
@@ -67,10 +60,7 @@ export const JOBS: Scenarios = {
     const { client, ref } = stage;
     await client.create(Job, jobOf(stage, podSpec({ linger: 3 }), { suspend: true }));
     const suspended = await stage.untilIs(Job, ref, (job) => conditionsOf(job).length > 0);
-    expect([conditionsOf(suspended), suspended.status?.startTime]).toEqual([
-      ['Suspended JobSuspended'],
-      undefined,
-    ]);
+    expect([conditionsOf(suspended), suspended.status?.startTime]).toEqual([['Suspended JobSuspended'], undefined]);
     expect(await client.list(Pod, stage.selection)).toEqual([]);
     const annotated = (text: string): Json => ({
       spec: { suspend: false, template: { metadata: { annotations: { text } } } },
@@ -88,9 +78,7 @@ export const JOBS: Scenarios = {
     const old = await client.get(Pod, first.metadata);
     expect(old?.status?.phase).not.toBe('Running');
     const resumed = await stage.untilIs(Job, ref, ({ status }) => status?.active === 1);
-    expect(resumed.status?.conditions).toMatchObject([
-      { type: 'Suspended', status: 'False', reason: 'JobResumed' },
-    ]);
+    expect(resumed.status?.conditions).toMatchObject([{ type: 'Suspended', status: 'False', reason: 'JobResumed' }]);
   },
 
   async 'a Job whose pod is deleted fails, but only when that pod has stopped'(stage) {
@@ -126,18 +114,13 @@ export const JOBS: Scenarios = {
 
   async 'a Job waits for its ServiceAccount, and only an event says why'(stage) {
     const { client, ref, namespace } = stage;
-    const job = await client.create(
-      Job,
-      jobOf(stage, podSpec({ exit: 0 }, { serviceAccountName: ref.name })),
-    );
+    const job = await client.create(Job, jobOf(stage, podSpec({ exit: 0 }, { serviceAccountName: ref.name })));
     const fields = `regarding.kind=Job,regarding.name=${ref.name},reason=FailedCreate`;
     const event = await stage.until(async () => (await client.list(KubeEvent, { namespace, fields }))[0]);
     expect(event).toMatchObject({
       type: 'Warning',
       regarding: { uid: job.metadata.uid },
-      note: expect.stringMatching(
-        `^Error creating: pods .* is forbidden: .*serviceaccount "${ref.name}" not found`,
-      ),
+      note: expect.stringMatching(`^Error creating: pods .* is forbidden: .*serviceaccount "${ref.name}" not found`),
       deprecatedLastTimestamp: expect.any(String),
     });
     expect(await client.list(Pod, stage.selection)).toEqual([]);

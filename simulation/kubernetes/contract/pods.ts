@@ -18,16 +18,11 @@ export const PODS: Scenarios = {
 
   async 'a pod waits for a Secret that it mounts'(stage) {
     const { client, ref } = stage;
-    expect((await client.create(Pod, podOf(stage, reading(stage, { exit: 0 })))).status?.phase).toBe(
-      'Pending',
-    );
+    expect((await client.create(Pod, podOf(stage, reading(stage, { exit: 0 })))).status?.phase).toBe('Pending');
     await stage.untilPod((pod) => stateOf(pod).waiting !== undefined);
     await stage.idle();
     const waiting = await stage.untilIs(Pod, ref);
-    expect([waiting.status?.phase, stateOf(waiting).waiting?.reason]).toEqual([
-      'Pending',
-      'ContainerCreating',
-    ]);
+    expect([waiting.status?.phase, stateOf(waiting).waiting?.reason]).toEqual(['Pending', 'ContainerCreating']);
     await client.create(Secret, { metadata: ref, stringData: { text: 'mounted' } });
     expect(stateOf(await stage.untilPod(hasStopped)).terminated?.message).toBe('mounted');
   },
@@ -38,10 +33,7 @@ export const PODS: Scenarios = {
       { name: 'exit', value: '0' },
       { name: 'message', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['test/text']" } } },
     ];
-    await client.create(
-      Pod,
-      podOf(stage, podSpec({}, { schedulingGates: [{ name: 'test/gate' }] }, { env })),
-    );
+    await client.create(Pod, podOf(stage, podSpec({}, { schedulingGates: [{ name: 'test/gate' }] }, { env })));
     await stage.idle();
     const { status } = await stage.untilIs(Pod, ref);
     expect(status).toMatchObject({

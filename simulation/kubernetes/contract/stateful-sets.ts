@@ -54,10 +54,7 @@ export const STATEFUL_SETS: Scenarios = {
     await client.delete(StatefulSet, ref);
     await stage.untilGone(Pod, stage.named('0'));
     const claims = await client.list(PersistentVolumeClaim, stage.selection);
-    expect(claims.map(({ metadata }) => metadata.name)).toEqual([
-      claimOf(stage).name,
-      claimOf(stage, 1).name,
-    ]);
+    expect(claims.map(({ metadata }) => metadata.name)).toEqual([claimOf(stage).name, claimOf(stage, 1).name]);
     for (const claim of claims) {
       expect(isTerminating(claim)).toBe(false);
       expect(claim).toMatchObject({
@@ -161,11 +158,7 @@ export const STATEFUL_SETS: Scenarios = {
     try {
       await client.scale(StatefulSet, ref, 0);
       await client.delete(PersistentVolumeClaim, claimOf(stage));
-      const { spec } = await stage.untilIs(
-        PersistentVolume,
-        volume,
-        ({ status }) => status?.phase === 'Released',
-      );
+      const { spec } = await stage.untilIs(PersistentVolume, volume, ({ status }) => status?.phase === 'Released');
       expect(spec?.claimRef).toMatchObject({ ...claimOf(stage), uid: expect.any(String) });
       await client.patch(PersistentVolume, volume, {
         spec: { claimRef: { uid: null, resourceVersion: null } },

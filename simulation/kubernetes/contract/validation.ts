@@ -43,10 +43,7 @@ async function expectInvalid(
   }
 }
 
-const nameOf = (length: number): readonly [string, object] => [
-  '63',
-  { metadata: { name: 'a'.repeat(length) } },
-];
+const nameOf = (length: number): readonly [string, object] => ['63', { metadata: { name: 'a'.repeat(length) } }];
 
 /** What the API server adds to an object, removes from it, and refuses. */
 export const VALIDATION: Scenarios = {
@@ -104,8 +101,7 @@ export const VALIDATION: Scenarios = {
   async 'the status of a custom resource must fit its schema too'(stage) {
     const { client, ref } = stage;
     await client.create(OpenBaoClusters, clusterOf(stage));
-    const verdict = (status: object): Promise<string> =>
-      verdictOn(client.applyStatus(OpenBaoClusters, ref, status));
+    const verdict = (status: object): Promise<string> => verdictOn(client.applyStatus(OpenBaoClusters, ref, status));
     expect(await verdict({ certificateExpiry: 'soon' })).toBe('422 Invalid');
     expect(await verdict({ conditions: [{ type: 'Mine' }] })).toBe('422 Invalid');
     expect(await verdict({ initialized: 'yes' })).toBe('500 Invalid');
@@ -116,9 +112,7 @@ export const VALIDATION: Scenarios = {
   async 'a restore cannot be changed, and is replaced only with a resource version'(stage) {
     const { client, ref } = stage;
     await client.create(OpenBaoRestores, restoreOf(stage));
-    expect(await verdictOn(client.patch(OpenBaoRestores, ref, { spec: { force: true } }))).toBe(
-      '422 Invalid',
-    );
+    expect(await verdictOn(client.patch(OpenBaoRestores, ref, { spec: { force: true } }))).toBe('422 Invalid');
     expect(await verdictOn(client.replace(OpenBaoRestores, restoreOf(stage)))).toBe('422 Invalid');
   },
 
@@ -135,10 +129,7 @@ export const VALIDATION: Scenarios = {
       ['metadata.annotations', { metadata: { annotations: { a: 'x'.repeat(256 * 1_024) } } }],
     ]);
     const service = { ...object, spec: { clusterIP: 'None' } };
-    await expectInvalid(stage, Service, service, [
-      nameOf(64),
-      ['metadata.name', { metadata: { name: 'a.b' } }],
-    ]);
+    await expectInvalid(stage, Service, service, [nameOf(64), ['metadata.name', { metadata: { name: 'a.b' } }]]);
     const job = jobOf(stage, podSpec(), { suspend: true });
     await expectInvalid(stage, Job, job, [nameOf(64)]);
     const spec = { schedule: '0 0 * * *', suspend: true, jobTemplate: { spec: job.spec } };

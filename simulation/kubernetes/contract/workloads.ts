@@ -1,7 +1,7 @@
+import type { Clock } from '../../../src/kube/clock.ts';
 import type { Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../../src/kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../../src/kube/object.ts';
 import { contentOf } from '../../machine/files.ts';
-import type { Clock } from '../../../src/kube/clock.ts';
 import type { Runtime } from '../kubelet/runtime.ts';
 import type { Stage } from './stage.ts';
 

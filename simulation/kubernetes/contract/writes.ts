@@ -1,14 +1,6 @@
 import { expect } from '@jest/globals';
-import {
-  ConfigMap,
-  Job,
-  KubeEvent,
-  Secret,
-  Service,
-  ServiceAccount,
-  StatefulSet,
-} from '../../../src/kube/kinds.ts';
 import { CoreEvent } from '../../../src/kube/events.ts';
+import { ConfigMap, Job, KubeEvent, Secret, Service, ServiceAccount, StatefulSet } from '../../../src/kube/kinds.ts';
 import { type Scenarios, verdictOn } from './stage.ts';
 import { jobOf, podSpec, statefulSetOf } from './workloads.ts';
 
@@ -170,9 +162,7 @@ export const WRITES: Scenarios = {
       ...{ reportingController: 'example.com/test', reportingInstance: 'a' },
       eventTime: '2026-12-18T10:00:00.000000Z',
     };
-    expect(await verdictOn(client.create(KubeEvent, { ...event, note: 'x'.repeat(1_025) }))).toBe(
-      '422 Invalid',
-    );
+    expect(await verdictOn(client.create(KubeEvent, { ...event, note: 'x'.repeat(1_025) }))).toBe('422 Invalid');
     await client.create(KubeEvent, event);
     const fields = `regarding.kind=Pod,regarding.name=${ref.name},reason=Tested`;
     expect(await client.list(KubeEvent, { ...selection, fields })).toMatchObject([event]);

@@ -15,9 +15,7 @@ export function syncCronJobs(context: ControllerContext): void {
   const { api } = context;
   for (const cronJob of api.list(CronJob).filter((one) => !isTerminating(one))) {
     const { metadata, spec } = cronJob;
-    const jobs = api
-      .list(Job, { namespace: metadata.namespace })
-      .filter((job) => isControlledBy(job, cronJob));
+    const jobs = api.list(Job, { namespace: metadata.namespace }).filter((job) => isControlledBy(job, cronJob));
     keepLast(api, jobs, 'Complete', spec.successfulJobsHistoryLimit ?? 3);
     keepLast(api, jobs, 'Failed', spec.failedJobsHistoryLimit ?? 1);
     // Jobs that a person has created from it do not count.
@@ -42,8 +40,7 @@ function report(
     .filter((time) => time !== undefined)
     .sort()
     .at(-1);
-  if (running.length === (status?.active?.length ?? 0) && lastSuccessfulTime === status?.lastSuccessfulTime)
-    return;
+  if (running.length === (status?.active?.length ?? 0) && lastSuccessfulTime === status?.lastSuccessfulTime) return;
   const active = running.length > 0 ? running.map(referenceTo) : null;
   api.patchStatus(CronJob, metadata, { active, lastSuccessfulTime });
 }
@@ -52,12 +49,7 @@ function referenceTo({ apiVersion, kind, metadata: { namespace, name, uid } }: S
   return { apiVersion, kind, namespace, name, uid };
 }
 
-function keepLast(
-  api: ApiServer,
-  jobs: readonly Stored<Job>[],
-  type: JobCondition['type'],
-  limit: number,
-): void {
+function keepLast(api: ApiServer, jobs: readonly Stored<Job>[], type: JobCondition['type'], limit: number): void {
   const startOf = ({ status }: Stored<Job>): number => Date.parse(status?.startTime ?? '');
   const ended = jobs.filter((job) => endOf(job)?.type === type).sort((a, b) => startOf(b) - startOf(a));
   for (const { metadata } of ended.slice(limit)) api.delete(Job, metadata);
@@ -68,8 +60,7 @@ function schedule({ api, now, wakeAt }: ControllerContext, cronJob: Stored<CronJ
   let [due, next] = [0, nextRun(cronJob, Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp))];
   while (next <= now) [due, next] = [next, nextRun(cronJob, next)];
   wakeAt(next);
-  if (due !== 0 && now - due <= (spec.startingDeadlineSeconds ?? Infinity) * 1_000)
-    startRun(api, cronJob, due);
+  if (due !== 0 && now - due <= (spec.startingDeadlineSeconds ?? Infinity) * 1_000) startRun(api, cronJob, due);
 }
 
 function startRun(api: ApiServer, cronJob: Stored<CronJob>, due: number): void {

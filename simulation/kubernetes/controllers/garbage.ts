@@ -73,8 +73,7 @@ export function syncNamespaces({ api }: ControllerContext): void {
   for (const namespace of api.list(Namespace)) {
     const metadata = { namespace: namespace.metadata.name, name: ROOT_CA };
     if (!isTerminating(namespace)) {
-      if (!api.get(ConfigMap, metadata))
-        api.create(ConfigMap, { metadata, data: { 'ca.crt': 'CA of Kubernetes' } });
+      if (!api.get(ConfigMap, metadata)) api.create(ConfigMap, { metadata, data: { 'ca.crt': 'CA of Kubernetes' } });
       const account = { ...metadata, name: 'default' };
       if (!api.get(ServiceAccount, account)) api.create(ServiceAccount, { metadata: account });
       continue;

@@ -1,6 +1,6 @@
 import { controllerReference } from '../../../src/kube/apply.ts';
 import { isTrue } from '../../../src/kube/conditions.ts';
-import { Job, Pod, type JobCondition, type PodPhase } from '../../../src/kube/kinds.ts';
+import { Job, type JobCondition, Pod, type PodPhase } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import type { Json } from '../json.ts';
 import { hasStopped, isOwnedBy, isTerminating } from '../objects.ts';
@@ -35,9 +35,7 @@ function isDue({ now, wakeAt }: ControllerContext, since: number, seconds: numbe
 }
 
 function syncUnfinished(context: ControllerContext, job: Stored<Job>): void {
-  const pods = context.api
-    .list(Pod, { namespace: job.metadata.namespace })
-    .filter((pod) => isOwnedBy(pod, job));
+  const pods = context.api.list(Pod, { namespace: job.metadata.namespace }).filter((pod) => isOwnedBy(pod, job));
   const phase = phaseOf(job, pods);
   const failure = failureOf(context, job, phase);
   if (failure !== undefined) fail(context, job, pods, failure);
@@ -48,7 +46,9 @@ function syncUnfinished(context: ControllerContext, job: Stored<Job>): void {
   else if (phase === undefined) start(context, job, pods);
 }
 
-/** The phase of the pod that counts, which is not one that a suspension has deleted; undefined if none has been started. */
+/**
+ * The phase of the pod that counts, which is not one that a suspension has deleted; undefined if none has been started.
+ */
 function phaseOf({ spec, status }: Stored<Job>, pods: Pods): PodPhase | undefined {
   if (status?.active !== 1) return undefined;
   // Without a pod failure policy, a pod has failed as soon as it is deleted.
@@ -65,11 +65,8 @@ function failureOf(
   const target = status.conditions?.find(({ type }) => type === 'FailureTarget');
   if (target !== undefined) return target.reason;
   if (phase === 'Failed') return 'BackoffLimitExceeded';
-  const started =
-    spec.suspend === true || isTrue(status.conditions, 'Suspended') ? undefined : status.startTime;
-  return started && isDue(context, Date.parse(started), spec.activeDeadlineSeconds)
-    ? 'DeadlineExceeded'
-    : undefined;
+  const started = spec.suspend === true || isTrue(status.conditions, 'Suspended') ? undefined : status.startTime;
+  return started && isDue(context, Date.parse(started), spec.activeDeadlineSeconds) ? 'DeadlineExceeded' : undefined;
 }
 
 /** A Job has failed only when all its pods have stopped. */

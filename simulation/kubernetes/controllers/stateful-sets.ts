@@ -13,27 +13,23 @@ type Spec = NonNullable<StatefulSet['spec']>;
 
 const REVISIONS = new WeakMap<object, string>();
 
-/** Keeps the pods and claims of StatefulSets. All are treated as `Parallel`, `OnDelete` and `whenScaled: Retain`, as ours are. */
+/**
+ * Keeps the pods and claims of StatefulSets. All are treated as `Parallel`, `OnDelete` and `whenScaled: Retain`, as
+ * ours are.
+ */
 export function syncStatefulSets(context: ControllerContext): void {
-  for (const set of context.api.list(StatefulSet))
-    if (set.spec && !isTerminating(set)) sync(context, set, set.spec);
+  for (const set of context.api.list(StatefulSet)) if (set.spec && !isTerminating(set)) sync(context, set, set.spec);
 }
 
 function sync(context: ControllerContext, set: Stored<StatefulSet>, spec: Spec): void {
   const { api } = context;
   const { namespace, name, generation } = set.metadata;
   const wanted = Array.from({ length: spec.replicas ?? 1 }, (_, ordinal) => `${name}-${ordinal}`);
-  const pods = api
-    .list(Pod, { namespace })
-    .filter(({ metadata }) => metadata.name.replace(/-\d+$/, '') === name);
+  const pods = api.list(Pod, { namespace }).filter(({ metadata }) => metadata.name.replace(/-\d+$/, '') === name);
   for (const pod of pods) {
     if (pod.metadata.ownerReferences === undefined)
       api.patch(Pod, pod.metadata, { metadata: { ownerReferences: [controllerReference(set)] } });
-    else if (
-      isOwnedBy(pod, set) &&
-      (!wanted.includes(pod.metadata.name) || hasStopped(pod)) &&
-      !isTerminating(pod)
-    )
+    else if (isOwnedBy(pod, set) && (!wanted.includes(pod.metadata.name) || hasStopped(pod)) && !isTerminating(pod))
       api.delete(Pod, pod.metadata);
   }
   for (const member of reachable(wanted, pods, spec)) syncMember(context, set, spec, member);
@@ -46,7 +42,10 @@ function sync(context: ControllerContext, set: Stored<StatefulSet>, spec: Spec):
   });
 }
 
-/** Kubernetes tries to add a missing claim to a pod, fails, and gives up. It may still reach others of the same batch, but need not. */
+/**
+ * Kubernetes tries to add a missing claim to a pod, fails, and gives up. It may still reach others of the same batch,
+ * but need not.
+ */
 function reachable(members: readonly string[], pods: readonly Stored<Pod>[], spec: Spec): readonly string[] {
   const failing = pods.filter((pod) => lacksClaim(pod, spec)).map(({ metadata }) => metadata.name);
   const last = members.findIndex((member) => failing.includes(member));
@@ -55,9 +54,7 @@ function reachable(members: readonly string[], pods: readonly Stored<Pod>[], spe
 
 function lacksClaim(pod: Stored<Pod>, { volumeClaimTemplates = [] }: Spec): boolean {
   const claims = claimsOf(pod);
-  return volumeClaimTemplates.some(
-    ({ metadata }) => !claims.includes(`${metadata?.name ?? ''}-${pod.metadata.name}`),
-  );
+  return volumeClaimTemplates.some(({ metadata }) => !claims.includes(`${metadata?.name ?? ''}-${pod.metadata.name}`));
 }
 
 function syncMember(context: ControllerContext, set: Stored<StatefulSet>, spec: Spec, name: string): void {
@@ -94,11 +91,7 @@ function syncMember(context: ControllerContext, set: Stored<StatefulSet>, spec: 
 }
 
 /** A claim is deleted with its StatefulSet by being owned by it. */
-function applyRetention(
-  api: ApiServer,
-  set: Stored<StatefulSet>,
-  claim: Stored<PersistentVolumeClaim>,
-): void {
+function applyRetention(api: ApiServer, set: Stored<StatefulSet>, claim: Stored<PersistentVolumeClaim>): void {
   const isToBeOwned = set.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
   if (isToBeOwned === isOwnedBy(claim, set)) return;
   const others = claim.metadata.ownerReferences?.filter(({ kind }) => kind !== StatefulSet.kind) ?? [];

@@ -35,9 +35,7 @@ function reclaim(api: ApiServer, { metadata, spec = {} }: Stored<PersistentVolum
 }
 
 function isInUse(api: ApiServer, { metadata: { namespace, name } }: Claim): boolean {
-  return api
-    .list(Pod, { namespace })
-    .some((pod) => pod.spec?.nodeName !== undefined && claimsOf(pod).includes(name));
+  return api.list(Pod, { namespace }).some((pod) => pod.spec?.nodeName !== undefined && claimsOf(pod).includes(name));
 }
 
 function bind(api: ApiServer, claim: Claim): void {
@@ -55,7 +53,10 @@ function bind(api: ApiServer, claim: Claim): void {
   api.patchStatus(PersistentVolumeClaim, metadata, { phase: 'Bound', capacity: spec?.resources?.requests });
 }
 
-/** The free volume that a claim names or that is reserved for its name, or else a new one as soon as a pod mounts the claim. */
+/**
+ * The free volume that a claim names or that is reserved for its name, or else a new one as soon as a pod mounts the
+ * claim.
+ */
 function volumeFor(api: ApiServer, { metadata, spec }: Claim): Stored<PersistentVolume> | undefined {
   const { namespace, name, uid } = metadata;
   const free = api.list(PersistentVolume).find((volume) => isFreeFor(volume, metadata, spec?.volumeName));
@@ -68,11 +69,7 @@ function volumeFor(api: ApiServer, { metadata, spec }: Claim): Stored<Persistent
 }
 
 /** @param wanted the name of the volume that the claim asks for */
-function isFreeFor(
-  { metadata, spec }: Stored<PersistentVolume>,
-  claim: Ref,
-  wanted: string | undefined,
-): boolean {
+function isFreeFor({ metadata, spec }: Stored<PersistentVolume>, claim: Ref, wanted: string | undefined): boolean {
   const { claimRef } = spec ?? {};
   if (claimRef === undefined) return wanted === metadata.name;
   const isReserved =

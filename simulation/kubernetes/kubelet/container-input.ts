@@ -26,11 +26,7 @@ export class MissingInput extends Error {}
  * The files of a container, by their paths.
  * @throws {MissingInput}
  */
-export function filesOf(
-  sources: InputSources,
-  pod: Stored<Pod>,
-  container: ContainerSpec,
-): Record<string, Buffer> {
+export function filesOf(sources: InputSources, pod: Stored<Pod>, container: ContainerSpec): Record<string, Buffer> {
   const files = (container.volumeMounts ?? []).flatMap(({ name, mountPath }) => {
     const { secret, configMap, downwardAPI, projected } =
       pod.spec?.volumes?.find((volume) => volume.name === name) ?? {};
@@ -48,8 +44,7 @@ function contentsOf(sources: InputSources, pod: Stored<Pod>, source: Source): [s
   const { namespace } = pod.metadata;
   if (source.serviceAccountToken) return [tokenFile(sources, pod, source.serviceAccountToken)];
   const fields = source.downwardAPI?.items;
-  if (fields)
-    return fields.map(({ path, fieldRef }) => [path, Buffer.from(fieldOf(pod, fieldRef?.fieldPath ?? ''))]);
+  if (fields) return fields.map(({ path, fieldRef }) => [path, Buffer.from(fieldOf(pod, fieldRef?.fieldPath ?? ''))]);
   const wanted = source.secret ?? source.configMap;
   if (wanted?.name === undefined) return [];
   const object = source.secret ? secret(wanted.name) : api.get(ConfigMap, { namespace, name: wanted.name });
@@ -76,9 +71,7 @@ function entriesOf(
   if (optional !== true && (object === undefined || names.some(({ key }) => !(key in data))))
     throw new MissingInput(`"${name ?? ''}" not found`);
   const encoding = object?.kind === Secret.kind ? 'base64' : 'utf8';
-  return names.flatMap(({ key, path }) =>
-    data[key] === undefined ? [] : [[path, Buffer.from(data[key], encoding)]],
-  );
+  return names.flatMap(({ key, path }) => (data[key] === undefined ? [] : [[path, Buffer.from(data[key], encoding)]]));
 }
 
 /**
@@ -103,7 +96,5 @@ export function variablesOf(
 
 function fieldOf(pod: Stored<Pod>, path: string): string {
   const [fields = '', key] = path.split(/\['|'\]/);
-  return (
-    (valueAt(pod, [...fields.split('.'), ...(key === undefined ? [] : [key])]) as string | undefined) ?? ''
-  );
+  return (valueAt(pod, [...fields.split('.'), ...(key === undefined ? [] : [key])]) as string | undefined) ?? '';
 }

@@ -53,9 +53,7 @@ export class Kubelet {
   #mountsSecret(pod: Stored<Pod>, key: string): boolean {
     const { namespace, uid } = pod.metadata;
     if (!this.#workers.has(uid) || hasStopped(pod)) return false;
-    return (pod.spec?.volumes ?? []).some(
-      ({ secret }) => keyOf({ namespace, name: secret?.secretName ?? '' }) === key,
-    );
+    return (pod.spec?.volumes ?? []).some(({ secret }) => keyOf({ namespace, name: secret?.secretName ?? '' }) === key);
   }
 
   #schedule(pod: Stored<Pod>): void {
@@ -84,10 +82,7 @@ export class Kubelet {
     if (unusable >= 0 || claims.some((claim) => claim?.status?.phase !== 'Bound')) return;
     const scheduled = api.patch(Pod, pod.metadata, { spec: { nodeName: 'node' } });
     const secret = (name: string): Stored<Secret> | undefined => this.#readSecret({ namespace, name });
-    this.#workers.set(
-      uid,
-      new PodWorker({ ...this.#context, secret }, scheduled, claims[0]?.spec?.volumeName),
-    );
+    this.#workers.set(uid, new PodWorker({ ...this.#context, secret }, scheduled, claims[0]?.spec?.volumeName));
   }
 
   #readSecret(ref: Ref): Stored<Secret> | undefined {

@@ -4,13 +4,7 @@ import type { Stored } from '../../../src/kube/object.ts';
 import { contentOf, filesWith } from '../../machine/files.ts';
 import type { Json } from '../json.ts';
 import { isTerminating } from '../objects.ts';
-import {
-  type ContainerSpec,
-  filesOf,
-  type InputSources,
-  MissingInput,
-  variablesOf,
-} from './container-input.ts';
+import { type ContainerSpec, filesOf, type InputSources, MissingInput, variablesOf } from './container-input.ts';
 import type { Container, Runtime } from './runtime.ts';
 
 /** What the workers of a node share. */
@@ -61,8 +55,7 @@ export class PodWorker {
       { state: { waiting: { reason: 'ContainerCreating' } } },
     );
     const deadline = pod.spec?.activeDeadlineSeconds;
-    if (deadline !== undefined)
-      this.#cancelDeadline = context.clock.after(deadline * 1_000, () => this.#expire());
+    if (deadline !== undefined) this.#cancelDeadline = context.clock.after(deadline * 1_000, () => this.#expire());
   }
 
   /** Whether its container runs. */
@@ -80,7 +73,10 @@ export class PodWorker {
     else if (!this.isRunning) this.#context.api.delete(Pod, pod.metadata, { gracePeriodSeconds: 0 });
   }
 
-  /** Ends all without a report, as the death of its node does. Kubernetes marks the pod late, and its deletion never ends. */
+  /**
+   * Ends all without a report, as the death of its node does. Kubernetes marks the pod late, and its deletion never
+   * ends.
+   */
   die(): void {
     const { api, clock } = this.#context;
     const { metadata } = this.#pod;

@@ -8,10 +8,7 @@ import { host } from './host.ts';
 export class S3Store extends MemoryStore {
   constructor(target: Target, { credentials }: StoreAccess) {
     const { process, outside } = host();
-    const found = outside.bucket(
-      target.bucket,
-      credentials['accessKeyId'] ?? process.launch.env.AWS_ACCESS_KEY_ID,
-    );
+    const found = outside.bucket(target.bucket, credentials['accessKeyId'] ?? process.launch.env.AWS_ACCESS_KEY_ID);
     if (found === undefined) throw new Failure('bucket-missing', `${target.bucket}: there is no such bucket`);
     super(found.bucket, {
       location: `s3://${target.bucket}`,

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
-import type { Sandbox, SandboxInput } from '../../../src/sandbox/sandbox.ts';
 import { verifyStream } from '../../../src/archive/verify-stream.ts';
+import type { Sandbox, SandboxInput } from '../../../src/sandbox/sandbox.ts';
 import { readWhole, serve } from './sandbox-server.ts';
 
 /** Takes the place of the sandbox, which is a real process under a filter. The backup is verified as it is there. */

@@ -20,10 +20,7 @@ const backupMade = z.object({
   bytes: count.describe('Size in bytes.'),
   sha256: z.string().optional().describe('SHA-256 digest.'),
   seconds: z.number().optional().describe('Duration in seconds.'),
-  leaderSeconds: z
-    .number()
-    .optional()
-    .describe('Seconds for which the leader sent the snapshot; 0 if a standby did.'),
+  leaderSeconds: z.number().optional().describe('Seconds for which the leader sent the snapshot; 0 if a standby did.'),
   source: z
     .object({ role: z.string().describe('leader or standby.'), address: z.string() })
     .optional()
@@ -60,25 +57,21 @@ const rehearsal = z.object({
     .max(4)
     .optional()
     .describe(
-      'How far it came. 1: the backup is complete. 2: a server accepted it. 3: unsealed, with the data of the right cluster. 4: the ' +
+      'How far it came. 1: the backup is complete. 2: a server accepted it. ' +
+        '3: unsealed, with the data of the right cluster. 4: the ' +
         'secret in secretPath was read.',
     ),
   recoverySeconds: z
     .number()
     .optional()
     .describe('Seconds from the start of the download until the sandbox was unsealed: a part of a recovery.'),
-  dataAgeSeconds: z
-    .number()
-    .optional()
-    .describe('Age of the data in seconds at that time: the recovery point.'),
+  dataAgeSeconds: z.number().optional().describe('Age of the data in seconds at that time: the recovery point.'),
   message: z.string().optional().describe('Result in words.'),
   sealKeyId: z.string().optional().describe('ID of the seal key that opened the backup.'),
   sealKeyIds: z
     .array(z.string())
     .optional()
-    .describe(
-      'IDs of the static seal keys that the cluster had. With other keys, this rehearsal does not count.',
-    ),
+    .describe('IDs of the static seal keys that the cluster had. With other keys, this rehearsal does not count.'),
   notTried: z
     .array(z.string())
     .optional()
@@ -120,25 +113,17 @@ const hold = z.object({
 const copy = z.object({
   name: z.string().describe('Name in spec.backup.copies.'),
   target: z.string().describe('Location of the copy.'),
-  reason: knownName<Reason<'BackupCopied'>>().describe(
-    'State of this copy: a reason of the condition BackupCopied.',
-  ),
+  reason: knownName<Reason<'BackupCopied'>>().describe('State of this copy: a reason of the condition BackupCopied.'),
   message: z.string().describe('State in words.'),
   latest: backupMade.pick({ key: true, time: true }).optional().describe('Latest backup in the copy.'),
   count: count.optional().describe('Number of backups in the copy.'),
   bytes: count.optional().describe('Total size in bytes.'),
-  copiedUpTo: z
-    .string()
-    .optional()
-    .describe('Newest backup of the first store when the last successful run began.'),
+  copiedUpTo: z.string().optional().describe('Newest backup of the first store when the last successful run began.'),
   dueSince: time.optional().describe('Since when a backup has been waiting to be copied.'),
   lastAttemptTime: time.optional().describe('When the last run ended, successfully or not.'),
   consecutiveFailures: count.optional().describe('Failed runs since the last successful one.'),
   lastFailure: z.object(failure).optional().describe('Why the last run failed. Absent if it was successful.'),
-  skipped: z
-    .array(z.string())
-    .optional()
-    .describe('Object keys of the newest backups that could not be copied.'),
+  skipped: z.array(z.string()).optional().describe('Object keys of the newest backups that could not be copied.'),
   retentionHeld: z
     .object({
       message: z.string().describe('What differs from the backup before it.'),
@@ -172,9 +157,7 @@ export const backupStatusSchema = z.object({
       }),
     )
     .optional()
-    .describe(
-      'The last three earlier targets that had backups, newest first, as they were when the target changed.',
-    ),
+    .describe('The last three earlier targets that had backups, newest first, as they were when the target changed.'),
   lastAttemptTime: time.optional().describe('When the last run ended, successfully or not.'),
   lastSuccess: backupMade.optional().describe('Latest verified backup.'),
   nextRun: time.optional().describe('Time of the next scheduled backup.'),
@@ -194,12 +177,10 @@ export const backupStatusSchema = z.object({
     })
     .optional()
     .describe(
-      'With rehearsals: the audit devices of the latest backup, as the members had them or as a rehearsal has read them.',
+      'With rehearsals: the audit devices of the latest backup, ' +
+        'as the members had them or as a rehearsal has read them.',
     ),
-  loginAudience: z
-    .string()
-    .optional()
-    .describe('While the login of backups fails: the audience of their tokens.'),
+  loginAudience: z.string().optional().describe('While the login of backups fails: the audience of their tokens.'),
   loginProblem: z.string().optional().describe('While OpenBao refuses backups: why, without the commands.'),
   loginPath: z
     .string()
@@ -208,9 +189,7 @@ export const backupStatusSchema = z.object({
   restoredTime: time
     .optional()
     .describe('When the last restore began. Absent with a JWT role that the operator checks itself.'),
-  tokenEnd: tokenEndSchema
-    .optional()
-    .describe('End of the token in tokenSecretRef, as the last backup found it.'),
+  tokenEnd: tokenEndSchema.optional().describe('End of the token in tokenSecretRef, as the last backup found it.'),
   listedTime: time.optional().describe('When the bucket was last listed.'),
   unusable: z
     .object({
@@ -266,13 +245,8 @@ export const backupStatusSchema = z.object({
       latest: z.string().describe('Object key of the backup that a restore without a key takes.'),
       doubt: z
         .object({
-          reason: knownName<DoubtReason>().describe(
-            'Such as Restored, EntriesLost, OtherCluster or Unusable.',
-          ),
-          alternative: z
-            .string()
-            .optional()
-            .describe('Object key of the backup that may have the live data instead.'),
+          reason: knownName<DoubtReason>().describe('Such as Restored, EntriesLost, OtherCluster or Unusable.'),
+          alternative: z.string().optional().describe('Object key of the backup that may have the live data instead.'),
         })
         .optional()
         .describe('Why that restore is refused.'),
@@ -288,8 +262,6 @@ export const backupStatusSchema = z.object({
       clusters: count.optional().describe('Number of earlier clusters, if there are several.'),
     })
     .optional()
-    .describe(
-      'Backups of an earlier cluster with this name, until one is restored or the new data is accepted.',
-    ),
+    .describe('Backups of an earlier cluster with this name, until one is restored or the new data is accepted.'),
   countedJobs: z.array(z.string()).optional().describe('UIDs of Jobs that this status already includes.'),
 });

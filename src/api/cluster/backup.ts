@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { retentionSchema } from '../retention.ts';
-import { duration, resources, secretRef, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
+import { duration, nonEmptyText, resources, secretRef, shaped, textMap, withRules } from '../schema.ts';
 import { bucketSchema } from './bucket.ts';
 import { copiesSchema, rehearsedCopyRule } from './copies.ts';
 import { notifySecretRef } from './notify.ts';
@@ -61,16 +61,16 @@ export const backupSchema = withRules(
     authPath: authPath
       .optional()
       .describe(
-        'Path of the auth method that backups log in with, such as kubernetes. The default is openbao-operator-backup if it has the ' +
+        'Path of the auth method that backups log in with, such as kubernetes. ' +
+          'The default is openbao-operator-backup if it has the ' +
           'role, or else jwt; approle with appRoleSecretRef.',
       ),
     jwtAuthRole: nonEmptyText(
-      'Role of the JWT or Kubernetes auth method that backups log in with. Without a login and without selfInit, the operator ' +
+      'Role of the JWT or Kubernetes auth method that backups log in with. ' +
+        'Without a login and without selfInit, the operator ' +
         'creates the role backup in a new cluster, and starts the first backup.',
     ).optional(),
-    tokenSecretRef: secretRef(
-      'Secret with an OpenBao token under the key token. Each backup renews it.',
-    ).optional(),
+    tokenSecretRef: secretRef('Secret with an OpenBao token under the key token. Each backup renews it.').optional(),
     appRoleSecretRef: secretRef(
       'Secret with the role ID and secret ID of an AppRole under the keys roleId and secretId.',
     ).optional(),
@@ -85,9 +85,7 @@ export const backupSchema = withRules(
     podAnnotations: textMap('Annotations of the backup pod, such as one that disables a service mesh.'),
     env: variablesSchema
       .optional()
-      .describe(
-        'Additional environment variables of the backup pod, such as executor settings without a field here.',
-      ),
+      .describe('Additional environment variables of the backup pod, such as executor settings without a field here.'),
     nodeSelector: textMap('Node selector of the backup pod. The default is that of the members.'),
     tolerations: z
       .array(toleration)
@@ -98,11 +96,14 @@ export const backupSchema = withRules(
     rehearsal: rehearsalSchema
       .optional()
       .describe(
-        'Rehearsals of a restore: a sandbox, a temporary OpenBao without a network, opens the latest backup. Without it, none run.',
+        'Rehearsals of a restore: a sandbox, a temporary OpenBao without a network, opens the latest backup. ' +
+          'Without it, none run.',
       ),
   }),
   {
-    rule: '[has(self.jwtAuthRole), has(self.tokenSecretRef), has(self.appRoleSecretRef)].filter(given, given).size() <= 1',
+    rule:
+      '[has(self.jwtAuthRole), has(self.tokenSecretRef), has(self.appRoleSecretRef)].filter(given, ' +
+      'given).size() <= 1',
     message: 'give exactly one way to log in to OpenBao: jwtAuthRole, tokenSecretRef or appRoleSecretRef',
   },
   {

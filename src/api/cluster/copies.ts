@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { retentionSchema } from '../retention.ts';
-import { shaped, type CelRule } from '../schema.ts';
+import { type CelRule, shaped } from '../schema.ts';
 import { copyBucketSchema } from './bucket.ts';
 import { notifySecretRef } from './notify.ts';
 
@@ -24,10 +24,7 @@ const copySchema = z.object({
 export const copiesSchema = z
   .array(copySchema)
   .max(4)
-  .refine(
-    (copies) => new Set(copies.map(({ name }) => name)).size === copies.length,
-    'two copies have the same name',
-  )
+  .refine((copies) => new Set(copies.map(({ name }) => name)).size === copies.length, 'two copies have the same name')
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] });
 
 /** One entry of `spec.backup.copies` with all defaults filled in. */

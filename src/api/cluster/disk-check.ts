@@ -2,8 +2,9 @@ import * as z from 'zod';
 import { count, time } from './backup-status.ts';
 
 /**
- * Name of the annotation of an OpenBaoCluster with which a person continues from disks that a backup is ahead of. Its value is
- * {@link acceptedValue}. It ends with the UID, so a cluster that is created from an export of the resource ignores it.
+ * Name of the annotation of an OpenBaoCluster with which a person continues from disks that a backup is ahead of. Its
+ * value is {@link acceptedValue}. It ends with the UID, so a cluster that is created from an export of the resource
+ * ignores it.
  */
 export function acceptDisksAnnotation({ uid }: { readonly uid: string }): string {
   return `openbao.org/accept-disks-${uid}`;
@@ -35,10 +36,7 @@ export const diskCheckSchema = z
       .optional()
       .describe('The latest backup.'),
     cause: z.string().optional().describe('NotCompared: why.'),
-    isFinal: z
-      .boolean()
-      .optional()
-      .describe('NotCompared: whether the bucket has no backup to compare with.'),
+    isFinal: z.boolean().optional().describe('NotCompared: whether the bucket has no backup to compare with.'),
     rescues: z.string().optional().describe('BackupAhead: digest of the earlier rescues.'),
   })
   .describe('How disks that this cluster has not written compare with the latest backup.');
@@ -46,12 +44,18 @@ export const diskCheckSchema = z
 /** The comparison of kept disks with the latest backup. */
 export type DiskCheck = z.output<typeof diskCheckSchema>;
 
-/** Whether clients have to wait for the comparison, or for a person. A cluster that has begun to serve is never closed again. */
+/**
+ * Whether clients have to wait for the comparison, or for a person. A cluster that has begun to serve is never closed
+ * again.
+ */
 export function keepsClientsOut(check: DiskCheck | undefined): boolean {
   return (check?.result === 'Pending' || check?.result === 'BackupAhead') && check.hasServed !== true;
 }
 
-/** Whether disks with data are waiting. They make no backup then, which would become the latest one, and no member is removed. */
+/**
+ * Whether disks with data are waiting. They make no backup then, which would become the latest one, and no member is
+ * removed.
+ */
 export function holdsDisks(check: DiskCheck | undefined): boolean {
   return keepsClientsOut(check) && check?.raftIndex !== undefined;
 }

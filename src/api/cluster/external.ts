@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { secretRef, shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
+import { type CelRule, nonEmptyText, secretRef, shaped, withRules } from '../schema.ts';
 
 const address = shaped(
   /^https?:\/\/[^\s/\\?#@,]+\/?$/,
@@ -15,18 +15,15 @@ export const externalSchema = withRules(
       .min(1)
       .max(16)
       .describe(
-        'URL of each server, or one URL whose name resolves to all of them, such as that of a headless Service. With a load ' +
+        'URL of each server, or one URL whose name resolves to all of them, ' +
+          'such as that of a headless Service. With a load ' +
           'balancer or a name that leads to standbys only, backups fail.',
       ),
     caSecretRef: secretRef(
       'Secret with the CA certificate of the servers under the key ca.crt. The default is to trust public CAs.',
     ).optional(),
-    tlsServerName: nonEmptyText(
-      'Name to verify in the certificate, instead of the host of an address.',
-    ).optional(),
-    clientCertSecretRef: secretRef(
-      'Secret with a client certificate under the keys tls.crt and tls.key.',
-    ).optional(),
+    tlsServerName: nonEmptyText('Name to verify in the certificate, instead of the host of an address.').optional(),
+    clientCertSecretRef: secretRef('Secret with a client certificate under the keys tls.crt and tls.key.').optional(),
     certAuthRole: nonEmptyText('Role of the cert auth method that backups log in with.').optional(),
   }),
   {
@@ -65,8 +62,8 @@ const ONLY_OWN: Readonly<Record<string, string>> = {
 };
 
 /**
- * The same for fields with defaults: CEL that checks whether each still has its default. `version` is excluded, since its default differs
- * between installations and a stored object must never be rejected because of it.
+ * The same for fields with defaults: CEL that checks whether each still has its default. `version` is excluded, since
+ * its default differs between installations and a stored object must never be rejected because of it.
  */
 const UNSET: Readonly<Record<string, string>> = {
   profile: "self.profile == 'Development'",
@@ -74,7 +71,8 @@ const UNSET: Readonly<Record<string, string>> = {
   storage: "self.storage.size == '10Gi' && !has(self.storage.storageClassName)",
   tls: "self.tls.mode == 'OperatorManaged' && size(self.tls.extraNames) == 0",
   network:
-    "self.network.service.type == 'ClusterIP' && !has(self.network.service.annotations) && !has(self.network.services) && " +
+    "self.network.service.type == 'ClusterIP' && !has(self.network.service.annotations) && " +
+    '!has(self.network.services) && ' +
     '!has(self.network.listener) && !has(self.network.allow)',
   unseal: "self.unseal.type == 'static' && !self.unseal.acceptKeyInSecret && !has(self.unseal.config)",
   selfInit: 'size(self.selfInit.requests) == 0',
@@ -93,7 +91,8 @@ export const externalRules: readonly CelRule[] = [
   {
     rule: 'has(self.external) == has(oldSelf.external)',
     message:
-      'external cannot be added to or removed from an existing cluster, whose servers and data would be left behind: create ' +
+      'external cannot be added to or removed from an existing cluster, ' +
+      'whose servers and data would be left behind: create ' +
       'another OpenBaoCluster',
     fieldPath: '.external',
   },

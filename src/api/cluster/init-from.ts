@@ -5,8 +5,8 @@ import { sourceSchema } from '../restore-source.ts';
 import type { CelRule } from '../schema.ts';
 
 /**
- * Name of the annotation of an OpenBaoCluster that has the key of the backup to start with. Unlike `source.key`, it does not end up in
- * Git. It ends with the UID, so a cluster that is created from an export of the resource ignores it.
+ * Name of the annotation of an OpenBaoCluster that has the key of the backup to start with. Unlike `source.key`, it
+ * does not end up in Git. It ends with the UID, so a cluster that is created from an export of the resource ignores it.
  */
 export function choiceAnnotation({ uid }: { readonly uid: string }): string {
   return `openbao.org/init-from-${uid}`;
@@ -22,12 +22,14 @@ export const initFromSchema = z
       .enum(['Fail', 'Initialize'])
       .default('Fail')
       .describe(
-        'What to do if the location has never had a backup. Fail: wait for one. Initialize: start empty. A store that cannot be ' +
+        'What to do if the location has never had a backup. Fail: wait for one. Initialize: start empty. ' +
+          'A store that cannot be ' +
           'read, and damaged or deleted backups, always make the cluster wait.',
       ),
   })
   .describe(
-    'Start a new cluster with the data of a backup. A cluster that has or ever had data ignores it, so it is safe to keep in Git.',
+    'Start a new cluster with the data of a backup. ' +
+      'A cluster that has or ever had data ignores it, so it is safe to keep in Git.',
   );
 
 /** Rules between `initFrom` and the other fields of `spec`. */
@@ -98,21 +100,23 @@ export function isInitProgressing({
 export const INIT_CONDITIONS = {
   Initialized: {
     description:
-      'Only with [`spec.initFrom`](../outage/rebuild.md#back-from-git): whether the cluster has its first data. Until then it is not ready, ' +
+      'Only with [`spec.initFrom`](../outage/rebuild.md#back-from-git): whether the cluster has its first data. ' +
+      'Until then it is not ready, ' +
       'makes no backup, and continues by itself once the cause is fixed.',
     reasons: {
       Searching: 'A Job looks for the backup, and verifies it.',
       SealKeyMissing: 'The backup needs its seal key: `kubectl openbao seal-key load FILE`.',
       WrongSealKey: 'The Secret has another key than the backup needs. Load the right one.',
       SourceUnusable:
-        'The store cannot be read, or its latest backup is damaged, deleted, ambiguous, or of another product or type of seal. The message has the cause and the fix.',
+        'The store cannot be read, or its latest backup is damaged, deleted, ambiguous, ' +
+        'or of another product or type of seal. The message has the cause and the fix.',
       NoBackup: 'The location has never had a backup. Correct it, or set `ifNone: Initialize`.',
       VersionTooOld: 'A newer OpenBao made the backup. Raise `spec.version`.',
-      SourceInUse:
-        'The old cluster [still makes backups](../outage/rebuild.md#the-same-manifest-in-two-places).',
+      SourceInUse: 'The old cluster [still makes backups](../outage/rebuild.md#the-same-manifest-in-two-places).',
       Restoring: 'The first member starts, and the OpenBaoRestore `<cluster>-init` gives it the data.',
       AuditDeviceMisfit:
-        'That restore waits until the spec fits the [audit devices](../outage/restore.md#audit-devices) of the backup. The message names the field.',
+        'That restore waits until the spec fits the [audit devices](../outage/restore.md#audit-devices) of the ' +
+        'backup. The message names the field.',
       RestoreFailed: 'That restore has failed. The message has the cause. It is retried.',
       Restored: 'The cluster has started with the backup in `status.initFrom`.',
       StartedEmpty: 'The cluster has started without a backup.',

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { goDuration, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
+import { goDuration, nonEmptyText, shaped, textMap, withRules } from '../schema.ts';
 
 /** A list whose items Kubernetes checks. */
 const listOf = (description: string) =>
@@ -10,18 +10,14 @@ const listOf = (description: string) =>
     .describe(description);
 
 const allow = z.object({
-  clients: listOf(
-    'Clients that can connect to OpenBao: peers as in a NetworkPolicy, such as {namespaceSelector: {}}.',
-  ),
+  clients: listOf('Clients that can connect to OpenBao: peers as in a NetworkPolicy, such as {namespaceSelector: {}}.'),
   storage: listOf(
     'Egress rules of backups and restores, as in a NetworkPolicy: for the object store and its identity service.',
   ),
   notify: listOf(
     'Egress rules of backups, copies and rehearsals, as in a NetworkPolicy: for the URLs in notifySecretRef.',
   ),
-  members: listOf(
-    'Egress rules of members, as in a NetworkPolicy: for the seal, auth methods and secrets engines.',
-  ),
+  members: listOf('Egress rules of members, as in a NetworkPolicy: for the seal, auth methods and secrets engines.'),
 });
 
 const BYTE = '(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])';
@@ -37,8 +33,7 @@ const range = shaped(
 
 /** Whether a Service is a load balancer. In lists, fields have no defaults. */
 const isBalanced = (service: string): string => `(has(${service}.type) && ${service}.type == 'LoadBalancer')`;
-const classOf = (service: string): string =>
-  `(has(${service}.loadBalancerClass) ? ${service}.loadBalancerClass : '')`;
+const classOf = (service: string): string => `(has(${service}.loadBalancerClass) ? ${service}.loadBalancerClass : '')`;
 
 /** Fields of a Service that Kubernetes has under the same names. */
 const serviceFields = {
@@ -80,8 +75,7 @@ const SERVICE_RULES = [
   },
   {
     rule: `!${isBalanced('self')} || !${isBalanced('oldSelf')} || ${classOf('self')} == ${classOf('oldSelf')}`,
-    message:
-      'loadBalancerClass cannot change while type is LoadBalancer: set type to ClusterIP first, then set both',
+    message: 'loadBalancerClass cannot change while type is LoadBalancer: set type to ClusterIP first, then set both',
   },
 ] as const;
 
@@ -106,7 +100,8 @@ const further = withRules(
       .enum(['Leader', 'Standbys', 'All'])
       .default('Leader')
       .describe(
-        'Members behind the Service. The default is Leader. Standbys forward requests that they cannot serve to the leader.',
+        'Members behind the Service. The default is Leader. ' +
+          'Standbys forward requests that they cannot serve to the leader.',
       ),
     ...serviceFields,
   }),
@@ -134,7 +129,8 @@ const listener = withRules(
       .boolean()
       .optional()
       .describe(
-        'Allow Prometheus, and anyone else who can reach OpenBao, to read /v1/sys/metrics without a token. Metrics contain ' +
+        'Allow Prometheus, and anyone else who can reach OpenBao, to read /v1/sys/metrics without a token. ' +
+          'Metrics contain ' +
           'names of mounts and namespaces, but no secrets.',
       ),
     maxRequestSize: z
@@ -143,13 +139,10 @@ const listener = withRules(
       .max(1_073_741_824)
       .optional()
       .describe('Maximum size of a request in bytes. The default is 33554432. Restores are not limited.'),
-    maxRequestDuration: withRules(
-      goDuration('Maximum duration of a request. The default is 90s.').optional(),
-      {
-        rule: "duration(self) >= duration('10s')",
-        message: 'must be 10s or more: the operator and logins of backups need that time',
-      },
-    ),
+    maxRequestDuration: withRules(goDuration('Maximum duration of a request. The default is 90s.').optional(), {
+      rule: "duration(self) >= duration('10s')",
+      message: 'must be 10s or more: the operator and logins of backups need that time',
+    }),
     tlsMinVersion: z
       .enum(['tls12', 'tls13'])
       .optional()
@@ -191,8 +184,10 @@ export const networkSchema = z.object({
     .boolean()
     .default(false)
     .describe(
-      'Let members reach only each other, DNS and the Kubernetes API, regardless of network.allow.members. Set it before you restore ' +
-        'a backup of a cluster that is still in use: the restored cluster would revoke its leases and change its passwords.',
+      'Let members reach only each other, DNS and the Kubernetes API, regardless of network.allow.members. ' +
+        'Set it before you restore ' +
+        'a backup of a cluster that is still in use: ' +
+        'the restored cluster would revoke its leases and change its passwords.',
     ),
   listener: listener.optional().describe('Settings of the OpenBao listener, named as in OpenBao.'),
   allow: allow

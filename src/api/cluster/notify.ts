@@ -6,7 +6,8 @@ import { secretRef } from '../schema.ts';
  */
 export function notifySecretRef(runs: string): ReturnType<ReturnType<typeof secretRef>['optional']> {
   return secretRef(
-    `Secret with the URLs that each ${runs} reports to, under the keys successUrl and failureUrl. Either may be left out. ` +
+    `Secret with the URLs that each ${runs} reports to, under the keys successUrl and failureUrl. ` +
+      'Either may be left out. ' +
       'Only scheduled runs report success.',
   ).optional();
 }

@@ -11,10 +11,7 @@ export const IMAGE_FIELDS = {
 export const pinnedImageSchema = z.object({
   field: z.enum(IMAGE_FIELDS).describe('The field that names it.'),
   image: z.string().describe('Name of the image.'),
-  problem: z
-    .string()
-    .optional()
-    .describe("Why it cannot be pulled, in Kubernetes' words. Absent if a pod has run it."),
+  problem: z.string().optional().describe("Why it cannot be pulled, in Kubernetes' words. Absent if a pod has run it."),
 });
 
 /** An image that the spec names, and that a node has tried to pull. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { textMap, withRules, nonEmptyText, type CelRule } from '../schema.ts';
+import { type CelRule, nonEmptyText, textMap, withRules } from '../schema.ts';
 import { variables } from './variables.ts';
 
 /** Undeclared fields are passed on to Kubernetes, which validates them. */
@@ -18,8 +18,7 @@ export const serverVariables = variables({
   rule:
     '!self.matches(r"^(POD_NAME|DOCKER_CONFIG|(BAO|VAULT)_(API_ADDR|CLUSTER_ADDR|REDIRECT_ADDR|ADVERTISE_ADDR|RAFT_NODE_ID|' +
     'RAFT_PATH|RAFT_RETRY_JOIN_AS_NON_VOTER|K8S_POD_NAME|K8S_NAMESPACE|SEAL_TYPE|STATIC_SEAL_.*))$")',
-  message:
-    'the operator sets this variable itself: leave it out. Each member has its own name, addresses and seal',
+  message: 'the operator sets this variable itself: leave it out. Each member has its own name, addresses and seal',
 });
 
 /** Names of the built-in volumes of members. */
@@ -65,13 +64,10 @@ const volumeMounts = z
     ...byName('mountPath'),
   });
 
-const port = withRules(
-  z.looseObject({ containerPort: z.int(), name: z.string().max(15).optional() }).meta(OPEN),
-  {
-    rule: "!(self.containerPort in [8200, 8201]) && !(has(self.name) && self.name in ['api', 'raft'])",
-    message: 'OpenBao uses the ports 8200 (api) and 8201 (raft): choose others',
-  },
-);
+const port = withRules(z.looseObject({ containerPort: z.int(), name: z.string().max(15).optional() }).meta(OPEN), {
+  rule: "!(self.containerPort in [8200, 8201]) && !(has(self.name) && self.name in ['api', 'raft'])",
+  message: 'OpenBao uses the ports 8200 (api) and 8201 (raft): choose others',
+});
 
 /** Additional containers of a member. */
 const containers = (description: string) =>
@@ -122,8 +118,7 @@ const podSecurityContext = withRules(
   }),
   {
     rule: '!has(self.runAsUser) || has(self.fsGroup)',
-    message:
-      'runAsUser needs fsGroup, or pods cannot read their volumes and Secrets: set it, such as to the same ID',
+    message: 'runAsUser needs fsGroup, or pods cannot read their volumes and Secrets: set it, such as to the same ID',
   },
 );
 
@@ -132,16 +127,19 @@ export const podFields = {
   podSecurityContext: podSecurityContext
     .optional()
     .describe(
-      'User and groups of the members and of all Jobs. Those that are left out are assigned by the platform. By default OpenShift ' +
+      'User and groups of the members and of all Jobs. Those that are left out are assigned by the platform. ' +
+        'By default OpenShift ' +
         'assigns all; elsewhere members run as 100:1000, and Jobs as 65532:65532. Members restart when it changes.',
     ),
   serviceAccountTemplate: serviceAccountTemplate(
-    'ServiceAccount of the members, for a seal that uses workload identity. Members restart when its annotations change.',
+    'ServiceAccount of the members, for a seal that uses workload identity. ' +
+      'Members restart when its annotations change.',
   ),
   env: serverVariables
     .optional()
     .describe(
-      'Additional environment variables of OpenBao, such as HTTPS_PROXY or GOMEMLIMIT. With a proxy, the operator adds its own addresses to NO_PROXY.',
+      'Additional environment variables of OpenBao, such as HTTPS_PROXY or GOMEMLIMIT. ' +
+        'With a proxy, the operator adds its own addresses to NO_PROXY.',
     ),
   volumes,
   volumeMounts,
@@ -149,14 +147,16 @@ export const podFields = {
     'Containers that finish before OpenBao starts, as in a pod, such as one that downloads a plugin.',
   ),
   sidecars: containers(
-    'Containers that run next to OpenBao, as in a pod, such as one that ships an audit log. A member is ready when all of ' +
+    'Containers that run next to OpenBao, as in a pod, such as one that ships an audit log. ' +
+      'A member is ready when all of ' +
       'them are.',
   ),
   shareProcessNamespace: z
     .boolean()
     .optional()
     .describe(
-      'Lets sidecars send signals to OpenBao, such as SIGHUP after they have rotated an audit log. They can then read its files too, ' +
+      'Lets sidecars send signals to OpenBao, such as SIGHUP after they have rotated an audit log. ' +
+        'They can then read its files too, ' +
         'including the seal key.',
     ),
 };

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { duration, resources, secretRef, shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
-import { notifySecretRef } from './notify.ts';
+import { type CelRule, duration, nonEmptyText, resources, secretRef, shaped, withRules } from '../schema.ts';
 import { copyName } from './copies.ts';
+import { notifySecretRef } from './notify.ts';
 import { serverVariables, serviceAccountTemplate } from './pod.ts';
 import { schedule } from './schedule.ts';
 
@@ -14,7 +14,9 @@ const secretPath = withRules(
   { rule: "!self.startsWith('v1/')", message: 'write the path without v1/, such as secret/data/canary' },
 );
 
-/** The only seal of members that a rehearsal pod cannot use: the library of the device is in the image of the members. */
+/**
+ * The only seal of members that a rehearsal pod cannot use: the library of the device is in the image of the members.
+ */
 export const DEVICE_SEAL = 'pkcs11';
 
 /** `spec.backup.rehearsal` of an OpenBaoCluster. */
@@ -31,30 +33,33 @@ export const rehearsalSchema = z.object({
   copy: copyName.optional().describe('Rehearse from this entry of copies, instead of from target.'),
   secretPath: secretPath
     .optional()
-    .describe(
-      'Path of a secret that each backup must contain, such as secret/data/canary. Its value is never shown.',
-    ),
+    .describe('Path of a secret that each backup must contain, such as secret/data/canary. Its value is never shown.'),
   image: nonEmptyText(
-    'OpenBao image of the sandbox. The default is that of the members; with external, the version that the servers report.',
+    'OpenBao image of the sandbox. ' +
+      'The default is that of the members; with external, the version that the servers report.',
   ).optional(),
   sealSecretRef: secretRef(
-    'external: Secret with seal.json, which has the seal stanza of the servers in JSON or HCL, and the files that it names, under ' +
+    'external: Secret with seal.json, which has the seal stanza of the servers in JSON or HCL, ' +
+      'and the files that it names, under ' +
       '/openbao/unseal. Without it, the sandbox stays sealed.',
   ).optional(),
   serviceAccountTemplate: serviceAccountTemplate(
-    'Gives rehearsals their own ServiceAccount, <cluster>-rehearsal-serviceaccount, for a seal that uses workload identity. Without ' +
+    'Gives rehearsals their own ServiceAccount, <cluster>-rehearsal-serviceaccount, ' +
+      'for a seal that uses workload identity. Without ' +
       'it they use that of backups.',
   ),
   notifySecretRef: notifySecretRef('rehearsal'),
   timeout: duration('Maximum duration of a rehearsal.').default('1h'),
   resources: resources(
-    'Resource requests and limits of the rehearsal pod. Each replaces one of the defaults, which follow from the resources of a member ' +
+    'Resource requests and limits of the rehearsal pod. ' +
+      'Each replaces one of the defaults, which follow from the resources of a member ' +
       'and the size of the latest backup.',
   ),
   env: serverVariables
     .optional()
     .describe(
-      "Additional environment variables of the sandbox, such as credentials of its seal. It also gets the members' env.",
+      'Additional environment variables of the sandbox, such as credentials of its seal. ' +
+        "It also gets the members' env.",
     ),
 });
 
@@ -67,6 +72,7 @@ export const rehearsalRule: CelRule = {
     'has(self.external) || !has(self.backup) || !has(self.backup.rehearsal) || ' +
     '!has(self.backup.rehearsal.sealSecretRef)',
   message:
-    'backup.rehearsal.sealSecretRef is only for external: leave it out, since the operator knows the seal of its own members',
+    'backup.rehearsal.sealSecretRef is only for external: leave it out, ' +
+    'since the operator knows the seal of its own members',
   fieldPath: '.backup.rehearsal.sealSecretRef',
 };

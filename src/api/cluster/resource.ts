@@ -1,5 +1,5 @@
 import { parseSpec } from '../schema.ts';
-import { clusterSpecSchema, DEFAULT_OPENBAO_VERSION, type ClusterSpec } from './spec.ts';
+import { type ClusterSpec, clusterSpecSchema, DEFAULT_OPENBAO_VERSION } from './spec.ts';
 import type { ClusterStatus } from './status.ts';
 
 /** The API group of all our kinds. */

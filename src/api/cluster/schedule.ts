@@ -22,12 +22,15 @@ const NAMED = '@(yearly|annually|monthly|weekly|daily|midnight|hourly)';
 /** Whitespace, including line breaks: a YAML block scalar ends with one. */
 const SPACE = '[ \\t\\r\\n]';
 
-/** A CronJob schedule. Errors that a pattern cannot detect, such as the range 5-3, are rejected later by the CronJob. */
+/**
+ * A CronJob schedule. Errors that a pattern cannot detect, such as the range 5-3, are rejected later by the CronJob.
+ */
 export function schedule(description: string): z.ZodString {
   const form = `^${SPACE}*(${FIELDS.join(`${SPACE}+`)}|${NAMED})${SPACE}*$`;
   return shaped(
     new RegExp(form.replaceAll(/[A-Z]{3}/g, anyCase)),
-    'is not a schedule: write five fields, minute hour day month weekday, such as "0 3 * * *", or a name such as @daily. ' +
+    'is not a schedule: write five fields, minute hour day month weekday, such as "0 3 * * *", ' +
+      'or a name such as @daily. ' +
       'Sunday is 0 or SUN. Set the time zone in timeZone',
   )
     .overwrite((text) => text.trim())

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { foreign, shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
+import { type CelRule, foreign, nonEmptyText, shaped, withRules } from '../schema.ts';
 
 const enable = (types: string) =>
   z.object({
@@ -22,12 +22,8 @@ export const requestSchema = withRules(
     path: shaped(/^[^/]/, 'must not be empty, nor begin with a slash', 1_000).describe(
       'Path in the OpenBao API, without v1/.',
     ),
-    authMethod: enable('jwt or userpass')
-      .optional()
-      .describe('Auth method to enable at a path below sys/auth/.'),
-    secretEngine: enable('kv or pki')
-      .optional()
-      .describe('Secrets engine to enable at a path below sys/mounts/.'),
+    authMethod: enable('jwt or userpass').optional().describe('Auth method to enable at a path below sys/auth/.'),
+    secretEngine: enable('kv or pki').optional().describe('Secrets engine to enable at a path below sys/mounts/.'),
     policy: z
       .object({ policy: nonEmptyText('Text of the policy.') })
       .optional()
@@ -36,13 +32,14 @@ export const requestSchema = withRules(
     allowFailure: z.boolean().optional().describe('Continue with the next request if this one fails.'),
   }),
   {
-    rule: '[has(self.data), has(self.authMethod), has(self.secretEngine), has(self.policy)].filter(given, given).size() <= 1',
+    rule:
+      '[has(self.data), has(self.authMethod), has(self.secretEngine), has(self.policy)].filter(given, ' +
+      'given).size() <= 1',
     message: 'a request has one body: give only one of data, authMethod, secretEngine and policy',
   },
   {
     rule: "self.path != 'auth/token/revoke-self'",
-    message:
-      'leave out auth/token/revoke-self: the operator revokes the root token itself, after the last request',
+    message: 'leave out auth/token/revoke-self: the operator revokes the root token itself, after the last request',
   },
 );
 
@@ -59,10 +56,13 @@ export const selfInitSchema = z.object({
 /** Rule between `spec.backup` and the fields with which the operator creates no login. */
 export const backupLoginRule: CelRule = {
   rule:
-    '!has(self.backup) || has(self.backup.jwtAuthRole) || has(self.backup.tokenSecretRef) || has(self.backup.appRoleSecretRef) || ' +
-    '(has(self.external) ? has(self.external.certAuthRole) : !has(self.backup.authPath) && size(self.selfInit.requests) == 0)',
+    '!has(self.backup) || has(self.backup.jwtAuthRole) || has(self.backup.tokenSecretRef) || ' +
+    'has(self.backup.appRoleSecretRef) || ' +
+    '(has(self.external) ? has(self.external.certAuthRole) : ' +
+    '!has(self.backup.authPath) && size(self.selfInit.requests) == 0)',
   message:
-    'with selfInit, external or authPath, the operator creates no login for backups: give exactly one way to log in to OpenBao: ' +
+    'with selfInit, external or authPath, the operator creates no login for backups: ' +
+    'give exactly one way to log in to OpenBao: ' +
     'jwtAuthRole, tokenSecretRef or appRoleSecretRef',
   fieldPath: '.backup',
 };

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { foreign, resources, secretRef, shaped, textMap, withRules, nonEmptyText } from '../schema.ts';
+import { foreign, nonEmptyText, resources, secretRef, shaped, textMap, withRules } from '../schema.ts';
 import { backupSchema } from './backup.ts';
 import { hardenedCopiesRule } from './copies.ts';
 import { externalRules, externalSchema } from './external.ts';
@@ -12,8 +12,8 @@ import { unsealSchema } from './unseal.ts';
 import { upgradeSchema } from './upgrade.ts';
 
 /**
- * Default OpenBao version of new clusters: the newest patch of the newest minor release that has passed all test suites. `make docs` writes
- * it into the chart, where an installation can override it.
+ * Default OpenBao version of new clusters: the newest patch of the newest minor release that has passed all test
+ * suites. `make docs` writes it into the chart, where an installation can override it.
  */
 export const DEFAULT_OPENBAO_VERSION = '2.6.6';
 
@@ -53,7 +53,8 @@ const raft = z.object({
     .max(10)
     .optional()
     .describe(
-      'Members elect another leader after about this many seconds without one. The default is 1. Raise it if they lose their leader on ' +
+      'Members elect another leader after about this many seconds without one. The default is 1. ' +
+        'Raise it if they lose their leader on ' +
         "busy nodes or slow networks: OpenBao's own default is 5. Members restart when it changes.",
     ),
 });
@@ -84,13 +85,14 @@ const toleration = z.record(z.string(), z.unknown()).meta({
 const LETTER = String.raw`\p{L}\p{M}\p{N}_`;
 const LABEL = `[${LETTER}]([-${LETTER}]*[${LETTER}])?`;
 
-/** A name in a certificate. Only the API server validates it, so that a name stored earlier cannot block its cluster. */
+/**
+ * A name in a certificate. Only the API server validates it, so that a name stored earlier cannot block its cluster.
+ */
 const extraName = withRules(z.string().meta({ maxLength: 253 }), {
   rule:
     `self.matches(r"^(\\*\\.)?${LABEL}(\\.${LABEL})*$") || ` +
     'self.matches(r"^[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*$")',
-  message:
-    'is neither a host name nor an IP address: write it like bao.example.com, without https:// and a port',
+  message: 'is neither a host name nor an IP address: write it like bao.example.com, without https:// and a port',
 });
 
 const tls = withRules(
@@ -151,7 +153,8 @@ export const clusterSpecSchema = withRules(
     external: externalSchema
       .optional()
       .describe(
-        'An existing OpenBao to back up, such as one installed by the official Helm chart. The operator does not run or change ' +
+        'An existing OpenBao to back up, such as one installed by the official Helm chart. ' +
+          'The operator does not run or change ' +
           'its servers. Of the other fields, only backup, imagePullSecrets, podSecurityContext and paused apply.',
       ),
     profile: z
@@ -167,9 +170,7 @@ export const clusterSpecSchema = withRules(
     )
       .default(DEFAULT_OPENBAO_VERSION)
       .describe('Version of OpenBao.'),
-    image: nonEmptyText(
-      'Image of OpenBao. The default is openbao/openbao with the version as its tag.',
-    ).optional(),
+    image: nonEmptyText('Image of OpenBao. The default is openbao/openbao with the version as its tag.').optional(),
     replicas: z.literal([1, 3, 5]).default(3).meta({
       type: 'integer',
       description: 'Number of members: 1, 3 or 5. An even number would not tolerate more failures.',
@@ -178,7 +179,8 @@ export const clusterSpecSchema = withRules(
     auditStorage: auditStorage
       .optional()
       .describe(
-        'A second volume of each member, for audit logs, at /openbao/audit. Sidecars mount it by the name audit. It outlives its ' +
+        'A second volume of each member, for audit logs, at /openbao/audit. Sidecars mount it by the name audit. ' +
+          'It outlives its ' +
           'member: only deletionPolicy Delete deletes it. Members restart when it is added or removed.',
       ),
     raft: raft.optional().describe('Timing of Raft.'),
@@ -186,18 +188,19 @@ export const clusterSpecSchema = withRules(
     network: networkSchema
       .default({ service: { type: 'ClusterIP' }, isolated: false })
       .describe('Network access to the cluster.'),
-    unseal: unsealSchema
-      .default({ type: 'static', acceptKeyInSecret: false })
-      .describe('Seal of the members.'),
+    unseal: unsealSchema.default({ type: 'static', acceptKeyInSecret: false }).describe('Seal of the members.'),
     selfInit: selfInitSchema
       .default({ requests: [] })
       .describe(
-        'Initial configuration of OpenBao. Without it, and without a login in backup, the operator creates the login of backups and ' +
+        'Initial configuration of OpenBao. ' +
+          'Without it, and without a login in backup, the operator creates the login of backups and ' +
           'an administrator, whose password is in the Secret <cluster>-admin.',
       ),
     configuration: configuration(
-      'Additional settings of the OpenBao server, as in its JSON configuration, except those that the operator writes: ' +
-        `${Object.keys(WRITTEN_BY_OPERATOR).join(', ')}. They are stored in a ConfigMap, so write no secret here: give the headers of ` +
+      'Additional settings of the OpenBao server, as in its JSON configuration, ' +
+        'except those that the operator writes: ' +
+        `${Object.keys(WRITTEN_BY_OPERATOR).join(', ')}. ` +
+        'They are stored in a ConfigMap, so write no secret here: give the headers of ' +
         'an audit device as env://NAME, with that variable from a Secret in env.',
     ),
     backup: backupSchema.optional().describe('Backups. Without it none are made.'),
@@ -207,7 +210,8 @@ export const clusterSpecSchema = withRules(
       .boolean()
       .optional()
       .describe(
-        'Set to false to remove the login of kubectl openbao login --emergency from OpenBao. Switching it on again takes the token of ' +
+        'Set to false to remove the login of kubectl openbao login --emergency from OpenBao. ' +
+          'Switching it on again takes the token of ' +
           'an administrator.',
       ),
     paused: z.boolean().default(false).describe('Pause reconciliation of this cluster.'),
@@ -215,10 +219,12 @@ export const clusterSpecSchema = withRules(
       .enum(['Retain', 'Delete'])
       .default('Retain')
       .describe(
-        'What happens to the volumes and the seal key when the OpenBaoCluster is deleted. The value at that moment counts.',
+        'What happens to the volumes and the seal key when the OpenBaoCluster is deleted. ' +
+          'The value at that moment counts.',
       ),
     resources: resources(
-      'Resource requests and limits of each member. Without a request or limit for CPU, members of new clusters request 100m.',
+      'Resource requests and limits of each member. ' +
+        'Without a request or limit for CPU, members of new clusters request 100m.',
     ),
     affinity: foreign(
       'Affinity of the members. By default they run on different nodes and in different zones where possible.',
@@ -245,8 +251,7 @@ export const clusterSpecSchema = withRules(
   ...podRules,
   {
     rule: "!has(self.auditStorage) || !has(self.volumes) || self.volumes.all(volume, volume.name != 'audit')",
-    message:
-      'auditStorage gives members the volume audit: remove the one of that name from volumes and volumeMounts',
+    message: 'auditStorage gives members the volume audit: remove the one of that name from volumes and volumeMounts',
     fieldPath: '.volumes',
   },
   {
@@ -273,7 +278,8 @@ export const clusterSpecSchema = withRules(
   {
     rule: "self.profile != 'Hardened' || self.unseal.type != 'static' || self.unseal.acceptKeyInSecret",
     message:
-      'profile Hardened does not allow unseal.type static, because its key is stored in a Secret next to the data: use a ' +
+      'profile Hardened does not allow unseal.type static, ' +
+      'because its key is stored in a Secret next to the data: use a ' +
       'seal such as transit or awskms, or set unseal.acceptKeyInSecret: true',
     fieldPath: '.unseal',
   },
@@ -281,8 +287,7 @@ export const clusterSpecSchema = withRules(
     rule:
       "self.profile != 'Hardened' || !has(self.backup) || !has(self.backup.target.endpoint) || " +
       "self.backup.target.endpoint.startsWith('https://')",
-    message:
-      'profile Hardened needs an endpoint with https: http does not encrypt the traffic with the store',
+    message: 'profile Hardened needs an endpoint with https: http does not encrypt the traffic with the store',
     fieldPath: '.backup.target.endpoint',
   },
   hardenedCopiesRule,

@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { auditDeviceSchema } from '../audit-device.ts';
-import { productSchema } from '../product.ts';
 import { commonStatus, type Finding } from '../condition.ts';
+import { productSchema } from '../product.ts';
 import { backupStatusSchema, count, time } from './backup-status.ts';
 import { diskCheckSchema } from './disk-check.ts';
-import { pinnedImageSchema } from './pinned-images.ts';
 import { initFromStatusSchema } from './init-from.ts';
+import { pinnedImageSchema } from './pinned-images.ts';
 import { rotationStatusSchema } from './unseal-rotation.ts';
 
 const upgrade = z.object({
@@ -20,9 +20,7 @@ const upgrade = z.object({
   failure: z
     .object({
       message: z.string().describe('Why the new members were removed.'),
-      generation: z
-        .int()
-        .describe('Generation of the spec that failed. Changing the spec starts another attempt.'),
+      generation: z.int().describe('Generation of the spec that failed. Changing the spec starts another attempt.'),
     })
     .optional()
     .describe('Why the upgrade was rolled back.'),
@@ -97,9 +95,7 @@ export const clusterStatusSchema = z.object({
     })
     .optional()
     .describe('The certificate that members were given. They keep it while that of the spec is refused.'),
-  certificateExpiry: time
-    .optional()
-    .describe('When the server certificate or its CA expires, whichever is first.'),
+  certificateExpiry: time.optional().describe('When the server certificate or its CA expires, whichever is first.'),
   tokenKeys: z
     .array(z.string())
     .optional()
@@ -112,14 +108,9 @@ export const clusterStatusSchema = z.object({
     .array(pinnedImageSchema)
     .optional()
     .describe('Images that the spec names in place of a default, and that a node has tried to pull.'),
-  oldVolumes: z
-    .array(oldVolume)
-    .optional()
-    .describe('Members that are stopped for the data on their volumes.'),
+  oldVolumes: z.array(oldVolume).optional().describe('Members that are stopped for the data on their volumes.'),
   backup: backupStatusSchema.optional().describe('State of the backups.'),
-  sealKeyRotation: rotationStatusSchema
-    .optional()
-    .describe('Current or last rotation of the static seal key.'),
+  sealKeyRotation: rotationStatusSchema.optional().describe('Current or last rotation of the static seal key.'),
   upgrade: upgrade.optional().describe('Current or last upgrade.'),
 });
 

@@ -4,8 +4,8 @@ import * as z from 'zod';
 export const RETIRED_PREFIX = 'retired-';
 
 /**
- * Annotation with any value. On an OpenBaoCluster, `seal-key load` changes it to start a reconcile, since Secrets are not watched. On a
- * Secret that came from a saved file, it shows that the user expects earlier data.
+ * Annotation with any value. On an OpenBaoCluster, `seal-key load` changes it to start a reconcile, since Secrets are
+ * not watched. On a Secret that came from a saved file, it shows that the user expects earlier data.
  */
 export const LOADED = 'openbao.org/seal-key-loaded';
 

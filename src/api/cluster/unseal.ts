@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { foreign, secretRef, shaped, withRules, nonEmptyText } from '../schema.ts';
+import { foreign, nonEmptyText, secretRef, shaped, withRules } from '../schema.ts';
 
 const plugin = withRules(
   z.object({
@@ -15,15 +15,15 @@ const plugin = withRules(
       .describe('Path of the plugin in spec.image, if that image already contains it.'),
     version: nonEmptyText('Tag of the image.').max(128).optional(),
     binaryName: nonEmptyText(
-      'File name of the plugin in the image. The default is the program that the image runs; before 2.7, the name of the ' +
+      'File name of the plugin in the image. ' +
+        'The default is the program that the image runs; before 2.7, the name of the ' +
         'image.',
     )
       .max(255)
       .optional(),
-    sha256: shaped(
-      /^[0-9a-fA-F]{64}$/,
-      'is not a SHA-256 checksum: write its 64 hexadecimal digits',
-    ).describe('SHA-256 checksum of the plugin file, not of its image. Members run no other file.'),
+    sha256: shaped(/^[0-9a-fA-F]{64}$/, 'is not a SHA-256 checksum: write its 64 hexadecimal digits').describe(
+      'SHA-256 checksum of the plugin file, not of its image. Members run no other file.',
+    ),
     pullSecretRef: secretRef(
       'Secret of type kubernetes.io/dockerconfigjson, for a registry that requires a login.',
     ).optional(),
@@ -45,17 +45,17 @@ const plugin = withRules(
 /** `unseal` in the `spec` of an OpenBaoCluster. */
 export const unsealSchema = withRules(
   z.object({
-    type: nonEmptyText('Type of the seal: static, transit, awskms, gcpckms, azurekeyvault, …').default(
-      'static',
-    ),
+    type: nonEmptyText('Type of the seal: static, transit, awskms, gcpckms, azurekeyvault, …').default('static'),
     config: foreign(
-      'Options of the seal stanza. They are stored in a ConfigMap: put secrets in credentialsSecretRef. For static, the ' +
+      'Options of the seal stanza. They are stored in a ConfigMap: put secrets in credentialsSecretRef. ' +
+        'For static, the ' +
         'operator creates a key in a Secret.',
     ),
     plugin: plugin
       .optional()
       .describe(
-        'Plugin for a seal that OpenBao does not include: from 2.7 on awskms, azurekeyvault, gcpckms, alicloudkms, ocikms and ' +
+        'Plugin for a seal that OpenBao does not include: from 2.7 on awskms, azurekeyvault, gcpckms, ' +
+          'alicloudkms, ocikms and ' +
           'pkcs11. Versions that include the seal ignore it.',
       ),
     credentialsSecretRef: secretRef('Secret whose keys become environment variables of OpenBao.').optional(),
@@ -66,13 +66,11 @@ export const unsealSchema = withRules(
   }),
   {
     rule: "self.type != 'shamir'",
-    message:
-      'type shamir needs manual unsealing after every restart: choose a seal that unseals automatically',
+    message: 'type shamir needs manual unsealing after every restart: choose a seal that unseals automatically',
   },
   {
     rule: "self.type != 'static' || !has(self.plugin)",
-    message:
-      'OpenBao includes the seal static: leave plugin out, or set type to the seal that the plugin is for',
+    message: 'OpenBao includes the seal static: leave plugin out, or set type to the seal that the plugin is for',
   },
   {
     rule: 'self.type == oldSelf.type',

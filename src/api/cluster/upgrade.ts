@@ -9,9 +9,9 @@ const hook = z.object({
 });
 
 const verification = z.object({
-  minSyncDuration: duration(
-    'How long the new members must replicate the data before they can take over.',
-  ).default('10s'),
+  minSyncDuration: duration('How long the new members must replicate the data before they can take over.').default(
+    '10s',
+  ),
   prePromotionHook: hook
     .optional()
     .describe(
@@ -35,10 +35,7 @@ const blueGreen = z.object({
 
 /** `spec.upgrade` of an OpenBaoCluster. */
 export const upgradeSchema = z.object({
-  preUpgradeSnapshot: z
-    .boolean()
-    .default(false)
-    .describe('Make a verified backup before any member is replaced.'),
+  preUpgradeSnapshot: z.boolean().default(false).describe('Make a verified backup before any member is replaced.'),
   strategy: z
     .enum(['RollingUpdate', 'BlueGreen'])
     .default('RollingUpdate')

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES } from '../notify.ts';
-import { shaped, withRules, nonEmptyText, type CelRule } from '../schema.ts';
-import { SETTINGS, type Setting, type SettingName } from '../settings.ts';
+import { type CelRule, nonEmptyText, shaped, withRules } from '../schema.ts';
+import { type Setting, type SettingName, SETTINGS } from '../settings.ts';
 
 /** Executor settings that the operator derives itself. */
 const KNOWN = [
@@ -65,16 +65,17 @@ const valueFrom = withRules(
       .describe('A request or limit of the container, such as limits.memory.'),
   }),
   {
-    rule: '[has(self.secretKeyRef), has(self.configMapKeyRef), has(self.fieldRef), has(self.resourceFieldRef)].filter(given, given).size() == 1',
+    rule:
+      '[has(self.secretKeyRef), has(self.configMapKeyRef), has(self.fieldRef), ' +
+      'has(self.resourceFieldRef)].filter(given, given).size() == 1',
     message: 'give exactly one of secretKeyRef, configMapKeyRef, fieldRef and resourceFieldRef',
   },
 );
 
 const fields = {
-  name: shaped(
-    /^[A-Za-z_][-._A-Za-z0-9]*$/,
-    'is not the name of a variable: write it like HTTPS_PROXY',
-  ).describe('Name of the variable.'),
+  name: shaped(/^[A-Za-z_][-._A-Za-z0-9]*$/, 'is not the name of a variable: write it like HTTPS_PROXY').describe(
+    'Name of the variable.',
+  ),
   value: z.string().max(32_768).optional().describe('Value of the variable.'),
   valueFrom: valueFrom.optional().describe('Source of the value, instead of value.'),
 };

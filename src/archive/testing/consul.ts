@@ -1,7 +1,8 @@
 import { pack, sumsOf } from './generate.ts';
 
 /**
- * A snapshot in the form of Consul 1.7: the files of OpenBao without the sealed checksums, and MessagePack in `state.bin`.
+ * A snapshot in the form of Consul 1.7: the files of OpenBao without the sealed checksums, and MessagePack in
+ * `state.bin`.
  * @param header the first value in `state.bin`; by default Consul's
  */
 export function consulSnapshot(header = '\x81\xa9LastIndex\x07'): Buffer {

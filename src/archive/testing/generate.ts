@@ -22,13 +22,10 @@ export interface SnapshotShape {
 
 const MEBIBYTE = 2 ** 20;
 
-/** The four files of a valid snapshot, in the order in which OpenBao writes them. The same shape gives the same bytes. */
-export function snapshotFiles({
-  stateBytes,
-  content,
-  index = 39,
-  sealKeyId = 'k1',
-}: SnapshotShape): PlainFile[] {
+/**
+ * The four files of a valid snapshot, in the order in which OpenBao writes them. The same shape gives the same bytes.
+ */
+export function snapshotFiles({ stateBytes, content, index = 39, sealKeyId = 'k1' }: SnapshotShape): PlainFile[] {
   const state: PlainFile = {
     name: 'state.bin',
     content: content ?? noise(Math.min(stateBytes, MEBIBYTE)),
@@ -45,12 +42,7 @@ export function snapshotFiles({
     Size: sizeOf(state),
   };
   const metaFile = { name: 'meta.json', content: Buffer.from(`${JSON.stringify(meta)}\n`) };
-  return [
-    metaFile,
-    state,
-    sumsOf([state, metaFile]),
-    { name: 'SHA256SUMS.sealed', content: seal(sealKeyId) },
-  ];
+  return [metaFile, state, sumsOf([state, metaFile]), { name: 'SHA256SUMS.sealed', content: seal(sealKeyId) }];
 }
 
 /** A list of checksums, as `sha256sum` and OpenBao write it. */

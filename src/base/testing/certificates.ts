@@ -55,10 +55,7 @@ export class Authority {
         new x509.SubjectAlternativeNameExtension(
           hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value })),
         ),
-        new x509.ExtendedKeyUsageExtension([
-          x509.ExtendedKeyUsage.serverAuth,
-          x509.ExtendedKeyUsage.clientAuth,
-        ]),
+        new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
       ],
     });
     const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
@@ -68,7 +65,10 @@ export class Authority {
 
 let shared: Promise<Authority> | undefined;
 
-/** The CA of all servers of a test file, created on first use. Its name is unique, since TLS picks the first of two CAs with the same name. */
+/**
+ * The CA of all servers of a test file, created on first use. Its name is unique, since TLS picks the first of two CAs
+ * with the same name.
+ */
 export function authority(): Promise<Authority> {
   shared ??= Authority.create(`Private test authority ${randomBytes(4).toString('hex')}`);
   return shared;

@@ -1,5 +1,5 @@
 import type { Finding } from '../../api/condition.ts';
-import { desired, type Desired } from '../../kube/apply.ts';
+import { type Desired, desired } from '../../kube/apply.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Member } from '../../model/members.ts';
 import { imageIn } from '../../model/server-pod.ts';
@@ -19,13 +19,13 @@ import { deleteBootstrapSecret } from './bootstrap-secret.ts';
 import type { Wait } from './choose-member.ts';
 import { withClosedServices } from './disk-check/closed-services.ts';
 import { correctLeaderLabels } from './leader-label.ts';
-import { markSealKeys } from './seal-key/mark.ts';
 import type { ClusterObservation, ObservedRunning } from './observe.ts';
 import type { MembersPlan, Plan } from './plan.ts';
 import { readerObjects } from './reader.ts';
 import { replaceOutdated } from './replace.ts';
+import { hasUncheckedDisk, type Scaled, scaleMembers } from './scale.ts';
+import { markSealKeys } from './seal-key/mark.ts';
 import { rotateSealKey, type RotationProgress } from './seal-key/rotate.ts';
-import { hasUncheckedDisk, scaleMembers, type Scaled } from './scale.ts';
 import { continueSetUp } from './set-up.ts';
 import { advanceIncomingSet, removeOutgoingSet } from './upgrade/blue-green.ts';
 import { takeSnapshot } from './upgrade/jobs.ts';
@@ -55,8 +55,8 @@ export interface MembersDone extends Scaled {
 }
 
 /**
- * Performs a plan, in an order that is safe to interrupt after any write. What was observed may be a moment old, so each step that
- * deletes something checks its precondition again.
+ * Performs a plan, in an order that is safe to interrupt after any write. What was observed may be a moment old, so
+ * each step that deletes something checks its precondition again.
  */
 export async function act(ctx: ClusterContext, observed: ClusterObservation, plan: Plan): Promise<Done> {
   const { running } = observed;
@@ -93,8 +93,8 @@ async function applyWithoutChanges(
 }
 
 /**
- * Applies the objects of members, backups and the network, and deletes all others. An object of backups that Kubernetes refuses stops
- * nothing else.
+ * Applies the objects of members, backups and the network, and deletes all others. An object of backups that Kubernetes
+ * refuses stops nothing else.
  */
 async function apply(
   ctx: ClusterContext,
@@ -107,16 +107,11 @@ async function apply(
   const ofBackups = backupObjects(ctx, backupsSuspended).map(({ condition: type, ...object }): Desired => ({
     ...object,
     refused: (failure) => {
-      operator.log.warn(
-        { err: failure, cluster: names.cluster },
-        'Kubernetes rejected an object that makes backups',
-      );
+      operator.log.warn({ err: failure, cluster: names.cluster }, 'Kubernetes rejected an object that makes backups');
       refused.push({ type, failure });
     },
   }));
-  const policies = kubernetes
-    ? networkObjects({ names, spec, home: operator.settings.namespace, kubernetes })
-    : [];
+  const policies = kubernetes ? networkObjects({ names, spec, home: operator.settings.namespace, kubernetes }) : [];
   await operator.applier.apply(
     cluster,
     [...withClosedServices(ctx, ofMembers), ...ofBackups, ...readerObjects(ctx), ...policies],
@@ -171,8 +166,7 @@ const AFTER_ELECTION_MS = 20_000;
 async function advanceMaintenance(ctx: ClusterContext, members: readonly Member[]): Promise<void> {
   const { operator, cluster } = ctx;
   const { metadata, status: { leader } = {} } = cluster;
-  if (isBecomingReady(ctx, members) || (await isAdminSecretLost(ctx)))
-    operator.maintenanceSchedule.forget(metadata);
+  if (isBecomingReady(ctx, members) || (await isAdminSecretLost(ctx))) operator.maintenanceSchedule.forget(metadata);
   else if (leader !== undefined && members.some(({ pod, active }) => active && pod !== leader))
     operator.maintenanceSchedule.advance(metadata, operator.now(), AFTER_ELECTION_MS);
 }
@@ -204,15 +198,11 @@ async function objectsOfMembers(
   ];
 }
 
-/** Marks the volumes of ready members with the version of their data, and all volumes with the seal keys that it needs. */
-async function markData(
-  ctx: ClusterContext,
-  members: readonly Member[],
-  secrets: ClusterSecrets,
-): Promise<void> {
-  const ready = members
-    .filter((member) => member.ready && !hasUncheckedDisk(ctx, member.pod))
-    .map(({ pod }) => pod);
+/**
+ * Marks the volumes of ready members with the version of their data, and all volumes with the seal keys that it needs.
+ */
+async function markData(ctx: ClusterContext, members: readonly Member[], secrets: ClusterSecrets): Promise<void> {
+  const ready = members.filter((member) => member.ready && !hasUncheckedDisk(ctx, member.pod)).map(({ pod }) => pod);
   const version = members.find(({ active }) => active)?.version;
   await markVolumes(ctx, ctx.names, ready, { version });
   await markSealKeys(ctx, members, secrets);
@@ -226,8 +216,7 @@ async function changeMembers(
 ): Promise<Pick<MembersDone, 'phase' | 'wait'>> {
   const { image, obstacle, backup, runs } = upgrade;
   const target = ctx.spec.backup;
-  if (obstacle?.does === 'snapshot' && target !== undefined)
-    await takeSnapshot(ctx, target, { given: image, runs });
+  if (obstacle?.does === 'snapshot' && target !== undefined) await takeSnapshot(ctx, target, { given: image, runs });
   if (await renewStatefulSet(ctx, { members, replicas, upgrade })) return {};
   const input = { members: inOrderOfClaims(ctx, members, replicas), replicas, backup, leader };
   if (secondSet !== undefined) {
@@ -235,9 +224,7 @@ async function changeMembers(
     if (members.every(({ idle }) => idle)) await replaceOutdated(ctx, input);
     return secondSet.isIncoming ? { phase: await advanceIncomingSet(ctx, secondSet, backup) } : {};
   }
-  return obstacle === undefined || obstacle.does === 'replace'
-    ? { wait: await replaceOutdated(ctx, input) }
-    : {};
+  return obstacle === undefined || obstacle.does === 'replace' ? { wait: await replaceOutdated(ctx, input) } : {};
 }
 
 /** Returns whether a replacement has made no progress for longer than any step takes. */
@@ -251,12 +238,7 @@ function trackProgress(
     operator.progressDeadline.reset(metadata);
     return false;
   }
-  const stuck = status?.conditions?.find(
-    ({ type, reason }) => type === 'Stalled' && reason === 'MemberStuck',
-  );
+  const stuck = status?.conditions?.find(({ type, reason }) => type === 'Stalled' && reason === 'MemberStuck');
   const isReported = stuck?.status === 'True' && stuck.observedGeneration === metadata.generation;
-  return (
-    operator.progressDeadline.elapsed(metadata, members, { now: operator.now(), isReported }) >
-    STEP_TIMEOUT_MS
-  );
+  return operator.progressDeadline.elapsed(metadata, members, { now: operator.now(), isReported }) > STEP_TIMEOUT_MS;
 }

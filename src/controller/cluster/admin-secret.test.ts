@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
+import { Refusal } from '../../../simulation/kubernetes/objects.ts';
+import { FORBIDDEN } from '../../../simulation/openbao/messages.ts';
 import type { Condition } from '../../api/condition.ts';
 import { Secret } from '../../kube/kinds.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
-import { Refusal } from '../../../simulation/kubernetes/objects.ts';
-import { FORBIDDEN } from '../../../simulation/openbao/messages.ts';
 import { administratorRequests } from '../openbao/administrator.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 
@@ -40,9 +40,7 @@ describe('a new cluster', () => {
   });
 
   test('is stalled by a Secret without a password', async () => {
-    expect(conditionOf(await created({}, ' '), 'Stalled')?.message).toContain(
-      'Secret bao-admin: password is missing',
-    );
+    expect(conditionOf(await created({}, ' '), 'Stalled')?.message).toContain('Secret bao-admin: password is missing');
   });
 
   test('is stalled if backups could not log in, since Kubernetes hides its keys', async () => {
@@ -100,24 +98,18 @@ describe('a running cluster', () => {
     expect(kube.events).toContainEqual(expect.objectContaining({ reason: 'AdminSecretRecreated' }));
   });
 
-  test.each([undefined, 'stale'])(
-    'keeps its password after that login, with the Secret %p',
-    async (password) => {
-      const { kube, passwords } = await maintained('used', password);
-      expect(passwords).toEqual([]);
-      expect(textOf(kube, 'bao-admin', 'password')).toBe(password);
-      expect(kube.openbao.writes).toContain(`DELETE ${POLICY}`);
-    },
-  );
+  test.each([undefined, 'stale'])('keeps its password after that login, with the Secret %p', async (password) => {
+    const { kube, passwords } = await maintained('used', password);
+    expect(passwords).toEqual([]);
+    expect(textOf(kube, 'bao-admin', 'password')).toBe(password);
+    expect(kube.openbao.writes).toContain(`DELETE ${POLICY}`);
+  });
 
-  test.each(['their own', 'forbidden'] as const)(
-    'is left as it is if the administrator is %s',
-    async (state) => {
-      const { kube, passwords } = await maintained(state);
-      expect([passwords, kube.get(Secret, 'bao-admin')]).toEqual([[], undefined]);
-      expect(conditionOf(kube, 'OperatorAccess')?.status).toBe('True');
-    },
-  );
+  test.each(['their own', 'forbidden'] as const)('is left as it is if the administrator is %s', async (state) => {
+    const { kube, passwords } = await maintained(state);
+    expect([passwords, kube.get(Secret, 'bao-admin')]).toEqual([[], undefined]);
+    expect(conditionOf(kube, 'OperatorAccess')?.status).toBe('True');
+  });
 });
 
 test.each([

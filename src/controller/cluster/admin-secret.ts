@@ -27,8 +27,8 @@ export async function ensureAdminPassword(ctx: ClusterContext): Promise<string |
 }
 
 /**
- * Until the first login, keeps the administrator's password that of the Secret, and recreates a Secret that is missing. That also holds
- * after the restore of a backup from before that login. Afterwards the password is the user's own.
+ * Until the first login, keeps the administrator's password that of the Secret, and recreates a Secret that is missing.
+ * That also holds after the restore of a backup from before that login. Afterwards the password is the user's own.
  * @returns whether that login is still to come
  */
 export async function keepAdministrator(ctx: ClusterContext, send: SendToLeader): Promise<boolean> {

@@ -9,7 +9,8 @@ import { claimOf } from '../model/volumes.ts';
 const INSTANCE = 'app.kubernetes.io/instance';
 
 /**
- * Labels the claims that members find by their names, such as those made from snapshots. The operator sees only claims with labels.
+ * Labels the claims that members find by their names, such as those made from snapshots. The operator sees only claims
+ * with labels.
  * @returns whether the first members have to wait, since the cache does not have such a claim yet
  * @throws {Failure} `config` if a claim of a member is labelled for something else
  */

@@ -1,7 +1,7 @@
 /** OpenBao stores its audit devices with the data, so a change of the spec has to fit them. */
 import type { ServedSpec } from '../../api/cluster/status.ts';
 import { Failure } from '../../base/failure.ts';
-import { auditMisfits, setUpOfSpec, type AuditMisfit } from '../../model/audit-fit.ts';
+import { type AuditMisfit, auditMisfits, setUpOfSpec } from '../../model/audit-fit.ts';
 import { otherName } from '../../model/describe-audit-misfit.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import type { ReadContext } from '../model/context.ts';
@@ -25,8 +25,10 @@ function describeChange(misfit: AuditMisfit, volumeField: string): [message: str
   const { path, file = '' } = misfit.device;
   if (misfit.reason === 'NewWithoutVolume') {
     return [
-      `spec.configuration.audit: the audit device "${path}" writes to ${file}, which is on no writable volume, so no member could lead`,
-      `Set spec.auditStorage and a file in ${PATHS.audit}, mount a volume with spec.volumeMounts, or set file_path to stdout`,
+      `spec.configuration.audit: the audit device "${path}" writes to ${file}, which is on no writable volume, ` +
+        'so no member could lead',
+      `Set spec.auditStorage and a file in ${PATHS.audit}, mount a volume with spec.volumeMounts, ` +
+        'or set file_path to stdout',
     ];
   }
   if ('configured' in misfit) {
@@ -40,13 +42,11 @@ function describeChange(misfit: AuditMisfit, volumeField: string): [message: str
     ];
   }
   const putBack = (what: string): string =>
-    `Put the ${what} back. Remove the device from spec.configuration.audit first, and the ${what} once all members are replaced`;
+    `Put the ${what} back. Remove the device from spec.configuration.audit first, ` +
+    `and the ${what} once all members are replaced`;
   const stays = `OpenBao still has the audit device "${path}"`;
   return misfit.reason === 'NoVariable'
-    ? [
-        `spec.env: ${misfit.variable} is not set any more, but ${stays} and has to read it`,
-        putBack('variable'),
-      ]
+    ? [`spec.env: ${misfit.variable} is not set any more, but ${stays} and has to read it`, putBack('variable')]
     : [
         `spec.${volumeField}: ${file} is on no writable volume any more, but ${stays} and has to open that file`,
         putBack('volume'),

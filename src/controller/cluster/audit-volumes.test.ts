@@ -17,16 +17,13 @@ const audited = (kube: RunningCluster) =>
     .map(({ metadata }) => metadata.name);
 const claimsIn = (kube: RunningCluster, kind: string) =>
   MEMBERS.flatMap((name) => kube.get(PersistentVolumeClaim, `${kind}-${name}`) ?? []);
-const uidsOf = (kube: RunningCluster, kind: string) =>
-  claimsIn(kube, kind).map(({ metadata }) => metadata.uid);
+const uidsOf = (kube: RunningCluster, kind: string) => claimsIn(kube, kind).map(({ metadata }) => metadata.uid);
 
 /** Reconciles until something is so. At most one member is away meanwhile. */
 async function runUntil(kube: RunningCluster, isDone: () => boolean): Promise<void> {
   for (let round = 0; round < 40 && !isDone(); round += 1) {
     await kube.reconcile('bao');
-    const serving = podsIn(kube).filter(
-      (pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined,
-    );
+    const serving = podsIn(kube).filter((pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined);
     expect(serving.length).toBeGreaterThanOrEqual(2);
     await kube.pass(30_000);
   }
@@ -51,9 +48,7 @@ test('each member has an audit volume that outlives its pod, grows, and gets non
   expect(uidsOf(kube, 'audit')).toEqual(before);
   expect(kube.get(Pod, 'bao-1')?.spec).toMatchObject({
     shareProcessNamespace: true,
-    containers: [
-      { volumeMounts: expect.arrayContaining([{ name: 'audit', mountPath: '/openbao/audit' }]) as unknown },
-    ],
+    containers: [{ volumeMounts: expect.arrayContaining([{ name: 'audit', mountPath: '/openbao/audit' }]) as unknown }],
   });
   kube.change({ auditStorage: { size: '2Gi' } });
   await kube.run(2);
@@ -133,9 +128,7 @@ test.each([
     if (isLater) await kube.reconcile('bao');
     kube.change({ version: '2.6.6', upgrade: { strategy: 'BlueGreen', blueGreen: { autoPromote: false } } });
     await kube.run(4);
-    const turns = ['bao', 'bao-green'].map(
-      (name) => kube.get(StatefulSet, name)?.metadata.annotations?.[TURN],
-    );
+    const turns = ['bao', 'bao-green'].map((name) => kube.get(StatefulSet, name)?.metadata.annotations?.[TURN]);
     expect(turns).toEqual(['1', '0']);
     expect(kube.get(PersistentVolumeClaim, 'audit-bao-green-0')).toBeUndefined();
   },

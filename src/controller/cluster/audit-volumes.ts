@@ -1,6 +1,6 @@
 /**
- * Adds audit volumes to a running cluster, and removes them. The claim templates of a StatefulSet cannot be changed, so it is deleted
- * without its pods, and the next reconcile creates it again.
+ * Adds audit volumes to a running cluster, and removes them. The claim templates of a StatefulSet cannot be changed, so
+ * it is deleted without its pods, and the next reconcile creates it again.
  */
 import { StatefulSet } from '../../kube/kinds.ts';
 import { auditClaimIn } from '../../model/audit-volume.ts';
@@ -40,7 +40,8 @@ export async function renewStatefulSet(ctx: ClusterContext, situation: Situation
 function needsOtherClaims(ctx: ReadContext, { members, replicas, upgrade }: Situation): boolean {
   const [given, wanted] = [auditClaimIn(ctx.sets.active), wantedAuditClaim(ctx, ctx.names, replicas)];
   if (given !== undefined) return wanted === undefined || wanted.storageClassName !== given.storageClassName;
-  // Until all members have the volume, one that is lost comes back only with the operator's help. So that begins when it can end soon.
+  // Until all members have the volume, one that is lost comes back only with the operator's help. So that begins when
+  // it can end soon.
   const isComplete = members.length === replicas && members.every(({ ready, leaving }) => ready && !leaving);
   return wanted !== undefined && isUpgraded(members, upgrade) && isComplete && replicas === ctx.spec.replicas;
 }
@@ -50,12 +51,11 @@ function isUpgraded(members: readonly Member[], upgrade: UpgradePlan | undefined
   return upgrade?.obstacle === undefined && members.every(({ image }) => image === upgrade?.wanted);
 }
 
-/** The members, of which those count as up to date that Kubernetes would not create again yet. See {@link membersBehind}. */
-export function inOrderOfClaims(
-  ctx: ReadContext,
-  members: readonly Member[],
-  replicas: number,
-): readonly Member[] {
+/**
+ * The members, of which those count as up to date that Kubernetes would not create again yet. See
+ * {@link membersBehind}.
+ */
+export function inOrderOfClaims(ctx: ReadContext, members: readonly Member[], replicas: number): readonly Member[] {
   if (auditClaimIn(ctx.sets.active) === undefined) return members;
   const behind = membersBehind(ctx, ctx.names, replicas);
   return members.map((one) => (one.ready && behind.includes(one.pod) ? { ...one, current: true } : one));

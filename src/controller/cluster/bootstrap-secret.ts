@@ -5,7 +5,8 @@ import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import type { ClusterContext } from '../model/context.ts';
 
 /**
- * Deletes the Secret of the set-up. Members that start from now on must join the first one: each that found it would form its own cluster.
+ * Deletes the Secret of the set-up. Members that start from now on must join the first one: each that found it would
+ * form its own cluster.
  * @throws {Failure} `config` if a user's Secret has its name, and members would take their configuration from it
  */
 export async function deleteBootstrapSecret(ctx: ClusterContext): Promise<void> {

@@ -43,11 +43,7 @@ test("the Service leads only to the new leader, long before Kubernetes notices t
 test('a leader that has lost its label gets it back', async () => {
   const kube = await new RunningCluster().start({ replicas: 3 });
   const [name = ''] = labelled(kube);
-  kube.api.patch(
-    Pod,
-    { namespace: kube.namespace, name },
-    { metadata: { labels: { 'openbao-active': 'false' } } },
-  );
+  kube.api.patch(Pod, { namespace: kube.namespace, name }, { metadata: { labels: { 'openbao-active': 'false' } } });
   await kube.reconcile('bao');
   expect(labelled(kube)).toEqual([name]);
 });
@@ -57,11 +53,7 @@ test('the leaders of two clusters keep their labels, and are reported', async ()
   const name = ['bao-1', 'bao-2'].find((one) => !labelled(kube).includes(one)) ?? '';
   kube.openbao.override(name, 'sys/leader', { is_self: true });
   kube.openbao.override(name, 'sys/health', { cluster_id: 'another' });
-  kube.api.patch(
-    Pod,
-    { namespace: kube.namespace, name },
-    { metadata: { labels: { 'openbao-active': 'true' } } },
-  );
+  kube.api.patch(Pod, { namespace: kube.namespace, name }, { metadata: { labels: { 'openbao-active': 'true' } } });
   await kube.reconcile('bao');
   expect([labelled(kube).length, conditionOf(kube, 'Stalled')?.reason]).toEqual([2, 'SeveralClusters']);
 });
@@ -82,9 +74,7 @@ test('two dead nodes of three are a lost quorum within two minutes', async () =>
   const kube = await new RunningCluster().start({ replicas: 3 });
   for (const name of ['bao-0', 'bao-2']) kube.kubelet.killNodeOf({ namespace: kube.namespace, name });
   await kube.run(5);
-  expect(conditionOf(kube, 'Stalled')?.message).toMatch(
-    /^the quorum is lost: bao-0 is down \(node node does not/,
-  );
+  expect(conditionOf(kube, 'Stalled')?.message).toMatch(/^the quorum is lost: bao-0 is down \(node node does not/);
 });
 
 test.each([

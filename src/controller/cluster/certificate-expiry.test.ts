@@ -8,19 +8,10 @@ import { OperatorFixture } from '../testing/operator-fixture.ts';
 const daysFromNow = (days: number): Date => new Date(Date.parse('2026-12-18T10:00:00Z') + days * 86_400_000);
 
 /** Puts a certificate and its CA into a Secret. They have so many days left. */
-async function putCertificate(
-  kube: OperatorFixture,
-  name: string,
-  days: number,
-  caDays = 3_000,
-): Promise<void> {
+async function putCertificate(kube: OperatorFixture, name: string, days: number, caDays = 3_000): Promise<void> {
   const authority = await makeAuthority('team/bao', daysFromNow(caDays - 3_650));
   const expired = await makeAuthority('team/bao', daysFromNow(-4_000));
-  const { certificate, key } = await issueCertificate(
-    authority,
-    ['*.bao-internal.team.svc'],
-    daysFromNow(days - 365),
-  );
+  const { certificate, key } = await issueCertificate(authority, ['*.bao-internal.team.svc'], daysFromNow(days - 365));
   const bundle = `${expired.certificate}\n${authority.certificate}`;
   kube.put(Secret, {
     metadata: { name },
@@ -61,17 +52,14 @@ test.each([
 test.each([
   [10, 3_000, 'Set spec.paused to false'],
   [300, 10, '"Replace the CA"'],
-])(
-  'a paused cluster warns of its own certificate with %d days left, or its CA with %d',
-  async (days, caDays, fix) => {
-    const kube = clusterWith({ paused: true, tls: {} });
-    await putCertificate(kube, 'bao-tls', days, caDays);
-    expect(await reconciled(kube)).toMatchObject({
-      reason: 'ExpiresSoon',
-      message: expect.stringContaining(fix),
-    });
-  },
-);
+])('a paused cluster warns of its own certificate with %d days left, or its CA with %d', async (days, caDays, fix) => {
+  const kube = clusterWith({ paused: true, tls: {} });
+  await putCertificate(kube, 'bao-tls', days, caDays);
+  expect(await reconciled(kube)).toMatchObject({
+    reason: 'ExpiresSoon',
+    message: expect.stringContaining(fix),
+  });
+});
 
 test('a renewal does not end the warning while the cluster is paused, and its members serve the old certificate', async () => {
   const kube = clusterWith();

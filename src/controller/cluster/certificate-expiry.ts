@@ -1,11 +1,11 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Finding } from '../../api/condition.ts';
+import { certificateOf } from '../../model/names.ts';
+import { certificateIn, imageIn } from '../../model/server-pod.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
 import { certificatesIn, issuersOf } from '../manifests/certificates.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
 import type { ReadContext } from '../model/context.ts';
-import { certificateOf } from '../../model/names.ts';
-import { certificateIn, imageIn } from '../../model/server-pod.ts';
 
 const type = 'CertificatesValid';
 const DAY = 24 * 3_600_000;
@@ -46,7 +46,9 @@ export function certificateExpiry(
   const chain = certificatesIn(pem);
   const ca = authorityOf(chain, certificatesIn(caPem));
   if (ca === undefined) {
-    const message = `Secret ${name}: ${chain.length === 0 ? 'tls.crt' : 'ca.crt'} is missing, or is not a certificate in PEM form`;
+    const message =
+      `Secret ${name}: ${chain.length === 0 ? 'tls.crt' : 'ca.crt'} is missing, ` +
+      'or is not a certificate in PEM form';
     return { time: undefined, finding: { type, status: 'Unknown', reason: 'NotChecked', message } };
   }
   const fixes = fixesFor(ctx, name);
@@ -114,8 +116,7 @@ function judge(deadlines: readonly Deadline[], now: Date): CertificateExpiry {
     const message = `the certificates are valid until ${time ?? ''}`;
     return { time, finding: { type, status: 'True', reason: 'Valid', message } };
   }
-  const [reason, verb] =
-    due.expires < now ? (['Expired', 'expired'] as const) : (['ExpiresSoon', 'expires'] as const);
+  const [reason, verb] = due.expires < now ? (['Expired', 'expired'] as const) : (['ExpiresSoon', 'expires'] as const);
   const message = `${due.what} ${verb} at ${due.expires.toISOString()}. ${due.fix}`;
   return { time, finding: { type, status: 'False', reason, message } };
 }

@@ -31,8 +31,7 @@ async function give(kube: OperatorFixture, hosts: readonly string[], changes: ob
 const statusOf = (kube: OperatorFixture) => kube.get(OpenBaoClusters, 'bao')?.status;
 const conditionOf = (kube: OperatorFixture, wanted = 'CertificatesValid') =>
   statusOf(kube)?.conditions?.find(({ type }) => type === wanted);
-const isStopped = (kube: OperatorFixture): boolean =>
-  conditionOf(kube, 'Stalled')?.reason === 'NeedsAttention';
+const isStopped = (kube: OperatorFixture): boolean => conditionOf(kube, 'Stalled')?.reason === 'NeedsAttention';
 const membersOf = (kube: OperatorFixture) => kube.get(StatefulSet, 'bao')?.spec;
 const caIn = (kube: OperatorFixture, name: string, key = 'ca.crt') => {
   const secret = kube.get(Secret, name);
@@ -80,9 +79,7 @@ describe("a certificate of the user's", () => {
     });
     expect(statusOf(kube)?.certificate).toEqual({ secretName: 'bao-tls' });
     expect(
-      await contextOf(kube.operator, kube.cluster, new AbortController().signal).openbao.findLagging([
-        'bao-0',
-      ]),
+      await contextOf(kube.operator, kube.cluster, new AbortController().signal).openbao.findLagging(['bao-0']),
     ).toEqual(new Map());
     expect(await backsUp(kube)).toBe(true);
 
@@ -171,11 +168,7 @@ describe("a certificate of the user's", () => {
     const before = membersOf(kube);
     await change(kube, spec);
     expect(conditionOf(kube)?.message).toContain(`lacks the names ${says}`);
-    expect([isStopped(kube), membersOf(kube), kube.get(StatefulSet, 'bao-green')]).toEqual([
-      true,
-      before,
-      undefined,
-    ]);
+    expect([isStopped(kube), membersOf(kube), kube.get(StatefulSet, 'bao-green')]).toEqual([true, before, undefined]);
     await change(kube, { replicas: 3, version: '2.6.2' });
     expect([isStopped(kube), conditionOf(kube)?.reason]).toEqual([false, 'Valid']);
   });
@@ -204,9 +197,7 @@ describe("a certificate of the user's", () => {
     await change(kube, MINE);
     expect(conditionOf(kube)).toMatchObject({
       reason: 'ExpiresSoon',
-      message: expect.stringMatching(
-        /^the certificate in Secret bao-tls expires.*Stalled.*Secret mine lacks/,
-      ),
+      message: expect.stringMatching(/^the certificate in Secret bao-tls expires.*Stalled.*Secret mine lacks/),
     });
   });
 

@@ -23,7 +23,10 @@ export interface CertificateProblem {
   readonly reason: 'NamesMissing' | 'NotTrusted' | 'NotUsable' | 'SecretTaken';
   readonly message: string;
   readonly fix: string;
-  /** Whether members must stay as they are. Otherwise they have this problem already, and to stop would only keep renewals from them. */
+  /**
+   * Whether members must stay as they are. Otherwise they have this problem already, and to stop would only keep
+   * renewals from them.
+   */
   readonly isRefused: boolean;
 }
 
@@ -50,10 +53,7 @@ interface Given {
 }
 
 function isRolledOut({ sets: { active } }: ReadContext, name: string, { certificate }: KeyPair): boolean {
-  return (
-    certificateSecretIn(active?.spec?.template) === name &&
-    certificateIn(active)?.[0] === digestOf(certificate)
-  );
+  return certificateSecretIn(active?.spec?.template) === name && certificateIn(active)?.[0] === digestOf(certificate);
 }
 
 /** Whether members would get a problem that they do not have yet. */
@@ -61,17 +61,15 @@ function isWorse({ cluster }: ReadContext, { isNew }: Given, reason: Certificate
   return isNew && cluster.status?.certificate?.problem !== reason;
 }
 
-async function secretTaken(
-  ctx: ReadContext,
-  secret: Stored<Secret>,
-): Promise<CertificateProblem | undefined> {
+async function secretTaken(ctx: ReadContext, secret: Stored<Secret>): Promise<CertificateProblem | undefined> {
   if (isOwnCertificate(ctx, secret)) return undefined;
   const authoritySecret = await ctx.secrets.get(ctx.names.authority);
   const authority = authoritySecret && pairIn(authoritySecret);
   if (authority !== undefined && goodCertificateIn(ctx, secret, authority) !== undefined) return undefined;
   const { name } = secret.metadata;
   const fix =
-    `If an Ingress or cert-manager writes it, give that another Secret. Then delete ${name}, and the operator issues a certificate. ` +
+    'If an Ingress or cert-manager writes it, give that another Secret. ' +
+    `Then delete ${name}, and the operator issues a certificate. ` +
     'If it is meant for the members, name it in spec.tls.secretRef with mode External.';
   const isMounted = certificateSecretIn(ctx.sets.active?.spec?.template) === name;
   const message = isMounted
@@ -117,9 +115,7 @@ function namesMissing(ctx: ReadContext, given: Given, leaf: X509Certificate): Ce
   );
   const all = [...new Set([...present, ...dueMembers(ctx)])];
   const isGrowing = all.length > Math.max(present.length, 1);
-  const missing = all
-    .map((member) => memberHost(names, member))
-    .filter((host) => !covers(leaf, host, isGrowing));
+  const missing = all.map((member) => memberHost(names, member)).filter((host) => !covers(leaf, host, isGrowing));
   if (missing.length === 0) return undefined;
   return {
     reason: 'NamesMissing',
@@ -146,8 +142,7 @@ function dueMembers(ctx: ReadContext): string[] {
 /** A blue/green upgrade does not begin for a downgrade, after a rollback, or while all members are down. */
 function isNewSetDue({ operator, cluster, sets, spec }: ReadContext): boolean {
   const [given, wanted] = [imageIn(sets.active), wantedImage(spec, operator.settings)];
-  if (spec.upgrade.strategy !== 'BlueGreen' || given === undefined || isSameRelease(given, wanted))
-    return false;
+  if (spec.upgrade.strategy !== 'BlueGreen' || given === undefined || isSameRelease(given, wanted)) return false;
   const { version, upgrade, readyReplicas } = cluster.status ?? {};
   const isRolledBack = upgrade?.failure?.generation === cluster.metadata.generation;
   return readyReplicas !== 0 && !isRolledBack && !isOlder(versionOf(wanted), version);

@@ -6,7 +6,7 @@ import { certificateSecretIn, imageIn } from '../../model/server-pod.ts';
 import { reloadsCertificate } from '../manifests/configuration.ts';
 import type { ReadContext } from '../model/context.ts';
 import { certificateExpiry, type Certificates } from './certificate-expiry.ts';
-import { findCertificateProblem, type CertificateProblem } from './certificate-problem.ts';
+import { type CertificateProblem, findCertificateProblem } from './certificate-problem.ts';
 import { awaitsData } from './init/state.ts';
 
 /** The certificates that members have, and what is wrong with those of the spec. */
@@ -15,10 +15,7 @@ export interface ObservedCertificates extends Certificates {
 }
 
 /** @param isApplied whether this reconcile gives members the Secret of the spec. Otherwise they keep theirs. */
-export async function observeCertificates(
-  ctx: ReadContext,
-  isApplied: boolean,
-): Promise<ObservedCertificates> {
+export async function observeCertificates(ctx: ReadContext, isApplied: boolean): Promise<ObservedCertificates> {
   const kept = isApplied ? undefined : certificateSecretIn(ctx.sets.active?.spec?.template);
   const secretName = kept ?? certificateOf(ctx.names, ctx.spec);
   const secret = await ctx.secrets.get(secretName);
@@ -46,11 +43,7 @@ export function reportCertificates(
 }
 
 /** Members mount their Secret, so the operator cannot keep a change of its content from all of them. */
-function effectOf(
-  { names, sets, spec }: ReadContext,
-  kept: string,
-  { isRefused }: CertificateProblem,
-): string {
+function effectOf({ names, sets, spec }: ReadContext, kept: string, { isRefused }: CertificateProblem): string {
   if (!isRefused || sets.active === undefined) return '';
   if (kept !== certificateOf(names, spec)) return `Members and backups keep Secret ${kept}. `;
   return reloadsCertificate(imageIn(sets.active) ?? '')

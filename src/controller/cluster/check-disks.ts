@@ -1,6 +1,6 @@
 /**
- * A claim can get any disk: one that has outlived its namespace, a copy of one, or the folder of an earlier claim with its name. So a member
- * counts only once the leader knows it.
+ * A claim can get any disk: one that has outlived its namespace, a copy of one, or the folder of an earlier claim with
+ * its name. So a member counts only once the leader knows it.
  */
 import { Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
@@ -9,20 +9,11 @@ import { isPartOf, memberNames, memberSets } from '../../model/names.ts';
 import { isOldVolume, rescueRecordOf } from '../../model/old-volumes.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { ClusterContext } from '../model/context.ts';
-import {
-  claimOf,
-  DISK,
-  findingOn,
-  isConfirmed,
-  isSetUp,
-  isUnchecked,
-  JOINED,
-  SET_UP,
-} from '../model/volumes.ts';
+import { stateOfMember } from '../model/openbao.ts';
+import { claimOf, DISK, findingOn, isConfirmed, isSetUp, isUnchecked, JOINED, SET_UP } from '../model/volumes.ts';
 import { isLockedOut } from '../openbao/logins.ts';
 import { readPeers } from '../openbao/raft.ts';
 import { markVolumes } from './volumes.ts';
-import { stateOfMember } from '../model/openbao.ts';
 
 /**
  * Asks the servers on unchecked volumes whose data they have, and records that on their claims.
@@ -38,8 +29,7 @@ export async function checkDisks(ctx: ClusterContext): Promise<boolean> {
   if (!claims.some(isSetUp)) await forgetOthers(ctx, claims);
   const rescues = rescueRecordOf(claims);
   // A volume from before a rescue may look like one of the cluster. It stalls the cluster anyway.
-  if (cluster.status?.initialized !== true || claims.some((claim) => isOldVolume(claim, rescues)))
-    return false;
+  if (cluster.status?.initialized !== true || claims.some((claim) => isOldVolume(claim, rescues))) return false;
   const open = members.filter((member) => {
     const claim = claimOf(operator, names, member);
     const hasPod = operator.pods.get(`${names.namespace}/${member}`) !== undefined;
@@ -67,9 +57,7 @@ async function compareWithLeader(
   // After the states: a member that has joined in between is a peer before it has data.
   const peers = await readPeerNames(ctx, members);
   if (peers === undefined) return;
-  const found = Map.groupBy(open, (member) =>
-    ownerOf(stateOf(member), stateOf(leader), peers.includes(member)),
-  );
+  const found = Map.groupBy(open, (member) => ownerOf(stateOf(member), stateOf(leader), peers.includes(member)));
   const own = memberNames(names.members).filter((member) => found.get('cluster')?.includes(member));
   // First, or the finding on the others would be forgotten.
   await markVolumes(ctx, names, own);
@@ -78,7 +66,10 @@ async function compareWithLeader(
   for (const member of found.get('other') ?? []) await record(ctx, claimOf(operator, names, member), 'other');
 }
 
-/** Lost members that get their old folders back after a rescue elect a leader beside the survivor, whose data a person has chosen. */
+/**
+ * Lost members that get their old folders back after a rescue elect a leader beside the survivor, whose data a person
+ * has chosen.
+ */
 async function recordStrayLeaders(ctx: ClusterContext, leaders: readonly string[]): Promise<void> {
   const claims = leaders.flatMap((member) => claimOf(ctx.operator, ctx.names, member) ?? []);
   if (rescueRecordOf(claims.filter(isConfirmed)) === undefined) return;
@@ -103,7 +94,10 @@ function ownerOf(
   return clusterId === leader?.clusterId ? 'cluster' : 'other';
 }
 
-/** @returns all members if the operator may not log in, so that only cluster IDs count; undefined if the leader does not respond */
+/**
+ * @returns all members if the operator may not log in, so that only cluster IDs count; undefined if the leader does not
+ * respond
+ */
 async function readPeerNames(
   { openbao }: ClusterContext,
   all: readonly string[],
@@ -117,10 +111,7 @@ async function readPeerNames(
 }
 
 /** Once a person has deleted the volumes that a disk was compared with, it may have the only data. */
-async function forgetOthers(
-  ctx: ClusterContext,
-  claims: readonly Stored<PersistentVolumeClaim>[],
-): Promise<void> {
+async function forgetOthers(ctx: ClusterContext, claims: readonly Stored<PersistentVolumeClaim>[]): Promise<void> {
   for (const claim of claims) if (findingOn(claim) === 'other') await record(ctx, claim, null);
 }
 
@@ -132,7 +123,5 @@ async function record(
   if (claim === undefined) return;
   // Marks that a claim has brought along are not this cluster's.
   const metadata = { uid: claim.metadata.uid, labels: { [SET_UP]: null }, annotations: { [DISK]: finding } };
-  operator.claims.learn(
-    await operator.client.patch(PersistentVolumeClaim, claim.metadata, { metadata }, signal),
-  );
+  operator.claims.learn(await operator.client.patch(PersistentVolumeClaim, claim.metadata, { metadata }, signal));
 }

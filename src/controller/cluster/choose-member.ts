@@ -2,7 +2,7 @@ import { command } from '../../advice/actions.ts';
 import { isAboutCertificate } from '../../base/network.ts';
 import { haveCompatibleHeartbeats } from '../../model/image-version.ts';
 import type { Member } from '../../model/members.ts';
-import { memberNames, type ClusterNames } from '../../model/names.ts';
+import { type ClusterNames, memberNames } from '../../model/names.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import type { Replication } from '../model/openbao.ts';
 import { STEP_TIMEOUT_MS } from '../model/rollout.ts';
@@ -10,15 +10,13 @@ import { STEP_TIMEOUT_MS } from '../model/rollout.ts';
 /**
  * The next outdated member to replace, or undefined if none may be replaced now.
  *
- * An idle member is replaced at once: the new spec may fix it. The others are replaced one at a time, and only while all are ready, so that
- * the quorum is kept. The leader is last: it steps down once, and an updated member takes over.
+ * An idle member is replaced at once: the new spec may fix it. The others are replaced one at a time, and only while
+ * all are ready, so that the quorum is kept. The leader is last: it steps down once, and an updated member takes over.
  */
 export function nextToReplace(members: readonly Member[], replicas: number, now: Date): Member | undefined {
   const old = members.filter(({ current }) => !current);
   // If an updated member does not start, the new spec may be wrong: give the others time to recover as they are.
-  const isDoubtful = members.some(
-    ({ current, ready, leaving, empty }) => current && !(ready || leaving || empty),
-  );
+  const isDoubtful = members.some(({ current, ready, leaving, empty }) => current && !(ready || leaving || empty));
   const idle = old
     .filter((member) => member.idle && !member.leaving)
     .find(({ since }) => !isDoubtful || now.getTime() - since.getTime() > STEP_TIMEOUT_MS);
@@ -51,9 +49,9 @@ export interface MemberChoice {
 }
 
 /**
- * Chooses the next member to replace when all are ready. A member can be replaced if all others have the data and are voters. Its own state
- * does not matter, unless it is about to become a voter. The leader is last, and steps down first, which interrupts clients less than its
- * termination.
+ * Chooses the next member to replace when all are ready. A member can be replaced if all others have the data and are
+ * voters. Its own state does not matter, unless it is about to become a voter. The leader is last, and steps down
+ * first, which interrupts clients less than its termination.
  */
 export function chooseMember(members: readonly Member[], replication: Replication): MemberChoice {
   const { lagging, peers } = replication;
@@ -96,11 +94,7 @@ function whoLags(others: readonly Member[], lagging: Replication['lagging']): Wa
 function isJoining(member: Member, leading: Member | undefined, { lagging, peers }: Replication): boolean {
   if (leading === undefined) return false;
   const peer = peers?.find(({ node_id: id }) => id === member.pod);
-  return (
-    peer?.voter === false &&
-    !lagging.has(member.pod) &&
-    haveCompatibleHeartbeats(member.version, leading.version)
-  );
+  return peer?.voter === false && !lagging.has(member.pod) && haveCompatibleHeartbeats(member.version, leading.version);
 }
 
 function whoCannotVote(
@@ -115,7 +109,8 @@ function whoCannotVote(
   const given = leading?.version ?? '';
   const fix = haveCompatibleHeartbeats(given, version)
     ? `See the log of the leader. To restart ${pod}: ${command('deletePods', { pods: [pod] })}`
-    : `The leader runs OpenBao ${given} and does not receive heartbeats of ${version}. Set spec.version back to ${given} until ` +
+    : `The leader runs OpenBao ${given} and does not receive heartbeats of ${version}. ` +
+      `Set spec.version back to ${given} until ` +
       `${pod} is a voter, then to ${version} again`;
   return { reason: `${pod} is not a voter yet`, fix, isPolled: true };
 }
@@ -126,8 +121,8 @@ export function lagOf({ address, appliedIndex, description }: ServerState): stri
 }
 
 /**
- * Whether a member is unreachable only because of its certificate, which its replacement renews. Updated members do not count: if their
- * certificate is not trusted either, replacing others would not help.
+ * Whether a member is unreachable only because of its certificate, which its replacement renews. Updated members do not
+ * count: if their certificate is not trusted either, replacing others would not help.
  */
 function awaitsCertificate({ current }: Member, { failure }: ServerState): boolean {
   return !current && isAboutCertificate(failure);
@@ -143,7 +138,9 @@ export function whatToWaitFor(
   if (leaving !== undefined) {
     return {
       reason: `${leaving.pod} is still terminating`,
-      fix: `If its node is lost, make sure that the node is off. Then run ${command('deletePods', { pods: [leaving.pod], force: true })}`,
+      fix:
+        'If its node is lost, make sure that the node is off. ' +
+        `Then run ${command('deletePods', { pods: [leaving.pod], force: true })}`,
       isPolled: false,
     };
   }
@@ -165,11 +162,7 @@ export function whatToWaitFor(
 }
 
 /** Whether a cluster keeps its data and its quorum when a member is deleted together with its volume. */
-export function canLose(
-  pod: string,
-  members: readonly string[],
-  { lagging, peers = [] }: Replication,
-): boolean {
+export function canLose(pod: string, members: readonly string[], { lagging, peers = [] }: Replication): boolean {
   const voters = peers.filter(({ voter }) => voter).map(({ node_id: id }) => id);
   const holders = voters.filter((id) => id !== pod && members.includes(id) && !lagging.has(id));
   if (peers.some(({ node_id: id }) => id === pod)) return holders.length > voters.length / 2;

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { findCondition, type Finding } from '../../api/condition.ts';
 import type { ConditionType } from '../../api/reasons.ts';
-import { sentence, type Failure } from '../../base/failure.ts';
+import { type Failure, sentence } from '../../base/failure.ts';
 import { scheduleProblem } from '../../health/schedule.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isObserved } from '../model/rollout.ts';
@@ -57,15 +57,14 @@ function scheduleFindings({ spec: { backup } }: ReadContext, others: readonly Fi
   const message =
     scheduleProblem(backup) ??
     scheduleProblem({ schedule: rehearsal?.schedule, timeZone }, 'spec.backup.rehearsal.schedule');
-  return message === undefined
-    ? []
-    : [{ type: 'Stalled', status: 'True', reason: 'ScheduleNotValid', message }];
+  return message === undefined ? [] : [{ type: 'Stalled', status: 'True', reason: 'ScheduleNotValid', message }];
 }
 
 /** The conditions of a cluster in a namespace where the operator has no permissions. */
 export function unservedConditions({ metadata }: OpenBaoCluster): readonly Finding[] {
   const message =
-    `the operator has no permissions in namespace ${metadata.namespace}. Create an OpenBaoTenant there, or see the Ready condition ` +
+    `the operator has no permissions in namespace ${metadata.namespace}. ` +
+    'Create an OpenBaoTenant there, or see the Ready condition ' +
     'of the existing one';
   return consistent([{ type: 'Stalled', status: 'True', reason: 'NoTenant', message }], false);
 }
@@ -93,8 +92,7 @@ function serverFindings(ctx: ReadContext, observed: ClusterObservation, done: Do
     const isReady = findCondition(findings, 'Ready')?.status === 'True';
     return [...findings, ...leaderFindings(ctx, observed.leader, { members, isReady })];
   };
-  if (running === undefined || done.members === undefined)
-    return checked(clusterFindings(members, spec, isSetUp));
+  if (running === undefined || done.members === undefined) return checked(clusterFindings(members, spec, isSetUp));
   // Not `ctx.sets`: this reconcile may have just changed it.
   const set = operator.statefulSets.get(`${names.namespace}/${names.members}`);
   return [
@@ -107,9 +105,7 @@ function serverFindings(ctx: ReadContext, observed: ClusterObservation, done: Do
       ...(knowsVotes(ctx, observed, done) ? weakQuorumFindings(lastFinding(MEMBERS_JOINED, ctx, done)) : []),
     ]),
     ...parts.upgrade,
-    ...(isObserved(set)
-      ? []
-      : [waitingFinding('waiting for Kubernetes to process the last change of members')]),
+    ...(isObserved(set) ? [] : [waitingFinding('waiting for Kubernetes to process the last change of members')]),
     ...apartFindings(lastFinding(MEMBERS_JOINED, ctx, done)),
     ...splitFindings(running.leadership.states),
     ...done.members.volumes,
@@ -139,7 +135,8 @@ function modeFindings(mode: Mode): Finding[] {
 function lastCopyWhilePaused({ mode, members }: ClusterObservation): Finding[] {
   if (mode.name !== 'paused' || members.length === 0 || members.some((one) => !one.volumeLeaving)) return [];
   const message =
-    'the volumes of all members are being deleted, and go with their pods: delete no pod. Back up now, and then set spec.paused to false';
+    'the volumes of all members are being deleted, and go with their pods: delete no pod. ' +
+    'Back up now, and then set spec.paused to false';
   return [{ type: 'Stalled', status: 'True', reason: 'LastCopy', message }];
 }
 
@@ -155,7 +152,10 @@ function consistent(found: readonly Finding[], mayBeReady = true): readonly Find
   return [...findings, { ...stalled, type: 'Reconciling', status: 'False' }, ...notReady];
 }
 
-/** A lost quorum causes other findings, whose advice may be to delete a volume. Only a risk to key or volume is more urgent. */
+/**
+ * A lost quorum causes other findings, whose advice may be to delete a volume. Only a risk to key or volume is more
+ * urgent.
+ */
 function quorumFirst(findings: readonly Finding[]): readonly Finding[] {
   const lost = findings.find(({ reason }) => reason === 'QuorumLost');
   if (lost === undefined) return findings;

@@ -37,9 +37,7 @@ async function deleted(kube: OperatorFixture): Promise<string[]> {
 test('volumes and keys have no owner that could take them along, or that an export would name', async () => {
   const kube = await running();
   expect(ownersIn(kube)).toEqual([]);
-  expect(kube.get(StatefulSet, 'bao')?.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted).toBe(
-    'Retain',
-  );
+  expect(kube.get(StatefulSet, 'bao')?.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted).toBe('Retain');
 });
 
 test.each([
@@ -66,8 +64,7 @@ test('Retain counts even if the operator has not seen it before the deletion', a
 test.each<[string, (kube: OperatorFixture) => unknown]>([
   [
     '--cascade=orphan',
-    (kube) =>
-      kube.api.patch(OpenBaoClusters, BAO, { metadata: { finalizers: [...finalizersIn(kube), 'orphan'] } }),
+    (kube) => kube.api.patch(OpenBaoClusters, BAO, { metadata: { finalizers: [...finalizersIn(kube), 'orphan'] } }),
   ],
   [
     '--cascade=orphan that Kubernetes has carried out',
@@ -85,20 +82,17 @@ test.each<[string, (kube: OperatorFixture) => unknown]>([
 test.each([
   [['orphan'], DATA],
   [['foregroundDeletion'], []],
-])(
-  '%j counts if only the watch has seen it, and all objects still have their owner',
-  async (finalizers, left) => {
-    const kube = await running();
-    const { metadata } = kube.api.delete(OpenBaoClusters, BAO);
-    const seen = { metadata: { ...metadata, finalizers } } as never;
-    const onChange = rememberOrphaning(kube.operator);
-    onChange(seen, undefined);
-    onChange(kube.get(OpenBaoClusters, 'bao'), seen);
-    expect(await deleted(kube)).toEqual(left);
-    onChange(undefined, seen);
-    expect(kube.operator.orphaning.size).toBe(0);
-  },
-);
+])('%j counts if only the watch has seen it, and all objects still have their owner', async (finalizers, left) => {
+  const kube = await running();
+  const { metadata } = kube.api.delete(OpenBaoClusters, BAO);
+  const seen = { metadata: { ...metadata, finalizers } } as never;
+  const onChange = rememberOrphaning(kube.operator);
+  onChange(seen, undefined);
+  onChange(kube.get(OpenBaoClusters, 'bao'), seen);
+  expect(await deleted(kube)).toEqual(left);
+  onChange(undefined, seen);
+  expect(kube.operator.orphaning.size).toBe(0);
+});
 
 test("a user's own key, and the volume of a cluster that is called like a set, stay", async () => {
   const kube = await running();
@@ -141,11 +135,7 @@ test.each([{}, { paused: true }, { replicas: 2 }])(
     });
     kube.putVolume('bao', 'bao-0', {}, { ownerReferences: [controllerReference(set)] });
     for (const name of ['bao-ca', 'bao-unseal-key'])
-      kube.api.patch(
-        Secret,
-        { ...BAO, name },
-        { metadata: { ownerReferences: [controllerReference(cluster)] } },
-      );
+      kube.api.patch(Secret, { ...BAO, name }, { metadata: { ownerReferences: [controllerReference(cluster)] } });
     kube.operator.disowned.clear();
     await kube.reconcile('bao');
     expect([ownersIn(kube), finalizersIn(kube)]).toEqual([[], ['openbao.org/delete-data']]);

@@ -1,6 +1,7 @@
 /**
- * `spec.deletionPolicy`. Volumes and keys have no owner: Kubernetes would delete them with a StatefulSet that is only replaced, by a policy
- * that has changed since, and even as exported copies. A finalizer deletes them instead, and only a cluster with `Delete` has one.
+ * `spec.deletionPolicy`. Volumes and keys have no owner: Kubernetes would delete them with a StatefulSet that is only
+ * replaced, by a policy that has changed since, and even as exported copies. A finalizer deletes them instead, and only
+ * a cluster with `Delete` has one.
  */
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
@@ -36,7 +37,8 @@ export async function followDeletionPolicy(
     if (deletesData(cluster)) await client.applyFinalizers(OpenBaoClusters, cluster, [FINALIZER], signal);
     else await releaseCluster(client, cluster, signal);
   } catch (error) {
-    // An admission policy may refuse every change. Neither outcome deletes data against the policy, and the next reconcile tries again.
+    // An admission policy may refuse every change. Neither outcome deletes data against the policy, and the next
+    // reconcile tries again.
     if (!isRefusal(error, 'Conflict', 'Forbidden', 'Invalid')) throw error;
     log.warn({ err: error, cluster: cluster.metadata.name }, 'cannot change the finalizer of a cluster');
   }
@@ -51,12 +53,11 @@ export function releaseCluster(
   return removeFinalizer(client, { kind: OpenBaoClusters, object: cluster, name: FINALIZER }, signal);
 }
 
-/** Ends the deletion of a cluster. Its data stays without permissions in the namespace, as when that is being deleted too. */
-export async function finalizeCluster(
-  operator: Operator,
-  known: Cluster,
-  signal: AbortSignal,
-): Promise<void> {
+/**
+ * Ends the deletion of a cluster. Its data stays without permissions in the namespace, as when that is being deleted
+ * too.
+ */
+export async function finalizeCluster(operator: Operator, known: Cluster, signal: AbortSignal): Promise<void> {
   const { client, namespaces } = operator;
   if (!hasFinalizer(known, FINALIZER)) return;
   const hasAccess = await namespaces.hasAccess(known.metadata.namespace, signal);
@@ -69,8 +70,8 @@ export async function finalizeCluster(
 }
 
 /**
- * Watches for `--cascade=orphan`. Its finalizer may be gone before the next reconcile, and leave no trace: Kubernetes misses objects that
- * are new, and a running reconcile adopts the others again.
+ * Watches for `--cascade=orphan`. Its finalizer may be gone before the next reconcile, and leave no trace: Kubernetes
+ * misses objects that are new, and a running reconcile adopts the others again.
  */
 export function rememberOrphaning({ orphaning }: Operator): OnChange<OpenBaoCluster> {
   return (now, before) => {
@@ -80,18 +81,15 @@ export function rememberOrphaning({ orphaning }: Operator): OnChange<OpenBaoClus
   };
 }
 
-/** Whether it was deleted with `--cascade=orphan`. Kubernetes removes that finalizer once the objects have lost their owner. */
-async function isOrphaning(
-  { client, orphaning }: Operator,
-  cluster: Cluster,
-  signal: AbortSignal,
-): Promise<boolean> {
+/**
+ * Whether it was deleted with `--cascade=orphan`. Kubernetes removes that finalizer once the objects have lost their
+ * owner.
+ */
+async function isOrphaning({ client, orphaning }: Operator, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
   const { namespace, internal, cluster: name } = namesOf(cluster);
   const objects = [
     await client.get(Service, { namespace, name: internal }, signal),
-    ...(await Promise.all(
-      memberSets(name).map((set) => client.get(StatefulSet, { namespace, name: set }, signal)),
-    )),
+    ...(await Promise.all(memberSets(name).map((set) => client.get(StatefulSet, { namespace, name: set }, signal)))),
   ];
   const isOrphan = (object: Stored<KubeObject> | undefined): boolean =>
     object !== undefined && isPartOf(name, object) && !isOwnedBy(cluster, object);
@@ -117,11 +115,11 @@ async function deleteData({ client }: Operator, cluster: Cluster, signal: AbortS
   }
 }
 
-/** What a user or another controller has made stays, and so do the objects of a cluster that is called like a set of this one. */
-function belongsTo(
-  cluster: Cluster,
-  { metadata: { labels, ownerReferences = [] } }: Stored<KubeObject>,
-): boolean {
+/**
+ * What a user or another controller has made stays, and so do the objects of a cluster that is called like a set of
+ * this one.
+ */
+function belongsTo(cluster: Cluster, { metadata: { labels, ownerReferences = [] } }: Stored<KubeObject>): boolean {
   const isOwn = ownerReferences.every(({ uid }) => uid === cluster.metadata.uid);
   return isOwn && matches(labels, selectorOf(cluster.metadata.name, 'server'));
 }

@@ -2,15 +2,15 @@ import { PersistentVolumeClaim, Secret, StatefulSet } from '../../kube/kinds.ts'
 import type { Kind, KubeObject, Stored } from '../../kube/object.ts';
 import { isPartOf, memberNames, memberSets, namesOf } from '../../model/names.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { keptSecretNames } from './kept-secrets.ts';
 import { claimOf } from '../model/volumes.ts';
+import { keptSecretNames } from './kept-secrets.ts';
 
 /** The spec is not needed, and may be invalid. */
 type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'secrets' | 'signal'>;
 
 /**
- * Takes the owners off volumes and keys, which operators before 0.3.0 gave them for `deletionPolicy: Delete`. No member restarts.
- * Secrets are not watched, so they are read once for each cluster and process.
+ * Takes the owners off volumes and keys, which operators before 0.3.0 gave them for `deletionPolicy: Delete`. No member
+ * restarts. Secrets are not watched, so they are read once for each cluster and process.
  */
 export async function removeEarlierOwners(subject: Subject): Promise<void> {
   const { operator, cluster, secrets } = subject;

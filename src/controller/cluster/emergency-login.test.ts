@@ -5,14 +5,14 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import {
   decryptToken,
   EMERGENCY_REQUEST,
+  type EmergencyRequest,
   encodeRequest,
   KEY_BITS,
   responseIn,
-  type EmergencyRequest,
 } from '../../model/emergency-login.ts';
-import { contextOf, type ClusterContext } from '../model/context.ts';
+import { type ClusterContext, contextOf } from '../model/context.ts';
 import { maintainRaft } from '../openbao/maintenance.ts';
-import { giveAdminToken, rolesOf, withLogins, type WithLogins } from '../openbao/testing/with-logins.ts';
+import { giveAdminToken, rolesOf, type WithLogins, withLogins } from '../openbao/testing/with-logins.ts';
 import { serveEmergencyLogin } from './emergency-login.ts';
 
 const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: KEY_BITS });
@@ -50,8 +50,7 @@ async function logIn(cluster: WithLogins) {
   return found && 'encryptedToken' in found ? decryptToken(found.encryptedToken, privateKey) : found;
 }
 
-const emergencyTokens = ({ kube }: WithLogins) =>
-  [...kube.openbao.tokens.values()].filter(({ body }) => body);
+const emergencyTokens = ({ kube }: WithLogins) => [...kube.openbao.tokens.values()].filter(({ body }) => body);
 
 /** Auth methods, their roles and configurations, and policies. */
 function rightsIn({ kube }: WithLogins) {
@@ -187,11 +186,8 @@ describe('the switch', () => {
   test('is finished after an interruption between its writes', async () => {
     const cluster = withLogins({ ...KMS, emergencyLogin: false });
     const { openbao } = cluster.kube;
-    openbao.intercept = ({ method }) =>
-      method === 'DELETE' ? { status: 500, body: { errors: ['x'] } } : undefined;
-    await expect(
-      cluster.openbao.withSession((send) => cluster.openbao.maintainEmergencyLogin(send)),
-    ).rejects.toThrow();
+    openbao.intercept = ({ method }) => (method === 'DELETE' ? { status: 500, body: { errors: ['x'] } } : undefined);
+    await expect(cluster.openbao.withSession((send) => cluster.openbao.maintainEmergencyLogin(send))).rejects.toThrow();
     openbao.intercept = () => undefined;
     expect(await condition(cluster)).toMatchObject({ reason: 'SwitchedOff' });
     expect(rolesOf(cluster.kube.openbao)).toEqual(['operator', 'restore']);
@@ -247,9 +243,7 @@ describe('the condition', () => {
     const cluster = withLogins({}, { source: 'other/bao' });
     await cluster.openbao.regainAccess();
     expect(await condition(cluster)).toMatchObject({ status: 'True' });
-    expect(cluster.kube.openbao.read('auth/openbao-operator/role/emergency')?.audience).toBe(
-      'openbao.org/team/bao',
-    );
+    expect(cluster.kube.openbao.read('auth/openbao-operator/role/emergency')?.audience).toBe('openbao.org/team/bao');
     cluster.kube.openbao.request('DELETE', POLICY);
     expect(await condition(cluster)).toMatchObject({ reason: 'NotPrepared' });
   });
@@ -259,8 +253,7 @@ test('a Secret that takes the name of the response while the token is made is no
   const cluster = withLogins();
   const { kube } = cluster;
   const { ctx } = await request(cluster);
-  kube.openbao.intercept = () =>
-    void kube.put(Secret, { metadata: { name: RESPONSE }, data: { mine: 'eA==' } });
+  kube.openbao.intercept = () => void kube.put(Secret, { metadata: { name: RESPONSE }, data: { mine: 'eA==' } });
   await serveEmergencyLogin(ctx);
   expect(kube.get(Secret, RESPONSE)?.data).toEqual({ mine: 'eA==' });
 });

@@ -5,6 +5,8 @@ import {
   decodeRequest,
   EMERGENCY_MINUTES,
   EMERGENCY_REQUEST,
+  type EmergencyRequest,
+  type EmergencyResponse,
   encodeResponse,
   encryptToken,
   refuseEmergencyLogin,
@@ -12,16 +14,14 @@ import {
   requireOwnResponse,
   responseIn,
   responseRef,
-  type EmergencyRequest,
-  type EmergencyResponse,
 } from '../../model/emergency-login.ts';
 import { labelsOf } from '../../model/names.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { writeSecret } from './write-secret.ts';
 
 /**
- * Responds to a request of `kubectl openbao login --emergency`, once. It does so in every mode, also for a paused or stalled cluster, and
- * its failures stop nothing else.
+ * Responds to a request of `kubectl openbao login --emergency`, once. It does so in every mode, also for a paused or
+ * stalled cluster, and its failures stop nothing else.
  */
 export async function serveEmergencyLogin(ctx: ClusterContext): Promise<void> {
   const { operator, cluster, signal } = ctx;
@@ -38,7 +38,9 @@ export async function serveEmergencyLogin(ctx: ClusterContext): Promise<void> {
   }
 }
 
-/** The plugin removes its request and then the response, so they are read in the other order, and not from the cache. */
+/**
+ * The plugin removes its request and then the response, so they are read in the other order, and not from the cache.
+ */
 async function isOpen({ operator, cluster, signal }: ClusterContext, text: string): Promise<boolean> {
   const secret = await operator.client.get(Secret, responseRef(cluster), signal);
   if (responseIn(secret, text) !== undefined) return false;

@@ -6,7 +6,7 @@ import { textIn } from '../../kube/secret-value.ts';
 import { certificateOf, labelsOf } from '../../model/names.ts';
 import { certificateSecretIn } from '../../model/server-pod.ts';
 import { certificateHosts } from '../manifests/access.ts';
-import { issueCertificate, makeAuthority, type KeyPair } from '../manifests/certificates.ts';
+import { issueCertificate, type KeyPair, makeAuthority } from '../manifests/certificates.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { pairIn } from '../model/secrets.ts';
 import { findCertificateProblem } from './certificate-problem.ts';
@@ -17,7 +17,8 @@ import { writeSecret } from './write-secret.ts';
 /**
  * Creates or renews the members' certificate and its CA. With `spec.tls.mode` External it only checks them.
  * @returns the certificate in PEM form
- * @throws {Failure} `config` for a Secret that is missing, incomplete, belongs to something else, or must not reach the members
+ * @throws {Failure} `config` for a Secret that is missing, incomplete, belongs to something else, or must not reach the
+ * members
  */
 export async function ensureCertificates(ctx: ClusterContext): Promise<string> {
   if (ctx.spec.tls.mode !== 'External') return ensureCertificate(ctx);
@@ -58,7 +59,10 @@ async function ensureCertificate(ctx: ClusterContext): Promise<string> {
   return pair.certificate;
 }
 
-/** Clients take the CA from the operator's Secret. So it gets that of the user's Secret, once no member has the operator's any more. */
+/**
+ * Clients take the CA from the operator's Secret. So it gets that of the user's Secret, once no member has the
+ * operator's any more.
+ */
 async function passOnAuthority(ctx: ClusterContext, ca: string): Promise<void> {
   const { operator, names, sets, spec, secrets } = ctx;
   const name = names.certificate;
@@ -73,11 +77,7 @@ async function passOnAuthority(ctx: ClusterContext, ca: string): Promise<void> {
 }
 
 /** Replaces the CA in the operator's Secret, unless that is not its own, or has changed since it was read. */
-async function writeAuthority(
-  ctx: ClusterContext,
-  secret: Stored<Secret>,
-  ca: string,
-): Promise<Stored<Secret>> {
+async function writeAuthority(ctx: ClusterContext, secret: Stored<Secret>, ca: string): Promise<Stored<Secret>> {
   const { operator, secrets, signal } = ctx;
   if (!isOwnCertificate(ctx, secret) || secret.immutable === true) return secret;
   const { resourceVersion } = secret.metadata;
@@ -116,15 +116,13 @@ function authorityIn(secret: Stored<Secret>): KeyPair {
   if (pair !== undefined) return pair;
   const message = `Secret ${secret.metadata.name}: tls.crt or tls.key is missing or empty`;
   throw new Failure('config', message, {
-    hint: 'Restore your copy of the CA. Or delete the Secret: the operator then creates a new CA, and clients need its ca.crt.',
+    hint:
+      'Restore your copy of the CA. ' +
+      'Or delete the Secret: the operator then creates a new CA, and clients need its ca.crt.',
   });
 }
 
-async function readExternal({
-  secrets,
-  names,
-  spec,
-}: ClusterContext): Promise<{ certificate: string; ca: string }> {
+async function readExternal({ secrets, names, spec }: ClusterContext): Promise<{ certificate: string; ca: string }> {
   const name = certificateOf(names, spec);
   const secret = await secrets.get(name);
   const hint = 'It needs tls.crt, tls.key and ca.crt.';
@@ -135,15 +133,11 @@ async function readExternal({
   if (pair !== undefined && ca !== undefined) return { certificate: pair.certificate, ca };
   const missing = ['tls.crt', 'tls.key'].find((key) => textIn(secret, key) === undefined) ?? 'ca.crt';
   const isEmpty = secret.data?.[missing] !== undefined;
-  throw new Failure(
-    'config',
-    `spec.tls.secretRef: ${missing} in Secret ${name} is ${isEmpty ? 'empty' : 'missing'}`,
-    { hint },
-  );
+  throw new Failure('config', `spec.tls.secretRef: ${missing} in Secret ${name} is ${isEmpty ? 'empty' : 'missing'}`, {
+    hint,
+  });
 }
 
 function encode(values: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString('base64')]),
-  );
+  return Object.fromEntries(Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString('base64')]));
 }

@@ -1,6 +1,6 @@
 import { digestOf } from '../../seal-keys/keys.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { readSealVariables, type ClusterSecrets } from '../model/secrets.ts';
+import { type ClusterSecrets, readSealVariables } from '../model/secrets.ts';
 import { ensureCertificates } from './ensure-certificates.ts';
 import { ensureSealKey } from './seal-key/ensure.ts';
 

@@ -1,6 +1,6 @@
-import { isTrue } from '../../kube/conditions.ts';
 import type { BackupStatus } from '../../health/history.ts';
 import { targetUrl } from '../../health/target.ts';
+import { isTrue } from '../../kube/conditions.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
 import { isActive } from '../model/backup-runs.ts';
 import type { ReadContext } from '../model/context.ts';
@@ -9,7 +9,10 @@ import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import type { ObservedBackups } from './backup/observe.ts';
 import type { BackupChange } from './backup/steps.ts';
 
-/** Starts the backup of {@link isFirstBackupOwed}. The caller checks that backups are not suspended, as while a restore is pending. */
+/**
+ * Starts the backup of {@link isFirstBackupOwed}. The caller checks that backups are not suspended, as while a restore
+ * is pending.
+ */
 export function firstBackupSteps(
   { cluster, names }: ReadContext,
   { spec, backups, jobs }: ObservedBackups,
@@ -20,14 +23,13 @@ export function firstBackupSteps(
   const name = `${names.cluster}-first-${digestOf(`${cluster.metadata.uid} ${target}`)}`;
   const isStarted = backups.some(isActive) || jobs.some(({ metadata }) => metadata.name === name);
   // Kubernetes deletes the first Job once three retries have failed.
-  const hasFailed =
-    (status.consecutiveFailures ?? 0) > 0 && status.lastFailure?.job.startsWith(names.backup) === true;
+  const hasFailed = (status.consecutiveFailures ?? 0) > 0 && status.lastFailure?.job.startsWith(names.backup) === true;
   return !isStarted && !hasFailed ? [{ action: 'startRun', from: 'backup', name }] : [];
 }
 
 /**
- * Whether a backup is to be made ahead of the schedule, since the location has none. Skipped if the spec configures its own
- * login, as in 0.1.0.
+ * Whether a backup is to be made ahead of the schedule, since the location has none. Skipped if the spec configures its
+ * own login, as in 0.1.0.
  */
 export function isFirstBackupOwed(
   { cluster }: ReadContext,
@@ -40,8 +42,8 @@ export function isFirstBackupOwed(
 }
 
 /**
- * Whether a listing has shown that the location has no backup, and it is not known to have had one. A backup of a recreated, empty
- * cluster would otherwise become the latest one, or hide that backups have vanished.
+ * Whether a listing has shown that the location has no backup, and it is not known to have had one. A backup of a
+ * recreated, empty cluster would otherwise become the latest one, or hide that backups have vanished.
  */
 function isEmpty(status: BackupStatus, target: string): boolean {
   const { count, targetFailure, lastSuccess, predecessor, unusable, lastLoss } = status;

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
+import type { Disk } from '../../../simulation/openbao/disk.ts';
 import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { memberNames } from '../../model/names.ts';
 import { RESCUED } from '../../model/old-volumes.ts';
-import type { Disk } from '../../../simulation/openbao/disk.ts';
 import { RunningCluster, SEAL_KEY } from '../testing/running-cluster.ts';
 
 const ref = (name: string) => ({ namespace: 'team', name });
@@ -20,12 +20,7 @@ function disksOf(kube: RunningCluster, members: number, engine: string): Disk[] 
 }
 
 /** A new cluster whose claims are made by hand for these disks, without labels. */
-function startOn(
-  kube: RunningCluster,
-  replicas: number,
-  disks: readonly (Disk | undefined)[],
-  key = SEAL_KEY,
-): void {
+function startOn(kube: RunningCluster, replicas: number, disks: readonly (Disk | undefined)[], key = SEAL_KEY): void {
   for (const [ordinal, disk] of disks.entries()) {
     if (disk === undefined) continue;
     kube.disks.set(`bao-${ordinal}`, disk);

@@ -2,7 +2,7 @@ import { matches } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest, Ref, Stored } from '../../kube/object.ts';
-import { KEPT, labelsOf, selectorOf, type ClusterNames } from '../../model/names.ts';
+import { type ClusterNames, KEPT, labelsOf, selectorOf } from '../../model/names.ts';
 import { nextKeyName } from '../../seal-keys/rotation.ts';
 import type { ClusterContext } from '../model/context.ts';
 
@@ -11,7 +11,10 @@ export function keptSecretNames(names: ClusterNames): string[] {
   return [names.admin, names.authority, nextKeyName(names), names.unsealKey];
 }
 
-/** Reads a Secret that the volumes are useless without. One that was copied from another cluster gets this one's labels, and no owner. */
+/**
+ * Reads a Secret that the volumes are useless without. One that was copied from another cluster gets this one's labels,
+ * and no owner.
+ */
 export async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored<Secret> | undefined> {
   const { client } = ctx.operator;
   const secret = await ctx.secrets.get(ref.name);
@@ -24,16 +27,12 @@ export async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored
     'app.kubernetes.io/instance': undefined,
   });
   const isElsewhere = owners.some(({ kind }) => kind !== ctx.cluster.kind);
-  if (!isMade || isElsewhere || matches({ labels, annotations, ownerReferences: owners }, wanted))
-    return secret;
+  if (!isMade || isElsewhere || matches({ labels, annotations, ownerReferences: owners }, wanted)) return secret;
   return ctx.secrets.learn(await client.patch(Secret, ref, { metadata: wanted }, ctx.signal));
 }
 
 /** Creates such a Secret, or adopts one that was created in the meantime. */
-export async function createSecret(
-  ctx: ClusterContext,
-  secret: KubeManifest<Secret>,
-): Promise<Stored<Secret>> {
+export async function createSecret(ctx: ClusterContext, secret: KubeManifest<Secret>): Promise<Stored<Secret>> {
   const { client } = ctx.operator;
   try {
     const metadata = { ...secret.metadata, ...ownershipOf(ctx) };

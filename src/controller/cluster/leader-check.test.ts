@@ -12,9 +12,7 @@ const stepDowns = ({ openbao }: RunningCluster) =>
 
 function adviceOf(kube: RunningCluster) {
   const pods = kube.api.list(Pod, {});
-  return attentionFor(
-    adviceSubject({ cluster: kube.cluster, pods, restores: [], unseen: [], now: kube.now() }),
-  );
+  return attentionFor(adviceSubject({ cluster: kube.cluster, pods, restores: [], unseen: [], now: kube.now() }));
 }
 
 const audit = (name: string, options: object) => ({
@@ -79,8 +77,7 @@ describe('Ready', () => {
 
   test.each([403, 404])('takes a refusal with %i for an answer', async (status) => {
     const kube = await new RunningCluster().start();
-    kube.openbao.intercept = ({ path }) =>
-      path === PROBE_PATH ? { status, body: { errors: ['no'] } } : undefined;
+    kube.openbao.intercept = ({ path }) => (path === PROBE_PATH ? { status, body: { errors: ['no'] } } : undefined);
     await kube.restart();
     await kube.run(2);
     expect(conditionOf(kube, 'Ready')?.status).toBe('True');

@@ -9,14 +9,13 @@ import { undoAdvice } from './served-spec.ts';
 /** The probe of the member that leads, or claims to. */
 export type LeaderCheck = Probe & { readonly member: Member };
 
-/** Of several members with the label, the outcome that comes first here counts: the others may only have a stale one. */
+/**
+ * Of several members with the label, the outcome that comes first here counts: the others may only have a stale one.
+ */
 const RANKS: readonly Probe['outcome'][] = ['serves', 'fails', 'unknown', 'not-leader'];
 
 /** Probes the members that clients reach through the Service. The result is undefined if there is none. */
-export async function checkLeader(
-  ctx: ReadContext,
-  members: readonly Member[],
-): Promise<LeaderCheck | undefined> {
+export async function checkLeader(ctx: ReadContext, members: readonly Member[]): Promise<LeaderCheck | undefined> {
   const labelled = await probeAll(
     ctx,
     members.filter(({ active }) => active),
@@ -30,23 +29,15 @@ export async function checkLeader(
   return other?.outcome === 'serves' || other?.outcome === 'fails' ? other : labelled;
 }
 
-async function probeAll(
-  { openbao }: ReadContext,
-  members: readonly Member[],
-): Promise<LeaderCheck | undefined> {
-  const checks = await Promise.all(
-    members.map(async (member) => ({ ...(await openbao.probe(member.pod)), member })),
-  );
+async function probeAll({ openbao }: ReadContext, members: readonly Member[]): Promise<LeaderCheck | undefined> {
+  const checks = await Promise.all(members.map(async (member) => ({ ...(await openbao.probe(member.pod)), member })));
   // Outdated members first: a corrected spec replaces them.
-  const rank = ({ outcome, member }: LeaderCheck): number =>
-    2 * RANKS.indexOf(outcome) + Number(member.current);
+  const rank = ({ outcome, member }: LeaderCheck): number => 2 * RANKS.indexOf(outcome) + Number(member.current);
   return checks.toSorted((one, other) => rank(one) - rank(other))[0];
 }
 
 /** Whether a check proves that clients' requests fail. */
-export function isOutage(
-  check: LeaderCheck | undefined,
-): check is LeaderCheck & { readonly problem: string } {
+export function isOutage(check: LeaderCheck | undefined): check is LeaderCheck & { readonly problem: string } {
   return check?.outcome === 'fails' || check?.outcome === 'not-leader';
 }
 

@@ -1,6 +1,6 @@
 /**
- * The Service of a cluster selects the leader by a label that OpenBao puts on its own pod. One on a dead node cannot take it off, and
- * would get half of all requests until Kubernetes gives that node up.
+ * The Service of a cluster selects the leader by a label that OpenBao puts on its own pod. One on a dead node cannot
+ * take it off, and would get half of all requests until Kubernetes gives that node up.
  */
 import { isRefusal } from '../../kube/failure.ts';
 import { Pod } from '../../kube/kinds.ts';
@@ -31,8 +31,7 @@ export async function observeLeadership(
   const mayHaveLeader = members.filter(({ ready, settled }) => ready && settled).length > members.length / 2;
   if (claims === 1 || (claims === 0 && !mayHaveLeader)) return { states: [], mislabelled: [] };
   const states = await openbao.readStates();
-  const leads = ({ metadata }: Stored<Pod>): boolean =>
-    stateOfMember(states, names, metadata.name)?.role === 'active';
+  const leads = ({ metadata }: Stored<Pod>): boolean => stateOfMember(states, names, metadata.name)?.role === 'active';
   const [leader, ...rivals] = states.filter(({ role }) => role === 'active');
   // Between the leaders of different data, only a person can choose.
   const isOurs = [undefined, leader?.clusterId].includes(cluster.status?.clusterId);

@@ -23,9 +23,7 @@ async function adviceFor(nodes: (string | undefined)[], spec: object = {}, mayLi
     ctx,
     nodes.map((node, ordinal) => member(ordinal, { node })),
   );
-  return /(node|zone) \w+ has the majority \(.*?\)/.exec(
-    productionFinding(ctx.spec, [], { majority }).message,
-  )?.[0];
+  return /(node|zone) \w+ has the majority \(.*?\)/.exec(productionFinding(ctx.spec, [], { majority }).message)?.[0];
 }
 
 test.each([

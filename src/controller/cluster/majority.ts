@@ -14,11 +14,11 @@ export interface Majority {
   readonly pods: readonly string[];
 }
 
-/** Finds the place that has the majority of several members. A zone is the user's choice if the spec selects it, or with {@link ACCEPT_ZONE}. */
-export async function findMajority(
-  ctx: ReadContext,
-  members: readonly Member[],
-): Promise<Majority | undefined> {
+/**
+ * Finds the place that has the majority of several members. A zone is the user's choice if the spec selects it, or with
+ * {@link ACCEPT_ZONE}.
+ */
+export async function findMajority(ctx: ReadContext, members: readonly Member[]): Promise<Majority | undefined> {
   const { replicas, nodeSelector } = ctx.spec;
   const placed = members.filter(({ node }) => node !== undefined);
   if (replicas === 1 || placed.length <= replicas / 2) return undefined;
@@ -29,8 +29,7 @@ export async function findMajority(
         : [],
     )[0];
   const onNode = majorityBy('node', ({ node }) => node);
-  const isAccepted =
-    ctx.cluster.metadata.annotations?.[ACCEPT_ZONE] === 'true' || nodeSelector?.[ZONE] !== undefined;
+  const isAccepted = ctx.cluster.metadata.annotations?.[ACCEPT_ZONE] === 'true' || nodeSelector?.[ZONE] !== undefined;
   if (onNode !== undefined || isAccepted) return onNode;
   const zones = await readZones(ctx);
   return majorityBy('zone', ({ node }) => zones.get(node));

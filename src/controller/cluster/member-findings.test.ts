@@ -45,15 +45,11 @@ test.each([
     'no member leads',
     true,
     {},
-    '3 of 3 members are ready; no member is the leader. If this lasts, run kubectl logs bao-0: a common cause is a full volume ' +
+    '3 of 3 members are ready; no member is the leader. ' +
+      'If this lasts, run kubectl logs bao-0: a common cause is a full volume ' +
       '("no space left on device")',
   ],
-  [
-    'the operator cannot get in',
-    false,
-    {},
-    '3 of 3 members are ready; the operator has not logged in to OpenBao yet',
-  ],
+  ['the operator cannot get in', false, {}, '3 of 3 members are ready; the operator has not logged in to OpenBao yet'],
   ['there is no pod', true, { podless: 'no quota' }, '3 of 3 members are ready; no quota'],
 ])('a cluster that is not ready because %s reports that', (_why, isSetUp, remarks, message) => {
   const members = [0, 1, 2].map((ordinal) => member(ordinal));

@@ -45,9 +45,7 @@ function readyFinding(isReady: boolean, message: string): Finding {
 }
 
 function reconcilingFinding(isChanging: boolean, message: string): Finding {
-  return isChanging
-    ? waitingFinding(message)
-    : { type: 'Reconciling', status: 'False', reason: 'UpToDate', message };
+  return isChanging ? waitingFinding(message) : { type: 'Reconciling', status: 'False', reason: 'UpToDate', message };
 }
 
 function isUpToDate(members: readonly Member[], { replicas }: ClusterSpec): boolean {
@@ -65,7 +63,8 @@ function whyIdle(members: readonly Member[], isSetUp: boolean): string | undefin
   if (!isSetUp) return 'the operator has not logged in to OpenBao yet';
   if (members.some(({ active }) => active)) return undefined;
   return (
-    `no member is the leader. If this lasts, run ${command('showPodLog', { pod: members[0]?.pod ?? '' })}: a common cause is a full volume ` +
+    `no member is the leader. If this lasts, run ${command('showPodLog', { pod: members[0]?.pod ?? '' })}: ` +
+    'a common cause is a full volume ' +
     '("no space left on device")'
   );
 }
@@ -75,10 +74,10 @@ function sealProblem(members: readonly Member[], { unseal }: ClusterSpec): strin
   const sealed = members.filter(({ idle, empty, sealed: isSealed }) => idle && !empty && isSealed === true);
   if (sealed.length === 0) return undefined;
   const pods = sealed.map(({ pod }) => pod);
-  const needed =
-    unseal.type === 'static' ? 'the Secret with the seal key exists' : 'the service of the seal responds';
+  const needed = unseal.type === 'static' ? 'the Secret with the seal key exists' : 'the service of the seal responds';
   return (
-    `${pods.join(', ')}: sealed. Members unseal themselves when they start: check that ${needed} and no volume is full, then run ` +
+    `${pods.join(', ')}: sealed. ` +
+    `Members unseal themselves when they start: check that ${needed} and no volume is full, then run ` +
     command('deletePods', { pods })
   );
 }
@@ -88,16 +87,17 @@ function problemIn(members: readonly Member[], spec: ClusterSpec): string | unde
     const problem = member.ready ? member.problem : (absenceOf(member) ?? member.problem);
     return problem && `${member.pod}: ${problem}`;
   });
-  return (
-    problems.find((problem) => problem !== undefined) ?? sealProblem(members, spec) ?? joinProblem(members)
-  );
+  return problems.find((problem) => problem !== undefined) ?? sealProblem(members, spec) ?? joinProblem(members);
 }
 
 /** Members without data report themselves as sealed too, but a restart does not help them. */
 function joinProblem(members: readonly Member[]): string | undefined {
   const pods = members.filter(({ empty }) => empty).map(({ pod }) => pod);
   if (pods.length === 0) return undefined;
-  return `${pods.join(', ')}: not initialized. An empty member gets its data from the leader: see ${command('showPodLog', { pod: pods[0] ?? '' })}`;
+  return (
+    `${pods.join(', ')}: not initialized. ` +
+    `An empty member gets its data from the leader: see ${command('showPodLog', { pod: pods[0] ?? '' })}`
+  );
 }
 
 /** `Stalled` for a cluster that needs no fix. */
@@ -118,11 +118,16 @@ const DATA_MISSING: Finding = {
   status: 'True',
   reason: 'DataMissing',
   message:
-    'all members are empty although the cluster was initialized: their volumes were lost. Recover the volumes if you can. Otherwise add ' +
-    'initFrom: {} to the spec in the manifest, and create the cluster again, as the manual shows under "All volumes are lost"',
+    'all members are empty although the cluster was initialized: their volumes were lost. ' +
+    'Recover the volumes if you can. Otherwise add ' +
+    'initFrom: {} to the spec in the manifest, and create the cluster again, ' +
+    'as the manual shows under "All volumes are lost"',
 };
 
-/** The conditions of a cluster in which a member looks ready, and is no help to the quorum: it has no vote yet, or is behind. */
+/**
+ * The conditions of a cluster in which a member looks ready, and is no help to the quorum: it has no vote yet, or is
+ * behind.
+ */
 export function weakQuorumFindings(joined: Finding<'MembersJoined'> | undefined): Finding[] {
   if (joined?.status !== 'Unknown') return [];
   const { reason, message } = joined;

@@ -38,13 +38,10 @@ test('an old refusal is not reported for a new pod', async () => {
   expect(await withoutPod(failedAt('2026-12-18T09:10:00Z'))).toBe('0 of 1 members are ready');
 });
 
-test.each([400, 403, 500])(
-  'where events cannot be read (%d) the status has the command to run',
-  async (code) => {
-    const refuse = (kube: OperatorFixture) =>
-      Object.assign(kube.operator.client, {
-        list: () => Promise.reject(KubeFailure.refused('list Events', { code })),
-      });
-    expect(await withoutPod(refuse)).toContain('See kubectl describe statefulset bao');
-  },
-);
+test.each([400, 403, 500])('where events cannot be read (%d) the status has the command to run', async (code) => {
+  const refuse = (kube: OperatorFixture) =>
+    Object.assign(kube.operator.client, {
+      list: () => Promise.reject(KubeFailure.refused('list Events', { code })),
+    });
+  expect(await withoutPod(refuse)).toContain('See kubectl describe statefulset bao');
+});

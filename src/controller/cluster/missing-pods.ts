@@ -23,10 +23,10 @@ export async function checkMissingPods(ctx: ReadContext): Promise<MissingPods> {
     (member) => operator.pods.get(`${namespace}/${member}`) === undefined,
   );
   if (set === undefined || missing === undefined) return {};
-  const unreadable = `pod ${missing} does not exist. See ${command('describe', { kind: 'statefulset', name: members })}`;
+  const unreadable =
+    `pod ${missing} does not exist. ` + `See ${command('describe', { kind: 'statefulset', name: members })}`;
   const refusal = await readPodRefusal(ctx, 'StatefulSet', set, unreadable);
-  const why =
-    refusal === unreadable ? refusal : refusal && `Kubernetes cannot create pod ${missing}: ${refusal}`;
+  const why = refusal === unreadable ? refusal : refusal && `Kubernetes cannot create pod ${missing}: ${refusal}`;
   const isNew = operator.now().getTime() - Date.parse(set.metadata.creationTimestamp) < FIRST_TRY_MS;
   return { why, ...(isNew && { requeueAfter: FIRST_TRY_MS }) };
 }

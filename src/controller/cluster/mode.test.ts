@@ -13,7 +13,10 @@ const running = {
 };
 const spec = merge(SMALLEST.spec, { paused: true, backup: { schedule: '0 3 * * *' } });
 
-/** A cluster whose backups were paused before, and whose members are all away. It is paused unless `more` overrides that. */
+/**
+ * A cluster whose backups were paused before, and whose members are all away. It is paused unless `more` overrides
+ * that.
+ */
 function paused(status: object, more: object = {}): OperatorFixture {
   const kube = new OperatorFixture();
   kube.putSealKey('bao');

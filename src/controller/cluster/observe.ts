@@ -1,13 +1,13 @@
 import { lookup } from 'node:dns/promises';
 import type { UnusableSecret } from '../../api/cluster/status.ts';
 import { EndpointSlice } from '../../kube/kinds.ts';
-import { observeMembers, type Member } from '../../model/members.ts';
-import type { SealKeys } from '../../seal-keys/keys.ts';
+import { type Member, observeMembers } from '../../model/members.ts';
 import { UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import type { ServerState } from '../../openbao/state.ts';
+import type { SealKeys } from '../../seal-keys/keys.ts';
 import { hasPolicies, type networkObjects } from '../manifests/network-policies.ts';
 import type { ReadContext } from '../model/context.ts';
-import { readSealKeys, type ClusterSecrets } from '../model/secrets.ts';
+import { type ClusterSecrets, readSealKeys } from '../model/secrets.ts';
 import { membersLosingVolume } from '../model/volumes.ts';
 import { hasGeneratedPassword } from './admin-secret.ts';
 import { observeBackups, type ObservedBackups } from './backup/observe.ts';
@@ -145,17 +145,9 @@ export function readMembers({ operator, names, sets }: ReadContext): Member[] {
 }
 
 /** Where members reach the API server; undefined if no network policy needs that. */
-export async function readKubernetesApi({
-  operator,
-  spec,
-  signal,
-}: ReadContext): Promise<KubernetesApi | undefined> {
+export async function readKubernetesApi({ operator, spec, signal }: ReadContext): Promise<KubernetesApi | undefined> {
   if (!hasPolicies(spec)) return undefined;
-  const endpoints = await operator.client.get(
-    EndpointSlice,
-    { namespace: 'default', name: 'kubernetes' },
-    signal,
-  );
+  const endpoints = await operator.client.get(EndpointSlice, { namespace: 'default', name: 'kubernetes' }, signal);
   const { kubernetesApi } = operator.settings;
   const called = kubernetesApi && {
     // Gardener gives pods a public name instead of the address of the Service.
@@ -166,16 +158,10 @@ export async function readKubernetesApi({
 }
 
 function isKeyWrong(mode: Mode, { running }: ObservedServers): boolean {
-  return (
-    (mode.name === 'stalled' && mode.failure instanceof SealKeyFailure) || running?.keyProblem !== undefined
-  );
+  return (mode.name === 'stalled' && mode.failure instanceof SealKeyFailure) || running?.keyProblem !== undefined;
 }
 
-async function unusableSealKey(
-  ctx: ReadContext,
-  { state }: SealKeys,
-  isWrong: boolean,
-): Promise<UnusableSecret[]> {
+async function unusableSealKey(ctx: ReadContext, { state }: SealKeys, isWrong: boolean): Promise<UnusableSecret[]> {
   const isMissing = state === 'missing' && hasData(ctx);
   if (!isMissing && !isWrong) return [];
   const name = ctx.names.unsealKey;

@@ -19,10 +19,7 @@ function putClaim(kube: OperatorFixture, spec: object, more: object = {}): void 
 }
 
 /** Three members that serve. By default `bao-1` has survived a rescue. */
-async function rescued(
-  spec: object = {},
-  annotations: object = { [RESCUED]: RECORD },
-): Promise<OperatorFixture> {
+async function rescued(spec: object = {}, annotations: object = { [RESCUED]: RECORD }): Promise<OperatorFixture> {
   const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', { replicas: 3 }, { initialized: true });
@@ -56,11 +53,7 @@ test.each<[string, object, object]>([
   ['whose claim has no labels', { volumeName: 'old' }, { labels: {} }],
   ['whose claim has the record', { volumeName: 'old' }, { annotations: { [RESCUED]: RECORD } }],
   ['that was bound by hand under another name', { volumeName: 'renamed' }, {}],
-  [
-    'whose claim was saved after an earlier rescue',
-    { volumeName: 'renamed' },
-    { annotations: { [RESCUED]: EARLIER } },
-  ],
+  ['whose claim was saved after an earlier rescue', { volumeName: 'renamed' }, { annotations: { [RESCUED]: EARLIER } }],
   ['that was made for another claim', { volumeName: `pvc-${UID}` }, { annotations: BOUND }],
   ['from a snapshot', { dataSource: { kind: 'VolumeSnapshot', name: 'a' } }, {}],
 ])('RESCUE-6: a member with a volume %s is stopped, and stays so', async (_what, spec, metadata) => {
@@ -136,9 +129,7 @@ test('a paused cluster reports the member, and does not stop it', async () => {
 test('a member that Kubernetes refuses to stop is reported', async () => {
   const kube = await rescued();
   putClaim(kube, { volumeName: 'old' });
-  jest
-    .spyOn(kube.operator.client, 'patch')
-    .mockRejectedValueOnce(KubeFailure.refused('patch', { code: 403 }));
+  jest.spyOn(kube.operator.client, 'patch').mockRejectedValueOnce(KubeFailure.refused('patch', { code: 403 }));
   const message = expect.stringContaining('bao-2: not stopped (');
   expect(await reconcile(kube)).toEqual({ ...IS_STOPPED, images: RUNS.images, message });
 });

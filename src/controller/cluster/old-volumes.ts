@@ -12,8 +12,8 @@ import { claimOf, findingOn, isConfirmed } from '../model/volumes.ts';
 import type { Mode } from './mode.ts';
 
 /**
- * The image of a stopped member. The StatefulSet would replace a deleted pod at once. This name is invalid, so the kubelet ends the
- * container, starts no other, and contacts no registry.
+ * The image of a stopped member. The StatefulSet would replace a deleted pod at once. This name is invalid, so the
+ * kubelet ends the container, starts no other, and contacts no registry.
  */
 export const STOPPED = 'STOPPED-VOLUME-FROM-BEFORE-RESCUE';
 
@@ -33,23 +33,21 @@ export interface OldVolumes {
 }
 
 /**
- * Stops members that have a volume from before a rescue or with other data, and lets them start again once they have another. It deletes
- * no volume, and changes nothing in a paused cluster.
+ * Stops members that have a volume from before a rescue or with other data, and lets them start again once they have
+ * another. It deletes no volume, and changes nothing in a paused cluster.
  */
 export async function guardVolumes(ctx: ClusterContext, mode: Mode): Promise<OldVolumes | undefined> {
   if (ctx.spec.external !== undefined) return undefined;
   const cached = slotsOf(ctx);
   const record = rescueRecordOf(cached.flatMap(({ claim }) => claim ?? []));
-  if (record === undefined && !cached.some((slot) => isStopped(slot.pod) || hasOtherData(slot)))
-    return undefined;
+  if (record === undefined && !cached.some((slot) => isStopped(slot.pod) || hasOtherData(slot))) return undefined;
   const slots = await Promise.all(cached.map((slot) => withCurrentClaim(ctx, slot)));
   const old = slots.filter(
     (slot) => hasOtherData(slot) || (slot.claim !== undefined && isOldVolume(slot.claim, record)),
   );
   if (mode.name === 'paused') return describe(slots, old, 'spec.paused is true');
   const refusals = await Promise.all(old.map((slot) => stop(ctx, slot)));
-  for (const slot of slots.filter((one) => !old.includes(one)))
-    await admit(ctx, slot, JSON.stringify(record));
+  for (const slot of slots.filter((one) => !old.includes(one))) await admit(ctx, slot, JSON.stringify(record));
   return describe(slots, old, refusals.find(Boolean));
 }
 
@@ -68,7 +66,10 @@ function slotsOf({ operator, names }: ReadContext): Slot[] {
     }));
 }
 
-/** A claim that was made by hand may lack the labels by which claims are cached. A stopped member is never released on a stale one. */
+/**
+ * A claim that was made by hand may lack the labels by which claims are cached. A stopped member is never released on a
+ * stale one.
+ */
 async function withCurrentClaim({ operator, names, signal }: ReadContext, slot: Slot): Promise<Slot> {
   const { member, claim, pod } = slot;
   if (pod === undefined || (claim !== undefined && !isStopped(pod))) return slot;
@@ -81,10 +82,7 @@ function isStopped(pod: Stored<Pod> | undefined): boolean {
 }
 
 /** Returns why the member could not be stopped, such as an admission policy for images. */
-async function stop(
-  { operator, signal }: ClusterContext,
-  { pod: cached }: Slot,
-): Promise<string | undefined> {
+async function stop({ operator, signal }: ClusterContext, { pod: cached }: Slot): Promise<string | undefined> {
   if (cached === undefined || isStopped(cached)) return undefined;
   try {
     const pod = await operator.client.get(Pod, cached.metadata, signal);
@@ -121,19 +119,19 @@ async function admit(
 const namesOf = (slots: readonly Slot[]): string => slots.map(({ member }) => member).join(' and ');
 
 /** @param notStopped why these members may still run */
-function describe(
-  all: readonly Slot[],
-  old: readonly Slot[],
-  notStopped: string | undefined,
-): OldVolumes | undefined {
+function describe(all: readonly Slot[], old: readonly Slot[], notStopped: string | undefined): OldVolumes | undefined {
   if (old.length === 0) return undefined;
   const state = notStopped === undefined ? 'kept stopped' : `not stopped (${notStopped})`;
   const isOther = old.every(hasOtherData);
   const serving = all.filter(({ claim }) => claim !== undefined && isConfirmed(claim));
   const why = isOther
-    ? `The disk has other data than ${namesOf(serving)}, maybe with later writes than any backup. Decide which data to keep. For the ` +
-      'members with the other, set the reclaim policy of the PersistentVolume to Retain, then delete claim and pod. If the storage gives a new claim the same folder, move that away first. See the manual under "Kept disks"'
-    : 'The volume may be from before a rescue, and members would then have different secrets. Set the reclaim policy of its ' +
+    ? `The disk has other data than ${namesOf(serving)}, maybe with later writes than any backup. ` +
+      'Decide which data to keep. For the ' +
+      'members with the other, set the reclaim policy of the PersistentVolume to Retain, then delete claim and ' +
+      'pod. If the storage gives a new claim the same folder, move that away first. ' +
+      'See the manual under "Kept disks"'
+    : 'The volume may be from before a rescue, and members would then have different secrets. ' +
+      'Set the reclaim policy of its ' +
       'PersistentVolume to Retain, then delete claim and pod. If it has no such data, annotate the claim with ' +
       `${ACCEPT_VOLUME}=true instead. See the manual under "An old disk returns"`;
   const message = `${namesOf(old)}: ${state}. ${why}`;

@@ -5,18 +5,15 @@ import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { MANAGED_BY } from '../../model/names.ts';
 import { certificateHosts } from '../manifests/access.ts';
-import {
-  certificatesIn,
-  coveredHosts,
-  isIssuedByOperator,
-  whyRenew,
-  type KeyPair,
-} from '../manifests/certificates.ts';
+import { certificatesIn, coveredHosts, isIssuedByOperator, type KeyPair, whyRenew } from '../manifests/certificates.ts';
 import { readsFolders } from '../manifests/stateful-set.ts';
 import type { ReadContext } from '../model/context.ts';
 import { pairIn } from '../model/secrets.ts';
 
-/** Whether the operator may write that Secret. Labels are not enough: cert-manager and `kubectl apply` replace the data, and keep them. */
+/**
+ * Whether the operator may write that Secret. Labels are not enough: cert-manager and `kubectl apply` replace the data,
+ * and keep them.
+ */
 export function isOwnCertificate({ cluster }: ReadContext, secret: Stored<Secret>): boolean {
   const { labels, ownerReferences = [] } = secret.metadata;
   const [leaf] = certificatesIn(textIn(secret, 'tls.crt') ?? '');
@@ -36,7 +33,8 @@ export function goodCertificateIn(
   const pair = pairIn(secret);
   if (pair === undefined) return undefined;
   const hosts = certificateHosts(names, spec);
-  // Removing names would restart the members. Those started by an older operator keep the names until their next restart.
+  // Removing names would restart the members. Those started by an older operator keep the names until their next
+  // restart.
   const accepted = readsFolders(sets.active) ? [...hosts, ...coveredHosts(pair)] : hosts;
   return whyRenew(pair, authority, accepted, operator.now()) === undefined ? pair.certificate : undefined;
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import { API_VERSION } from '../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
-import { CronJob, Job, Pod, Secret } from '../../kube/kinds.ts';
 import { TARGET } from '../../health/target.ts';
+import { CronJob, Job, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { labelsOf, type Component } from '../../model/names.ts';
+import { type Component, labelsOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { SUSPENDED_BY_OPERATOR } from '../manifests/backup-cron-job.ts';
 import { endJob } from '../testing/end-job.ts';
@@ -99,9 +99,7 @@ async function clusterIn({ spec, enter }: Scenario): Promise<OperatorFixture> {
 }
 
 function putJob(kube: OperatorFixture, name: string, component: Component, more: object = {}): void {
-  const ownerReferences = [
-    { apiVersion: API_VERSION, kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' },
-  ];
+  const ownerReferences = [{ apiVersion: API_VERSION, kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' }];
   const annotations = { [TARGET]: kube.get(Job, 'bao-inventory')?.metadata.annotations?.[TARGET] };
   const metadata = { name, labels: labelsOf('bao', component), annotations, ownerReferences };
   kube.put(Job, merge({ metadata, spec: { template: {} } }, more) as never);
@@ -112,10 +110,7 @@ function endBackup(kube: OperatorFixture): void {
   putJob(kube, 'backup', 'backup');
   endJob(kube, 'backup', { backup: MADE, inventory: { count: 1, bytes: 1 } });
   const pod = kube.get(Pod, 'backup-pod');
-  const containerStatuses = [
-    ...(pod?.status?.containerStatuses ?? []),
-    { name: 'proxy', state: { running: {} } },
-  ];
+  const containerStatuses = [...(pod?.status?.containerStatuses ?? []), { name: 'proxy', state: { running: {} } }];
   kube.put(Pod, { ...pod, status: { phase: 'Running', containerStatuses } } as never);
 }
 
@@ -145,7 +140,10 @@ function stateOf(kube: OperatorFixture) {
   };
 }
 
-/** Interrupts a reconcile after each write, then reconciles twice more. All must end in the same state, which is returned. */
+/**
+ * Interrupts a reconcile after each write, then reconciles twice more. All must end in the same state, which is
+ * returned.
+ */
 async function recoverAfterEachWrite(scenario: Scenario, endRuns: (kube: OperatorFixture) => void) {
   const prepare = async (): Promise<OperatorFixture> => {
     const kube = await clusterIn(scenario);
@@ -181,10 +179,7 @@ describe.each(SCENARIOS)('a cluster that is $mode', (scenario) => {
   test('counts each run and records its event once, wherever a reconcile is interrupted', async () => {
     expect(await recoverAfterEachWrite(scenario, endOthers)).toMatchObject({
       backup: { consecutiveFailures: 1, rehearsal: { level: 4 } },
-      conditions: expect.arrayContaining([
-        'BackupHealthy=False: LastRunFailed',
-        'BackupRestorable=True: Opened',
-      ]),
+      conditions: expect.arrayContaining(['BackupHealthy=False: LastRunFailed', 'BackupRestorable=True: Opened']),
       events: ['BackupFailed', 'RehearsalSucceeded'],
       isWaiting: !scenario.resumes,
       suspendsNewBackups: !scenario.resumes,

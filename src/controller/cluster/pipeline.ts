@@ -16,8 +16,9 @@ import { RECHECK_INTERVAL, requeueAfter } from './requeue.ts';
 import { writeStatus } from './status.ts';
 
 /**
- * One pass over a cluster, the same in every mode: observe, plan, act, report. Only the checks of disks, `ensureSecrets`, `act` and
- * `writeStatus` get a context that can write. Secrets come first, since nothing about members can be decided without the seal key.
+ * One pass over a cluster, the same in every mode: observe, plan, act, report. Only the checks of disks,
+ * `ensureSecrets`, `act` and `writeStatus` get a context that can write. Secrets come first, since nothing about
+ * members can be decided without the seal key.
  * @returns milliseconds after which to reconcile again
  */
 export async function runPipeline(given: ClusterContext, mode: Mode): Promise<number> {
@@ -26,11 +27,7 @@ export async function runPipeline(given: ClusterContext, mode: Mode): Promise<nu
   const old = await guardVolumes(ctx, mode);
   const failure = old?.failure ?? diskCheckFailure(ctx);
   if (failure === undefined)
-    return Math.min(
-      hasUnchecked ? RECHECK_INTERVAL : Infinity,
-      diskCheckInterval(ctx),
-      await runPass(ctx, mode),
-    );
+    return Math.min(hasUnchecked ? RECHECK_INTERVAL : Infinity, diskCheckInterval(ctx), await runPass(ctx, mode));
   const stalled: Mode = mode.name === 'paused' ? mode : { name: 'stalled', failure };
   return Math.min(RECHECK_INTERVAL, await runPass(ctx, stalled, old));
 }

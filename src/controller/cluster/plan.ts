@@ -5,7 +5,7 @@ import { suspendsBackups } from '../../seal-keys/rotation.ts';
 import type { ReadContext } from '../model/context.ts';
 import { delaysBackups, isProgressing } from '../model/rollout.ts';
 import type { ObservedBackups } from './backup/observe.ts';
-import { planBackups, type BackupPlanInput, type BackupPlan } from './backup/plan.ts';
+import { type BackupPlan, type BackupPlanInput, planBackups } from './backup/plan.ts';
 import { retrySteps, retryTime } from './backup/retry.ts';
 import { isClosed } from './external/servers.ts';
 import { firstBackupSteps, isFirstBackupOwed } from './first-backup.ts';
@@ -76,18 +76,17 @@ function planMembers(ctx: ReadContext, { members, isSetUp, running }: ClusterObs
 }
 
 /** Whether members are being initialized, added, removed or replaced, or are about to elect a leader. */
-function isChanging(
-  { operator, cluster, sets, spec }: ReadContext,
-  { members, isSetUp }: ClusterObservation,
-): boolean {
+function isChanging({ operator, cluster, sets, spec }: ReadContext, { members, isSetUp }: ClusterObservation): boolean {
   const { conditions } = cluster.status ?? {};
   return (
-    !isSetUp ||
-    delaysBackups({ members, set: sets.active, replicas: spec.replicas, conditions, now: operator.now() })
+    !isSetUp || delaysBackups({ members, set: sets.active, replicas: spec.replicas, conditions, now: operator.now() })
   );
 }
 
-/** Whether an upgrade changes members next. Incoming members suspend backups only once they may take over; outgoing ones always do. */
+/**
+ * Whether an upgrade changes members next. Incoming members suspend backups only once they may take over; outgoing ones
+ * always do.
+ */
 function isTurnover(
   { operator, cluster }: ReadContext,
   members: readonly Member[],

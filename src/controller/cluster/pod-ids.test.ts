@@ -22,10 +22,7 @@ function newCluster(spec: object = {}): OperatorFixture {
 
 function initialize(kube: OperatorFixture): void {
   kube.putVolume('bao', 'bao-0');
-  kube.put(
-    OpenBaoClusters,
-    merge(kube.get(OpenBaoClusters, 'bao'), { status: { initialized: true } }) as never,
-  );
+  kube.put(OpenBaoClusters, merge(kube.get(OpenBaoClusters, 'bao'), { status: { initialized: true } }) as never);
 }
 
 test('on OpenShift the pods of a new cluster name no IDs, also once it runs', async () => {
@@ -38,11 +35,7 @@ test('on OpenShift the pods of a new cluster name no IDs, also once it runs', as
 test('a cluster that has run with fixed IDs keeps them when the operator learns about OpenShift', async () => {
   const kube = newCluster();
   const before = await contextsOn('kubernetes', kube);
-  expect(before).toMatchObject([
-    { runAsUser: 100, fsGroup: 1000 },
-    { runAsUser: 65532 },
-    { runAsUser: 65532 },
-  ]);
+  expect(before).toMatchObject([{ runAsUser: 100, fsGroup: 1000 }, { runAsUser: 65532 }, { runAsUser: 65532 }]);
   initialize(kube);
   expect(await contextsOn('openshift', kube)).toEqual(before);
 });

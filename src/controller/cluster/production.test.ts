@@ -17,9 +17,7 @@ test('a cluster from which nothing is missing is ready for production', () => {
 });
 
 test('a cluster that would come back empty is not', () => {
-  const { message } = productionFinding(clusterSpecSchema.parse({ ...whole, initFrom: undefined }), [
-    healthy,
-  ]);
+  const { message } = productionFinding(clusterSpecSchema.parse({ ...whole, initFrom: undefined }), [healthy]);
   expect(message).toMatch(/^spec.initFrom: /);
 });
 

@@ -12,11 +12,13 @@ const FOR_SERVERS: readonly Recommendation[] = [
   [({ replicas }) => replicas === 1, 'replicas: set 3, so that the cluster survives the loss of a member'],
   [
     ({ unseal }) => unseal.type === 'static' && !unseal.acceptKeyInSecret,
-    'unseal.type: the seal key is stored in this Kubernetes cluster (a new cluster can use an external seal, such as transit)',
+    'unseal.type: the seal key is stored in this Kubernetes cluster (a new cluster can use an external seal, ' +
+      'such as transit)',
   ],
   [
     ({ network }) => network.isolated,
-    'network.isolated: members cannot reach auth methods and databases. Set false once no other cluster uses the same data',
+    'network.isolated: members cannot reach auth methods and databases. ' +
+      'Set false once no other cluster uses the same data',
   ],
   [
     ({ deletionPolicy }) => deletionPolicy === 'Delete',
@@ -28,12 +30,10 @@ const FOR_SERVERS: readonly Recommendation[] = [
   ],
   [
     ({ initFrom }) => initFrom?.ifNone === 'Initialize',
-    'initFrom.ifNone: remove it after the first installation, or a mistyped pathPrefix or name starts the cluster empty after a loss',
+    'initFrom.ifNone: remove it after the first installation, ' +
+      'or a mistyped pathPrefix or name starts the cluster empty after a loss',
   ],
-  [
-    ({ resources }) => resources?.requests === undefined,
-    'resources.requests: set them, or members are evicted first',
-  ],
+  [({ resources }) => resources?.requests === undefined, 'resources.requests: set them, or members are evicted first'],
 ];
 
 /** For external servers. */
@@ -116,7 +116,8 @@ function adviceOnMajority({ kind, name, pods }: Majority): string {
   const move = 'move a member, as the manual shows under "Where members run"';
   if (kind === 'node') return `${problem}: ${move}`;
   return (
-    `${problem}: it takes three zones to survive the loss of one. With three, ${move}. With fewer, accept it by annotating the ` +
+    `${problem}: it takes three zones to survive the loss of one. With three, ${move}. ` +
+    'With fewer, accept it by annotating the ' +
     `OpenBaoCluster with ${ACCEPT_ZONE}=true`
   );
 }

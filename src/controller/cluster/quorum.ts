@@ -1,7 +1,7 @@
 import { command } from '../../advice/actions.ts';
 import type { Finding } from '../../api/condition.ts';
-import type { ReadContext } from '../model/context.ts';
 import { absenceOf, type Member } from '../../model/members.ts';
+import type { ReadContext } from '../model/context.ts';
 import { stateOfMember } from '../model/openbao.ts';
 
 /** The members that are missing from the quorum, and those that still have the data. */
@@ -19,8 +19,9 @@ function findLostQuorum(members: readonly Member[]): LostQuorum | undefined {
 }
 
 /**
- * If the quorum may be lost, adds what only the servers know: their Raft index, and whether a leader still leads. One that loses the
- * quorum while it becomes active keeps its label. One that cannot unseal at its start is labelled uninitialized, although it has data.
+ * If the quorum may be lost, adds what only the servers know: their Raft index, and whether a leader still leads. One
+ * that loses the quorum while it becomes active keeps its label. One that cannot unseal at its start is labelled
+ * uninitialized, although it has data.
  */
 export async function withRaftState(
   { names, openbao, cluster }: ReadContext,
@@ -53,12 +54,11 @@ export function quorumFinding(members: readonly Member[], caution?: string): Fin
     const why = absenceOf(member) ?? member.problem;
     return `${member.pod} ${member.empty ? 'is empty' : `is down${why ? ` (${why})` : ''}`}`;
   });
-  const first = lost.every(({ empty }) => empty)
-    ? 'Recover'
-    : 'Bring the other members back, or else recover';
+  const first = lost.every(({ empty }) => empty) ? 'Recover' : 'Bring the other members back, or else recover';
   const onBackups = caution === undefined ? ', and restore no backup' : `. ${caution}`;
   const message =
-    `the quorum is lost: ${causes.join(', ')}. ${describeSurvivors(survivors)}. Delete no volume that has data${onBackups}. ` +
+    `the quorum is lost: ${causes.join(', ')}. ${describeSurvivors(survivors)}. ` +
+    `Delete no volume that has data${onBackups}. ` +
     `${first} from ${namesOf(survivors)} with ${command('rescue', {})}`;
   return { type: 'Stalled', status: 'True', reason: 'QuorumLost', message };
 }

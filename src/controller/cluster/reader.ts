@@ -1,12 +1,12 @@
-import { desired, type Desired } from '../../kube/apply.ts';
+import { type Desired, desired } from '../../kube/apply.ts';
 import { CronJob } from '../../kube/kinds.ts';
 import { readerCronJob } from '../manifests/rehearsal-cron-job.ts';
 import type { ReadContext } from '../model/context.ts';
 import { executorInput, serverImage } from './backup/objects.ts';
 
 /**
- * What `recover` and `compare` need where rehearsals do not provide it. External servers get nothing: only `spec.backup.rehearsal` can
- * name their seal.
+ * What `recover` and `compare` need where rehearsals do not provide it. External servers get nothing: only
+ * `spec.backup.rehearsal` can name their seal.
  */
 export function readerObjects(ctx: ReadContext): Desired[] {
   const { operator, cluster, names, spec } = ctx;

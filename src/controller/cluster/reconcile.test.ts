@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
+import { merged } from '../../../simulation/kubernetes/json.ts';
 import type { Condition } from '../../api/condition.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, PersistentVolumeClaim, Role, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
 import { imageIn } from '../../model/server-pod.ts';
-import { merged } from '../../../simulation/kubernetes/json.ts';
 import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
 
 /** The mark of a volume with the data of a cluster that was set up to its end. */
@@ -60,9 +60,7 @@ test('the volumes of all members that are ready are marked as set up', async () 
     kube.putMember('bao', `bao-${ordinal}`, { ready: ordinal > 0 });
   }
   await kube.reconcile('bao');
-  const labels = [0, 1, 2].map(
-    (ordinal) => kube.get(PersistentVolumeClaim, `data-bao-${ordinal}`)?.metadata.labels,
-  );
+  const labels = [0, 1, 2].map((ordinal) => kube.get(PersistentVolumeClaim, `data-bao-${ordinal}`)?.metadata.labels);
   expect(labels).toEqual([
     expect.not.objectContaining(SET_UP),
     expect.objectContaining(SET_UP),

@@ -1,8 +1,8 @@
 import { asFailure, type Failure } from '../../base/failure.ts';
 import type { Result } from '../../kube/controller.ts';
 import { isRefusal } from '../../kube/failure.ts';
-import { refOf, type Key } from '../../kube/object.ts';
-import { contextOf, type ClusterContext } from '../model/context.ts';
+import { type Key, refOf } from '../../kube/object.ts';
+import { type ClusterContext, contextOf } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
 import { SecretCache } from '../model/secret-cache.ts';
 import { awaitsReport } from '../model/uncached-pods.ts';
@@ -19,7 +19,9 @@ import { deleteStrayJobs } from './stray-jobs.ts';
 
 /** Milliseconds between reconciles while the operator has no permissions in the namespace. */
 const PERMISSIONS_POLL_INTERVAL_MS = 10_000;
-/** Milliseconds for which missing permissions of a new cluster are not reported: the provisioner is about to grant them. */
+/**
+ * Milliseconds for which missing permissions of a new cluster are not reported: the provisioner is about to grant them.
+ */
 const GRACE_PERIOD_MS = 5_000;
 
 /** Milliseconds for a claim that was just labelled, or the pod of a Job, to reach the cache. */
@@ -29,11 +31,7 @@ const CACHE_DELAY_MS = 1_000;
 type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'secrets' | 'signal'>;
 
 /** Moves a cluster one safe step towards its spec, and reports the result in its status. */
-export async function reconcileCluster(
-  operator: Operator,
-  key: Key,
-  signal: AbortSignal,
-): Promise<Result | undefined> {
+export async function reconcileCluster(operator: Operator, key: Key, signal: AbortSignal): Promise<Result | undefined> {
   const { namespace = '' } = refOf(key);
   const cluster = operator.clusters.get(key);
   if (operator.clusters.list(namespace).length === 0) operator.namespaces.unwatch(namespace);
@@ -58,13 +56,12 @@ export async function reconcileCluster(
   }
 }
 
-/** Reports a failure that a user has to fix. All but `config` are also rethrown, so that they are retried with backoff. */
+/**
+ * Reports a failure that a user has to fix. All but `config` are also rethrown, so that they are retried with backoff.
+ */
 async function handleFailure(subject: Subject, error: unknown): Promise<Result> {
   const { operator, cluster, signal } = subject;
-  if (
-    isRefusal(error, 'Forbidden') &&
-    !(await operator.namespaces.hasAccess(cluster.metadata.namespace, signal))
-  )
+  if (isRefusal(error, 'Forbidden') && !(await operator.namespaces.hasAccess(cluster.metadata.namespace, signal)))
     return waitForPermissions(subject);
   const failure = asFailure(error);
   if (failure.code === 'config' || isRefusal(error, 'Forbidden', 'Invalid', 'BadRequest'))
@@ -86,7 +83,10 @@ async function stall(subject: Subject, failure: Failure): Promise<void> {
   }
 }
 
-/** Permissions come a moment after the first cluster of a namespace, or with an OpenBaoTenant, which is not watched here. */
+/**
+ * Permissions come a moment after the first cluster of a namespace, or with an OpenBaoTenant, which is not watched
+ * here.
+ */
 async function waitForPermissions(subject: Subject): Promise<Result> {
   const { operator, cluster } = subject;
   const age = operator.now().getTime() - Date.parse(cluster.metadata.creationTimestamp);

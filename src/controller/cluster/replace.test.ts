@@ -4,8 +4,8 @@ import { DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import type { ServerState } from '../../openbao/state.ts';
 import { memberNames, namesOf } from '../../model/names.ts';
+import type { ServerState } from '../../openbao/state.ts';
 import type { Peer } from '../model/openbao.ts';
 import { member } from '../testing/member.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
@@ -25,9 +25,7 @@ describe('nextToReplace', () => {
   test('takes none while another member is away, leaving or not ready', () => {
     expect(nextToReplace([member(0), member(1)], 3, NOW)).toBeUndefined();
     expect(nextToReplace([member(0), member(1), member(2, { leaving: true })], 3, NOW)).toBeUndefined();
-    expect(
-      nextToReplace([member(0), member(1), member(2, { ready: false, current: true })], 3, NOW),
-    ).toBeUndefined();
+    expect(nextToReplace([member(0), member(1), member(2, { ready: false, current: true })], 3, NOW)).toBeUndefined();
   });
 
   test('replaces one that does not come up before any that works', () => {
@@ -104,9 +102,7 @@ describe('a member that is to be replaced', () => {
     const { member: next, wait } = chooseMember(three(), replication);
     expect([next, wait?.reason]).toEqual([undefined, 'bao-1 is not a voter yet']);
     const halfWay = three({}, { version: '2.6.2', current: true });
-    expect(chooseMember(halfWay, replication).wait?.fix).toContain(
-      'Set spec.version back to 2.4.0 until bao-1',
-    );
+    expect(chooseMember(halfWay, replication).wait?.fix).toContain('Set spec.version back to 2.4.0 until bao-1');
     // And that is how it goes back.
     const back = three(NEW, { version: '2.6.2' }, NEW);
     expect(chooseMember(back, replication).member?.pod).toBe('bao-1');
@@ -114,11 +110,7 @@ describe('a member that is to be replaced', () => {
 
   test('goes without its vote where the leader is none of these members', () => {
     const [leader, ...others] = votes(1);
-    const elsewhere = [
-      { node_id: 'other-0', leader: true, voter: true },
-      { ...leader, leader: false },
-      ...others,
-    ];
+    const elsewhere = [{ node_id: 'other-0', leader: true, voter: true }, { ...leader, leader: false }, ...others];
     const replication = { lagging: new Map<string, ServerState>(), peers: elsewhere as Peer[] };
     const old = three({ active: false, ...NEW }, {}, NEW);
     expect(chooseMember(old, replication).member?.pod).toBe('bao-1');
@@ -148,11 +140,7 @@ test.each(['CERT_HAS_EXPIRED', 'CERT_SIGNATURE_FAILURE', 'UNABLE_TO_VERIFY_LEAF_
 
 test.each<[string, object, RegExp]>([
   ['its node is lost', { leaving: true, ready: false }, /bao-1 is still terminating.*bao-1 --force/],
-  [
-    'it does not come up',
-    { ready: false, problem: 'ImagePullBackOff' },
-    /bao-1.*ImagePullBackOff.*undo the last/,
-  ],
+  ['it does not come up', { ready: false, problem: 'ImagePullBackOff' }, /bao-1.*ImagePullBackOff.*undo the last/],
 ])('the status has the fix when a member is missing because %s', (_why, change, words) => {
   const { reason, fix = '' } = whatToWaitFor({ members: 'bao' }, three({}, change), 3);
   expect(`${reason} ${fix}`).toMatch(words);
@@ -227,10 +215,7 @@ describe('a member whose volume goes with it', () => {
 
   test.each<[string, Parameters<typeof canLose>[2]]>([
     ['another one lacks data', { lagging: lacking('bao-2'), peers: peers(3) }],
-    [
-      'another one has no vote, and the rest would be no majority',
-      { lagging: lacking(), peers: peers(2, 'bao-0') },
-    ],
+    ['another one has no vote, and the rest would be no majority', { lagging: lacking(), peers: peers(2, 'bao-0') }],
     ['there is only one other', { lagging: lacking(), peers: peers(2) }],
     ['it belongs to another Raft cluster', { lagging: lacking(), peers: peers(1) }],
     ['the members of the cluster are not known', { lagging: lacking() }],
@@ -261,11 +246,7 @@ describe('a rolling upgrade', () => {
   const set = { namespace: 'team', name: 'bao' };
 
   /** Updates a member in Kubernetes and in OpenBao. */
-  function putMember(
-    kube: OperatorFixture,
-    name: string,
-    [revision, version]: readonly [string, string],
-  ): void {
+  function putMember(kube: OperatorFixture, name: string, [revision, version]: readonly [string, string]): void {
     const labels = { 'openbao-version': version, 'controller-revision-hash': revision };
     kube.putMember('bao', name, { ready: true, labels });
     labelLeader(kube, name);
@@ -290,11 +271,7 @@ describe('a rolling upgrade', () => {
       kube.putVolume('bao', name);
       putMember(kube, name, ['old', DEFAULT_OPENBAO_VERSION]);
     }
-    kube.putCluster(
-      'bao',
-      { ...spec, version: NEXT },
-      { initialized: true, version: DEFAULT_OPENBAO_VERSION },
-    );
+    kube.putCluster('bao', { ...spec, version: NEXT }, { initialized: true, version: DEFAULT_OPENBAO_VERSION });
     await kube.reconcile('bao');
     kube.api.patchStatus(StatefulSet, set, { updateRevision: 'new' });
     return kube;

@@ -2,25 +2,12 @@ import { command } from '../../advice/actions.ts';
 import { reportsOutage } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
-import type { ClusterContext } from '../model/context.ts';
-import { isSetUnchanged } from '../model/rollout.ts';
 import type { Member } from '../../model/members.ts';
 import { memberNames, volumeOf } from '../../model/names.ts';
-import {
-  askToStepDown,
-  describeReelection,
-  findReelected,
-  howToRetry,
-  stepDownsOf,
-} from '../openbao/step-down.ts';
-import {
-  canLose,
-  chooseMember,
-  nextToReplace,
-  whatToWaitFor,
-  type MemberChoice,
-  type Wait,
-} from './choose-member.ts';
+import type { ClusterContext } from '../model/context.ts';
+import { isSetUnchanged } from '../model/rollout.ts';
+import { askToStepDown, describeReelection, findReelected, howToRetry, stepDownsOf } from '../openbao/step-down.ts';
+import { canLose, chooseMember, type MemberChoice, nextToReplace, type Wait, whatToWaitFor } from './choose-member.ts';
 import { isOutage, type LeaderCheck } from './leader-check.ts';
 import { requireSealKeyNow } from './seal-key/secret.ts';
 import { undoAdvice } from './served-spec.ts';
@@ -73,14 +60,14 @@ function howToSave({ names, spec }: ClusterContext): string {
   const backup = command('startJob', { cronJob: names.backup, prefix: 'save' });
   const first = spec.backup === undefined ? 'Set spec.backup, and back up now' : 'Back up now';
   const then = 'Then set spec.replicas to 3: the others copy the data, and this member gets a new volume';
-  return `${first}: ${backup}. ${spec.replicas === 1 ? then : 'The operator replaces this member once the others have all the data'}`;
+  return (
+    `${first}: ${backup}. ` +
+    `${spec.replicas === 1 ? then : 'The operator replaces this member once the others have all the data'}`
+  );
 }
 
 /** Replaces one of several ready members, once OpenBao confirms that the others keep the quorum. */
-async function replaceReady(
-  ctx: ClusterContext,
-  { members, leader }: ReplaceInput,
-): Promise<Wait | undefined> {
+async function replaceReady(ctx: ClusterContext, { members, leader }: ReplaceInput): Promise<Wait | undefined> {
   if (isOutage(leader)) return replaceFailing(ctx, members, leader);
   let choice: MemberChoice;
   try {
@@ -92,7 +79,10 @@ async function replaceReady(
   return choice.member === undefined ? choice.wait : replaceMember(ctx, choice.member);
 }
 
-/** The stall after a member that has to go has stepped down, and no other serves in its place. It may be the last one that works. */
+/**
+ * The stall after a member that has to go has stepped down, and no other serves in its place. It may be the last one
+ * that works.
+ */
 function failedHandOver(ctx: ClusterContext, { members, leader }: ReplaceInput): Wait | undefined {
   const wanted = memberNames(ctx.names.members, ctx.spec.replicas);
   const going = members.filter(({ pod, current }) => !current || !wanted.includes(pod)).map(({ pod }) => pod);
@@ -104,9 +94,7 @@ function failedHandOver(ctx: ClusterContext, { members, leader }: ReplaceInput):
   const member = reelected ?? deposed;
   if (member === undefined) return undefined;
   const what =
-    reelected === undefined
-      ? `${member} has stepped down, and no other member serves`
-      : describeReelection(member);
+    reelected === undefined ? `${member} has stepped down, and no other member serves` : describeReelection(member);
   const fix = [
     'The logs of the new members show why they do not serve',
     undoAdvice(ctx) ?? 'Fix that',
@@ -121,8 +109,9 @@ function failedHandOver(ctx: ClusterContext, { members, leader }: ReplaceInput):
 }
 
 /**
- * Without a leader that serves, OpenBao cannot be asked which member to replace. Only the failing member is, and only if it is outdated: the
- * new spec may be the fix. If it has the new spec already, the outdated members may be the ones that work.
+ * Without a leader that serves, OpenBao cannot be asked which member to replace. Only the failing member is, and only
+ * if it is outdated: the new spec may be the fix. If it has the new spec already, the outdated members may be the ones
+ * that work.
  */
 async function replaceFailing(
   ctx: ClusterContext,
@@ -131,8 +120,7 @@ async function replaceFailing(
 ): Promise<Wait | undefined> {
   // Every election looks like an outage for a moment.
   const isLasting = reportsOutage(ctx.cluster.status) && members.every(({ settled }) => settled);
-  if (isLasting && !member.current && stepDownsOf(ctx, member.pod).count === 0)
-    return replaceMember(ctx, member);
+  if (isLasting && !member.current && stepDownsOf(ctx, member.pod).count === 0) return replaceMember(ctx, member);
   return { reason: `${member.pod} ${problem}`, fix: undoAdvice(ctx) ?? 'See its log', isPolled: true };
 }
 
@@ -159,8 +147,8 @@ async function chooseOrStepDown(ctx: ClusterContext, members: readonly Member[])
 }
 
 /**
- * Deletes the pod of a member. If its volume is being deleted, the pod stays until the other members have the data without it. Both are
- * checked now, since the cache may be stale.
+ * Deletes the pod of a member. If its volume is being deleted, the pod stays until the other members have the data
+ * without it. Both are checked now, since the cache may be stale.
  * @returns why the pod has to stay
  * @throws {Failure} `config` if the new pod would lack a seal key that the data needs
  */
@@ -179,13 +167,8 @@ export async function deleteMember(
   return undefined;
 }
 
-async function isReplicated(
-  { operator, names, openbao, signal }: ClusterContext,
-  pod: string,
-): Promise<boolean> {
-  const members = memberNames(names.members).filter((name) =>
-    operator.pods.get(`${names.namespace}/${name}`),
-  );
+async function isReplicated({ operator, names, openbao, signal }: ClusterContext, pod: string): Promise<boolean> {
+  const members = memberNames(names.members).filter((name) => operator.pods.get(`${names.namespace}/${name}`));
   if (members.every((name) => name === pod)) return false;
   try {
     return canLose(pod, members, await openbao.readReplication(await openbao.findLagging(members)));

@@ -1,6 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import { findCondition, reportsOutage, type Finding } from '../../api/condition.ts';
+import { findCondition, type Finding, reportsOutage } from '../../api/condition.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import type { Member } from '../../model/members.ts';
 import type { ReadContext } from '../model/context.ts';
@@ -9,7 +9,7 @@ import { hasAssignedIds } from '../model/pod-ids.ts';
 import { isSetUnchanged } from '../model/rollout.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import type { Done } from './act.ts';
-import { backupReport, NO_BACKUP_REPORT, unwantedReport, type BackupReport } from './backup/report.ts';
+import { type BackupReport, backupReport, NO_BACKUP_REPORT, unwantedReport } from './backup/report.ts';
 import { reportCertificates } from './certificate-status.ts';
 import { conditionsOf, lastFinding } from './conditions.ts';
 import { factsIn } from './external/servers.ts';
@@ -78,10 +78,7 @@ function reportBackups(ctx: ReadContext, { observed, plan, done }: Reconciled): 
   return backupReport(ctx, observed.backups, plan.backups, around);
 }
 
-function serverFields(
-  { cluster }: ReadContext,
-  { externalServers, members }: ClusterObservation,
-): ClusterStatus {
+function serverFields({ cluster }: ReadContext, { externalServers, members }: ClusterObservation): ClusterStatus {
   return externalServers ? factsIn(externalServers, cluster.status) : describeMembers(members, cluster);
 }
 
@@ -112,17 +109,15 @@ function maintenanceFields({ observed, done }: Reconciled): ClusterStatus {
   };
 }
 
-function servedFields(
-  ctx: ReadContext,
-  { observed: { leader, members, mode }, done }: Reconciled,
-): ClusterStatus {
+function servedFields(ctx: ReadContext, { observed: { leader, members, mode }, done }: Reconciled): ClusterStatus {
   const { status } = ctx.cluster;
   if (leader === undefined) return {};
   const hasSpec = done.members !== undefined && leader.member.current && isSetUnchanged(ctx);
   if (leader.outcome === 'serves' && hasSpec) return { served: servedSpecOf(ctx.spec) };
   const cannotLead =
     leader.outcome === 'not-leader' && reportsOutage(status) && members.every(({ current }) => current);
-  // The data may have other devices, as after a restore. A change of the spec is then the repair, and must not be refused.
+  // The data may have other devices, as after a restore. A change of the spec is then the repair, and must not be
+  // refused.
   return cannotLead && mode.name !== 'stalled' ? withoutAuditDevices(status) : {};
 }
 
@@ -134,8 +129,7 @@ function reportUpgrade(
   { operator, cluster, spec }: ReadContext,
   { observed, plan, done }: Reconciled,
 ): Required<StatusUpdate> {
-  if (plan.members === undefined || done.members === undefined)
-    return { fields: {}, findings: [], events: [] };
+  if (plan.members === undefined || done.members === undefined) return { fields: {}, findings: [], events: [] };
   const { wanted, snapshot, obstacle } = plan.members.upgrade;
   const { wait, phase, isStuck } = done.members;
   const before = cluster.status ?? {};

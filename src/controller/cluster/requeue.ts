@@ -21,11 +21,7 @@ const FIRST_LOGIN_INTERVAL = 60_000;
  * Milliseconds after which to reconcile a cluster again although nothing has changed.
  * @param status as it was just stored
  */
-export function requeueAfter(
-  { observed, done }: Reconciled,
-  { backups }: Report,
-  status: ClusterStatus,
-): number {
+export function requeueAfter({ observed, done }: Reconciled, { backups }: Report, status: ClusterStatus): number {
   return Math.min(
     observed.externalServers ? EXTERNAL_INTERVAL : RESYNC_INTERVAL_MS,
     status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL : RESYNC_INTERVAL_MS,
@@ -43,11 +39,7 @@ function forUntouched(members: readonly Member[]): number {
   return members.every(({ ready }) => ready) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL;
 }
 
-function forMembers(
-  { setUp, missingPods }: ObservedRunning,
-  done: MembersDone,
-  status: ClusterStatus,
-): number {
+function forMembers({ setUp, missingPods }: ObservedRunning, done: MembersDone, status: ClusterStatus): number {
   return Math.min(
     setUp.needsPolling || waitsForOpenBao(done) ? POLL_INTERVAL_MS : RESYNC_INTERVAL_MS,
     isSettled(status) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL,

@@ -5,8 +5,8 @@ import { factsIn } from './external/servers.ts';
 import type { ClusterObservation } from './observe.ts';
 
 /**
- * The version of OpenBao that a cluster runs: the oldest that a member reports, or else the last known one, or else that of the spec.
- * Undefined if it is unknown, and for Vault, whose versions have other meanings.
+ * The version of OpenBao that a cluster runs: the oldest that a member reports, or else the last known one, or else
+ * that of the spec. Undefined if it is unknown, and for Vault, whose versions have other meanings.
  */
 export function runningVersion(
   { image, version }: ClusterSpec,

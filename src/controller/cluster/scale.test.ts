@@ -4,9 +4,7 @@ import { memberNames } from '../../model/names.ts';
 import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
 
 /** A cluster of five members that serve, and of which three are to stay. */
-async function shrinking(
-  change: (kube: OperatorFixture) => void = () => undefined,
-): Promise<OperatorFixture> {
+async function shrinking(change: (kube: OperatorFixture) => void = () => undefined): Promise<OperatorFixture> {
   const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', { replicas: 5 }, { initialized: true });

@@ -1,11 +1,11 @@
 import { holdsDisks } from '../../api/cluster/disk-check.ts';
 import type { Finding } from '../../api/condition.ts';
-import type { ClusterContext, ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';
 import { isBound } from '../../model/old-volumes.ts';
+import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { claimOf, findingOn, isConfirmed, isUnchecked, keptMembers, volumesOf } from '../model/volumes.ts';
-import { beforeRemoval, waitingFinding, type Maintenance } from '../openbao/maintenance.ts';
+import { beforeRemoval, type Maintenance, waitingFinding } from '../openbao/maintenance.ts';
 import { isOfOtherMembers } from './disk-check/compare.ts';
 import { deleteVolumes } from './volumes.ts';
 
@@ -73,7 +73,8 @@ export function hasUncheckedDisk({ operator, names }: ReadContext, member: strin
 }
 
 /**
- * Adds a member only once the disks of all others are known: one old disk does no harm, but two elect a leader of their own.
+ * Adds a member only once the disks of all others are known: one old disk does no harm, but two elect a leader of their
+ * own.
  */
 function nextSize(ctx: ReadContext, members: readonly Member[], size: number): number {
   const { operator, cluster, names, spec } = ctx;
@@ -106,8 +107,7 @@ function sizeForKeptDisks(
   if (!members.some(({ serves }) => serves)) return Math.max(size, 1);
   // The backup may show that an upgrade has retired the disk, and no other member would help it.
   const { backup } = diskCheck ?? {};
-  const mayBeRetired =
-    holdsDisks(diskCheck) && (backup === undefined || isOfOtherMembers(backup, names.members));
+  const mayBeRetired = holdsDisks(diskCheck) && (backup === undefined || isOfOtherMembers(backup, names.members));
   return Math.max(spec.replicas, mayBeRetired || members.some(({ active }) => active) ? 0 : KEPT_QUORUM);
 }
 
@@ -129,11 +129,7 @@ export interface Scaled {
  * Deletes the volumes of surplus members, and returns the number of members to apply.
  * @param maintenance of this reconcile, which shows whether they have left the Raft cluster
  */
-export async function scaleMembers(
-  ctx: ClusterContext,
-  plan: ScalePlan,
-  maintenance: Maintenance,
-): Promise<Scaled> {
+export async function scaleMembers(ctx: ClusterContext, plan: ScalePlan, maintenance: Maintenance): Promise<Scaled> {
   const { names, spec } = ctx;
   const { size, removes, next = spec.replicas, waitsFor, isPolled } = plan;
   if (waitsFor !== undefined) {

@@ -20,14 +20,10 @@ test('requests that are added or changed after the initialization are named, wit
   const requests = [request('a'), request('b', 'two'), request('c')];
   const { fields, findings, events } = report(requests, initialized);
   expect(fields).toEqual(initialized);
-  expect(findings).toMatchObject([
-    { status: 'False', message: expect.stringContaining('requests, b, c: no effect') },
-  ]);
+  expect(findings).toMatchObject([{ status: 'False', message: expect.stringContaining('requests, b, c: no effect') }]);
   expect(events).toHaveLength(1);
   expect(report(requests, { ...fields, conditions: findings }).events).toEqual([]);
-  expect(report([request('a')], { ...fields, conditions: findings }).findings).toMatchObject([
-    { status: 'True' },
-  ]);
+  expect(report([request('a')], { ...fields, conditions: findings }).findings).toMatchObject([{ status: 'True' }]);
 });
 
 test('nothing is reported before the initialization, for a removed request, or for a cluster of an earlier release', () => {

@@ -7,8 +7,8 @@ import type { StatusUpdate } from './status.ts';
 const TYPE = 'SelfInitApplied';
 
 /**
- * Remembers the requests that OpenBao is initialized with, and reports those that came later. A request that is removed is not reported:
- * that is how a password leaves the manifest.
+ * Remembers the requests that OpenBao is initialized with, and reports those that came later. A request that is removed
+ * is not reported: that is how a password leaves the manifest.
  */
 export function reportSelfInit(
   { cluster, spec }: Pick<ReadContext, 'cluster' | 'spec'>,
@@ -31,7 +31,8 @@ export function reportSelfInit(
     };
   }
   const message =
-    `spec.selfInit.requests, ${late.map(({ name }) => name).join(', ')}: no effect, because OpenBao was initialized before. Make the ` +
+    `spec.selfInit.requests, ${late.map(({ name }) => name).join(', ')}: no effect, ` +
+    'because OpenBao was initialized before. Make the ' +
     'change with bao, and remove them. If no person can log in, do as the manual shows under "Log in"';
   const event: EventDetails = {
     type: 'Warning',

@@ -4,11 +4,11 @@ import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
 import { beforeAll, expect, test } from '@jest/globals';
 import { ConfigMap, Secret, StatefulSet } from '../../kube/kinds.ts';
+import { restartOnIn } from '../../model/server-pod.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
-import { issueCertificate, makeAuthority, type KeyPair } from '../manifests/certificates.ts';
+import { issueCertificate, type KeyPair, makeAuthority } from '../manifests/certificates.ts';
 import { CONFIGURATION_FILE } from '../manifests/configuration.ts';
 import { contextOf } from '../model/context.ts';
-import { restartOnIn } from '../../model/server-pod.ts';
 import { member } from '../testing/member.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { checkCertificates, fingerprintOf } from './served-certificate.ts';
@@ -56,11 +56,7 @@ test.each([
 });
 
 /** Which members have to be replaced, some minutes after a new certificate was made. */
-async function lateAfter(
-  minutes: number,
-  served: Readonly<Record<string, KeyPair | undefined>>,
-  secret = after,
-) {
+async function lateAfter(minutes: number, served: Readonly<Record<string, KeyPair | undefined>>, secret = after) {
   const { kube, cluster } = await renewed('2.7.0');
   const members = [0, 1, 2].map((ordinal) => member(ordinal, { current: true, version: '2.7.0' }));
   for (const { pod } of members) kube.putMember('bao', pod, { ready: true });

@@ -2,15 +2,18 @@ import { X509Certificate } from 'node:crypto';
 import { addAbortSignal } from 'node:stream';
 import tls from 'node:tls';
 import { Failure } from '../../base/failure.ts';
-import { isPair } from '../manifests/certificates.ts';
-import { reloadsCertificate } from '../manifests/configuration.ts';
-import type { ReadContext } from '../model/context.ts';
 import type { Member } from '../../model/members.ts';
 import { API_PORT, certificateOf, memberHost } from '../../model/names.ts';
 import { certificateIn } from '../../model/server-pod.ts';
+import { isPair } from '../manifests/certificates.ts';
+import { reloadsCertificate } from '../manifests/configuration.ts';
+import type { ReadContext } from '../model/context.ts';
 import { pairIn } from '../model/secrets.ts';
 
-/** Milliseconds after which a member has a new certificate: Kubernetes takes up to two minutes, and OpenBao looks every 30 s. */
+/**
+ * Milliseconds after which a member has a new certificate: Kubernetes takes up to two minutes, and OpenBao looks every
+ * 30 s.
+ */
 const RELOAD_TIMEOUT_MS = 5 * 60_000;
 
 /**
@@ -26,8 +29,7 @@ export async function checkCertificates(
 ): Promise<readonly Member[]> {
   const { operator, names, sets, signal } = ctx;
   const [digest, since = ''] = certificateIn(sets.active) ?? [];
-  if (digest !== certificateDigest || operator.now().getTime() - Date.parse(since) < RELOAD_TIMEOUT_MS)
-    return members;
+  if (digest !== certificateDigest || operator.now().getTime() - Date.parse(since) < RELOAD_TIMEOUT_MS) return members;
   const isOlderThanThat = ({ pod }: Member): boolean => {
     const { creationTimestamp = since } = operator.pods.get(`${names.namespace}/${pod}`)?.metadata ?? {};
     return Date.parse(creationTimestamp) < Date.parse(since);
@@ -66,11 +68,7 @@ async function refuseBroken({ secrets, names, spec }: ReadContext): Promise<void
 }
 
 /** Fingerprint of the certificate that a member serves; undefined if it does not respond. */
-export function fingerprintOf(
-  host: string,
-  signal: AbortSignal,
-  port = API_PORT,
-): Promise<string | undefined> {
+export function fingerprintOf(host: string, signal: AbortSignal, port = API_PORT): Promise<string | undefined> {
   const { promise, resolve } = Promise.withResolvers<string | undefined>();
   // No data is sent, and the certificate is wanted even if it is no longer trusted.
   const socket = tls.connect({ host, port, servername: host, rejectUnauthorized: false, timeout: 5_000 });

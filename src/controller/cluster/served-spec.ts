@@ -1,4 +1,7 @@
-/** `status.served`: what the spec was when a leader that ran it last served a request. Later changes are held against it. */
+/**
+ * `status.served`: what the spec was when a leader that ran it last served a request. Later changes are held against
+ * it.
+ */
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { ServedSpec } from '../../api/cluster/status.ts';
 import { digestOf } from '../../base/digest.ts';
@@ -28,15 +31,10 @@ export function servedSpecOf(spec: ClusterSpec): ServedSpec {
 function digestsOf({ configuration = {}, ...spec }: ClusterSpec): Record<string, string> {
   const fields: [string, unknown][] = [
     ...Object.entries(spec).filter(([field]) => !UNRELATED.has(field)),
-    ...Object.entries(configuration).map(([name, value]): [string, unknown] => [
-      `configuration.${name}`,
-      value,
-    ]),
+    ...Object.entries(configuration).map(([name, value]): [string, unknown] => [`configuration.${name}`, value]),
   ];
   return Object.fromEntries(
-    fields
-      .filter(([, value]) => value !== undefined)
-      .map(([field, value]) => [field, digestOf(JSON.stringify(value))]),
+    fields.filter(([, value]) => value !== undefined).map(([field, value]) => [field, digestOf(JSON.stringify(value))]),
   );
 }
 

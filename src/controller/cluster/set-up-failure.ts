@@ -9,9 +9,7 @@ const LOG_LINES = /\s\d{4}-\d\d-\d\dT\S+ \[.*/g;
 /** The self-initialization request that failed and why, as OpenBao printed it before it exited. */
 export function parseSetUpFailure(pod: Stored<Pod>): string | undefined {
   const [message] =
-    /^(initialize\.\[|.*self-initialization failed)[^]*?(?=\n\s*\n|$(?![^]))/m.exec(
-      unquote(lastOutput(pod)),
-    ) ?? [];
+    /^(initialize\.\[|.*self-initialization failed)[^]*?(?=\n\s*\n|$(?![^]))/m.exec(unquote(lastOutput(pod))) ?? [];
   return message
     ?.replace(LOG_LINES, '')
     .replace(/\d+ errors? occurred:/g, '')
@@ -20,8 +18,8 @@ export function parseSetUpFailure(pod: Stored<Pod>): string | undefined {
 }
 
 /**
- * Removes the log's quoting of multi-line messages. From 2.6 on OpenBao also logs the failure, and Kubernetes may miss the printed
- * one, whose last line has no line break.
+ * Removes the log's quoting of multi-line messages. From 2.6 on OpenBao also logs the failure, and Kubernetes may miss
+ * the printed one, whose last line has no line break.
  */
 function unquote(output: string): string {
   return output.replaceAll(/^ {2}\| ?/gm, '').replaceAll('\\t', '\t');
@@ -29,9 +27,7 @@ function unquote(output: string): string {
 
 /** Whether OpenBao can never start, because it was stopped while it wrote its first data. */
 export function isPartiallyInitialized(pod: Stored<Pod>): boolean {
-  return /initialized but no seal configuration|cluster already has state|refusing to unseal/.test(
-    lastOutput(pod),
-  );
+  return /initialized but no seal configuration|cluster already has state|refusing to unseal/.test(lastOutput(pod));
 }
 
 function lastOutput(pod: Stored<Pod>): string {
@@ -40,8 +36,8 @@ function lastOutput(pod: Stored<Pod>): string {
 }
 
 /**
- * The first version that shuts down after an incomplete self-initialization. It then hangs until it gets a signal, because it waits
- * for its Kubernetes service registration, which only a signal stops.
+ * The first version that shuts down after an incomplete self-initialization. It then hangs until it gets a signal,
+ * because it waits for its Kubernetes service registration, which only a signal stops.
  */
 const HANGS_SINCE = '2.5.3';
 

@@ -49,7 +49,8 @@ test.each([
   [
     'in another format before',
     (log: string) =>
-      `${log}\n2026-12-20T23:31:31.001Z [ERROR] failed to initialize:\n  error=\n  | ${FAILED_REQUEST}: 1 error occurred:\n` +
+      `${log}\n2026-12-20T23:31:31.001Z [ERROR] failed to initialize:\n  error=\n` +
+      `  | ${FAILED_REQUEST}: 1 error occurred:\n` +
       `  | \\t* no such path\n  | \n  \n${FAILED_REQUEST}: 1 error occurred:`,
   ],
 ])('log lines %s the cause of a failure are left out of it', async (_where, output) => {
@@ -79,9 +80,7 @@ test.each([
   kube.putCluster('bao', { configuration, selfInit: { requests: [request] } });
   await kube.reconcile('bao');
   expect(kube.get(StatefulSet, 'bao')?.metadata.name).toBe(expected);
-  const stalled = kube
-    .get(OpenBaoClusters, 'bao')
-    ?.status?.conditions?.find(({ type }) => type === 'Stalled');
+  const stalled = kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
   if (expected === undefined)
     expect(stalled?.message).toMatch(
       /^spec.selfInit.requests, log-requests: .*sys\/audit\/stdout.*spec.configuration.audit/,
@@ -129,9 +128,7 @@ test.each([
 
 describe('a first member that is ready', () => {
   /** It runs since a moment after its volume was made. */
-  async function firstReady(
-    change: (kube: OperatorFixture) => void = () => undefined,
-  ): Promise<OperatorFixture> {
+  async function firstReady(change: (kube: OperatorFixture) => void = () => undefined): Promise<OperatorFixture> {
     const kube = new OperatorFixture();
     kube.putCluster('bao', { replicas: 3 });
     kube.putSealKey('bao');
@@ -151,8 +148,7 @@ describe('a first member that is ready', () => {
   const look = (kube: OperatorFixture) => ({
     members: kube.get(StatefulSet, 'bao')?.spec?.replicas,
     setsUp: kube.get(Secret, 'bao-bootstrap') !== undefined,
-    isMarked:
-      kube.get(PersistentVolumeClaim, 'data-bao-0')?.metadata.labels?.['openbao.org/set-up'] === 'true',
+    isMarked: kube.get(PersistentVolumeClaim, 'data-bao-0')?.metadata.labels?.['openbao.org/set-up'] === 'true',
   });
   const stalledIn = (kube: OperatorFixture) =>
     kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
@@ -161,9 +157,7 @@ describe('a first member that is ready', () => {
     const scenes = await afterEachWrite(firstReady, look);
     expect(scenes[0]).toEqual({ members: 1, setsUp: true, isMarked: false });
     expect(scenes.at(-1)).toEqual({ members: 2, setsUp: false, isMarked: true });
-    expect(scenes.filter(({ members, setsUp, isMarked }) => members !== 1 && (setsUp || !isMarked))).toEqual(
-      [],
-    );
+    expect(scenes.filter(({ members, setsUp, isMarked }) => members !== 1 && (setsUp || !isMarked))).toEqual([]);
   });
 
   test('is checked again soon while it has no leader', async () => {
@@ -213,9 +207,7 @@ test.each(['OpenBao initialization failed: ', 'OpenBao was not set up to its end
       const conditions = [{ ...last, lastTransitionTime: '2026-12-18T09:59:00Z', observedGeneration: 1 }];
       there.putCluster('bao', { replicas: 3 }, { conditions });
     });
-    const stalled = kube
-      .get(OpenBaoClusters, 'bao')
-      ?.status?.conditions?.find(({ type }) => type === 'Stalled');
+    const stalled = kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
     expect(stalled?.message).toBe(`${prefix}no such path`);
   },
 );

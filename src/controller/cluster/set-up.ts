@@ -4,22 +4,25 @@ import { asFailure } from '../../base/failure.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { isReady, serverContainerStatus } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';
 import { bringsData } from '../../model/old-volumes.ts';
+import type { ClusterContext, ReadContext } from '../model/context.ts';
+import { stateOfMember } from '../model/openbao.ts';
 import { claimOf, isSetUp, isUnchecked, volumesOf } from '../model/volumes.ts';
 import { accessFinding } from '../openbao/operator-access.ts';
-import { parseSetUpFailure, isPartiallyInitialized, mayHangSince } from './set-up-failure.ts';
+import { isPartiallyInitialized, mayHangSince, parseSetUpFailure } from './set-up-failure.ts';
 import { markVolumes } from './volumes.ts';
-import { stateOfMember } from '../model/openbao.ts';
 
 /** Milliseconds after which a failed set-up is retried although the spec is unchanged. */
 const RETRY_INTERVAL_MS = 5 * 60_000;
 
 /** Milliseconds that a restarted first member gets to become ready before it counts as hanging. */
 const START_TIMEOUT_MS = 20_000;
-/** Milliseconds after the creation of the volume in which new pods are stopped for that. Later ones may just be slow to start. */
+/**
+ * Milliseconds after the creation of the volume in which new pods are stopped for that. Later ones may just be slow to
+ * start.
+ */
 const STOP_PERIOD_MS = 3 * 60_000;
 
 /** Milliseconds in which a server with data of its own unseals and leads, if it can do that alone. */
@@ -43,8 +46,8 @@ const DONE: SetUp = { done: true, findings: [], needsPolling: false };
 const UNDER_WAY: SetUp = { done: false, findings: [], needsPolling: false };
 
 /**
- * Reads the state of OpenBao's set-up. It is done when the operator can log in, since its role is created last. After a partial
- * set-up a server may still come up, with some requests missing, so the set-up has to start over.
+ * Reads the state of OpenBao's set-up. It is done when the operator can log in, since its role is created last. After a
+ * partial set-up a server may still come up, with some requests missing, so the set-up has to start over.
  */
 export async function observeSetUp(ctx: ReadContext): Promise<SetUp> {
   const { operator, cluster, names } = ctx;
@@ -75,7 +78,10 @@ async function observeServer(ctx: ReadContext, first: First): Promise<SetUp> {
   return mayBeKept && !found.done && found.findings.length === 0 ? { ...found, needsPolling: true } : found;
 }
 
-/** Whether a server has data that it cannot serve alone: it lacks the other members, or the seal key. A new one responds only once it leads. */
+/**
+ * Whether a server has data that it cannot serve alone: it lacks the other members, or the seal key. A new one responds
+ * only once it leads.
+ */
 async function hasKeptData({ operator, names, openbao }: ReadContext, pod: Stored<Pod>): Promise<boolean> {
   const started = Date.parse(serverContainerStatus(pod)?.state?.running?.startedAt ?? '');
   if (operator.now().getTime() - started < ELECTION_TIMEOUT_MS) return false;
@@ -83,8 +89,7 @@ async function hasKeptData({ operator, names, openbao }: ReadContext, pod: Store
   return role === 'standby' || role === 'sealed';
 }
 
-const isDeleted = ({ metadata }: First['pod' | 'volume']): boolean =>
-  metadata.deletionTimestamp !== undefined;
+const isDeleted = ({ metadata }: First['pod' | 'volume']): boolean => metadata.deletionTimestamp !== undefined;
 
 function observeFailure(ctx: ReadContext, first: First): SetUp | undefined {
   // From 2.5.3 on, the next start does not repeat why the set-up failed.
@@ -94,8 +99,8 @@ function observeFailure(ctx: ReadContext, first: First): SetUp | undefined {
 }
 
 /**
- * A first member that is not ready may hang after an interrupted set-up. Its pod is deleted, so that it exits and reports the cause.
- * The volume is never deleted on this suspicion alone.
+ * A first member that is not ready may hang after an interrupted set-up. Its pod is deleted, so that it exits and
+ * reports the cause. The volume is never deleted on this suspicion alone.
  */
 function observeStart({ operator, cluster }: ReadContext, first: First): SetUp {
   const { pod, volume } = first;
@@ -104,17 +109,13 @@ function observeStart({ operator, cluster }: ReadContext, first: First): SetUp {
   if (waitsForDeletedVolume(first)) return stop;
   const since = mayHangSince(pod);
   if (since === undefined || !hasRestarted(first) || podDelay(first) > STOP_PERIOD_MS) return UNDER_WAY;
-  return operator.now().getTime() - since.getTime() > START_TIMEOUT_MS
-    ? stop
-    : { ...UNDER_WAY, needsPolling: true };
+  return operator.now().getTime() - since.getTime() > START_TIMEOUT_MS ? stop : { ...UNDER_WAY, needsPolling: true };
 }
 
 /** Whether a pod was scheduled just before its volume was deleted. Each then waits for the other. */
 function waitsForDeletedVolume({ pod, volume }: First): boolean {
   return (
-    isDeleted(volume) &&
-    pod.spec?.nodeName !== undefined &&
-    serverContainerStatus(pod)?.state?.running === undefined
+    isDeleted(volume) && pod.spec?.nodeName !== undefined && serverContainerStatus(pod)?.state?.running === undefined
   );
 }
 
@@ -165,7 +166,10 @@ function failedSetUp({ cluster, operator }: ReadContext, first: First, failure: 
   };
 }
 
-/** Marks the volume of a finished set-up or with kept data, stops a hanging server, or deletes the remains of a failed set-up. */
+/**
+ * Marks the volume of a finished set-up or with kept data, stops a hanging server, or deletes the remains of a failed
+ * set-up.
+ */
 export async function continueSetUp(ctx: ClusterContext, { next }: SetUp): Promise<void> {
   if (next?.action === 'mark') await markVolumes(ctx, ctx.names, [next.member]);
   if (next?.action === 'keep') await markVolumes(ctx, ctx.names, [next.member], { disk: 'kept' });
@@ -195,12 +199,11 @@ function foreign({ volume }: First, why: string): SetUp {
   return stalled('ForeignData', `${why}, so it was not touched. ${fix}`);
 }
 
-/** Deletes the volume and pod of a failed set-up. Checks again that there is no other data, since the cache may be stale. */
-async function deleteFailedSetUp(
-  ctx: ClusterContext,
-  { pod, volume }: First,
-  message: string,
-): Promise<void> {
+/**
+ * Deletes the volume and pod of a failed set-up. Checks again that there is no other data, since the cache may be
+ * stale.
+ */
+async function deleteFailedSetUp(ctx: ClusterContext, { pod, volume }: First, message: string): Promise<void> {
   const { operator, cluster, names, signal } = ctx;
   const [now, there] = await Promise.all([
     operator.client.get(OpenBaoClusters, cluster.metadata, signal),

@@ -16,8 +16,8 @@ export interface StatusUpdate {
 }
 
 /**
- * Stores the status of a cluster if it has changed. This is the only place that does. Events are recorded afterwards: if the write
- * fails, the next reconcile finds the same transitions.
+ * Stores the status of a cluster if it has changed. This is the only place that does. Events are recorded afterwards:
+ * if the write fails, the next reconcile finds the same transitions.
  * @returns the status as it is stored
  */
 export async function writeStatus(
@@ -33,9 +33,7 @@ export async function writeStatus(
   ) as ClusterStatus;
   if (isDeepStrictEqual(before, status)) return status;
   // The next reconcile may start before the watch delivers this write, and would count the same runs again.
-  operator.clusters.learn(
-    await operator.client.applyStatus(OpenBaoClusters, cluster.metadata, status, signal),
-  );
+  operator.clusters.learn(await operator.client.applyStatus(OpenBaoClusters, cluster.metadata, status, signal));
   for (const event of events) operator.events.record(cluster, event);
   return status;
 }

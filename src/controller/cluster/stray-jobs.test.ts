@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { SMALLEST } from '../../api/testing/examples.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
-import { labelsOf, type Component } from '../../model/names.ts';
+import { type Component, labelsOf } from '../../model/names.ts';
 import { endJob } from '../testing/end-job.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 
@@ -11,7 +11,9 @@ function jobSpec(origin: string) {
   };
 }
 
-/** A paused cluster with Jobs that have no owner, as a tool restores them. Each is named after its component and origin. */
+/**
+ * A paused cluster with Jobs that have no owner, as a tool restores them. Each is named after its component and origin.
+ */
 function withJobs(...names: string[]): OperatorFixture {
   const kube = new OperatorFixture();
   kube.putCluster('bao', { ...SMALLEST.spec, paused: true });

@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { contextOf, type ClusterContext } from '../model/context.ts';
 import { labelsOf } from '../../model/names.ts';
+import { type ClusterContext, contextOf } from '../model/context.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { growingVolume, growVolumes, markVolumes } from './volumes.ts';
 
@@ -65,9 +65,7 @@ test('a volume is growing until its capacity is that of the spec', () => {
     return growingVolume(ctx);
   };
   const small = { capacity: { storage: '10Gi' } };
-  expect(report(small)).toBe(
-    'spec.storage.size: data-bao-1 has 10Gi of 20Gi: its storage has not expanded it yet',
-  );
+  expect(report(small)).toBe('spec.storage.size: data-bao-1 has 10Gi of 20Gi: its storage has not expanded it yet');
   const conditions = [{ type: 'FileSystemResizePending', message: 'Waiting for user to (re-)start a pod' }];
   expect(report({ ...small, conditions })).toMatch(/: Waiting for user/);
   for (const storage of ['20Gi', '30e9']) expect(report({ capacity: { storage } })).toBeUndefined();
@@ -78,9 +76,7 @@ test('a storage class that does not let volumes grow is reported with the volume
   const refusal = KubeFailure.refused('patch', { code: 403, message: 'only dynamically provisioned' });
   Object.assign(kube.operator.client, { patch: () => Promise.reject(refusal) });
   const message = expect.stringMatching(/^spec.storage.size: cannot expand data-bao-0 from 10Gi to 20Gi: /);
-  expect(await growVolumes(ctx)).toEqual([
-    { type: 'Stalled', status: 'True', reason: 'StorageCannotGrow', message },
-  ]);
+  expect(await growVolumes(ctx)).toEqual([{ type: 'Stalled', status: 'True', reason: 'StorageCannotGrow', message }]);
 });
 
 test('volumes are marked with the version of their data, and keep what is not known now', async () => {

@@ -4,17 +4,10 @@ import { matches } from '../../kube/apply.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { auditVolumeOf } from '../../model/audit-volume.ts';
-import { KEPT, memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
-import {
-  DISK,
-  type DiskFinding,
-  SET_UP,
-  type SetNames,
-  volumesOfMembers,
-  WRITTEN_BY,
-} from '../model/volumes.ts';
+import { type ClusterNames, KEPT, memberNames, volumeOf } from '../../model/names.ts';
+import type { ClusterContext, ReadContext } from '../model/context.ts';
+import { DISK, type DiskFinding, SET_UP, type SetNames, volumesOfMembers, WRITTEN_BY } from '../model/volumes.ts';
 
 /**
  * Marks the volumes of some members as initialized, so that their data is recognized even if the status is lost.
@@ -39,8 +32,8 @@ export async function markVolumes(
 }
 
 /**
- * Deletes the volumes of members that have left the Raft cluster: one that came back with old data would be refused. Kubernetes keeps each
- * until its pod is gone.
+ * Deletes the volumes of members that have left the Raft cluster: one that came back with old data would be refused.
+ * Kubernetes keeps each until its pod is gone.
  * @param stay the remaining members. Their volumes are read again: a majority must exist and not be terminating
  * @returns why nothing was deleted
  */
@@ -57,11 +50,12 @@ export async function deleteVolumes(
       return operator.client.get(PersistentVolumeClaim, ref, signal);
     }),
   );
-  const safe = claims.filter(
-    (claim) => claim !== undefined && claim.metadata.deletionTimestamp === undefined,
-  );
+  const safe = claims.filter((claim) => claim !== undefined && claim.metadata.deletionTimestamp === undefined);
   if (safe.length <= stay.length / 2)
-    return `the volumes of ${stay.join(' and ')} are missing or being deleted, and the surplus members may hold the only copy of the data`;
+    return (
+      `the volumes of ${stay.join(' and ')} are missing or being deleted, ` +
+      'and the surplus members may hold the only copy of the data'
+    );
   for (const { metadata } of gone) {
     await operator.client.delete(PersistentVolumeClaim, metadata, { uid: metadata.uid }, signal);
   }
@@ -78,7 +72,8 @@ export async function growVolumes(ctx: ClusterContext): Promise<Finding[]> {
       await operator.client.patch(PersistentVolumeClaim, claim.metadata, patch, signal);
     } catch (error) {
       if (!(error instanceof KubeFailure) || error.retryable) throw error;
-      const message = `${field}: cannot expand ${claim.metadata.name} from ${sizeOf(claim) ?? ''} to ${size}: ${error.message}`;
+      const message =
+        `${field}: cannot expand ${claim.metadata.name} from ${sizeOf(claim) ?? ''} to ${size}: ` + `${error.message}`;
       return [{ type: 'Stalled', status: 'True', reason: 'StorageCannotGrow', message }];
     }
   }
@@ -129,7 +124,10 @@ function wantedClaims({ operator, names, spec }: ReadContext): WantedClaim[] {
   );
 }
 
-/** Whether both request and capacity are larger: some storage rounds up, and a failed expansion changes only the request. */
+/**
+ * Whether both request and capacity are larger: some storage rounds up, and a failed expansion changes only the
+ * request.
+ */
 function isLarger(claim: Stored<PersistentVolumeClaim>, size: string): boolean {
   const { storage = sizeOf(claim) } = claim.status?.capacity ?? {};
   return [sizeOf(claim), storage].every((each = size) => bytesOf(each) > bytesOf(size));

@@ -1,8 +1,8 @@
 import { expect, jest, test } from '@jest/globals';
 import { SMALLEST } from '../../api/testing/examples.ts';
 import { Job } from '../../kube/kinds.ts';
-import { contextOf } from '../model/context.ts';
 import { labelsOf } from '../../model/names.ts';
+import { contextOf } from '../model/context.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { replaceJob } from './write-jobs.ts';
 
@@ -19,10 +19,6 @@ test.each([
   kube.put(Job, { metadata: there, spec: { template: {} } });
   const remove = jest.spyOn(kube.operator.client, 'delete');
   const ctx = contextOf(kube.operator, cluster, new AbortController().signal);
-  await replaceJob(
-    ctx,
-    { metadata: { ...metadata, labels: there.labels }, spec: { template: {} } },
-    undefined,
-  );
+  await replaceJob(ctx, { metadata: { ...metadata, labels: there.labels }, spec: { template: {} } }, undefined);
   expect(remove).toHaveBeenCalledTimes(deletions);
 });

@@ -1,12 +1,12 @@
 import { PERMIT } from '../../api/permit.ts';
+import { isLeftToSidecars, terminatedOf } from '../../health/job-failure.ts';
+import { markOfEnd } from '../../health/job-outcome.ts';
 import { controllerReference, matches } from '../../kube/apply.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import { keyOf, type KubeManifest, type Stored } from '../../kube/object.ts';
 import type { Run } from '../model/backup-runs.ts';
 import type { ClusterContext } from '../model/context.ts';
-import { isLeftToSidecars, terminatedOf } from '../../health/job-failure.ts';
-import { markOfEnd } from '../../health/job-outcome.ts';
 
 /** Creates a Job, unless an earlier reconcile has just done so. */
 export async function createJob({ operator, signal }: ClusterContext, job: KubeManifest<Job>): Promise<void> {
@@ -18,7 +18,8 @@ export async function createJob({ operator, signal }: ClusterContext, job: KubeM
 }
 
 /**
- * Creates a Job that the cluster owns. If its name is taken, deletes that Job instead, which triggers another reconcile.
+ * Creates a Job that the cluster owns. If its name is taken, deletes that Job instead, which triggers another
+ * reconcile.
  * @param previous this cluster's Job of that name
  */
 export async function replaceJob(
@@ -37,7 +38,10 @@ export async function replaceJob(
   else await operator.client.delete(Job, metadata, { uid: old.metadata.uid }, signal);
 }
 
-/** A Job left by an earlier cluster with the same name, also as an orphan. Any other Job may be a manual backup, and must stay. */
+/**
+ * A Job left by an earlier cluster with the same name, also as an orphan. Any other Job may be a manual backup, and
+ * must stay.
+ */
 function leftoverOf(
   { kind, metadata: { name } }: ClusterContext['cluster'],
   wanted: KubeManifest<Job>,
@@ -49,10 +53,7 @@ function leftoverOf(
 }
 
 /** Lets one pod start that replaces or deletes data. Fails if another pod has taken its name. */
-export async function permitPod(
-  { operator, signal }: ClusterContext,
-  { metadata, spec }: Stored<Pod>,
-): Promise<void> {
+export async function permitPod({ operator, signal }: ClusterContext, { metadata, spec }: Stored<Pod>): Promise<void> {
   const { uid } = metadata;
   const schedulingGates = spec?.schedulingGates?.filter(({ name }) => name !== PERMIT);
   const patch = { metadata: { uid, annotations: { [PERMIT]: uid } }, spec: { schedulingGates } };
@@ -60,8 +61,8 @@ export async function permitPod(
 }
 
 /**
- * Deletes pods in which only sidecars still run: Kubernetes would keep such a run active until its deadline, and block the next one. The
- * program's result is saved on the Job first.
+ * Deletes pods in which only sidecars still run: Kubernetes would keep such a run active until its deadline, and block
+ * the next one. The program's result is saved on the Job first.
  */
 export async function endSidecars(
   { operator, signal }: Pick<ClusterContext, 'operator' | 'signal'>,

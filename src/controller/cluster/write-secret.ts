@@ -3,7 +3,8 @@ import type { KubeManifest, Stored } from '../../kube/object.ts';
 import type { ClusterContext } from '../model/context.ts';
 
 /**
- * Creates or overwrites a Secret. Kubernetes refuses that if another writer came first, so what the caller has checked still holds.
+ * Creates or overwrites a Secret. Kubernetes refuses that if another writer came first, so what the caller has checked
+ * still holds.
  * @param seen the Secret as the caller has read it; undefined if there was none
  */
 export async function writeSecret(

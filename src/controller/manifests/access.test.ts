@@ -1,16 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from '@jest/globals';
 import { parse, parseAllDocuments } from 'yaml';
-import type { clusterSpecSchema } from '../../api/cluster/spec.ts';
+import type { input } from 'zod';
 import { specOf } from '../../api/cluster/resource.ts';
+import type { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { API_PORT, namesOf } from '../../model/names.ts';
 import { certificateHosts, clientServices, disruptionBudget, memberAccount } from './access.ts';
-import type { input } from 'zod';
 
 type Input = input<typeof clusterSpecSchema>;
 
-const namesIn = (namespace: string) =>
-  namesOf({ metadata: { name: 'bao', namespace, uid: '', generation: 1 } });
+const namesIn = (namespace: string) => namesOf({ metadata: { name: 'bao', namespace, uid: '', generation: 1 } });
 const names = namesIn('team');
 
 const servicesOf = (network: Input['network']) =>
@@ -46,9 +45,7 @@ test('further Services lead to the leader, to standbys or to all, and the certif
     ['bao-reads', 'ClusterIP', 'false'],
     ['bao-any', 'ClusterIP', undefined],
   ]);
-  expect(certificateHosts(names, specOf({ spec: { network: { services } } }))).toContain(
-    'bao-reads.team.svc',
-  );
+  expect(certificateHosts(names, specOf({ spec: { network: { services } } }))).toContain('bao-reads.team.svc');
 });
 
 test('the ServiceAccount of members carries what a cloud knows it by, and keeps the labels of the operator', () => {
@@ -74,9 +71,7 @@ test('the sample for cert-manager has every name that clients, members and the o
     .map((document) => document.toJS() as Certificate)
     .find(({ spec }) => spec?.dnsNames !== undefined);
   const { dnsNames = [], ipAddresses = [] } = certificate?.spec ?? {};
-  expect([...dnsNames, ...ipAddresses].sort()).toEqual(
-    certificateHosts(namesIn('default'), specOf({})).sort(),
-  );
+  expect([...dnsNames, ...ipAddresses].sort()).toEqual(certificateHosts(namesIn('default'), specOf({})).sort());
 });
 
 test('the sample of a public Ingress verifies members by a name that they have, and takes no Secret of theirs', async () => {

@@ -2,14 +2,7 @@ import type { ServiceSpec } from '../../api/cluster/network.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { PodDisruptionBudget, Role, RoleBinding, Service, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import {
-  API_PORT,
-  memberHost,
-  labelsOf,
-  RAFT_PORT,
-  selectorOf,
-  type ClusterNames,
-} from '../../model/names.ts';
+import { API_PORT, type ClusterNames, labelsOf, memberHost, RAFT_PORT, selectorOf } from '../../model/names.ts';
 import { ACTIVE } from '../../model/server-pod.ts';
 
 const metadata = (names: ClusterNames, name: string) => ({
@@ -39,11 +32,7 @@ export function certificateHosts(names: ClusterNames, { tls, network }: ClusterS
   const { cluster, namespace, internal } = names;
   return [
     memberHost(names, '*'),
-    ...[cluster, internal].flatMap((service) => [
-      `${service}.${namespace}.svc`,
-      `${service}.${namespace}`,
-      service,
-    ]),
+    ...[cluster, internal].flatMap((service) => [`${service}.${namespace}.svc`, `${service}.${namespace}`, service]),
     `${cluster}.${namespace}.svc.cluster.local`,
     'localhost',
     '127.0.0.1',
@@ -91,9 +80,9 @@ function clientService(
 }
 
 /**
- * Lets node drains take one member at a time; none for a single member, which would block drains forever. Members that are not
- * ready, such as sealed ones, serve no requests and may always go. But while data is being restored the leader is silent: it keeps its
- * protection then.
+ * Lets node drains take one member at a time; none for a single member, which would block drains forever. Members that
+ * are not ready, such as sealed ones, serve no requests and may always go. But while data is being restored the leader
+ * is silent: it keeps its protection then.
  */
 export function disruptionBudget(
   names: ClusterNames,

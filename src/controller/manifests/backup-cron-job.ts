@@ -1,11 +1,11 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
+import { scheduleProblem } from '../../health/schedule.ts';
+import { TARGET, targetUrl } from '../../health/target.ts';
 import type { CronJob, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { scheduleProblem } from '../../health/schedule.ts';
-import { targetUrl, TARGET } from '../../health/target.ts';
-import { labelsOf, type ClusterNames } from '../../model/names.ts';
+import { type ClusterNames, labelsOf } from '../../model/names.ts';
 import { withDigest } from '../model/job-digest.ts';
-import { executorJob, type ExecutorInput } from './executor-pod.ts';
+import { type ExecutorInput, executorJob } from './executor-pod.ts';
 import { notifyVariables } from './notify-variables.ts';
 
 /** A date that no year has: a CronJob needs a schedule, and one without a schedule of its own must never fire. */
@@ -32,9 +32,7 @@ export function backupAccount(names: ClusterNames, backup: BackupSpec): KubeMani
  * @param input its `backupsSuspended` suspends new runs, scheduled and manual, while members change: replacing a leader
  *   while it sends a snapshot would freeze the cluster. CronJob.suspend would not do, since it stops only the schedule.
  */
-export function backupCronJob(
-  input: ExecutorInput & { readonly backupsSuspended: boolean },
-): KubeManifest<CronJob> {
+export function backupCronJob(input: ExecutorInput & { readonly backupsSuspended: boolean }): KubeManifest<CronJob> {
   const { names, backup, backupsSuspended } = input;
   const labels = labelsOf(names.cluster, 'backup');
   const schedule = scheduleProblem(backup) === undefined ? backup.schedule : undefined;

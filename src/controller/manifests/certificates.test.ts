@@ -6,16 +6,11 @@ const NOW = new Date('2026-07-01T12:00:00Z');
 const hosts = ['bao.prod.svc', '127.0.0.1'];
 
 test('a certificate is renewed when it ends soon, has other names, or its CA was replaced', async () => {
-  const [authority, another] = await Promise.all([
-    makeAuthority('prod/bao', NOW),
-    makeAuthority('prod/bao', NOW),
-  ]);
+  const [authority, another] = await Promise.all([makeAuthority('prod/bao', NOW), makeAuthority('prod/bao', NOW)]);
   const pair = await issueCertificate(authority, hosts, NOW);
   expect(whyRenew(pair, authority, hosts, NOW)).toBeUndefined();
   expect(whyRenew(pair, another, hosts, NOW)).toBe('it is of another CA');
-  expect(whyRenew(pair, authority, [...hosts, 'bao.example.com'], NOW)).toBe(
-    'it does not cover bao.example.com',
-  );
+  expect(whyRenew(pair, authority, [...hosts, 'bao.example.com'], NOW)).toBe('it does not cover bao.example.com');
   expect(whyRenew(pair, authority, ['127.0.0.1'], NOW)).toBe('it still covers bao.prod.svc');
   expect(whyRenew(pair, authority, hosts, new Date('2027-05-01'))).toMatch(/^it ends on 2027-07-01/);
 });

@@ -1,12 +1,5 @@
 import 'reflect-metadata';
-import {
-  createPrivateKey,
-  createPublicKey,
-  KeyObject,
-  randomBytes,
-  webcrypto,
-  X509Certificate,
-} from 'node:crypto';
+import { createPrivateKey, createPublicKey, KeyObject, randomBytes, webcrypto, X509Certificate } from 'node:crypto';
 import { isIP, isIPv6 } from 'node:net';
 import { domainToASCII } from 'node:url';
 import * as x509 from '@peculiar/x509';
@@ -46,11 +39,7 @@ export async function makeAuthority(cluster: string, now: Date): Promise<KeyPair
 }
 
 /** Makes a certificate for these DNS names and IP addresses. Members are servers and clients of each other. */
-export async function issueCertificate(
-  authority: KeyPair,
-  hosts: readonly string[],
-  now: Date,
-): Promise<KeyPair> {
+export async function issueCertificate(authority: KeyPair, hosts: readonly string[], now: Date): Promise<KeyPair> {
   const [keys, signingKey] = await Promise.all([generateKeys(), importKey(authority.key)]);
   const certificate = await x509.X509CertificateGenerator.create({
     ...validity(now, CERTIFICATE_DAYS),
@@ -63,18 +52,16 @@ export async function issueCertificate(
       new x509.SubjectAlternativeNameExtension(
         [...namesIn(hosts)].map((name) => ({ type: isIP(name) ? 'ip' : 'dns', value: name })),
       ),
-      new x509.ExtendedKeyUsageExtension([
-        x509.ExtendedKeyUsage.serverAuth,
-        x509.ExtendedKeyUsage.clientAuth,
-      ]),
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
     ],
   });
   return { certificate: certificate.toString('pem'), key: pemOf(keys.privateKey) };
 }
 
 /**
- * Whether {@link issueCertificate} has made a certificate, in any release. Its CA does not show that: it may have been replaced since,
- * and cert-manager may issue with it too. Subject and lifetime do, so another value of either must keep accepting the present one.
+ * Whether {@link issueCertificate} has made a certificate, in any release. Its CA does not show that: it may have been
+ * replaced since, and cert-manager may issue with it too. Subject and lifetime do, so another value of either must keep
+ * accepting the present one.
  */
 export function isIssuedByOperator({
   subject,
@@ -95,25 +82,15 @@ export function certificatesIn(pem: string): X509Certificate[] {
 }
 
 /** The certificates of a bundle that have signed one of a chain, or are part of it. */
-export function issuersOf(
-  chain: readonly X509Certificate[],
-  bundle: readonly X509Certificate[],
-): X509Certificate[] {
-  return bundle.filter(({ publicKey, raw }) =>
-    chain.some((one) => one.verify(publicKey) || one.raw.equals(raw)),
-  );
+export function issuersOf(chain: readonly X509Certificate[], bundle: readonly X509Certificate[]): X509Certificate[] {
+  return bundle.filter(({ publicKey, raw }) => chain.some((one) => one.verify(publicKey) || one.raw.equals(raw)));
 }
 
 /**
- * Why a certificate has to be renewed, or undefined while it is good: it covers all hosts and no others, is of this CA, and has
- * more than a third of its life left.
+ * Why a certificate has to be renewed, or undefined while it is good: it covers all hosts and no others, is of this CA,
+ * and has more than a third of its life left.
  */
-export function whyRenew(
-  pair: KeyPair,
-  authority: KeyPair,
-  hosts: readonly string[],
-  now: Date,
-): string | undefined {
+export function whyRenew(pair: KeyPair, authority: KeyPair, hosts: readonly string[], now: Date): string | undefined {
   let certificate: x509.X509Certificate;
   try {
     certificate = new x509.X509Certificate(pair.certificate);

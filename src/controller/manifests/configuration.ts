@@ -1,15 +1,18 @@
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import { isOlder } from '../../base/version.ts';
 import { isRecord } from '../../base/json.ts';
 import { mapValues } from '../../base/map-values.ts';
+import { isOlder } from '../../base/version.ts';
 import { versionOf } from '../../model/image-version.ts';
-import { API_PORT, memberAddresses, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
+import { API_PORT, type ClusterNames, memberAddresses, RAFT_PORT } from '../../model/names.ts';
+import { pluginSettings } from '../../model/seal-plugin.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../../model/server-pod.ts';
 import { RETIRED_PREFIX } from '../../seal-keys/keys.ts';
-import { pluginSettings } from '../../model/seal-plugin.ts';
 
-/** File name of the configuration: in its ConfigMap, in the Secret that takes its place during the set-up, and in the members. */
+/**
+ * File name of the configuration: in its ConfigMap, in the Secret that takes its place during the set-up, and in the
+ * members.
+ */
 export const CONFIGURATION_FILE = 'server.json';
 
 /** The first version that reads a new certificate while it runs. */
@@ -95,17 +98,15 @@ function multiplierOf({ raft }: ClusterSpec): number {
 }
 
 /**
- * The user's configuration, with a description for audit devices that have only `options`: the parser of JSON configurations folds a lone
- * object into its parent, and OpenBao would not start.
+ * The user's configuration, with a description for audit devices that have only `options`: the parser of JSON
+ * configurations folds a lone object into its parent, and OpenBao would not start.
  */
 function withAuditDevices(configuration: ClusterSpec['configuration']): object | undefined {
   if (!Array.isArray(configuration?.['audit'])) return configuration;
   const complete = (device: unknown): unknown =>
     isRecord(device) && Object.keys(device).length === 1 ? { description: '', ...device } : device;
   const ofType = (devices: unknown): unknown => (isRecord(devices) ? mapValues(devices, complete) : devices);
-  const audit = configuration['audit'].map((block: unknown) =>
-    isRecord(block) ? mapValues(block, ofType) : block,
-  );
+  const audit = configuration['audit'].map((block: unknown) => (isRecord(block) ? mapValues(block, ofType) : block));
   return { ...configuration, audit };
 }
 

@@ -1,33 +1,33 @@
 import type { CopySpec } from '../../api/cluster/copies.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
-import { SETTINGS, type SettingName } from '../../api/settings.ts';
-import { configFrom } from '../../api/target-settings.ts';
+import { type SettingName, SETTINGS } from '../../api/settings.ts';
 import { withoutSecrets } from '../../api/target.ts';
+import { configFrom } from '../../api/target-settings.ts';
+import { copyJobName } from '../../health/copies.ts';
+import { TARGET, targetUrl } from '../../health/target.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { copyJobName } from '../../health/copies.ts';
 import { copyCredentials } from '../../model/copy-volumes.ts';
-import { TARGET, targetUrl } from '../../health/target.ts';
 import { labelsOf, serverAddresses } from '../../model/names.ts';
-import { executorJob, type ExecutorInput } from './executor-pod.ts';
+import { type ExecutorInput, executorJob } from './executor-pod.ts';
 import { backupResources } from './job-resources.ts';
 import { notifyVariables } from './notify-variables.ts';
 
-/** Annotation of the pod with the destination's settings. It becomes the file of `--to`, so a copy needs no ConfigMap. */
+/**
+ * Annotation of the pod with the destination's settings. It becomes the file of `--to`, so a copy needs no ConfigMap.
+ */
 const DESTINATION = 'openbao.org/copy-to';
 const FOLDER = '/var/run/openbao/copy';
 
 /** The Job that brings one copy up to date. It has the credentials of both stores, and no login to OpenBao. */
 export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job> {
   const { names, spec, backup } = input;
-  const { volumes, volumeMounts, env, credentialsDir } = copyCredentials(
-    copy,
-    backup.target.roleArn !== undefined,
-  );
+  const { volumes, volumeMounts, env, credentialsDir } = copyCredentials(copy, backup.target.roleArn !== undefined);
   const name = copyJobName(names.cluster, copy.name);
   const file = `${copy.name}.json`;
   const items = [{ path: file, fieldRef: { fieldPath: `metadata.annotations['${DESTINATION}']` } }];
-  // A pinned executor may be one that refuses keepLostFor in the file of the destination. That one ignores the variable.
+  // A pinned executor may be one that refuses keepLostFor in the file of the destination. That one ignores the
+  // variable.
   const { keepLostFor, ...known } = copy.retention;
   const [inFile, asVariable] =
     backup.executorImage === undefined ? [copy] : [{ ...copy, retention: known }, keepLostFor];
@@ -79,8 +79,6 @@ function destinationFile(
   };
   return JSON.stringify({
     ...configFrom({ ...target, endpoint: target.endpoint && withoutSecrets(target.endpoint) }),
-    ...Object.fromEntries(
-      Object.entries(others).map(([name, value]) => [SETTINGS[name as SettingName].flag, value]),
-    ),
+    ...Object.fromEntries(Object.entries(others).map(([name, value]) => [SETTINGS[name as SettingName].flag, value])),
   });
 }

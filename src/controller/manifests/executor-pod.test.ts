@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { backupSchema } from '../../api/cluster/backup.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { namesOf } from '../../model/names.ts';
-import { executorJob, type ExecutorInput } from './executor-pod.ts';
+import { type ExecutorInput, executorJob } from './executor-pod.ts';
 
 function podOf(backup: object, spec: object = {}) {
   const metadata = { name: 'prod', namespace: 'bao', uid: '', generation: 1 };
@@ -32,9 +32,7 @@ test('with a role of AWS the pod has a token for it beside the one for OpenBao, 
   const { volumes, values } = podOf({ target });
   expect(volumes).toContainEqual(tokenFor('sts.amazonaws.com'));
   expect(volumes).toContainEqual(tokenFor('openbao-internal'));
-  expect(volumes).toContainEqual(
-    expect.objectContaining({ secret: { secretName: 'only-ca', defaultMode: 0o440 } }),
-  );
+  expect(volumes).toContainEqual(expect.objectContaining({ secret: { secretName: 'only-ca', defaultMode: 0o440 } }));
   expect(values).toMatchObject({
     AWS_WEB_IDENTITY_TOKEN_FILE: '/var/run/secrets/aws/openbao-token',
     BACKUP_CREDENTIALS_DIR: '/var/run/openbao/credentials',

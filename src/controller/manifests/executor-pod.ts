@@ -3,18 +3,12 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { AWS_TOKEN_FILE, type GivenSetting } from '../../api/cluster/variables.ts';
 import { PERMIT, PERMIT_VARIABLES } from '../../api/permit.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
-import { SETTINGS, type SettingName } from '../../api/settings.ts';
+import { type SettingName, SETTINGS } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
 import { parseDuration, withoutDays } from '../../base/units.ts';
-import type { Job } from '../../kube/kinds.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
-import {
-  caSecretOf,
-  labelsOf,
-  serverAddresses,
-  type ClusterNames,
-  type Component,
-} from '../../model/names.ts';
+import type { Job } from '../../kube/kinds.ts';
+import { caSecretOf, type ClusterNames, type Component, labelsOf, serverAddresses } from '../../model/names.ts';
 import { backupResources } from './job-resources.ts';
 import { podSecurity } from './security-context.ts';
 
@@ -36,7 +30,10 @@ export interface ExecutorInput {
   readonly origin?: string;
   /** Key of a backup that the user has accepted despite a suspected data loss. */
   readonly accepted?: string | undefined;
-  /** Whether the restore goes into the cluster's own servers. It is a variable, since earlier executors refuse unknown flags. */
+  /**
+   * Whether the restore goes into the cluster's own servers. It is a variable, since earlier executors refuse unknown
+   * flags.
+   */
   readonly takesOver?: true;
   /** ServiceAccount of the pod; that of the cluster's backups when left out. */
   readonly account?: string;
@@ -49,7 +46,9 @@ export interface ExecutorInput {
   readonly extras?: PodExtras;
 }
 
-/** What a pod needs beyond the executor's own settings. Lists are appended, and `resources` replace those of a backup. */
+/**
+ * What a pod needs beyond the executor's own settings. Lists are appended, and `resources` replace those of a backup.
+ */
 export type PodExtras = Pick<PodSpec, 'initContainers' | 'volumes'> &
   Pick<Container, 'resources' | 'env' | 'envFrom' | 'volumeMounts'>;
 
@@ -84,9 +83,7 @@ const PERMIT_ENV: readonly Env[] = [
 /** A Job that runs the executor once, with these arguments. */
 export function executorJob(input: ExecutorInput, ...args: readonly string[]): JobSpec {
   const { names, backup, component = 'backup' } = input;
-  const seconds = Math.ceil(
-    (parseDuration(backup.timeout, 'spec.backup.timeout') + SHUTDOWN_GRACE_MS) / 1_000,
-  );
+  const seconds = Math.ceil((parseDuration(backup.timeout, 'spec.backup.timeout') + SHUTDOWN_GRACE_MS) / 1_000);
   return {
     backoffLimit: 0,
     // A pod that no node has room for must not block later runs. It may wait as long as it may run.
@@ -179,9 +176,7 @@ function volumes({ names, spec, backup, audience, isOffline = false }: ExecutorI
     ...(ca === undefined
       ? []
       : [{ name: 'ca', secret: { secretName: ca, items: [{ key: 'ca.crt', path: 'ca.crt' }] } }]),
-    ...(target.credentialsSecretRef === undefined
-      ? []
-      : [secret('credentials', target.credentialsSecretRef.name)]),
+    ...(target.credentialsSecretRef === undefined ? [] : [secret('credentials', target.credentialsSecretRef.name)]),
     ...(isOffline ? [] : [loginVolume(backup, audience), ...clientVolumes(spec)]),
     ...(target.roleArn === undefined ? [] : [identity('aws', 'sts.amazonaws.com')]),
   ];
@@ -261,9 +256,7 @@ function environment(input: ExecutorInput): Env[] {
   };
   const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== '');
   return [
-    ...(target.roleArn === undefined
-      ? []
-      : [{ name: AWS_TOKEN_FILE, value: `${FOLDERS.aws}/openbao-token` }]),
+    ...(target.roleArn === undefined ? [] : [{ name: AWS_TOKEN_FILE, value: `${FOLDERS.aws}/openbao-token` }]),
     ...given.map(([name, value]) => ({ name: SETTINGS[name as Given].env, value: String(value) })),
     ...(isOffline
       ? []

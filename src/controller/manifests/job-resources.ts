@@ -1,7 +1,7 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
 import type { RehearsalSpec } from '../../api/cluster/rehearsal.ts';
-import { SPACE_FACTOR } from '../../api/sandbox.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
+import { SPACE_FACTOR } from '../../api/sandbox.ts';
 import { parseBytes } from '../../base/units.ts';
 import type { Pod } from '../../kube/kinds.ts';
 
@@ -24,7 +24,9 @@ const MEMORY_STEP = 64;
 /** Bytes that the program of a server takes at most: OpenBao's has 130 MB, Vault's 500 MB. */
 const PROGRAM_SIZE = GIBIBYTE / 2;
 
-/** Resources of a backup pod. It has a CPU limit if the members have one, since a quota may demand that of every pod. */
+/**
+ * Resources of a backup pod. It has a CPU limit if the members have one, since a quota may demand that of every pod.
+ */
 export function backupResources(spec: ClusterSpec, backup: BackupSpec): Resources {
   if (backup.resources !== undefined) return backup.resources;
   const memory = `${memoryLimit(backup)}Mi`;
@@ -45,8 +47,9 @@ export interface RehearsalSize {
 }
 
 /**
- * Resources of the containers of a rehearsal: the defaults, merged with `rehearsal.resources`. A default yields where it would put
- * a request above its limit. Memory and disk always have a limit, or a LimitRange could fill in one below the request.
+ * Resources of the containers of a rehearsal: the defaults, merged with `rehearsal.resources`. A default yields where
+ * it would put a request above its limit. Memory and disk always have a limit, or a LimitRange could fill in one below
+ * the request.
  */
 export function rehearsalResources(size: RehearsalSize): Resources {
   const given = (size.rehearsal.resources ?? {}) as Resources;

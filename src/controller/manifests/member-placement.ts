@@ -1,5 +1,5 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import { selectorOf, ZONE, type ClusterNames } from '../../model/names.ts';
+import { type ClusterNames, selectorOf, ZONE } from '../../model/names.ts';
 
 /** As much as the operator's Jobs request. Without any, a busy node starves the leader until it loses its elections. */
 const CPU_REQUEST = '100m';

@@ -4,7 +4,7 @@ import { merge, SMALLEST } from '../../api/testing/examples.ts';
 import type { EndpointSlice, NetworkPolicy } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
-import { networkObjects, type KubernetesApi } from './network-policies.ts';
+import { type KubernetesApi, networkObjects } from './network-policies.ts';
 
 type Egress = NonNullable<NonNullable<NetworkPolicy['spec']>['egress']>;
 
@@ -18,9 +18,7 @@ function policiesOf(given: object, kubernetes: KubernetesApi = { endpoints: unde
   const names = namesOf({ metadata: { name: 'bao', namespace: 'team', uid: '', generation: 1 } });
   const spec = clusterSpecSchema.parse(merge(SMALLEST.spec, given));
   const objects = networkObjects({ names, spec, home: 'openbao-system', kubernetes });
-  return Object.fromEntries(
-    objects.map(({ object }) => [object.metadata.name, (object as NetworkPolicy).spec]),
-  );
+  return Object.fromEntries(objects.map(({ object }) => [object.metadata.name, (object as NetworkPolicy).spec]));
 }
 
 /** What members may reach, where the Kubernetes API is there. */
@@ -34,12 +32,7 @@ const to = (port: number, ...cidrs: string[]) => ({
 });
 
 test.each([
-  [
-    'its Service and its endpoints',
-    ['10.96.0.1'],
-    ['172.18.0.3', '172.18.0.2'],
-    ['172.18.0.2/32', '172.18.0.3/32'],
-  ],
+  ['its Service and its endpoints', ['10.96.0.1'], ['172.18.0.3', '172.18.0.2'], ['172.18.0.2/32', '172.18.0.3/32']],
   ['the same with IPv6', ['fd00::1'], ['fd01::2'], ['fd01::2/128']],
 ])('members reach the Kubernetes API by %s', (_what, addresses, behind, cidrs) => {
   const egress = egressOf({ called: { addresses, port: 443 }, endpoints: endpoints(behind, 6443) });
@@ -78,8 +71,7 @@ test('members of an isolated cluster reach no database, whatever the spec allows
 
 test('the pods of copies reach only DNS, the members and the stores that are allowed', () => {
   const storage = [to(443, '192.0.2.0/24')];
-  const { podSelector, egress } =
-    policiesOf({ ...HARDENED, network: { allow: { storage } } })['bao-backup'] ?? {};
+  const { podSelector, egress } = policiesOf({ ...HARDENED, network: { allow: { storage } } })['bao-backup'] ?? {};
   expect(podSelector?.matchExpressions).toMatchObject([
     { operator: 'NotIn', values: expect.not.arrayContaining(['copy']) },
   ]);

@@ -1,9 +1,9 @@
 import { isIPv6 } from 'node:net';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import { desired, type Desired } from '../../kube/apply.ts';
-import { NetworkPolicy, type EndpointSlice } from '../../kube/kinds.ts';
+import { type Desired, desired } from '../../kube/apply.ts';
+import { type EndpointSlice, NetworkPolicy } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { API_PORT, labelsOf, RAFT_PORT, selectorOf, type ClusterNames } from '../../model/names.ts';
+import { API_PORT, type ClusterNames, labelsOf, RAFT_PORT, selectorOf } from '../../model/names.ts';
 
 type PolicySpec = NonNullable<NetworkPolicy['spec']>;
 type Peer = NonNullable<NonNullable<PolicySpec['ingress']>[number]['from']>[number];
@@ -19,8 +19,9 @@ export interface NetworkInput {
 }
 
 /**
- * Where the Kubernetes API is. Some networks look at policies before the address of a Service is replaced by that of an endpoint, such as
- * the VPC CNI of AWS, and others after it, such as Calico: both have to be allowed, each with its port.
+ * Where the Kubernetes API is. Some networks look at policies before the address of a Service is replaced by that of an
+ * endpoint, such as the VPC CNI of AWS, and others after it, such as Calico: both have to be allowed, each with its
+ * port.
  */
 export interface KubernetesApi {
   /** The address that pods use: its Service, or what the platform has put in its place. */
@@ -32,8 +33,8 @@ export interface KubernetesApi {
 const tcp = (...ports: readonly number[]) => ports.map((port) => ({ protocol: 'TCP', port }));
 
 /**
- * Names are looked up wherever the cluster's DNS is: some have it on each node. Behind port 53 of its Service it listens on 5353 with
- * OpenShift, and on 8053 with Gardener.
+ * Names are looked up wherever the cluster's DNS is: some have it on each node. Behind port 53 of its Service it
+ * listens on 5353 with OpenShift, and on 8053 with Gardener.
  */
 const DNS: Egress = {
   ports: [53, 5353, 8053].flatMap((port) => ['UDP', 'TCP'].map((protocol) => ({ protocol, port }))),
@@ -114,8 +115,8 @@ function notifyRules({ network }: ClusterSpec): readonly object[] {
 }
 
 /**
- * Lets the members of an isolated cluster reach only each other, DNS and the Kubernetes API. It also applies to the pod that checks whether that
- * is enforced.
+ * Lets the members of an isolated cluster reach only each other, DNS and the Kubernetes API. It also applies to the pod
+ * that checks whether that is enforced.
  */
 function isolationPolicy(input: NetworkInput): KubeManifest<NetworkPolicy> {
   const { names } = input;
@@ -130,9 +131,7 @@ function isolationPolicy(input: NetworkInput): KubeManifest<NetworkPolicy> {
     spec: {
       podSelector: {
         matchLabels: whole,
-        matchExpressions: [
-          { key: 'app.kubernetes.io/component', operator: 'In', values: [server, 'isolation'] },
-        ],
+        matchExpressions: [{ key: 'app.kubernetes.io/component', operator: 'In', values: [server, 'isolation'] }],
       },
       policyTypes: ['Egress'],
       egress: [DNS, { to: [members], ports: tcp(API_PORT, RAFT_PORT) }, ...toKubernetes(input)],
@@ -180,7 +179,5 @@ export function storageBlocked({ profile, network }: ClusterSpec): string | unde
 /** The hint for an unreachable store: a network policy may block egress from backups. */
 export function storageHint(spec: ClusterSpec): string | undefined {
   if (spec.profile !== 'Hardened') return undefined;
-  return (
-    storageBlocked(spec) ?? 'Profile Hardened lets backups reach only what spec.network.allow.storage lists'
-  );
+  return storageBlocked(spec) ?? 'Profile Hardened lets backups reach only what spec.network.allow.storage lists';
 }

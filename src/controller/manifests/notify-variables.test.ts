@@ -21,8 +21,7 @@ function variablesOf(fields: object): Record<string, unknown[]> {
   return {
     backup: pick(backupCronJob({ ...input, backupsSuspended: false }).spec.jobTemplate.spec),
     rehearsal: pick(
-      rehearsalCronJob({ ...input, rehearsal: backup.rehearsal, server: 'openbao:2.7.0' }).spec.jobTemplate
-        .spec,
+      rehearsalCronJob({ ...input, rehearsal: backup.rehearsal, server: 'openbao:2.7.0' }).spec.jobTemplate.spec,
     ),
     restore: pick(executorJob(input, 'backup', '--kind=pre-restore')),
   };

@@ -2,8 +2,8 @@ import { CRON_JOB_VARIABLE, NOTIFY_KEYS, NOTIFY_VARIABLES, type NotifyingCommand
 import type { PodExtras } from './executor-pod.ts';
 
 /**
- * The variables with which the Jobs of a CronJob report to the URLs in a `notifySecretRef`; none without one. Older executors
- * ignore them.
+ * The variables with which the Jobs of a CronJob report to the URLs in a `notifySecretRef`; none without one. Older
+ * executors ignore them.
  */
 export function notifyVariables(
   command: NotifyingCommand,

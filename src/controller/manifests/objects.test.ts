@@ -48,8 +48,7 @@ async function asEarlierRelease(kube: OperatorFixture): Promise<void> {
   await kube.reconcile('bao');
 }
 
-const templateIn = (kube: OperatorFixture): Template | undefined =>
-  kube.get(StatefulSet, 'bao')?.spec?.template;
+const templateIn = (kube: OperatorFixture): Template | undefined => kube.get(StatefulSet, 'bao')?.spec?.template;
 const commandIn = (kube: OperatorFixture) => templateIn(kube)?.spec?.containers[0]?.command;
 
 test('an upgrade of the operator alone leaves members as they are', async () => {
@@ -125,9 +124,7 @@ test.each([
 
 test('members restart for another timing of Raft, and get no request that they did not have', async () => {
   const kube = await afterUpgrade({ raft: { performanceMultiplier: 5 } });
-  expect(kube.get(ConfigMap, 'bao-config')?.data?.[CONFIGURATION_FILE]).toContain(
-    '"performance_multiplier": 5',
-  );
+  expect(kube.get(ConfigMap, 'bao-config')?.data?.[CONFIGURATION_FILE]).toContain('"performance_multiplier": 5');
   expect(templateIn(kube)?.metadata?.annotations).not.toEqual(RELEASED.metadata?.annotations);
   expect(templateIn(kube)?.spec?.containers[0]?.resources).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-import { desired, matches, type Desired } from '../../kube/apply.ts';
+import { type Desired, desired, matches } from '../../kube/apply.ts';
 import {
   ConfigMap,
   PodDisruptionBudget,
@@ -9,26 +9,26 @@ import {
   StatefulSet,
 } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { digestOf } from '../../seal-keys/keys.ts';
 import { auditClaimIn } from '../../model/audit-volume.ts';
-import { wantedAuditClaim } from '../model/audit-claims.ts';
-import { sizeOf, type ClusterContext } from '../model/context.ts';
-import { labelsOf, memberNames, type ClusterNames } from '../../model/names.ts';
+import { type ClusterNames, labelsOf, memberNames } from '../../model/names.ts';
 import { isBeingRestored } from '../../model/restores.ts';
-import type { ClusterSecrets } from '../model/secrets.ts';
 import {
   certificateSince,
   imageIn,
   predatesDefaults,
   PROXY,
+  type ProxyState,
   restartOnIn,
   SERVER,
-  type ProxyState,
 } from '../../model/server-pod.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
+import { wantedAuditClaim } from '../model/audit-claims.ts';
+import { type ClusterContext, sizeOf } from '../model/context.ts';
+import type { ClusterSecrets } from '../model/secrets.ts';
 import { clientServices, disruptionBudget, internalService, memberAccount } from './access.ts';
-import { CONFIGURATION_FILE, reloadsCertificate, memberConfiguration } from './configuration.ts';
-import { isProxy, type ContainerVariable } from './proxy.ts';
-import { memberVariables, readsFolders, statefulSet, type MembersInput } from './stateful-set.ts';
+import { CONFIGURATION_FILE, memberConfiguration, reloadsCertificate } from './configuration.ts';
+import { type ContainerVariable, isProxy } from './proxy.ts';
+import { type MembersInput, memberVariables, readsFolders, statefulSet } from './stateful-set.ts';
 
 /** The desired state of a set of members in this step, which may still differ from the spec. */
 export interface MembersNow {
@@ -136,8 +136,8 @@ function startOf(
 }
 
 /**
- * Whether members keep reading folders: to pass them the file restarts them, which an upgrade of the operator alone must not do.
- * So they get it when they restart for another version, configuration or certificate.
+ * Whether members keep reading folders: to pass them the file restarts them, which an upgrade of the operator alone
+ * must not do. So they get it when they restart for another version, configuration or certificate.
  */
 function keepsFolders(
   { cluster }: ClusterContext,
@@ -158,8 +158,8 @@ function startsAlike(
 }
 
 /**
- * Whether members get exceptions from a proxy. Those of an earlier release get them when they restart anyway: for other variables, or as
- * in {@link keepsFolders}.
+ * Whether members get exceptions from a proxy. Those of an earlier release get them when they restart anyway: for other
+ * variables, or as in {@link keepsFolders}.
  */
 function proxyOf(
   set: Stored<StatefulSet> | undefined,
@@ -177,10 +177,7 @@ function proxyOf(
   return sealVariables === undefined && set !== undefined ? before : 'none';
 }
 
-function hasVariables(
-  set: Stored<StatefulSet> | undefined,
-  variables: readonly ContainerVariable[],
-): boolean {
+function hasVariables(set: Stored<StatefulSet> | undefined, variables: readonly ContainerVariable[]): boolean {
   const { env = [] } = set?.spec?.template.spec?.containers.find(({ name }) => name === SERVER) ?? {};
   // The API server omits empty values.
   const stored = env.map((variable) => ({ value: '', ...variable }));

@@ -57,11 +57,7 @@ test.each([
   { env: [{ name: 'no_proxy', value: 'a,b' }, PROXY] },
   { env: [PROXY, { name: 'NO_PROXY', valueFrom: from('NO_PROXY') }] },
   {
-    env: [
-      PROXY,
-      { name: 'NO_PROXY', valueFrom: from('NO_PROXY') },
-      { name: 'no_proxy', value: '$(NO_PROXY)' },
-    ],
+    env: [PROXY, { name: 'NO_PROXY', valueFrom: from('NO_PROXY') }, { name: 'no_proxy', value: '$(NO_PROXY)' }],
   },
   { env: [PROXY], unseal: TRANSIT },
 ])('the exceptions of the user are kept in %j', async (spec) => {
@@ -69,10 +65,7 @@ test.each([
 });
 
 test('a proxy in the credentials of the seal counts too, and members stay as they are while that Secret is missing', async () => {
-  const kube = await clusterOf(
-    { unseal: TRANSIT },
-    { https_proxy: 'http://me:password@proxy', no_proxy: 'a' },
-  );
+  const kube = await clusterOf({ unseal: TRANSIT }, { https_proxy: 'http://me:password@proxy', no_proxy: 'a' });
   expectExceptions(kube, 'a');
   const before = templateIn(kube);
   expect(JSON.stringify(before)).not.toContain('password');
@@ -91,21 +84,18 @@ test.each([{}, { unseal: TRANSIT }, { env: [{ ...PROXY, value: '' }] }])(
 test.each([
   ['variable', { env: [PROXY] }],
   ['setting', { configuration: { log_level: 'debug' } }],
-])(
-  'members of an earlier release get the exceptions only when they restart for another %s',
-  async (_what, changes) => {
-    const env = [PROXY, { name: 'NO_PROXY', value: '.svc' }, { name: 'EMPTY', value: '' }];
-    const kube = await clusterOf({});
-    const server = serverIn(kube);
-    const containers = [{ ...server, env: [...(server.env ?? []), ...env] }];
-    const metadata = { annotations: { 'openbao.org/proxy': null } };
-    const spec = { template: { spec: { containers } } };
-    kube.api.patch(StatefulSet, { namespace: kube.namespace, name: 'bao' }, { metadata, spec });
-    const before = templateIn(kube);
-    await change(kube, { env });
-    await kube.reconcile('bao');
-    expect(templateIn(kube)).toEqual(before);
-    await change(kube, { env, ...changes });
-    expectExceptions(kube);
-  },
-);
+])('members of an earlier release get the exceptions only when they restart for another %s', async (_what, changes) => {
+  const env = [PROXY, { name: 'NO_PROXY', value: '.svc' }, { name: 'EMPTY', value: '' }];
+  const kube = await clusterOf({});
+  const server = serverIn(kube);
+  const containers = [{ ...server, env: [...(server.env ?? []), ...env] }];
+  const metadata = { annotations: { 'openbao.org/proxy': null } };
+  const spec = { template: { spec: { containers } } };
+  kube.api.patch(StatefulSet, { namespace: kube.namespace, name: 'bao' }, { metadata, spec });
+  const before = templateIn(kube);
+  await change(kube, { env });
+  await kube.reconcile('bao');
+  expect(templateIn(kube)).toEqual(before);
+  await change(kube, { env, ...changes });
+  expectExceptions(kube);
+});

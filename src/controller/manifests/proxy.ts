@@ -17,11 +17,17 @@ export function isProxy({ name, value }: ContainerVariable): boolean {
 interface Sources {
   /** What the names in the list begin with. */
   readonly prefix?: string;
-  /** Other variables that may have exceptions of the user. Kubernetes leaves a reference to a missing one as text, which matches no host. */
+  /**
+   * Other variables that may have exceptions of the user. Kubernetes leaves a reference to a missing one as text, which
+   * matches no host.
+   */
   readonly others: readonly string[];
 }
 
-/** The variables with the operator's addresses added to the user's exceptions. Kubernetes joins both, so no Secret is copied. */
+/**
+ * The variables with the operator's addresses added to the user's exceptions. Kubernetes joins both, so no Secret is
+ * copied.
+ */
 export function withExceptions(
   variables: readonly ContainerVariable[],
   names: Pick<ClusterNames, 'namespace'>,
@@ -46,7 +52,10 @@ export function withExceptions(
 
 const referenceTo = (name: string): string => `$(${name})`;
 
-/** Loopback, the Kubernetes API, and the members and Services. Those share one entry, so that a new Service restarts no member. */
+/**
+ * Loopback, the Kubernetes API, and the members and Services. Those share one entry, so that a new Service restarts no
+ * member.
+ */
 function ownAddresses({ namespace }: Pick<ClusterNames, 'namespace'>): string[] {
   return [
     ...['localhost', '127.0.0.1', '::1'],

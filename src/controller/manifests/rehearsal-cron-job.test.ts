@@ -135,9 +135,7 @@ test('of the init containers of the members, only that which brings the plugin r
     { name: 'plugin-0', image: 'kms', volumeMounts: [mount] },
     { name: 'openbao', volumeMounts: expect.arrayContaining([{ ...mount, readOnly: true }]) },
   ]);
-  expect(pod?.volumes?.filter(({ name }) => name.startsWith('member-'))).toEqual([
-    { name: 'member-0', emptyDir: {} },
-  ]);
+  expect(pod?.volumes?.filter(({ name }) => name.startsWith('member-'))).toEqual([{ name: 'member-0', emptyDir: {} }]);
 });
 
 test('the plugin of a seal is downloaded with the credentials that members have for its registry', () => {

@@ -1,19 +1,19 @@
-import { withDigest } from '../model/job-digest.ts';
 import { rehearsalSchema, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import { SERVER_ENV } from '../../api/sandbox.ts';
 import { SETTINGS } from '../../api/settings.ts';
+import { PROGRAM_COPIER } from '../../health/job-failure.ts';
+import { scheduleProblem } from '../../health/schedule.ts';
+import { TARGET, targetUrl } from '../../health/target.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { scheduleProblem } from '../../health/schedule.ts';
-import { targetUrl, TARGET } from '../../health/target.ts';
-import { PROGRAM_COPIER } from '../../health/job-failure.ts';
-import { labelsOf, type ClusterNames } from '../../model/names.ts';
+import { type ClusterNames, labelsOf } from '../../model/names.ts';
+import { withDigest } from '../model/job-digest.ts';
 import { NEVER } from './backup-cron-job.ts';
-import { executorJob, type ExecutorInput, type PodExtras } from './executor-pod.ts';
+import { type ExecutorInput, executorJob, type PodExtras } from './executor-pod.ts';
 import { rehearsalResources } from './job-resources.ts';
 import { notifyVariables } from './notify-variables.ts';
 import { isProxy, NO_PROXY, withExceptions } from './proxy.ts';
-import { rehearsalSeal, type RehearsalSeal, type SealInput } from './rehearsal-seal.ts';
+import { type RehearsalSeal, rehearsalSeal, type SealInput } from './rehearsal-seal.ts';
 import { CONFINED, registryVariables } from './stateful-set.ts';
 
 type PodSpec = NonNullable<NonNullable<Job['spec']>['template']['spec']>;
@@ -34,8 +34,8 @@ const PROGRAM = `${WORK}/server`;
 const PLUGINS = `${WORK}/plugins`;
 
 /**
- * The CronJob that rehearses restores; `kubectl create job --from=cronjob/<cluster>-rehearsal` starts one on demand. Its pods have no
- * access to the OpenBao of the cluster.
+ * The CronJob that rehearses restores; `kubectl create job --from=cronjob/<cluster>-rehearsal` starts one on demand.
+ * Its pods have no access to the OpenBao of the cluster.
  */
 export function rehearsalCronJob(input: RehearsalJobInput): KubeManifest<CronJob> {
   const { names, spec, backup, rehearsal } = input;
@@ -63,7 +63,9 @@ export function rehearsalCronJob(input: RehearsalJobInput): KubeManifest<CronJob
   };
 }
 
-/** The pod of `kubectl openbao recover` and `compare` for a cluster without rehearsals, in a CronJob that never runs. */
+/**
+ * The pod of `kubectl openbao recover` and `compare` for a cluster without rehearsals, in a CronJob that never runs.
+ */
 export function readerCronJob(input: Omit<RehearsalJobInput, 'rehearsal'>): KubeManifest<CronJob> {
   const cronJob = rehearsalCronJob({ ...input, rehearsal: rehearsalSchema.parse({}) });
   return { ...cronJob, metadata: { ...cronJob.metadata, name: input.names.reader } };
@@ -83,7 +85,10 @@ export function readingJobSpec(
   return rehearsalJob({ ...input, rehearsal: { serviceAccountTemplate, resources, env, timeout } }, args);
 }
 
-/** The identity of rehearsals, if they have their own: with the right to use the seal, that of backups could read every backup. */
+/**
+ * The identity of rehearsals, if they have their own: with the right to use the seal, that of backups could read every
+ * backup.
+ */
 export function rehearsalAccount(
   names: ClusterNames,
   rehearsal: RehearsalSpec | undefined,
@@ -102,10 +107,7 @@ export function rehearsalAccount(
   );
 }
 
-function rehearsalJob(
-  input: RehearsalJobInput,
-  args: readonly string[] = ['rehearse'],
-): NonNullable<Job['spec']> {
+function rehearsalJob(input: RehearsalJobInput, args: readonly string[] = ['rehearse']): NonNullable<Job['spec']> {
   const { names, backup, rehearsal } = input;
   return executorJob(
     {
@@ -146,10 +148,7 @@ function sandboxExtras(input: RehearsalJobInput): PodExtras {
     ],
     envFrom: credentialsOf(input),
     volumeMounts: [work, ...seal.mounts],
-    volumes: [
-      { name: 'work', emptyDir: { sizeLimit: resources.limits?.['ephemeral-storage'] } },
-      ...seal.volumes,
-    ],
+    volumes: [{ name: 'work', emptyDir: { sizeLimit: resources.limits?.['ephemeral-storage'] } }, ...seal.volumes],
   };
 }
 
@@ -176,21 +175,14 @@ function settingsOf(
 }
 
 /** Variables of the members, with which they reach their seal, and those for rehearsals, which take precedence. */
-function serverVariables({
-  names,
-  spec,
-  backup,
-  rehearsal,
-  server,
-}: RehearsalJobInput): Container['env'] & object {
+function serverVariables({ names, spec, backup, rehearsal, server }: RehearsalJobInput): Container['env'] & object {
   const all = [...registryVariables(spec, server), ...(spec.env ?? []), ...(rehearsal.env ?? [])];
   const own = [...new Map(all.map((variable) => [variable.name, variable])).values()];
   const variables = own.map((variable) => ({ ...variable, name: `${SERVER_ENV}${variable.name}` }));
   // The sandbox also gets the proxy of the store, and the credentials of the seal may name one.
   const { env: ofStore = [] } = backup;
   const hasCredentials = spec.unseal.credentialsSecretRef !== undefined;
-  if (spec.external !== undefined || !(hasCredentials || [...own, ...ofStore].some(isProxy)))
-    return variables;
+  if (spec.external !== undefined || !(hasCredentials || [...own, ...ofStore].some(isProxy))) return variables;
   const others = [
     ...(hasCredentials ? NO_PROXY.map((name) => `${SERVER_ENV}${name}`) : []),
     ...ofStore.map(({ name }) => name).filter((name) => NO_PROXY.includes(name)),

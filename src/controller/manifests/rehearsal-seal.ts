@@ -2,10 +2,10 @@ import { DEVICE_SEAL, type RehearsalSpec } from '../../api/cluster/rehearsal.ts'
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import { certificateOf, type ClusterNames } from '../../model/names.ts';
+import { sealPluginOf } from '../../model/seal-plugin.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
-import { sealPluginOf } from '../../model/seal-plugin.ts';
-import { sidecarOf, registryVolumes } from './stateful-set.ts';
+import { registryVolumes, sidecarOf } from './stateful-set.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 type Container = PodSpec['containers'][number];
@@ -76,17 +76,14 @@ function mountOf({ name }: Volume): Mount {
 }
 
 /**
- * Files that users have given to the members, such as the key of a service account or the plugin of the seal. Disks are theirs alone, and
- * so is their identity.
+ * Files that users have given to the members, such as the key of a service account or the plugin of the seal. Disks are
+ * theirs alone, and so is their identity.
  */
 function filesOf(spec: ClusterSpec, plugin = ''): RehearsalSeal {
   const mounts = (spec.volumeMounts ?? []) as readonly Mount[];
-  const withPlugin = mounts.find(({ mountPath }) =>
-    `${plugin}/`.startsWith(mountPath.replace(/\/*$/, '/')),
-  )?.name;
+  const withPlugin = mounts.find(({ mountPath }) => `${plugin}/`.startsWith(mountPath.replace(/\/*$/, '/')))?.name;
   const given = ((spec.volumes ?? []) as readonly Volume[]).filter(
-    (volume) =>
-      hasFiles(volume) || (volume.name === withPlugin && (volume.emptyDir ?? volume.image) !== undefined),
+    (volume) => hasFiles(volume) || (volume.name === withPlugin && (volume.emptyDir ?? volume.image) !== undefined),
   );
   // The executor has volumes and containers too, perhaps with the same names.
   const renamed = (all: readonly Mount[] = []): Mount[] =>
@@ -105,8 +102,6 @@ function filesOf(spec: ClusterSpec, plugin = ''): RehearsalSeal {
 }
 
 function hasFiles({ secret, configMap, projected }: Volume): boolean {
-  const isWithoutToken = projected?.sources?.every(
-    ({ serviceAccountToken }) => serviceAccountToken === undefined,
-  );
+  const isWithoutToken = projected?.sources?.every(({ serviceAccountToken }) => serviceAccountToken === undefined);
   return secret !== undefined || configMap !== undefined || isWithoutToken === true;
 }

@@ -24,13 +24,9 @@ async function from26(spec: object): Promise<OperatorFixture> {
   return kube;
 }
 
-const imageIn = (kube: OperatorFixture) =>
-  kube.get(StatefulSet, 'bao')?.spec?.template.spec?.containers[0]?.image;
+const imageIn = (kube: OperatorFixture) => kube.get(StatefulSet, 'bao')?.spec?.template.spec?.containers[0]?.image;
 const configurationIn = (kube: OperatorFixture): Record<string, unknown> =>
-  JSON.parse(kube.get(ConfigMap, 'bao-config')?.data?.[CONFIGURATION_FILE] ?? '{}') as Record<
-    string,
-    unknown
-  >;
+  JSON.parse(kube.get(ConfigMap, 'bao-config')?.data?.[CONFIGURATION_FILE] ?? '{}') as Record<string, unknown>;
 const stalledIn = (kube: OperatorFixture) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
 
@@ -69,9 +65,7 @@ test('a cluster keeps running if its image tags are not OpenBao versions', async
 });
 
 test('an image without a version in its tag is accepted', async () => {
-  expect(imageIn(await from26({ image: 'registry.example.com/bao:stable' }))).toBe(
-    'registry.example.com/bao:stable',
-  );
+  expect(imageIn(await from26({ image: 'registry.example.com/bao:stable' }))).toBe('registry.example.com/bao:stable');
 });
 
 test('a plugin that members need stays in their configuration when it is taken out of the spec', async () => {
@@ -131,9 +125,7 @@ test('a plugin in the image of the members is run from there', async () => {
   const kube = await from26({ version: '2.7.0', unseal });
   const { plugin_directory, plugin: declared, ...others } = configurationIn(kube);
   expect(plugin_directory).toBe('/usr/lib/openbao');
-  expect(declared).toEqual([
-    { kms: { awskms: { command: 'openbao-plugin-kms-pkcs11', sha256sum: sha256 } } },
-  ]);
+  expect(declared).toEqual([{ kms: { awskms: { command: 'openbao-plugin-kms-pkcs11', sha256sum: sha256 } } }]);
   expect(others).not.toHaveProperty('plugin_auto_download');
 });
 

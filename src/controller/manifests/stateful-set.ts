@@ -5,12 +5,13 @@ import { AUDIT_LABEL, AUDIT_VOLUME } from '../../model/audit-volume.ts';
 import {
   API_PORT,
   certificateOf,
+  type ClusterNames,
   KEPT,
   labelsOf,
   RAFT_PORT,
   selectorOf,
-  type ClusterNames,
 } from '../../model/names.ts';
+import { sealPluginOf } from '../../model/seal-plugin.ts';
 import {
   CERTIFICATE,
   DEFAULTS,
@@ -18,17 +19,16 @@ import {
   IMAGE,
   PATHS,
   PROXY,
+  type ProxyState,
   RESTART_ON,
   SERVER,
   TURN,
   USER,
   writableMounts,
-  type ProxyState,
 } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
-import { sealPluginOf } from '../../model/seal-plugin.ts';
 import { memberPlacement } from './member-placement.ts';
-import { NO_PROXY, withExceptions, type ContainerVariable } from './proxy.ts';
+import { type ContainerVariable, NO_PROXY, withExceptions } from './proxy.ts';
 import { podSecurity } from './security-context.ts';
 
 type PodSpec = NonNullable<NonNullable<StatefulSet['spec']>['template']['spec']>;
@@ -46,19 +46,25 @@ export interface MembersInput {
   readonly image: string;
   /** What the existing StatefulSet has. Kubernetes does not allow changes to it: it stays, and the claims grow. */
   readonly volumeSize?: string | undefined;
-  /** The claim of each member for its audit log, which cannot be changed either. Without it, `spec.auditStorage` gets a temporary folder. */
+  /**
+   * The claim of each member for its audit log, which cannot be changed either. Without it, `spec.auditStorage` gets a
+   * temporary folder.
+   */
   readonly auditClaim?: ClusterSpec['auditStorage'];
   /** See {@link TURN}; 0 unless given. */
   readonly turn?: number;
-  /** Changes when members have to restart: they read their configuration, and in some versions their certificate, only at startup. */
+  /**
+   * Changes when members have to restart: they read their configuration, and in some versions their certificate, only
+   * at startup.
+   */
   readonly restartOn: string;
   /** The Secret with the static seal keys, if it is not the usual one. */
   readonly keySecret?: string | undefined;
   /** Digest of the certificate that members are to have, and since when. */
   readonly certificate?: readonly [digest: string, since: string];
   /**
-   * Whether OpenBao is given folders in place of the file with its configuration, as by the first releases of the operator.
-   * It drops some settings then: up to 2.6 it merges what it finds in a folder, and forgets a few fields.
+   * Whether OpenBao is given folders in place of the file with its configuration, as by the first releases of the
+   * operator. It drops some settings then: up to 2.6 it merges what it finds in a folder, and forgets a few fields.
    */
   readonly readsFolders?: boolean;
   /** Whether the StatefulSet exists without {@link DEFAULTS}. */
@@ -143,12 +149,12 @@ const FOLDERS = [PATHS.config, PATHS.bootstrap].map((folder) => `-config=${folde
 /** See {@link MembersInput.readsFolders}. */
 export function readsFolders(set: Stored<StatefulSet> | undefined): boolean {
   const containers = set?.spec?.template.spec?.containers ?? [];
-  return containers.some(
-    ({ name, command = [] }) => name === SERVER && FOLDERS.every((arg) => command.includes(arg)),
-  );
+  return containers.some(({ name, command = [] }) => name === SERVER && FOLDERS.every((arg) => command.includes(arg)));
 }
 
-/** During the set-up the file in the Secret hides that of the ConfigMap: Kubernetes takes the last of two with one name. */
+/**
+ * During the set-up the file in the Secret hides that of the ConfigMap: Kubernetes takes the last of two with one name.
+ */
 function configurationVolumes(names: ClusterNames, readsFolders: boolean): PodSpec['volumes'] & object {
   const bootstrap = { optional: true };
   return readsFolders
@@ -160,10 +166,7 @@ function configurationVolumes(names: ClusterNames, readsFolders: boolean): PodSp
         {
           name: 'config',
           projected: {
-            sources: [
-              { configMap: { name: names.config } },
-              { secret: { name: names.bootstrap, ...bootstrap } },
-            ],
+            sources: [{ configMap: { name: names.config } }, { secret: { name: names.bootstrap, ...bootstrap } }],
           },
         },
       ];
@@ -214,9 +217,7 @@ function podSpec({
       ...registryVolumes(spec, image),
       // OpenBao spools a snapshot there before it restores it.
       { name: 'tmp', emptyDir: {} },
-      ...(spec.auditStorage !== undefined && auditClaim === undefined
-        ? [{ name: AUDIT_VOLUME, emptyDir: {} }]
-        : []),
+      ...(spec.auditStorage !== undefined && auditClaim === undefined ? [{ name: AUDIT_VOLUME, emptyDir: {} }] : []),
       ...((spec.volumes ?? []) as NonNullable<PodSpec['volumes']>),
     ],
     affinity,
@@ -263,15 +264,8 @@ function server(
   return {
     name: SERVER,
     image,
-    command: [
-      'bao',
-      'server',
-      ...(readsFolders ? FOLDERS : [`-config=${PATHS.config}/${CONFIGURATION_FILE}`]),
-    ],
-    env:
-      proxy === 'exempt'
-        ? withExceptions(variables, names, { others: credentials ? NO_PROXY : [] })
-        : variables,
+    command: ['bao', 'server', ...(readsFolders ? FOLDERS : [`-config=${PATHS.config}/${CONFIGURATION_FILE}`])],
+    env: proxy === 'exempt' ? withExceptions(variables, names, { others: credentials ? NO_PROXY : [] }) : variables,
     envFrom: credentials && [{ secretRef: { name: credentials.name } }],
     ports: [
       { name: 'api', containerPort: API_PORT },
@@ -284,7 +278,8 @@ function server(
       failureThreshold: 300,
     },
     readinessProbe: { httpGet: { ...probe, path: HEALTH }, periodSeconds: 3, timeoutSeconds: 3 },
-    // While a restore writes the data of a large backup, the leader does not respond for many minutes, and must not be killed.
+    // While a restore writes the data of a large backup, the leader does not respond for many minutes, and must not be
+    // killed.
     livenessProbe: {
       httpGet: { ...probe, path: ALIVE },
       periodSeconds: 10,

@@ -1,10 +1,10 @@
 /**
- * When a StatefulSet can have the claim template of audit volumes. Kubernetes goes through the members by their numbers, and fails at the
- * first pod that lacks a claim of the set: it creates no pod behind that one.
+ * When a StatefulSet can have the claim template of audit volumes. Kubernetes goes through the members by their
+ * numbers, and fails at the first pod that lacks a claim of the set: it creates no pod behind that one.
  */
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { hasAuditVolume } from '../../model/audit-volume.ts';
-import { memberNames, type ClusterNames } from '../../model/names.ts';
+import { type ClusterNames, memberNames } from '../../model/names.ts';
 import type { ReadContext } from './context.ts';
 
 /** The members behind the first one whose pod has no audit volume. */
@@ -27,7 +27,6 @@ export function wantedAuditClaim(
   names: ClusterNames,
   replicas: number,
 ): ClusterSpec['auditStorage'] {
-  const isMissing = (member: string): boolean =>
-    ctx.operator.pods.get(`${names.namespace}/${member}`) === undefined;
+  const isMissing = (member: string): boolean => ctx.operator.pods.get(`${names.namespace}/${member}`) === undefined;
   return membersBehind(ctx, names, replicas).some(isMissing) ? undefined : ctx.spec.auditStorage;
 }

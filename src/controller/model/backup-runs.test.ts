@@ -1,13 +1,13 @@
 import { expect, test } from '@jest/globals';
+import { outcomeOf } from '../../health/job-outcome.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
+import { labelsOf, namesOf } from '../../model/names.ts';
 import { actOnBackups } from '../cluster/backup/act.ts';
 import { cleanUpSteps } from '../cluster/backup/steps.ts';
 import { endSidecars } from '../cluster/write-jobs.ts';
 import { isReading, runsOf } from './backup-runs.ts';
 import type { ClusterContext } from './context.ts';
-import { outcomeOf } from '../../health/job-outcome.ts';
-import { labelsOf, namesOf } from '../../model/names.ts';
 
 const metadata = { namespace: 'team', creationTimestamp: '2026-01-02T03:00:00Z', resourceVersion: '1' };
 /** The executor as a CronJob of the cluster `uid` runs it. */

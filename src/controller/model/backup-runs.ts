@@ -1,15 +1,15 @@
 import { command } from '../../advice/actions.ts';
 import { SETTINGS } from '../../api/settings.ts';
+import type { BackupStatus } from '../../health/history.ts';
+import { hasPodEnded, lossOf } from '../../health/job-failure.ts';
+import { JOB_UID, type JobOutcome, outcomeOf, podOf } from '../../health/job-outcome.ts';
+import { MAX_SKEW_MS } from '../../health/losses.ts';
 import { matches } from '../../kube/apply.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import { isOwnedBy, type Stored } from '../../kube/object.ts';
-import type { BackupStatus } from '../../health/history.ts';
-import { MAX_SKEW_MS } from '../../health/losses.ts';
-import { hasPodEnded, lossOf } from '../../health/job-failure.ts';
-import type { ReadContext } from './context.ts';
-import { JOB_UID, outcomeOf, podOf, type JobOutcome } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
-import { selectorOf, type Component } from '../../model/names.ts';
+import { type Component, selectorOf } from '../../model/names.ts';
+import type { ReadContext } from './context.ts';
 import { readPodRefusal } from './pod-refusals.ts';
 
 /** Milliseconds within which a schedulable pod starts. One that waits longer is not about to read a snapshot. */
@@ -69,8 +69,8 @@ function podsOfNoRehearsal(ctx: ReadContext): Stored<Pod>[] {
 }
 
 /**
- * Whether a Job belongs to this cluster, not to an earlier one with its name. Jobs of CronJobs and restores have other owners, and a new
- * cluster may adopt a CronJob, so their origin variable decides.
+ * Whether a Job belongs to this cluster, not to an earlier one with its name. Jobs of CronJobs and restores have other
+ * owners, and a new cluster may adopt a CronJob, so their origin variable decides.
  */
 function isMadeFor(cluster: ReadContext['cluster'], job: Stored<Job>): boolean {
   return isOwnedBy(cluster, job) || originOf(job) === cluster.metadata.uid;
@@ -118,20 +118,15 @@ export async function readStuck(
 }
 
 /**
- * Whether a time that a run has reported is after `since`, both in milliseconds. One in the future is from a wrong clock, and does not
- * count: it would be after everything that happens until then.
+ * Whether a time that a run has reported is after `since`, both in milliseconds. One in the future is from a wrong
+ * clock, and does not count: it would be after everything that happens until then.
  */
 export function isPastAndAfter(time: number, since: number, now: Date): boolean {
   return time > since && time <= now.getTime() + MAX_SKEW_MS;
 }
 
 /** Whether a backup run may have changed the bucket while a Job listed it, or since. */
-export function isOverlapped(
-  { job }: Run,
-  backups: readonly Run[],
-  { lastSuccess }: BackupStatus,
-  now: Date,
-): boolean {
+export function isOverlapped({ job }: Run, backups: readonly Run[], { lastSuccess }: BackupStatus, now: Date): boolean {
   const started = Date.parse(job.metadata.creationTimestamp);
   const isSince = (ended: number): boolean => ended === started || isPastAndAfter(ended, started, now);
   return (
@@ -164,8 +159,7 @@ export function isStuck(run: Run, now: Date): boolean {
 }
 
 function whyNotStarted({ job, pod }: Run, now: Date, otherwise: string | undefined): string | undefined {
-  if (pod !== undefined)
-    return pod.status?.phase === 'Pending' ? (startProblemOf(pod) ?? otherwise) : undefined;
+  if (pod !== undefined) return pod.status?.phase === 'Pending' ? (startProblemOf(pod) ?? otherwise) : undefined;
   const begun = job.status?.startTime;
   return begun === undefined || now.getTime() - new Date(begun).getTime() < FIRST_TRY_MS
     ? undefined
@@ -181,7 +175,8 @@ export function isReading(run: Run, now: Date): boolean {
 }
 
 /**
- * The Job that reads a snapshot now, or is about to. Jobs of an earlier cluster with this name count: they use the same members.
+ * The Job that reads a snapshot now, or is about to. Jobs of an earlier cluster with this name count: they use the same
+ * members.
  * @param own name of a Job to ignore
  */
 export function readingJob(ctx: ReadContext, own?: string): string | undefined {

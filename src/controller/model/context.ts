@@ -1,21 +1,21 @@
 import type { DiskCheck } from '../../api/cluster/disk-check.ts';
-import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Stored } from '../../kube/object.ts';
 import { versionOf } from '../../model/image-version.ts';
+import { type ClusterNames, memberAddresses, namesOf } from '../../model/names.ts';
+import { imageIn } from '../../model/server-pod.ts';
 import { withBackupLogin } from './default-logins.ts';
 import { findMemberSets, type MemberSets } from './member-sets.ts';
-import { memberAddresses, namesOf, type ClusterNames } from '../../model/names.ts';
 import type { OpenBao, OpenBaoReader } from './openbao.ts';
 import type { Operator, ReadOperator } from './operator.ts';
-import { imageIn } from '../../model/server-pod.ts';
 import { withPodIds } from './pod-ids.ts';
 import { SecretCache } from './secret-cache.ts';
 import { withPullSecrets } from './settings.ts';
 
 /**
- * The context of steps that observe, plan or report: it cannot write to Kubernetes or OpenBao. With `spec.external` there are no
- * members, regardless of `names` and `spec.replicas`.
+ * The context of steps that observe, plan or report: it cannot write to Kubernetes or OpenBao. With `spec.external`
+ * there are no members, regardless of `names` and `spec.replicas`.
  */
 export interface ReadContext {
   readonly operator: ReadOperator;
@@ -80,7 +80,10 @@ export function contextOf(
   };
 }
 
-/** The API server gives a version to every cluster with a spec. One without any keeps what it runs, or last ran, when the default changes. */
+/**
+ * The API server gives a version to every cluster with a spec. One without any keeps what it runs, or last ran, when
+ * the default changes.
+ */
 function lastVersion({ status }: OpenBaoCluster, sets: ClusterContext['sets']): string | undefined {
   return versionOf(imageIn(sets.active) ?? '') ?? status?.version;
 }

@@ -12,7 +12,10 @@ function namesLogin({ backup, external }: Partial<ClusterSpec>): boolean {
   return (backup?.jwtAuthRole ?? backup?.tokenSecretRef ?? backup?.appRoleSecretRef) !== undefined;
 }
 
-/** Whether a manifest leaves all logins to the operator. It reads the stored spec, since that of a context has the default role. */
+/**
+ * Whether a manifest leaves all logins to the operator. It reads the stored spec, since that of a context has the
+ * default role.
+ */
 export function hasDefaultLogins(cluster: Pick<OpenBaoCluster, 'spec'>): boolean {
   const spec = (cluster.spec ?? {}) as Partial<ClusterSpec>;
   return spec.external === undefined && !spec.selfInit?.requests.length && !namesLogin(spec);
@@ -24,7 +27,10 @@ export function givenAuthPath(cluster: Pick<OpenBaoCluster, 'spec'>): string | u
   return authPath && trimSlashes(authPath);
 }
 
-/** A spec with the default role where its backups name no login, and with the operator's own auth method where the data has it. */
+/**
+ * A spec with the default role where its backups name no login, and with the operator's own auth method where the data
+ * has it.
+ */
 export function withBackupLogin(spec: ClusterSpec, cluster: OpenBaoCluster): ClusterSpec {
   if (spec.backup === undefined || spec.external !== undefined) return spec;
   const backup = namesLogin(spec) ? spec.backup : { ...spec.backup, jwtAuthRole: DEFAULT_BACKUP_ROLE };

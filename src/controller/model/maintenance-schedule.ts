@@ -5,8 +5,8 @@ import type { Stored } from '../../kube/object.ts';
 type Metadata = Stored<OpenBaoCluster>['metadata'];
 
 /**
- * Milliseconds after which a cluster is reconciled and maintained although nothing has changed: certificates expire, and backups become
- * late. Each time takes about eight requests.
+ * Milliseconds after which a cluster is reconciled and maintained although nothing has changed: certificates expire,
+ * and backups become late. Each time takes about eight requests.
  */
 export const RESYNC_INTERVAL_MS = 10 * 60_000;
 

@@ -2,8 +2,8 @@ import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { StatefulSet } from '../../kube/kinds.ts';
 import { isOwnedBy, type Stored } from '../../kube/object.ts';
 import { memberSets } from '../../model/names.ts';
-import type { Operator } from './operator.ts';
 import { turnOf } from '../../model/server-pod.ts';
+import type { Operator } from './operator.ts';
 import { isSetUp, volumesOf } from './volumes.ts';
 
 /** The StatefulSets of a cluster. There are two only during a blue/green upgrade. */
@@ -37,8 +37,8 @@ export function findMemberSets(operator: Operator, cluster: Stored<OpenBaoCluste
 }
 
 /**
- * The active set of a recreated cluster is the one that has volumes. Those of members that had not taken over are not marked. Without
- * volumes, it is the one that `spec.initFrom` has chosen.
+ * The active set of a recreated cluster is the one that has volumes. Those of members that had not taken over are not
+ * marked. Without volumes, it is the one that `spec.initFrom` has chosen.
  */
 function lastActive(operator: Operator, { metadata, status }: Stored<OpenBaoCluster>): string {
   const { namespace, name: cluster } = metadata;

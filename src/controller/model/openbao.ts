@@ -3,11 +3,11 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Finding } from '../../api/condition.ts';
 import type { Failure } from '../../base/failure.ts';
 import type { Stored } from '../../kube/object.ts';
+import { addressOf, type ClusterNames } from '../../model/names.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import type { Probe } from '../../openbao/probe.ts';
-import type { ServerState } from '../../openbao/state.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
-import { addressOf, type ClusterNames } from '../../model/names.ts';
+import type { ServerState } from '../../openbao/state.ts';
 import type { SecretCache } from './secret-cache.ts';
 
 /** Sends a request to the leader with the operator's token; undefined for an empty response. */
@@ -52,7 +52,9 @@ export interface Mounts {
   readonly engines: readonly ServerMount[];
   /** The namespaces in it, whose mounts the operator may not read. */
   readonly namespaces: readonly string[];
-  /** Paths that the operator may not read, so that their lists are empty. Earlier releases allowed it only `sys/auth`. */
+  /**
+   * Paths that the operator may not read, so that their lists are empty. Earlier releases allowed it only `sys/auth`.
+   */
   readonly forbidden: readonly string[];
 }
 
@@ -86,35 +88,37 @@ export interface OpenBao {
   /** Whether OpenBao was initialized for the operator. Throws if it was, but refuses the login. */
   knowsOperator(): Promise<boolean>;
   /**
-   * Whether the data was initialized with the seal key that is in the Secret now, by trying the login derived from that key. False if
-   * OpenBao does not respond, or has no such login.
+   * Whether the data was initialized with the seal key that is in the Secret now, by trying the login derived from that
+   * key. False if OpenBao does not respond, or has no such login.
    */
   knowsSealKey(): Promise<boolean>;
   /**
-   * A token that may restore, with a marker that disappears when the data is replaced. It outlives this reconcile: end it with {@link
-   * revokeToken}.
+   * A token that may restore, with a marker that disappears when the data is replaced. It outlives this reconcile: end
+   * it with {@link revokeToken}.
    */
   createRestoreToken(): Promise<RestoreMarker>;
   /** Revokes a token, if it is still known. */
   revokeToken(token: string): Promise<void>;
   /**
-   * Repairs the operator's login, using the login derived from the seal key. After a restore it may be that of another cluster or operator.
+   * Repairs the operator's login, using the login derived from the seal key. After a restore it may be that of another
+   * cluster or operator.
    */
   regainAccess(): Promise<void>;
   /**
-   * Creates or repairs all that the operator owns in OpenBao with the token of an administrator, where a Secret has one, and deletes that
-   * Secret.
+   * Creates or repairs all that the operator owns in OpenBao with the token of an administrator, where a Secret has
+   * one, and deletes that Secret.
    * @returns whether there was a token
    */
   useAdminToken(repair?: Repair): Promise<boolean>;
   /**
-   * Like {@link withSession}, with the rights to rotate the root key and the keyring. Data that lacks them gets them first.
+   * Like {@link withSession}, with the rights to rotate the root key and the keyring. Data that lacks them gets them
+   * first.
    * @throws {Failure} `server-forbidden` if that takes the token of an administrator; the hint has the command
    */
   withRotationSession<T>(work: (send: SendToLeader) => Promise<T>): Promise<T>;
   /**
-   * Makes the recovery login accept only this seal key, resets the operator's roles, and revokes all tokens of both logins, including that
-   * of a running restore. It can be repeated. Throws as {@link withRotationSession} does.
+   * Makes the recovery login accept only this seal key, resets the operator's roles, and revokes all tokens of both
+   * logins, including that of a running restore. It can be repeated. Throws as {@link withRotationSession} does.
    */
   renewRecoveryLogin(sealKey: Buffer): Promise<void>;
   /**

@@ -2,16 +2,16 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import type { Applier } from '../../kube/apply.ts';
 import type { KubeClient } from '../../kube/client.ts';
-import type { KubeObject } from '../../kube/object.ts';
-import type { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Informer } from '../../kube/informer.ts';
 import type { CronJob, Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
+import type { KubeObject } from '../../kube/object.ts';
+import type { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import type { Logger } from '../../telemetry/log.ts';
 import type { MaintenanceSchedule } from './maintenance-schedule.ts';
 import type { OpenBao, OpenBaoTarget } from './openbao.ts';
-import type { OperatorSettings } from './settings.ts';
 import type { ProgressDeadline } from './progress-deadline.ts';
+import type { OperatorSettings } from './settings.ts';
 import type { TokenIssuerReader } from './token-issuer.ts';
 
 /** The objects that an informer knows. */

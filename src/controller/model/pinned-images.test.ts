@@ -19,8 +19,7 @@ const NOT_FOUND = { waiting: { reason: 'ErrImagePull', message: 'not found' } };
 
 const observed = (kube: OperatorFixture) => ({ cluster: kube.get(OpenBaoClusters, 'bao') as never });
 const condition = (kube: OperatorFixture, type: ConditionType) => conditionOf(observed(kube), type);
-const listingImage = (kube: OperatorFixture) =>
-  kube.get(Job, LISTING)?.spec?.template.spec?.containers[0]?.image;
+const listingImage = (kube: OperatorFixture) => kube.get(Job, LISTING)?.spec?.template.spec?.containers[0]?.image;
 
 async function change(kube: OperatorFixture, spec: object): Promise<void> {
   kube.put(OpenBaoClusters, merge<never>(observed(kube).cluster, { spec }));
@@ -39,11 +38,7 @@ async function pinned(spec: object = { backup: { executorImage: IMAGE } }): Prom
 }
 
 /** Gives the listing a pod with a container in this state. */
-async function podHas(
-  kube: OperatorFixture,
-  state: object,
-  { name = 'backup', image = IMAGE } = {},
-): Promise<void> {
+async function podHas(kube: OperatorFixture, state: object, { name = 'backup', image = IMAGE } = {}): Promise<void> {
   const uid = kube.get(Job, LISTING)?.metadata.uid ?? '';
   kube.put(Pod, {
     metadata: {
@@ -108,9 +103,7 @@ test("a sidecar's image is not blamed on the pin", async () => {
   const kube = await pinned();
   await podHas(kube, NOT_FOUND, { name: 'mesh', image: 'localhost:1/mesh' });
   expect(condition(kube, 'ImagesPulled')).toBeUndefined();
-  expect(condition(kube, 'BackupReady')?.message).toBe(
-    `Job ${LISTING} has not started: ErrImagePull: not found`,
-  );
+  expect(condition(kube, 'BackupReady')?.message).toBe(`Job ${LISTING} has not started: ErrImagePull: not found`);
 });
 
 test.each([{ image: IMAGE }, { backup: { rehearsal: { image: IMAGE } } }])(
@@ -118,8 +111,6 @@ test.each([{ image: IMAGE }, { backup: { rehearsal: { image: IMAGE } } }])(
   async (spec) => {
     const kube = await pinned(spec);
     await podHas(kube, NOT_FOUND, { name: 'openbao' });
-    expect(condition(kube, 'ImagesPulled')?.message).toContain(
-      JSON.stringify({ spec }).replace(`"${IMAGE}"`, 'null'),
-    );
+    expect(condition(kube, 'ImagesPulled')?.message).toContain(JSON.stringify({ spec }).replace(`"${IMAGE}"`, 'null'));
   },
 );

@@ -35,13 +35,13 @@ export function pinnedImagesOf(ctx: ReadContext): PinnedImage[] {
 /** The same for the executor. Its last result outlasts the pods, since a Job is started until one has run the image. */
 export function pinnedExecutorOf(ctx: ReadContext): PinnedImage | undefined {
   const [field, image] = [IMAGE_FIELDS.executor, ctx.spec.backup?.executorImage];
-  const stored = ctx.cluster.status?.pinnedImages?.find(
-    (each) => each.field === field && each.image === image,
-  );
+  const stored = ctx.cluster.status?.pinnedImages?.find((each) => each.field === field && each.image === image);
   return observePin(ctx, field, image) ?? stored;
 }
 
-/** The message of a condition on the first of these images that cannot be pulled, with the patch that removes its pin. */
+/**
+ * The message of a condition on the first of these images that cannot be pulled, with the patch that removes its pin.
+ */
 export function pullMessage({ names }: ReadContext, ...pinned: readonly PinnedImage[]): string | undefined {
   const [advice] = adviceOnImages(names.cluster, pinned);
   return advice && conditionMessage(advice, names.namespace);

@@ -5,8 +5,8 @@ import type { OperatorSettings } from './settings.ts';
 type Cluster = Pick<OpenBaoCluster, 'status'>;
 
 /**
- * Whether the platform assigns the user and groups of a cluster's pods. A cluster that has already run with fixed IDs keeps them, so that
- * an upgrade of the operator restarts no member.
+ * Whether the platform assigns the user and groups of a cluster's pods. A cluster that has already run with fixed IDs
+ * keeps them, so that an upgrade of the operator restarts no member.
  */
 export function hasAssignedIds({ status = {} }: Cluster, { platform }: OperatorSettings): boolean {
   const hasRun = status.initialized === true || status.backup?.lastSuccess !== undefined;
@@ -15,7 +15,5 @@ export function hasAssignedIds({ status = {} }: Cluster, { platform }: OperatorS
 
 /** A spec that leaves all IDs to a platform that assigns them, unless it has its own. */
 export function withPodIds(spec: ClusterSpec, cluster: Cluster, settings: OperatorSettings): ClusterSpec {
-  return hasAssignedIds(cluster, settings)
-    ? { ...spec, podSecurityContext: spec.podSecurityContext ?? {} }
-    : spec;
+  return hasAssignedIds(cluster, settings) ? { ...spec, podSecurityContext: spec.podSecurityContext ?? {} } : spec;
 }

@@ -10,7 +10,8 @@ const LONGEST_PAUSE = 20 * 60_000;
 const PREAMBLE = /^(create Pod \S+ in StatefulSet \S+ failed error|Error creating): /;
 
 /**
- * Why Kubernetes does not create a pod for a StatefulSet or Job, such as a quota or a LimitRange. Only events have the cause.
+ * Why Kubernetes does not create a pod for a StatefulSet or Job, such as a quota or a LimitRange. Only events have the
+ * cause.
  * @param unreadable returned if events cannot be listed: the chart may be older than the operator
  */
 export async function readPodRefusal(

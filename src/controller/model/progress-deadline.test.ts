@@ -55,9 +55,5 @@ test('a change that was reverted replaces the member that did not come up with i
   await stalledAfter(kube, 6);
   become(kube, 'old');
   await stalledAfter(kube, 7);
-  expect([0, 1, 2].map((ordinal) => kube.get(Pod, `bao-${ordinal}`) !== undefined)).toEqual([
-    true,
-    false,
-    true,
-  ]);
+  expect([0, 1, 2].map((ordinal) => kube.get(Pod, `bao-${ordinal}`) !== undefined)).toEqual([true, false, true]);
 });

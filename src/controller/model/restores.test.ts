@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import { API_VERSION } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import type { Stored } from '../../kube/object.ts';
-import { statusAfter } from '../restore/reconcile.ts';
 import { isBeingRestored, restoresOf } from '../../model/restores.ts';
+import { statusAfter } from '../restore/reconcile.ts';
 
 const NOW = new Date('2026-12-18T09:30:00Z');
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Condition } from '../../api/condition.ts';
-import { member } from '../testing/member.ts';
 import type { Member } from '../../model/members.ts';
+import { member } from '../testing/member.ts';
 import { delaysBackups } from './rollout.ts';
 
 const NOW = new Date('2026-07-01T12:00:00Z');

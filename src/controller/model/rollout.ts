@@ -23,8 +23,8 @@ export interface RolloutProgress {
 }
 
 /**
- * Whether backups have to wait: for a change of members, which may stop the leader, or for an election. A member that is merely down
- * delays nothing: that is when a backup is needed most.
+ * Whether backups have to wait: for a change of members, which may stop the leader, or for an election. A member that
+ * is merely down delays nothing: that is when a backup is needed most.
  */
 export function delaysBackups(rollout: Rollout): boolean {
   const { members, set, replicas } = rollout;
@@ -33,8 +33,7 @@ export function delaysBackups(rollout: Rollout): boolean {
     (set?.spec?.replicas ?? replicas) !== replicas ||
     members.length > replicas ||
     members.some(({ current }) => !current);
-  const awaitsLeader =
-    !members.some(({ active }) => active) && members.filter(({ ready }) => ready).length < replicas;
+  const awaitsLeader = !members.some(({ active }) => active) && members.filter(({ ready }) => ready).length < replicas;
   return (isChanging || awaitsLeader) && isProgressing(rollout);
 }
 
@@ -43,7 +42,10 @@ export function isObserved(set: Stored<StatefulSet> | undefined): boolean {
   return set === undefined || set.status?.observedGeneration === set.metadata.generation;
 }
 
-/** Whether `current` of the observed members still holds: it is outdated once this reconcile has changed their StatefulSet. */
+/**
+ * Whether `current` of the observed members still holds: it is outdated once this reconcile has changed their
+ * StatefulSet.
+ */
 export function isSetUnchanged({ operator, names, sets: { active } }: ReadContext): boolean {
   const now = operator.statefulSets.get(`${names.namespace}/${names.members}`);
   return isObserved(active) && now?.metadata.generation === active?.metadata.generation;

@@ -2,8 +2,8 @@ import type { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { servedCaSecretOf } from '../../model/names.ts';
+import { previousKeyId, sealKeyIn, type SealKeys, sealKeysOf } from '../../seal-keys/keys.ts';
 import type { Rotation } from '../../seal-keys/rotation.ts';
-import { sealKeyIn, previousKeyId, sealKeysOf, type SealKeys } from '../../seal-keys/keys.ts';
 import type { ReadContext } from './context.ts';
 
 /** What the other steps need from a cluster's Secrets. */
@@ -16,12 +16,16 @@ export interface ClusterSecrets {
   readonly rotation?: Rotation | undefined;
   /** The Secret from which members read their keys, if it is not the usual one. */
   readonly keySecret?: string | undefined;
-  /** IDs of the static keys that the data needs; empty if that is unknown, undefined without data or with another seal. */
+  /**
+   * IDs of the static keys that the data needs; empty if that is unknown, undefined without data or with another seal.
+   */
   readonly dataKeyIds?: readonly string[] | undefined;
   /** Certificate of the members in PEM form. */
   readonly certificate: string;
   readonly certificateDigest: string;
-  /** Names of the variables that members get from `unseal.credentialsSecretRef`; undefined while that Secret is missing. */
+  /**
+   * Names of the variables that members get from `unseal.credentialsSecretRef`; undefined while that Secret is missing.
+   */
   readonly sealVariables?: readonly string[] | undefined;
 }
 
@@ -48,14 +52,8 @@ export async function readSealVariables({ secrets, spec }: SecretSource): Promis
 }
 
 /** The Secret of the static seal; undefined if it is missing, the seal has another type, or others run the servers. */
-export async function readSealSecret({
-  secrets,
-  names,
-  spec,
-}: SecretSource): Promise<Stored<Secret> | undefined> {
-  return spec.external === undefined && spec.unseal.type === 'static'
-    ? secrets.get(names.unsealKey)
-    : undefined;
+export async function readSealSecret({ secrets, names, spec }: SecretSource): Promise<Stored<Secret> | undefined> {
+  return spec.external === undefined && spec.unseal.type === 'static' ? secrets.get(names.unsealKey) : undefined;
 }
 
 /** The static seal key; undefined if it is missing, or the seal has another type. */

@@ -1,5 +1,5 @@
 import { audienceIn } from '../../api/audience.ts';
-import { DEFAULT_OPENBAO_VERSION, type ClusterSpec } from '../../api/cluster/spec.ts';
+import { type ClusterSpec, DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import { requireVariable } from '../../base/environment.ts';
 
 /** The operator's settings. */

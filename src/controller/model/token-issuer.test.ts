@@ -19,9 +19,7 @@ test('the API server is asked once a minute, however many clusters there are', a
   const reader = new TokenIssuerReader(client, () => new Date(time));
   await expect(reader.read('one', signal)).rejects.toThrow('down');
   isDown = false;
-  const responses = await Promise.all(
-    ['one', 'two', 'three'].map((namespace) => reader.read(namespace, signal)),
-  );
+  const responses = await Promise.all(['one', 'two', 'three'].map((namespace) => reader.read(namespace, signal)));
   expect(responses).toEqual(Array(3).fill({ issuer: 'https://issuer', keys: [], kubernetesCa: 'CA' }));
   expect(asked).toBe(1);
   time = 60_000;

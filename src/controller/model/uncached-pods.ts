@@ -1,5 +1,5 @@
 import { finalConditionOf, JOB_UID, podOf } from '../../health/job-outcome.ts';
-import { Pod, type Job } from '../../kube/kinds.ts';
+import { type Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { isPartOf } from '../../model/names.ts';
 import type { ReadContext } from './context.ts';
@@ -7,11 +7,11 @@ import type { ReadContext } from './context.ts';
 /** Milliseconds after the end of a Job from which a pod that the cache lacks counts as deleted. */
 const LONGEST_LAG_MS = 5 * 60_000;
 
-/** The pods of a Job that has just ended, if the cache has none. Jobs and pods are watched separately, so its report need not be lost. */
-export async function readUncachedPods(
-  { operator, signal }: ReadContext,
-  job: Stored<Job>,
-): Promise<Stored<Pod>[]> {
+/**
+ * The pods of a Job that has just ended, if the cache has none. Jobs and pods are watched separately, so its report
+ * need not be lost.
+ */
+export async function readUncachedPods({ operator, signal }: ReadContext, job: Stored<Job>): Promise<Stored<Pod>[]> {
   const { namespace, uid } = job.metadata;
   const ended = Date.parse(finalConditionOf(job)?.lastTransitionTime ?? '');
   const hasJustEnded = operator.now().getTime() - ended < LONGEST_LAG_MS;

@@ -1,7 +1,7 @@
 import { isOlder } from '../../base/version.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { isPartOf, memberNames, volumeOf, type ClusterNames } from '../../model/names.ts';
+import { type ClusterNames, isPartOf, memberNames, volumeOf } from '../../model/names.ts';
 import { ACCEPT_VOLUME, isBound } from '../../model/old-volumes.ts';
 import type { ReadOperator } from './operator.ts';
 
@@ -19,17 +19,17 @@ export const DISK = 'openbao.org/disk';
  */
 export type DiskFinding = 'kept' | 'other';
 
-/** Value of {@link DISK} for an incoming member of a blue/green upgrade that the leader knows. It is not set up before it has taken over. */
+/**
+ * Value of {@link DISK} for an incoming member of a blue/green upgrade that the leader knows. It is not set up before
+ * it has taken over.
+ */
 export const JOINED = 'joined';
 
 /** What identifies the volumes of a set of members. */
 export type SetNames = Pick<ClusterNames, 'namespace' | 'cluster' | 'members'>;
 
 /** The volumes of a set of members that are not being deleted. */
-export function volumesOf(
-  operator: Pick<ReadOperator, 'claims'>,
-  names: SetNames,
-): Stored<PersistentVolumeClaim>[] {
+export function volumesOf(operator: Pick<ReadOperator, 'claims'>, names: SetNames): Stored<PersistentVolumeClaim>[] {
   return claimsOf(operator, names).filter((claim) => isPartOf(names.cluster, claim));
 }
 
@@ -71,7 +71,10 @@ export function isConfirmed(claim: Stored<PersistentVolumeClaim>): boolean {
   return isSetUp(claim) && findingOn(claim) === undefined;
 }
 
-/** Whether a volume may have data that the cluster has not written, and its server has to be asked. Its name shows nothing. */
+/**
+ * Whether a volume may have data that the cluster has not written, and its server has to be asked. Its name shows
+ * nothing.
+ */
 export function isUnchecked(claim: Stored<PersistentVolumeClaim> | undefined): boolean {
   if (claim === undefined || !isBound(claim) || isConfirmed(claim)) return false;
   const { [DISK]: found, [ACCEPT_VOLUME]: accepted } = claim.metadata.annotations ?? {};

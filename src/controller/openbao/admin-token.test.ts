@@ -1,11 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import { Secret } from '../../kube/kinds.ts';
-import { contextOf, type ClusterContext } from '../model/context.ts';
+import { type ClusterContext, contextOf } from '../model/context.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { maintainRaft } from './maintenance.ts';
 import { giveAdminToken } from './testing/with-logins.ts';
 
-/** A cluster whose data was restored from an OpenBao that never knew the operator, with the types of its auth methods by path. */
+/**
+ * A cluster whose data was restored from an OpenBao that never knew the operator, with the types of its auth methods by
+ * path.
+ */
 function moved(mounts: Readonly<Record<string, string>>): { kube: OperatorFixture; ctx: ClusterContext } {
   const kube = new OperatorFixture();
   const target = { bucket: 'backups', region: 'eu-central-1' };

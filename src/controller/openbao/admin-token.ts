@@ -8,17 +8,19 @@ import { adminTokenSecret } from '../../model/administrator.ts';
 import { OWN_AUTH_PATH, SNAPSHOT_POLICY, subjectOf } from '../../model/backup-login.ts';
 import type { ClusterNames } from '../../model/names.ts';
 import type { SendToLeader } from '../model/openbao.ts';
+import type { TokenIssuer } from '../model/token-issuer.ts';
 import { findBackupLogin, type WantedLogin } from './backup-login.ts';
 import { firstLoginRequests, type OperatorIdentity } from './operator-login.ts';
 import { privilegeRequests, sendAll } from './privileges.ts';
-import type { TokenIssuer } from '../model/token-issuer.ts';
 
 /** See {@link adminTokenSecret}. */
 export function adminTokenRef({ namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>): Ref {
   return { namespace, name: adminTokenSecret(cluster) };
 }
 
-/** The hint on how to give the operator access. The token of a login may be revoked before the operator comes to use it. */
+/**
+ * The hint on how to give the operator access. The token of a login may be revoked before the operator comes to use it.
+ */
 export function adminTokenHint({ namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>): string {
   const give = command('giveAdminToken', { cluster }, namespace);
   return `Give it the token of an administrator, which it uses once to create its login: ${give}`;
@@ -42,8 +44,8 @@ export interface LoginPlan {
 const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
 
 /**
- * Creates or repairs the auth methods, roles and policies of the operator, and the login of backups. It writes to no auth method of
- * another name that exists: `auth/jwt` may be that of applications.
+ * Creates or repairs the auth methods, roles and policies of the operator, and the login of backups. It writes to no
+ * auth method of another name that exists: `auth/jwt` may be that of applications.
  * @param send with the rights of an administrator
  */
 export async function createLogins(send: SendToLeader, plan: LoginPlan): Promise<void> {
@@ -58,12 +60,11 @@ export async function createLogins(send: SendToLeader, plan: LoginPlan): Promise
   );
 }
 
-/** A role that exists stays in use, unless it is known to fail. A restore may still have to read from it which issuer it had. */
-async function backupRepairs(
-  send: SendToLeader,
-  plan: LoginPlan,
-  hasJwt: boolean,
-): Promise<SelfInitRequest[]> {
+/**
+ * A role that exists stays in use, unless it is known to fail. A restore may still have to read from it which issuer it
+ * had.
+ */
+async function backupRepairs(send: SendToLeader, plan: LoginPlan, hasJwt: boolean): Promise<SelfInitRequest[]> {
   const { backups, replacesBackupLogin } = plan;
   if (backups === undefined) return [];
   const { authPath = OWN_AUTH_PATH } = backups;
@@ -118,17 +119,10 @@ export function backupRequests(
 }
 
 /** Attributes a failure to the administrator's token. */
-export function aboutAdminToken(
-  failure: Failure,
-  names: Pick<ClusterNames, 'namespace' | 'cluster'>,
-): Failure {
+export function aboutAdminToken(failure: Failure, names: Pick<ClusterNames, 'namespace' | 'cluster'>): Failure {
   const { name } = adminTokenRef(names);
-  return new Failure(
-    failure.code,
-    `Secret ${name}: its token cannot let the operator in: ${failure.message}`,
-    {
-      cause: failure,
-      hint: 'It has to be the token of an administrator in the present data: policy root, or all rights on "*".',
-    },
-  );
+  return new Failure(failure.code, `Secret ${name}: its token cannot let the operator in: ${failure.message}`, {
+    cause: failure,
+    hint: 'It has to be the token of an administrator in the present data: policy root, or all rights on "*".',
+  });
 }

@@ -51,13 +51,16 @@ const mountsSchema = z.object({
   data: z.object({ 'userpass/': z.object({ accessor: z.string(), description: z.literal(DESCRIPTION) }) }),
 });
 
-/** The accessor of the first administrator's auth method; undefined if the operator has not created one in this data. */
+/**
+ * The accessor of the first administrator's auth method; undefined if the operator has not created one in this data.
+ */
 export async function findAdministrator(send: SendToLeader): Promise<string | undefined> {
   return mountsSchema.safeParse(await send('GET', 'sys/auth')).data?.data[`${ADMIN.mount}/`].accessor;
 }
 
 /**
- * Sets the password of the first administrator, unless they have ever logged in. Then the operator gives up its right to do so, for good.
+ * Sets the password of the first administrator, unless they have ever logged in. Then the operator gives up its right
+ * to do so, for good.
  * @param accessor see {@link findAdministrator}
  * @param readPassword called only before the first login; undefined leaves the password as it is
  * @returns whether that login is still to come

@@ -4,13 +4,7 @@ import { checkedRole, OWN_AUTH_PATH, SNAPSHOT_POLICY_PATH } from '../../model/ba
 import { DEFAULT_BACKUP_ROLE, givenAuthPath, hasDefaultLogins } from '../model/default-logins.ts';
 import type { OpenBaoTarget, SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
-import {
-  BACKUP_LOGIN,
-  readBackupRole,
-  roleFinding,
-  type BackupIdentity,
-  type JwtRole,
-} from './backup-role.ts';
+import { BACKUP_LOGIN, type BackupIdentity, type JwtRole, readBackupRole, roleFinding } from './backup-role.ts';
 import { mayAllowReading, type PolicyRead, type PolicyReader } from './policies.ts';
 import { issuerOf, trustsOtherSigner } from './token-issuer-change.ts';
 import { readJwtMethod } from './token-keys.ts';
@@ -23,7 +17,8 @@ export interface WantedLogin extends BackupIdentity {
 }
 
 /**
- * The login of backups that the operator maintains; undefined if they have another. Default logins include it without `spec.backup`.
+ * The login of backups that the operator maintains; undefined if they have another. Default logins include it without
+ * `spec.backup`.
  * @param audience of the tokens of backups
  */
 export function wantedLogin(
@@ -42,7 +37,10 @@ export interface FoundLogin {
   readonly found: JwtRole | undefined;
 }
 
-/** Finds the role of backups: in the operator's own auth method, or else at `auth/jwt`. The data decides, since a restore may bring either. */
+/**
+ * Finds the role of backups: in the operator's own auth method, or else at `auth/jwt`. The data decides, since a
+ * restore may bring either.
+ */
 export async function findBackupLogin(
   send: SendToLeader,
   { role, authPath }: Pick<WantedLogin, 'role' | 'authPath'>,
@@ -59,7 +57,10 @@ export interface CheckedLogin {
   readonly finding: Finding;
 }
 
-/** Checks the issuer, the role and the policy of backups. It reports only what is certain; a Job finds the rest when it logs in. */
+/**
+ * Checks the issuer, the role and the policy of backups. It reports only what is certain; a Job finds the rest when it
+ * logs in.
+ */
 export async function checkBackupLogin(
   send: SendToLeader,
   wanted: WantedLogin,
@@ -82,25 +83,19 @@ function failed(reason: Reason<'BackupLogin'>, message: string): Finding {
   return { type: BACKUP_LOGIN, status: 'False', reason, message };
 }
 
-async function issuerProblem(
-  send: SendToLeader,
-  mount: string,
-  tokens: TokenIssuer,
-): Promise<string | undefined> {
+async function issuerProblem(send: SendToLeader, mount: string, tokens: TokenIssuer): Promise<string | undefined> {
   // Such a Kubernetes cluster does not publish its issuer either.
   if (tokens.keys.length === 0) return undefined;
   const method = await readJwtMethod(send, mount);
   if (method === undefined || !trustsOtherSigner(method, tokens)) return undefined;
-  const other = ['', tokens.issuer].includes(issuerOf(method))
-    ? 'other keys'
-    : `the issuer ${issuerOf(method)}`;
-  return `auth/${mount} trusts ${other}, and refuses the tokens of backups, which this Kubernetes cluster signs as ${tokens.issuer}`;
+  const other = ['', tokens.issuer].includes(issuerOf(method)) ? 'other keys' : `the issuer ${issuerOf(method)}`;
+  return (
+    `auth/${mount} trusts ${other}, and refuses the tokens of backups, ` +
+    `which this Kubernetes cluster signs as ${tokens.issuer}`
+  );
 }
 
-async function policyProblem(
-  { mount, found }: FoundLogin,
-  readPolicy: PolicyReader,
-): Promise<string | undefined> {
+async function policyProblem({ mount, found }: FoundLogin, readPolicy: PolicyReader): Promise<string | undefined> {
   const names = found?.token_policies?.filter((name) => name !== 'default') ?? [];
   // In an auth method of the user, an entity or a group may have the policy.
   if (names.length === 0) return mount === OWN_AUTH_PATH ? 'it has no policy' : undefined;

@@ -35,36 +35,33 @@ export interface RolePlace {
 }
 
 /** Reads a role; undefined if it or its auth method is missing. */
-export async function readBackupRole(
-  send: SendToLeader,
-  { mount, role }: RolePlace,
-): Promise<JwtRole | undefined> {
+export async function readBackupRole(send: SendToLeader, { mount, role }: RolePlace): Promise<JwtRole | undefined> {
   return roleSchema.safeParse(await send('GET', `auth/${mount}/role/${encodeURIComponent(role)}`)).data?.data;
 }
 
 /** Whether the role that backups log in with exists and takes their tokens. */
-export function roleFinding(
-  found: JwtRole | undefined,
-  { mount, role }: RolePlace,
-  backups: BackupIdentity,
-): Finding {
+export function roleFinding(found: JwtRole | undefined, { mount, role }: RolePlace, backups: BackupIdentity): Finding {
   const type = BACKUP_LOGIN;
   if (found === undefined) {
-    const message = `spec.backup.jwtAuthRole: OpenBao has no role ${role} at auth/${mount}. See "The login of backups" in the manual`;
+    const message =
+      `spec.backup.jwtAuthRole: OpenBao has no role ${role} at auth/${mount}. ` +
+      'See "The login of backups" in the manual';
     return { type, status: 'False', reason: 'RoleMissing', message };
   }
   const { audience } = backups;
   const audiences = found.bound_audiences ?? [];
   if (audiences.length > 0 && !audiences.includes(audience)) {
     const message =
-      `role ${role} accepts the audience ${audiences.join(', ')}, but backup tokens have ${audience}. Add ${audience} to its ` +
+      `role ${role} accepts the audience ${audiences.join(', ')}, but backup tokens have ${audience}. ` +
+      `Add ${audience} to its ` +
       `bound_audiences, or set OPENBAO_JWT_AUDIENCE on the operator to ${audiences[0] ?? ''}`;
     return { type, status: 'False', reason: 'AudienceMismatch', message };
   }
   const other = otherBinding(found, backups);
   if (other !== undefined) {
     const message =
-      `role ${role} is bound to ${other}, but backups log in as ${subjectOf(backups)}. Bind it to that subject. This happens after ` +
+      `role ${role} is bound to ${other}, but backups log in as ${subjectOf(backups)}. Bind it to that subject. ` +
+      'This happens after ' +
       'restoring a cluster with another name or namespace';
     return { type, status: 'False', reason: 'SubjectMismatch', message };
   }

@@ -58,9 +58,7 @@ describe('completeRequest', () => {
     const request = { name: 'role', operation: 'update' as const, path, data: { ...role, ...bound } };
     const { request: completed, changes } = withDefaults(request, tokens, BACKUPS);
     expect(completed.data).toEqual({ ...role, ...right });
-    expect(changes).toContain(
-      'the namespace of bao-backup-serviceaccount is set to prod, where this cluster runs',
-    );
+    expect(changes).toContain('the namespace of bao-backup-serviceaccount is set to prod, where this cluster runs');
   });
 
   test('completes issuer and keys of the usual guide', () => {
@@ -82,10 +80,7 @@ describe('completeRequest', () => {
   });
 
   test.each([
-    [
-      'auth/jwt/config',
-      { bound_issuer: 'https://issuer.example', jwt_validation_pubkeys: ['-----BEGIN PUBLIC KEY'] },
-    ],
+    ['auth/jwt/config', { bound_issuer: 'https://issuer.example', jwt_validation_pubkeys: ['-----BEGIN PUBLIC KEY'] }],
     ['auth/jwt/role/a', { role_type: 'jwt', user_claim: 'email', bound_claims: { team: 'a' } }],
     ['auth/jwt/role/a', { role_type: 'oidc', allowed_redirect_uris: ['https://a'] }],
     ['secret/config', { 'kubernetes.io/namespace': 'a' }],

@@ -4,33 +4,30 @@ import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { digestOf } from '../../seal-keys/keys.ts';
-import { CONFIGURATION_FILE, initializeStanza, memberConfiguration } from '../manifests/configuration.ts';
 import { subjectOf } from '../../model/backup-login.ts';
+import { labelsOf } from '../../model/names.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
+import { recoveryKey } from '../../seal-keys/recovery-key.ts';
+import { CONFIGURATION_FILE, initializeStanza, memberConfiguration } from '../manifests/configuration.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { DEFAULT_BACKUP_ROLE } from '../model/default-logins.ts';
-import { labelsOf } from '../../model/names.ts';
 import { readPreviousKeyId, readSealKey } from '../model/secrets.ts';
 import { wantedImage } from '../model/settings.ts';
+import type { TokenIssuer } from '../model/token-issuer.ts';
 import { backupRequests } from './admin-token.ts';
 import { administratorRequests } from './administrator.ts';
-import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import { closingRequests, identityOf, loginRequests, recoveryRequests } from './operator-login.ts';
 import { privilegeRequests } from './privileges.ts';
 import { setUpMark } from './set-up-mark.ts';
-import type { TokenIssuer } from '../model/token-issuer.ts';
 
 /**
- * The configuration of the first member with what it sets OpenBao up with: the operator's own login first, then what the user
- * asks for. It exists only until that is done. A member that lost its volume later must join the others, and not set up another
- * OpenBao.
+ * The configuration of the first member with what it sets OpenBao up with: the operator's own login first, then what
+ * the user asks for. It exists only until that is done. A member that lost its volume later must join the others, and
+ * not set up another OpenBao.
  * @param adminPassword that of the first administrator, if the operator creates the logins
  * @throws {Failure} `config` for a request that OpenBao refuses in any case
  */
-export async function bootstrapSecret(
-  ctx: ClusterContext,
-  adminPassword?: string,
-): Promise<KubeManifest<Secret>> {
+export async function bootstrapSecret(ctx: ClusterContext, adminPassword?: string): Promise<KubeManifest<Secret>> {
   const { operator, cluster, names, spec, signal } = ctx;
   refuseAuditDevices(spec);
   const issuer = await operator.tokenIssuer.read(names.namespace, signal);
@@ -81,7 +78,10 @@ export async function bootstrapSecret(
   };
 }
 
-/** The logins of backups and of the first administrator. The former comes without `spec.backup` too, so that it can be added later. */
+/**
+ * The logins of backups and of the first administrator. The former comes without `spec.backup` too, so that it can be
+ * added later.
+ */
 function defaultRequests(
   { operator, names, spec }: ClusterContext,
   issuer: TokenIssuer,
@@ -89,10 +89,13 @@ function defaultRequests(
 ): SelfInitRequest[] {
   if (spec.backup !== undefined && issuer.keys.length === 0) {
     const message =
-      'spec.backup: the operator cannot create the login of backups: this Kubernetes cluster does not publish its keys, because its ' +
+      'spec.backup: the operator cannot create the login of backups: ' +
+      'this Kubernetes cluster does not publish its keys, because its ' +
       'service account issuer is no https URL';
     throw new Failure('config', message, {
-      hint: 'Leave spec.backup out until the cluster is ready, then add it with tokenSecretRef, as the manual shows under "The login of backups".',
+      hint:
+        'Leave spec.backup out until the cluster is ready, then add it with tokenSecretRef, ' +
+        'as the manual shows under "The login of backups".',
     });
   }
   const { audience } = operator.settings;
@@ -106,7 +109,9 @@ function defaultRequests(
   return [...backupRequests({ backups, issuer }), ...administratorRequests(adminPassword)];
 }
 
-/** OpenBao takes audit devices from its configuration only, and rejects a request for one with just "invalid request". */
+/**
+ * OpenBao takes audit devices from its configuration only, and rejects a request for one with just "invalid request".
+ */
 function refuseAuditDevices({ selfInit, configuration }: ClusterSpec): void {
   if (configuration?.unsafe_allow_api_audit_creation !== undefined) return;
   const request = selfInit.requests.find(
@@ -153,21 +158,16 @@ type Data = Readonly<Record<string, unknown>>;
  * Completes requests that follow the usual guide to JWT auth and that OpenBao would refuse, or that never match.
  *
  * There are five rules, and none touches a value that would have worked: a role without `user_claim`; claims of
- * Kubernetes that are no JSON pointers; a role for the backups of this cluster that names another namespace; the in-cluster
- * alias where the issuer is another one; a placeholder for the keys.
+ * Kubernetes that are no JSON pointers; a role for the backups of this cluster that names another namespace; the
+ * in-cluster alias where the issuer is another one; a placeholder for the keys.
  * @param backups the ServiceAccount with which backups of this cluster log in
  */
-export function withDefaults(
-  request: SelfInitRequest,
-  tokens: TokenIssuer,
-  backups: BackupAccount,
-): CompletedRequest {
+export function withDefaults(request: SelfInitRequest, tokens: TokenIssuer, backups: BackupAccount): CompletedRequest {
   const { data, path, operation } = request;
   if (data === undefined || !['create', 'update'].includes(operation)) return { request, changes: [] };
   const changes: string[] = [];
   let completed: Data = data;
-  if (/^auth\/[^/]+\/role\//.test(path) && data.role_type === 'jwt')
-    completed = completeRole(data, backups, changes);
+  if (/^auth\/[^/]+\/role\//.test(path) && data.role_type === 'jwt') completed = completeRole(data, backups, changes);
   else if (/^auth\/[^/]+\/config$/.test(path)) completed = completeConfig(data, tokens, changes);
   return { request: { ...request, data: completed }, changes };
 }
@@ -189,7 +189,10 @@ function completeRole(data: Data, backups: BackupAccount, changes: string[]): Da
   return inNamespace(completed, backups, changes);
 }
 
-/** Guides name the namespace in which their cluster runs. Elsewhere there is no such account, and the login would never match. */
+/**
+ * Guides name the namespace in which their cluster runs. Elsewhere there is no such account, and the login would never
+ * match.
+ */
 function inNamespace(role: Data, { namespace, name }: BackupAccount, changes: string[]): Data {
   const claims = (role.bound_claims ?? {}) as Data;
   const subject = subjectOf({ namespace, account: name });
@@ -216,25 +219,24 @@ function completeConfig(data: Data, tokens: TokenIssuer, changes: string[]): Dat
   const isAlias = typeof issuer === 'string' && IN_CLUSTER_ALIASES.has(issuer);
   if (isAlias && !['', issuer].includes(tokens.issuer)) {
     completed.bound_issuer = tokens.issuer;
-    changes.push(
-      `bound_issuer is set to ${tokens.issuer}, which this Kubernetes cluster puts into its tokens`,
-    );
+    changes.push(`bound_issuer is set to ${tokens.issuer}, which this Kubernetes cluster puts into its tokens`);
   }
   if (Array.isArray(keys) && keys.some((key) => typeof key === 'string' && PLACEHOLDER.test(key))) {
     if (tokens.keys.length === 0) throw keysHidden();
     completed.jwt_validation_pubkeys = tokens.keys;
-    changes.push(
-      'jwt_validation_pubkeys holds the keys of this Kubernetes cluster in place of the placeholder',
-    );
+    changes.push('jwt_validation_pubkeys holds the keys of this Kubernetes cluster in place of the placeholder');
   }
   return completed;
 }
 
 function keysHidden(): Failure {
   const message =
-    'spec.selfInit.requests: jwt_validation_pubkeys has a placeholder, and this Kubernetes cluster does not publish its keys, ' +
+    'spec.selfInit.requests: jwt_validation_pubkeys has a placeholder, ' +
+    'and this Kubernetes cluster does not publish its keys, ' +
     'because its service account issuer is no https URL';
   return new Failure('config', message, {
-    hint: 'Put the public key of --service-account-key-file of the API server in its place, and --service-account-issuer into bound_issuer.',
+    hint:
+      'Put the public key of --service-account-key-file of the API server in its place, ' +
+      'and --service-account-issuer into bound_issuer.',
   });
 }

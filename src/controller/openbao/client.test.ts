@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import { recordings } from '../../openbao/testing/recordings.ts';
+import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import { contextOf } from '../model/context.ts';
 import type { OpenBao, SendToLeader } from '../model/openbao.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
@@ -97,9 +97,7 @@ test('after a restore the operator renews its login by the one derived from the 
   kube.openbao.serve(MEMBERS, { source: 'other/bao' });
   expect(await openbao.knowsSealKey()).toBe(true);
   await openbao.regainAccess();
-  const written = kube.openbao.writes.flatMap(
-    (write) => /^POST (auth\/openbao-operator\/.*)/.exec(write)?.[1] ?? [],
-  );
+  const written = kube.openbao.writes.flatMap((write) => /^POST (auth\/openbao-operator\/.*)/.exec(write)?.[1] ?? []);
   expect(written).toEqual([
     'auth/openbao-operator/config',
     'auth/openbao-operator/role/restore',

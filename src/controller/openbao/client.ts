@@ -1,15 +1,15 @@
 import * as z from 'zod';
 import type { Finding } from '../../api/condition.ts';
-import { isRefusedFor } from '../../openbao/refusal.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
-import { readLagging } from '../../openbao/replication.ts';
+import { addressOf } from '../../model/names.ts';
 import { readStates } from '../../openbao/leader.ts';
 import type { ClusterAccess, StandIn } from '../../openbao/node.ts';
-import { probeServer, type Probe } from '../../openbao/probe.ts';
-import type { ServerState } from '../../openbao/state.ts';
+import { type Probe, probeServer } from '../../openbao/probe.ts';
+import { isRefusedFor } from '../../openbao/refusal.ts';
+import { readLagging } from '../../openbao/replication.ts';
 import { leaveMarker, type RestoreMarker } from '../../openbao/restore-marker.ts';
-import { addressOf } from '../../model/names.ts';
+import type { ServerState } from '../../openbao/state.ts';
 import {
   type Lagging,
   type Mounts,
@@ -113,10 +113,7 @@ export class OpenBaoClient implements OpenBao {
   async knowsSealKey(): Promise<boolean> {
     try {
       const sealKey = await readSealKey(this.#target);
-      return await this.#logins.asRecovery(
-        () => Promise.resolve(true),
-        sealKey === undefined ? [] : [sealKey],
-      );
+      return await this.#logins.asRecovery(() => Promise.resolve(true), sealKey === undefined ? [] : [sealKey]);
     } catch (error) {
       this.#target.signal.throwIfAborted();
       if (!(error instanceof Failure)) throw error;
@@ -130,10 +127,7 @@ export class OpenBaoClient implements OpenBao {
       const { token } = await this.#logins.logIn(leader, RESTORE_ROLE, signal);
       const marker = await leaveMarker(leader, token, signal);
       if (marker !== undefined) return marker;
-      throw new Failure(
-        'server-forbidden',
-        `${leader.address}: role ${RESTORE_ROLE} cannot write its restore marker`,
-      );
+      throw new Failure('server-forbidden', `${leader.address}: role ${RESTORE_ROLE} cannot write its restore marker`);
     });
   }
 

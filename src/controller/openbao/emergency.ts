@@ -10,11 +10,11 @@ import { FIRST_LOGIN_POLICY, OPERATOR_MOUNT, OPERATOR_ROLE, rolePath } from './o
 import {
   adoptPrivilege,
   grantByAdministrator,
+  type Logins,
   switchOffEmergency,
   withPrivilege,
-  type Logins,
 } from './privileged-sessions.ts';
-import { EMERGENCY, isPolicyChanged, readPolicyState, type PolicyState } from './privileges.ts';
+import { EMERGENCY, isPolicyChanged, type PolicyState, readPolicyState } from './privileges.ts';
 
 const type = EMERGENCY_LOGIN;
 
@@ -45,8 +45,7 @@ export async function createEmergencyToken(
       display_name: 'emergency',
       meta: { kubernetes_user: user },
     }).catch(async (error: unknown) => {
-      if (asFailure(error).code !== 'server-forbidden' || !(await isPolicyChanged(send, EMERGENCY)))
-        throw error;
+      if (asFailure(error).code !== 'server-forbidden' || !(await isPolicyChanged(send, EMERGENCY))) throw error;
       const message = `${CHANGED}, and does not allow creating a token`;
       throw new Failure('config', message, { cause: error, hint: repairHint(logins) });
     });
@@ -61,18 +60,21 @@ export async function createEmergencyToken(
 
 /** Names the cause if the operator's own login is gone: the failure is then that of an attempt to repair it. */
 async function explain(logins: Logins, error: unknown): Promise<unknown> {
-  if (!(error instanceof Failure) || !['server-failed', 'server-forbidden'].includes(error.code))
-    return error;
+  if (!(error instanceof Failure) || !['server-failed', 'server-forbidden'].includes(error.code)) return error;
   const isRefused = await logins
     .asRole(OPERATOR_ROLE, () => Promise.resolve(false))
     .catch((refusal: unknown) => asFailure(refusal).code === 'login-refused');
   if (!isRefused) return error;
-  const message = `the emergency login needs the operator's own login, and OpenBao refuses that (auth/${OPERATOR_MOUNT})`;
+  const message =
+    "the emergency login needs the operator's own login, " + `and OpenBao refuses that (auth/${OPERATOR_MOUNT})`;
   return new Failure('login-refused', message, { cause: error, hint: repairHint(logins) });
 }
 
 function repairHint({ names }: Logins): string {
-  return `If no administrator has a token, see the manual under "Locked out". Otherwise the operator can repair it. ${adminTokenHint(names)}`;
+  return (
+    'If no administrator has a token, see the manual under "Locked out". Otherwise the operator can repair it. ' +
+    `${adminTokenHint(names)}`
+  );
 }
 
 const roleSchema = z.object({
@@ -90,14 +92,17 @@ async function readRole(send: SendToLeader, role: string): Promise<Role | undefi
   return roleSchema.safeParse(await send('GET', rolePath(role))).data?.data;
 }
 
-/** The operator's role of earlier releases may not, and has one policy less. Trying would leave a refusal in the audit log each time. */
+/**
+ * The operator's role of earlier releases may not, and has one policy less. Trying would leave a refusal in the audit
+ * log each time.
+ */
 async function mayReadPolicy(send: SendToLeader): Promise<boolean> {
   return (await readRole(send, OPERATOR_ROLE))?.token_policies?.includes(FIRST_LOGIN_POLICY) === true;
 }
 
 /**
- * Brings the emergency login in OpenBao in line with the spec, also after a restore. It creates a missing one only with the token of an
- * administrator, so an upgrade of the operator adds no rights.
+ * Brings the emergency login in OpenBao in line with the spec, also after a restore. It creates a missing one only with
+ * the token of an administrator, so an upgrade of the operator adds no rights.
  * @param send with the operator's usual rights
  * @param isTokenGiven whether an administrator has given a token for this
  */
@@ -136,7 +141,8 @@ function whyMissing({ spec }: Logins, policy: PolicyState): Gap {
       problem: 'OpenBao has no emergency login, and the operator has no rights to create it',
     };
   const problem =
-    "OpenBao has no emergency login yet. The operator creates it at its first use, if it then finds an administrator's policy";
+    'OpenBao has no emergency login yet. ' +
+    "The operator creates it at its first use, if it then finds an administrator's policy";
   return { status: 'Unknown', problem };
 }
 
@@ -175,9 +181,7 @@ async function prepare(
 /** Since when the condition asks for the token of an administrator; undefined if it does not. */
 export function tokenWantedSince({ status }: OpenBaoCluster): Date | undefined {
   const condition = status?.conditions?.find((one) => one.type === type);
-  return condition === undefined || condition.status === 'True'
-    ? undefined
-    : new Date(condition.lastTransitionTime);
+  return condition === undefined || condition.status === 'True' ? undefined : new Date(condition.lastTransitionTime);
 }
 
 const AVAILABLE: Finding = {

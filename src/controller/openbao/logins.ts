@@ -8,23 +8,23 @@ import type { ClusterNames } from '../../model/names.ts';
 import { withLeader } from '../../openbao/leader.ts';
 import { login, type Session } from '../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode, StandIn } from '../../openbao/node.ts';
+import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import { readExternalAccess } from '../model/external-access.ts';
 import type { OpenBaoTarget, SendToLeader } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
 import { readCa, readSealKey } from '../model/secrets.ts';
 import { aboutAdminToken, adminTokenHint, adminTokenRef } from './admin-token.ts';
-import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import {
   identityOf,
   loginAudience,
   OPERATOR_MOUNT,
   OPERATOR_ROLE,
+  type OperatorIdentity,
   RECOVERY_MOUNT,
   RECOVERY_ROLE,
   recoveryToken,
-  type OperatorIdentity,
 } from './operator-login.ts';
-import { REFUSALS, type Logins } from './privileged-sessions.ts';
+import { type Logins, REFUSALS } from './privileged-sessions.ts';
 
 /** Milliseconds for each request. A cluster that takes longer is tried again later. */
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -97,8 +97,9 @@ export class ClusterLogins implements Logins {
   }
 
   /**
-   * Revokes the operator's token when its work is done. In clusters of earlier releases, its policy does not allow that, and it may not
-   * change policies: there the token expires after ten minutes, and the audit log is spared a refusal for each of them.
+   * Revokes the operator's token when its work is done. In clusters of earlier releases, its policy does not allow
+   * that, and it may not change policies: there the token expires after ten minutes, and the audit log is spared a
+   * refusal for each of them.
    */
   async #revoke(send: SendToLeader): Promise<void> {
     const { uid } = this.#target.cluster.metadata;
@@ -112,10 +113,7 @@ export class ClusterLogins implements Logins {
   }
 
   /** Finds the leader for `work`. */
-  async atLeader<T>(
-    work: (leader: OpenBaoNode) => Promise<T>,
-    signal: AbortSignal = this.#target.signal,
-  ): Promise<T> {
+  async atLeader<T>(work: (leader: OpenBaoNode) => Promise<T>, signal: AbortSignal = this.#target.signal): Promise<T> {
     return withLeader(await this.access(), { timeout: 0, signal }, work);
   }
 
@@ -135,7 +133,9 @@ export class ClusterLogins implements Logins {
     }
   }
 
-  /** @param sealKeys default: all in the Secret. During a rotation and after a restore, the data may accept an older one */
+  /**
+   * @param sealKeys default: all in the Secret. During a rotation and after a restore, the data may accept an older one
+   */
   async asRecovery<T>(work: (send: SendToLeader) => Promise<T>, sealKeys?: readonly Buffer[]): Promise<T> {
     const keys = sealKeys ?? (await this.#sealKeys());
     return this.atLeader(async (leader) => {
@@ -194,8 +194,7 @@ export class ClusterLogins implements Logins {
 }
 
 function sendWith(leader: OpenBaoNode, token: string, signal: AbortSignal): SendToLeader {
-  return (method, path, body, query) =>
-    leader.request(method, path, { token, signal, query, ...(body && { body }) });
+  return (method, path, body, query) => leader.request(method, path, { token, signal, query, ...(body && { body }) });
 }
 
 /** Whether a failure shows that OpenBao does not accept the operator. */

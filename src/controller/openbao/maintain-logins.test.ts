@@ -28,10 +28,7 @@ class Cluster extends RunningCluster {
     Object.assign(kube.operator.settings, { audience: DEFAULT_AUDIENCE });
     const issuer = await kube.operator.tokenIssuer.read('team', new AbortController().signal);
     const account = { namespace: 'team', account: 'bao-backup-serviceaccount', audience: DEFAULT_AUDIENCE };
-    const requests = backupRequests(
-      { backups: { ...account, role: 'backup', authPath: mount }, issuer },
-      mount,
-    );
+    const requests = backupRequests({ backups: { ...account, role: 'backup', authPath: mount }, issuer }, mount);
     const target = { bucket: 'backups', credentialsSecretRef: { name: 'logins' } };
     await kube.start({ backup: { target, ...backup } }, { adminPolicy: 'admin', requests, ...origin });
     await kube.maintain();
@@ -75,9 +72,7 @@ class Cluster extends RunningCluster {
       unseen: [],
       now: this.operator.now(),
     });
-    return (of === 'hints' ? hintsFor(subject, false) : attentionFor(subject)).map((each) =>
-      wordAdvice(each, []),
-    );
+    return (of === 'hints' ? hintsFor(subject, false) : attentionFor(subject)).map((each) => wordAdvice(each, []));
   }
 }
 
@@ -96,32 +91,27 @@ describe('the login of backups', () => {
   test.each([
     ['an earlier release', {}],
     ['the contract', { jwtAuthRole: 'backup' }],
-  ])(
-    'at auth/jwt, as of %s, works until CI takes that over, and is repaired beside it',
-    async (_of, backup) => {
-      const kube = await Cluster.with('jwt', backup);
-      expect(await kube.backUp()).toBeUndefined();
-      kube.openbao.request('POST', 'auth/jwt/config', CI);
-      expect(await kube.backUp()).toBe('login-refused');
-      expect(kube.condition('BackupLogin')).toBe('False IssuerMismatch');
-      expect(kube.advice()).toMatchObject([
-        { says: expect.stringContaining('trusts the issuer https://ci.example.com'), commands: [GIVE_TOKEN] },
-      ]);
-      await kube.giveToken();
-      expect(kube.condition('BackupReady')).toBe('True Ready');
-      expect(await kube.backUp()).toBeUndefined();
-      expect(kube.openbao.read('auth/jwt/config')).toEqual(CI);
-      expect(kube.get(Secret, 'bao-admin-token')).toBeUndefined();
-    },
-  );
+  ])('at auth/jwt, as of %s, works until CI takes that over, and is repaired beside it', async (_of, backup) => {
+    const kube = await Cluster.with('jwt', backup);
+    expect(await kube.backUp()).toBeUndefined();
+    kube.openbao.request('POST', 'auth/jwt/config', CI);
+    expect(await kube.backUp()).toBe('login-refused');
+    expect(kube.condition('BackupLogin')).toBe('False IssuerMismatch');
+    expect(kube.advice()).toMatchObject([
+      { says: expect.stringContaining('trusts the issuer https://ci.example.com'), commands: [GIVE_TOKEN] },
+    ]);
+    await kube.giveToken();
+    expect(kube.condition('BackupReady')).toBe('True Ready');
+    expect(await kube.backUp()).toBeUndefined();
+    expect(kube.openbao.read('auth/jwt/config')).toEqual(CI);
+    expect(kube.get(Secret, 'bao-admin-token')).toBeUndefined();
+  });
 
   test('with authPath: jwt, the repair begins by removing that field', async () => {
     const kube = await Cluster.with('jwt', { jwtAuthRole: 'backup', authPath: 'jwt' });
     kube.openbao.request('POST', 'auth/jwt/config', CI);
     await kube.maintain();
-    expect(kube.advice()).toMatchObject([
-      { commands: [expect.stringContaining('"authPath":null'), GIVE_TOKEN] },
-    ]);
+    expect(kube.advice()).toMatchObject([{ commands: [expect.stringContaining('"authPath":null'), GIVE_TOKEN] }]);
     kube.change({ backup: { authPath: null } });
     await kube.giveToken();
     expect(await kube.backUp()).toBeUndefined();
@@ -189,11 +179,7 @@ describe('the login of backups', () => {
         ...options,
       });
       const { auth } = made.body as { readonly auth: { readonly client_token: string } };
-      kube.api.patch(
-        Secret,
-        { namespace: 'team', name: 'logins' },
-        { data: { token: btoa(auth.client_token) } },
-      );
+      kube.api.patch(Secret, { namespace: 'team', name: 'logins' }, { data: { token: btoa(auth.client_token) } });
       expect(await kube.backUp()).toBeUndefined();
       return kube
         .advice('hints')
@@ -202,9 +188,7 @@ describe('the login of backups', () => {
     };
     kube.change({ backup: { schedule: '0 3 * * *' } });
     await kube.run(1);
-    expect(await notesWith({ ttl: '48h' })).toEqual([
-      expect.stringMatching(/token .* expires at .* Secret logins/),
-    ]);
+    expect(await notesWith({ ttl: '48h' })).toEqual([expect.stringMatching(/token .* expires at .* Secret logins/)]);
     expect(await notesWith({ ttl: '768h' })).toEqual([]);
     expect(await notesWith({ period: '1h' })).toEqual([expect.stringContaining('before the next one')]);
     expect(await notesWith({ period: '168h' })).toEqual([]);
@@ -240,12 +224,9 @@ describe('the token of an administrator', () => {
   ])('brings back %s, without which OperatorAccess is %s', async (path, access) => {
     const kube = await Cluster.with(OWN_AUTH_PATH);
     const all = () =>
-      [
-        ...POLICIES,
-        RECOVERY_ROLE,
-        'auth/openbao-operator/role/restore',
-        `auth/${OWN_AUTH_PATH}/role/backup`,
-      ].map((one) => kube.openbao.read(one));
+      [...POLICIES, RECOVERY_ROLE, 'auth/openbao-operator/role/restore', `auth/${OWN_AUTH_PATH}/role/backup`].map(
+        (one) => kube.openbao.read(one),
+      );
     const before = all();
     kube.openbao.request('DELETE', path);
     await kube.maintain();

@@ -6,13 +6,13 @@ import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { RESYNC_INTERVAL_MS } from '../model/maintenance-schedule.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
-import { checkBackupLogin, wantedLogin, type CheckedLogin } from './backup-login.ts';
+import { checkBackupLogin, type CheckedLogin, wantedLogin } from './backup-login.ts';
 import { BACKUP_LOGIN } from './backup-role.ts';
 import { isLockedOut } from './logins.ts';
 import { accessFinding, OPERATOR_ACCESS, rightsFinding } from './operator-access.ts';
 import { identityOf, isReadablePolicy } from './operator-login.ts';
 import { findGaps } from './own-objects.ts';
-import { readPolicy, type PolicyReader } from './policies.ts';
+import { type PolicyReader, readPolicy } from './policies.ts';
 import { REFUSALS } from './privileged-sessions.ts';
 import { configureEmptyJwtMethod, fingerprint, updateOwnLogin, updateTokenKeys } from './token-keys.ts';
 
@@ -40,10 +40,7 @@ export async function maintainLogins(ctx: ClusterContext, send: SendToLeader): P
   await updateOwnLogin(send, identityOf(ctx, tokens), operator.now());
   const changed = await updateTokenKeys(send, tokens, cluster.status?.tokenKeys ?? []);
   const { access, backupLogin } = await repair(ctx, () => checkLogins(ctx, send, tokens));
-  if (
-    backupLogin?.finding.status === 'True' &&
-    (await configureEmptyJwtMethod(send, tokens, backupLogin.mount))
-  )
+  if (backupLogin?.finding.status === 'True' && (await configureEmptyJwtMethod(send, tokens, backupLogin.mount)))
     changed.push(backupLogin.mount);
   for (const mount of changed) {
     const note = `auth/${mount}: updated to the keys that this Kubernetes cluster now signs tokens with`;
@@ -58,11 +55,7 @@ export async function maintainLogins(ctx: ClusterContext, send: SendToLeader): P
   return { logins, backupLogin, tokenKeys: tokens.keys.map(fingerprint) };
 }
 
-async function checkLogins(
-  ctx: ClusterContext,
-  send: SendToLeader,
-  tokens: TokenIssuer,
-): Promise<CheckedLogins> {
+async function checkLogins(ctx: ClusterContext, send: SendToLeader, tokens: TokenIssuer): Promise<CheckedLogins> {
   const { operator, spec } = ctx;
   const read = policyReader(ctx, send);
   const { missing, isComplete } = await findGaps(send, read, spec);
@@ -95,8 +88,7 @@ async function repair(ctx: ClusterContext, check: () => Promise<CheckedLogins>):
     backupLogin !== undefined && (backupLogin.finding.status === 'False' || isJobRefused(ctx));
   if (isComplete && !replacesBackupLogin) return checked;
   try {
-    if (!(await openbao.useAdminToken({ since: repairWantedSince(ctx), replacesBackupLogin })))
-      return checked;
+    if (!(await openbao.useAdminToken({ since: repairWantedSince(ctx), replacesBackupLogin }))) return checked;
   } catch (error) {
     if (!isLockedOut(error)) throw error;
     operator.log.warn({ cluster: cluster.metadata.name }, sentence(error));

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
-import { contextOf, type ClusterContext } from '../model/context.ts';
+import { type ClusterContext, contextOf } from '../model/context.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { maintainRaft } from './maintenance.ts';
 import { accessFinding } from './operator-access.ts';
@@ -42,7 +42,8 @@ test('a cluster that refuses the operator is left alone for some seconds', async
   const { findings } = await maintainRaft(ctx, around);
   expect(findings).toMatchObject([{ status: 'False', reason: 'LoginRefused' }]);
   expect(findings[0]?.message).toContain(
-    'bao token create -orphan -ttl=1h -field=token | kubectl create secret generic bao-admin-token --from-file=token=/dev/stdin --namespace=',
+    'bao token create -orphan -ttl=1h -field=token | kubectl create secret generic bao-admin-token ' +
+      '--from-file=token=/dev/stdin --namespace=',
   );
   kube.operator.maintenanceSchedule.markStored(ctx.cluster.metadata);
   expect(await maintainRaft(ctx, around)).toMatchObject({ findings: [], requeueAfter: 10_000 });

@@ -1,19 +1,22 @@
 import type { Finding } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
+import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
+import { memberNames } from '../../model/names.ts';
 import { healthSchema } from '../../openbao/node.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { RESYNC_INTERVAL_MS } from '../model/maintenance-schedule.ts';
-import { memberNames } from '../../model/names.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import type { CheckedLogin } from './backup-login.ts';
-import { EMERGENCY_LOGIN } from '../../model/emergency-login.ts';
 import { hasRefusedRun, isJobRefused, maintainLogins, repairWantedSince } from './maintain-logins.ts';
 import { accessFinding } from './operator-access.ts';
 import { REFUSALS } from './privileged-sessions.ts';
 import { behindFinding, giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
 import { askToStepDown } from './step-down.ts';
-import type { SendToLeader } from '../model/openbao.ts';
 
-/** Milliseconds between two sessions while the operator or backups cannot log in: that may be fixed at any time, without an event. */
+/**
+ * Milliseconds between two sessions while the operator or backups cannot log in: that may be fixed at any time, without
+ * an event.
+ */
 const LOGIN_RETRY_INTERVAL_MS = 10_000;
 /** The same while a new member waits for its vote. */
 const VOTE_POLL_INTERVAL = 4_000;

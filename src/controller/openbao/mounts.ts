@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
-import type { ServerMount, Mounts, SendToLeader } from '../model/openbao.ts';
+import type { Mounts, SendToLeader, ServerMount } from '../model/openbao.ts';
 
 const tableSchema = z.object({
   data: z.record(
@@ -16,8 +16,8 @@ const tableSchema = z.object({
 const namespacesSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) }).optional();
 
 /**
- * Reads the mounts of the root namespace, as far as the operator's policy allows. It allows nothing in other namespaces: a rule for
- * `+/sys/auth` would also open secrets of that name.
+ * Reads the mounts of the root namespace, as far as the operator's policy allows. It allows nothing in other
+ * namespaces: a rule for `+/sys/auth` would also open secrets of that name.
  * @throws {Failure} for any failure but a missing right
  */
 export async function readMounts(send: SendToLeader): Promise<Mounts> {
@@ -43,7 +43,8 @@ function mountsOf(table: z.output<typeof tableSchema> | undefined, prefix: strin
   return Object.entries(table?.data ?? {}).map(([path, mount]) => ({
     path: prefix + path,
     type: mount.type,
-    // Only a plugin's file has a checksum. A mount that was tuned to a built-in version leaves its plugin at the next start.
+    // Only a plugin's file has a checksum. A mount that was tuned to a built-in version leaves its plugin at the next
+    // start.
     isBuiltIn: !mount.running_sha256 || mount.plugin_version?.includes('+builtin') === true,
   }));
 }

@@ -1,5 +1,5 @@
 import type { Finding } from '../../api/condition.ts';
-import { sentence, withoutStop, type Failure } from '../../base/failure.ts';
+import { type Failure, sentence, withoutStop } from '../../base/failure.ts';
 
 /** Condition for whether the operator can log in. */
 export const OPERATOR_ACCESS = 'OperatorAccess';
@@ -7,8 +7,7 @@ export const OPERATOR_ACCESS = 'OperatorAccess';
 /** Whether the operator can log in. Without that the cluster serves, but is not maintained. */
 export function accessFinding(failure: Failure | undefined): Finding {
   const type = OPERATOR_ACCESS;
-  if (failure === undefined)
-    return { type, status: 'True', reason: 'LoggedIn', message: 'the operator can log in' };
+  if (failure === undefined) return { type, status: 'True', reason: 'LoggedIn', message: 'the operator can log in' };
   if (failure.code === 'server-forbidden') return rightsFinding(withoutStop(failure.message));
   return {
     type,

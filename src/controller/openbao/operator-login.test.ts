@@ -1,6 +1,6 @@
+import { createPublicKey } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { jwtVerify } from 'jose';
-import { createPublicKey } from 'node:crypto';
 import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import {
   adoptingRequests,

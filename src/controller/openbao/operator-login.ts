@@ -1,9 +1,9 @@
-import { createPublicKey, sign, type KeyObject } from 'node:crypto';
+import { createPublicKey, type KeyObject, sign } from 'node:crypto';
 import { canaryOf } from '../../api/canary.ts';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
+import type { ClusterNames } from '../../model/names.ts';
 import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import type { ClusterContext } from '../model/context.ts';
-import type { ClusterNames } from '../../model/names.ts';
 import type { KubernetesIdentity } from '../model/token-issuer.ts';
 
 /** Mount and role with which the operator logs in. No user's request can use the name by accident. */
@@ -13,7 +13,10 @@ export const OPERATOR_ROLE = 'operator';
 /** The role in {@link OPERATOR_MOUNT} that gives tokens for restores. */
 export const RESTORE_ROLE = 'restore';
 
-/** A second policy of {@link OPERATOR_ROLE}, to set the first administrator's password. It exists only until they have logged in. */
+/**
+ * A second policy of {@link OPERATOR_ROLE}, to set the first administrator's password. It exists only until they have
+ * logged in.
+ */
 export const FIRST_LOGIN_POLICY = `${OPERATOR_MOUNT}-first-login`;
 
 /** The policy of an administrator. */
@@ -32,8 +35,8 @@ export interface OperatorIdentity {
 }
 
 /**
- * Whom the operator's token is for when it logs in to a cluster. The administrators of that cluster can see the token, and must
- * not get into another one with it. A cluster that is deleted and made again is still the same.
+ * Whom the operator's token is for when it logs in to a cluster. The administrators of that cluster can see the token,
+ * and must not get into another one with it. A cluster that is deleted and made again is still the same.
  */
 export function loginAudience({ namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>): string {
   return `openbao.org/${namespace}/${cluster}`;
@@ -47,7 +50,10 @@ export function isReadablePolicy(name: string): boolean {
   return name.startsWith(OPERATOR_MOUNT) || name === USUAL_BACKUP_POLICY;
 }
 
-/** What the operator may do in OpenBao: maintain the Raft cluster, keep the backups' login working, and list mounts. It reads no secret. */
+/**
+ * What the operator may do in OpenBao: maintain the Raft cluster, keep the backups' login working, and list mounts. It
+ * reads no secret.
+ */
 const POLICY = `
 path "sys/storage/raft/configuration" { capabilities = ["read"] }
 path "sys/storage/raft/autopilot/state" { capabilities = ["read"] }
@@ -184,14 +190,11 @@ export function roleRequest(
 
 /**
  * The last requests of all. They let the operator in, which shows that everything before was done, and revoke the
- * root token. OpenBao before 2.6 leaves that valid forever; a later one revokes it itself, and accepts that it is gone. So no
- * version check is made: an image may have another version than the spec.
+ * root token. OpenBao before 2.6 leaves that valid forever; a later one revokes it itself, and accepts that it is gone.
+ * So no version check is made: an image may have another version than the spec.
  */
 export function closingRequests(identity: OperatorIdentity): SelfInitRequest[] {
-  return [
-    operatorRole(identity),
-    { name: 'root_token', operation: 'update', path: 'auth/token/revoke-self' },
-  ];
+  return [operatorRole(identity), { name: 'root_token', operation: 'update', path: 'auth/token/revoke-self' }];
 }
 
 /** Who this operator is for a cluster. */

@@ -1,12 +1,6 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { SendToLeader } from '../model/openbao.ts';
-import {
-  RECOVERY_MOUNT,
-  RECOVERY_ROLE,
-  RESTORE_POLICY_NAME,
-  RESTORE_ROLE,
-  rolePath,
-} from './operator-login.ts';
+import { RECOVERY_MOUNT, RECOVERY_ROLE, RESTORE_POLICY_NAME, RESTORE_ROLE, rolePath } from './operator-login.ts';
 import type { PolicyReader } from './policies.ts';
 import { ROTATION_PRIVILEGE } from './privileges.ts';
 
@@ -14,11 +8,16 @@ import { ROTATION_PRIVILEGE } from './privileges.ts';
 export interface MissingOwnObjects {
   /** Such as `the policy openbao-operator-restore`. */
   readonly missing: readonly string[];
-  /** False too where that is no fault: the recovery login may be disabled on purpose, and earlier releases gave the operator fewer rights. */
+  /**
+   * False too where that is no fault: the recovery login may be disabled on purpose, and earlier releases gave the
+   * operator fewer rights.
+   */
   readonly isComplete: boolean;
 }
 
-/** Looks for the roles and policies that the operator does not use every day. The emergency login has its own condition. */
+/**
+ * Looks for the roles and policies that the operator does not use every day. The emergency login has its own condition.
+ */
 export async function findGaps(
   send: SendToLeader,
   readPolicy: PolicyReader,

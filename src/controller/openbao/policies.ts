@@ -22,7 +22,10 @@ export async function readPolicy(send: SendToLeader, name: string): Promise<Poli
   }
 }
 
-/** Whether a policy, in HCL or JSON, may allow reading a path. It only compares the patterns, so only `false` is certain. */
+/**
+ * Whether a policy, in HCL or JSON, may allow reading a path. It only compares the patterns, so only `false` is
+ * certain.
+ */
 export function mayAllowReading(rules: string, path: string): boolean {
   const matches = (pattern: string): boolean => {
     const steps = pattern.replace(/^\/|\*$/g, '').split('/');

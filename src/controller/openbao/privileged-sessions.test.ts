@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { Secret } from '../../kube/kinds.ts';
 import { keyringTerm, rootKeyIn } from '../../../simulation/openbao/seal.ts';
+import { Secret } from '../../kube/kinds.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { OperatorFixture } from '../testing/operator-fixture.ts';
 import { acceptsSealKey, giveAdminToken, rolesOf, withLogins } from './testing/with-logins.ts';
@@ -41,16 +41,13 @@ describe('the rights for a rotation', () => {
       'ops',
       [{ name: 'ops', operation: 'update', path: 'sys/policies/acl/ops', policy: { policy: ALL } }],
     ],
-  ])(
-    'come to a cluster of an earlier release by %s, and nothing else does',
-    async (_by, adminPolicy, requests) => {
-      const { kube, openbao } = withLogins({ selfInit: { requests } }, { released: true, adminPolicy });
-      await openbao.withRotationSession(rotate);
-      expect(rotationsIn(kube).root).toBe(1);
-      expect(rolesOf(kube.openbao)).toEqual(['operator', 'restore', 'rotation']);
-      expect(kube.openbao.read(`${ROLES}rotation`)?.token_policies).toEqual(['openbao-operator-rotation']);
-    },
-  );
+  ])('come to a cluster of an earlier release by %s, and nothing else does', async (_by, adminPolicy, requests) => {
+    const { kube, openbao } = withLogins({ selfInit: { requests } }, { released: true, adminPolicy });
+    await openbao.withRotationSession(rotate);
+    expect(rotationsIn(kube).root).toBe(1);
+    expect(rolesOf(kube.openbao)).toEqual(['operator', 'restore', 'rotation']);
+    expect(kube.openbao.read(`${ROLES}rotation`)?.token_policies).toEqual(['openbao-operator-rotation']);
+  });
 
   test('take the token of an administrator where no such policy is known', async () => {
     const { kube, openbao } = withLogins({}, { released: true, adminPolicy: 'unknown' });
@@ -110,9 +107,7 @@ describe('renewing the recovery login', () => {
     for (let allowed = 0, isWhole = false; !isWhole; allowed += 1) {
       const { kube, openbao } = leaked(origin);
       kube.openbao.intercept = () =>
-        kube.openbao.writes.length > allowed
-          ? { status: 500, body: { errors: ['internal error'] } }
-          : undefined;
+        kube.openbao.writes.length > allowed ? { status: 500, body: { errors: ['internal error'] } } : undefined;
       isWhole = await openbao.renewRecoveryLogin(Buffer.from('new')).then(
         () => true,
         () => false,
@@ -139,8 +134,6 @@ describe('renewing the recovery login', () => {
     await openbao.renewRecoveryLogin(Buffer.from('new'));
     expect(acceptsSealKey(kube, 'new')).toBe(false);
     await openbao.withSession(() => Promise.resolve());
-    expect([...kube.openbao.tokens.values()].map(({ path }) => path)).not.toContain(
-      'auth/openbao-operator/login',
-    );
+    expect([...kube.openbao.tokens.values()].map(({ path }) => path)).not.toContain('auth/openbao-operator/login');
   });
 });

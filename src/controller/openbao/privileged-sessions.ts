@@ -5,17 +5,17 @@ import type { ClusterNames } from '../../model/names.ts';
 import { contentOf } from '../manifests/configuration.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import { adminTokenHint } from './admin-token.ts';
-import { canaryRequest, rolePath, roleRequest, type OperatorIdentity } from './operator-login.ts';
+import { canaryRequest, type OperatorIdentity, rolePath, roleRequest } from './operator-login.ts';
 import {
   EMERGENCY,
   EMERGENCY_OFF,
   grantRequests,
   policyRequest,
+  type Privilege,
   privilegeRole,
   readPolicyState,
   sendAll,
   UPGRADE_ROLE,
-  type Privilege,
 } from './privileges.ts';
 
 type Work<T> = (send: SendToLeader) => Promise<T>;
@@ -63,8 +63,7 @@ export async function grantByAdministrator(logins: Logins, privilege: Privilege)
  */
 export async function switchOffEmergency(logins: Logins): Promise<boolean> {
   const remove = async (send: SendToLeader): Promise<boolean> => {
-    if ((await readPolicyState(send, EMERGENCY)) !== 'off')
-      await sendAll(send, [policyRequest(EMERGENCY_OFF)]);
+    if ((await readPolicyState(send, EMERGENCY)) !== 'off') await sendAll(send, [policyRequest(EMERGENCY_OFF)]);
     await send('DELETE', rolePath(EMERGENCY.role));
     return true;
   };
@@ -72,7 +71,10 @@ export async function switchOffEmergency(logins: Logins): Promise<boolean> {
   return isRemoved ?? borrow(logins, [EMERGENCY.policy], remove);
 }
 
-/** Binds the role of a privilege to this cluster, if its policy is there. It borrows no other policy, so nothing gets wider. */
+/**
+ * Binds the role of a privilege to this cluster, if its policy is there. It borrows no other policy, so nothing gets
+ * wider.
+ */
 export function adoptPrivilege(logins: Logins, privilege: Privilege): Promise<boolean> {
   return grantByRecovery(logins, privilege, [privilege.policy]);
 }
@@ -89,11 +91,7 @@ async function obtain(logins: Logins, privilege: Privilege): Promise<boolean> {
   }
 }
 
-async function grantByRecovery(
-  logins: Logins,
-  privilege: Privilege,
-  policies: readonly string[],
-): Promise<boolean> {
+async function grantByRecovery(logins: Logins, privilege: Privilege, policies: readonly string[]): Promise<boolean> {
   const role = privilegeRole(await logins.identity(), privilege);
   return borrow(logins, policies, async (send) => {
     const state = await readPolicyState(send, privilege);
@@ -104,8 +102,8 @@ async function grantByRecovery(
 }
 
 /**
- * The recovery login may write the operator's roles, and so lend it any policy that exists. This tries them one by one, since the narrower
- * paths of one policy would override the `*` of another.
+ * The recovery login may write the operator's roles, and so lend it any policy that exists. This tries them one by one,
+ * since the narrower paths of one policy would override the `*` of another.
  * @returns the result of the first `work` that is not forbidden; false if there is none
  */
 async function borrow(logins: Logins, policies: readonly string[], work: Work<boolean>): Promise<boolean> {
@@ -140,7 +138,9 @@ async function borrow(logins: Logins, policies: readonly string[], work: Work<bo
 /** Rules that may allow writing policies. */
 const COVERS_POLICIES = /"(\*|sys\/\*|sys\/policies\/[^"]*)"/;
 
-/** The names of policies that may be those of administrators. The operator cannot list policies, so it knows only these. */
+/**
+ * The names of policies that may be those of administrators. The operator cannot list policies, so it knows only these.
+ */
 function administratorPolicies({ selfInit }: ClusterSpec): string[] {
   const own = selfInit.requests.flatMap((request) => {
     const name = /^sys\/(?:policies\/acl|policy)\/([^/]+)$/.exec(request.path)?.[1];

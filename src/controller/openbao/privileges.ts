@@ -6,14 +6,16 @@ import type { SendToLeader } from '../model/openbao.ts';
 import {
   ALL_RIGHTS,
   OPERATOR_MOUNT,
+  type OperatorIdentity,
   RECOVERY_MOUNT,
   rolePath,
   roleRequest,
-  type OperatorIdentity,
 } from './operator-login.ts';
 import { readPolicy } from './policies.ts';
 
-/** Rights that the operator uses only when a person asks for it. Each has its own role, so its usual token lacks them. */
+/**
+ * Rights that the operator uses only when a person asks for it. Each has its own role, so its usual token lacks them.
+ */
 export interface Privilege {
   /** In {@link OPERATOR_MOUNT}. */
   readonly role: string;
@@ -60,8 +62,8 @@ export const EMERGENCY: Privilege = {
 const OFF_MARK = '# Switched off';
 
 /**
- * {@link EMERGENCY} once it is switched off. The policy is overwritten and not deleted: that one write disarms all its tokens, leaves the
- * right to delete the role, and keeps the operator from creating the login again on its own.
+ * {@link EMERGENCY} once it is switched off. The policy is overwritten and not deleted: that one write disarms all its
+ * tokens, leaves the right to delete the role, and keeps the operator from creating the login again on its own.
  */
 export const EMERGENCY_OFF: Privilege = {
   ...EMERGENCY,

@@ -1,18 +1,18 @@
 import { expect, test } from '@jest/globals';
-import type { ServerState } from '../../openbao/state.ts';
 import { namesOf } from '../../model/names.ts';
-import type { Peer } from '../model/openbao.ts';
+import type { ServerState } from '../../openbao/state.ts';
 import { contextOf } from '../model/context.ts';
+import type { Peer } from '../model/openbao.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import {
   decidingPeers,
   joinedFinding,
+  type RaftStep,
   readPeers,
   removePeers,
   splitFindings,
   stepToLead,
   stepToLeave,
-  type RaftStep,
 } from './raft.ts';
 import { askToStepDown } from './step-down.ts';
 
@@ -74,12 +74,9 @@ test('one that stays and has taken over meanwhile does not step down', async () 
   });
 });
 
-test.each([0, 4])(
-  'no member leaves or steps down while one that stays has no vote; %i leads',
-  async (leader) => {
-    expect(await shrink({ leader, silent: 1 })).toEqual({ waits: 'bao-1 to become a voter', asked: [] });
-  },
-);
+test.each([0, 4])('no member leaves or steps down while one that stays has no vote; %i leads', async (leader) => {
+  expect(await shrink({ leader, silent: 1 })).toEqual({ waits: 'bao-1 to become a voter', asked: [] });
+});
 
 test('a member that was taken out and came back is reported with the command to make it join', () => {
   const peers = [{ node_id: 'bao-0', leader: true, voter: true }];
@@ -118,10 +115,7 @@ function after(peers: readonly Peer[], { action, ids }: RaftStep): Peer[] {
 }
 
 /** Takes steps until there is none, and returns them with the final state. */
-function walk(
-  peers: Peer[],
-  next: (peers: Peer[]) => RaftStep | undefined,
-): { steps: string[]; end: Peer[] } {
+function walk(peers: Peer[], next: (peers: Peer[]) => RaftStep | undefined): { steps: string[]; end: Peer[] } {
   const steps: string[] = [];
   let end = peers;
   for (let step = next(end); step !== undefined && steps.length < 10; step = next(end)) {
@@ -135,11 +129,7 @@ function walk(
 
 test('new members lead after one election, and the old ones leave then', () => {
   const taken = walk(start(), (peers) => stepToLead(NEW, peers));
-  expect(taken.steps).toEqual([
-    'promote bao-green-0 bao-green-1 bao-green-2',
-    'demote bao-1 bao-2',
-    'step-down',
-  ]);
+  expect(taken.steps).toEqual(['promote bao-green-0 bao-green-1 bao-green-2', 'demote bao-1 bao-2', 'step-down']);
   const left = walk(taken.end, (peers) => stepToLeave(OLD, NEW, peers));
   expect(left.steps).toEqual(['remove-peer bao-0 bao-1 bao-2']);
   expect(left.end.map(({ node_id: id, voter }) => [id, voter])).toEqual(NEW.map((id) => [id, true]));
@@ -172,11 +162,7 @@ const state = (pod: string, role: ServerState['role'], clusterId: string): Serve
 });
 
 test('members that lead clusters of their own are named, with the fix', () => {
-  const states = [
-    state('bao-0', 'active', 'a'),
-    state('bao-1', 'active', 'b'),
-    state('bao-2', 'standby', 'a'),
-  ];
+  const states = [state('bao-0', 'active', 'a'), state('bao-1', 'active', 'b'), state('bao-2', 'standby', 'a')];
   const message = expect.stringMatching(
     /^bao-0 and bao-1 are leaders of .* kubectl delete pvc\/data-bao-1 pod\/bao-1$/,
   );

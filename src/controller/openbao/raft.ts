@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import type { Finding } from '../../api/condition.ts';
-import { isRefusedFor } from '../../openbao/refusal.ts';
 import { command } from '../../advice/actions.ts';
+import type { Finding } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
+import { type ClusterNames, memberNames, RAFT_PORT } from '../../model/names.ts';
+import { isRefusedFor } from '../../openbao/refusal.ts';
 import type { ServerState } from '../../openbao/state.ts';
-import { memberNames, RAFT_PORT, type ClusterNames } from '../../model/names.ts';
 import type { Peer, SendToLeader } from '../model/openbao.ts';
 
 const configurationSchema = z.object({
@@ -31,14 +31,10 @@ export async function readPeers(send: SendToLeader): Promise<Peer[]> {
 export type StepDown = (leader: string) => Promise<void>;
 
 /**
- * Gives members their votes that were taken by a blue/green upgrade. OpenBao remembers by name who was demoted, also when that
- * member has left, and a restore brings the list back.
+ * Gives members their votes that were taken by a blue/green upgrade. OpenBao remembers by name who was demoted, also
+ * when that member has left, and a restore brings the list back.
  */
-export async function giveVotes(
-  send: SendToLeader,
-  members: readonly string[],
-  peers: readonly Peer[],
-): Promise<void> {
+export async function giveVotes(send: SendToLeader, members: readonly string[], peers: readonly Peer[]): Promise<void> {
   for (const { node_id: id, voter } of peers) {
     if (voter || !members.includes(id)) continue;
     await send('POST', 'sys/storage/raft/promote', { server_id: id }).catch((error: unknown) => {
@@ -64,7 +60,8 @@ export function joinedFinding(
   const outsiders = ready.filter((member) => !peers.some(({ node_id: id }) => id === member));
   const voteless = voters.filter((member) => peers.some(({ node_id: id, voter }) => id === member && !voter));
   if (outsiders.length === 0 && voteless.length > 0) {
-    const message = `${voteless.join(' and ')}: no vote yet. OpenBao gives it to a new member that has kept up for ten seconds`;
+    const message =
+      `${voteless.join(' and ')}: no vote yet. ` + 'OpenBao gives it to a new member that has kept up for ten seconds';
     return { type, status: 'Unknown', reason: 'AwaitingVote', message };
   }
   // Peers that have none of these names do not show which member is missing.
@@ -77,31 +74,37 @@ export function joinedFinding(
     };
   }
   const message =
-    `${outsiders.join(' and ')}: removed from the Raft cluster, and running again with stale data. Delete their volumes, so that ` +
+    `${outsiders.join(' and ')}: removed from the Raft cluster, and running again with stale data. ` +
+    'Delete their volumes, so that ' +
     `they rejoin: ${command('deleteMembers', { pods: outsiders })}`;
   return { type, status: 'False', reason: 'NotJoined', message };
 }
 
-/** Reports members that look ready and get no data from the leader, as behind a network fault that Kubernetes does not notice. */
+/**
+ * Reports members that look ready and get no data from the leader, as behind a network fault that Kubernetes does not
+ * notice.
+ */
 export function behindFinding(behind: readonly string[]): Finding | undefined {
   const [first] = behind;
   if (first === undefined) return undefined;
   const message =
-    `${behind.join(' and ')}: behind the leader, and no help to the quorum. Drain no node. If this lasts, check that members reach ` +
+    `${behind.join(' and ')}: behind the leader, and no help to the quorum. Drain no node. ` +
+    'If this lasts, check that members reach ' +
     `each other at port ${RAFT_PORT}, and see ${command('showPodLog', { pod: first })}`;
   return { type: MEMBERS_JOINED, status: 'Unknown', reason: 'Behind', message };
 }
 
 /**
- * Milliseconds in which a peer that was taken out can come back: OpenBao's autopilot looks every 2 s who is there, and then
- * gives a vote to one that joined lately, though it may have left meanwhile.
+ * Milliseconds in which a peer that was taken out can come back: OpenBao's autopilot looks every 2 s who is there, and
+ * then gives a vote to one that joined lately, though it may have left meanwhile.
  */
 const AUTOPILOT_MS = 5_000;
 
 /**
  * Takes members beyond the first `replicas` out of the Raft cluster, which has to be done before their pods go: a peer
- * that is gone for good still counts for the majority. None is taken out before all that stay have a vote, since it may be
- * what makes the majority. If one of them leads, it steps down after the others have left, so that none of them succeeds it.
+ * that is gone for good still counts for the majority. None is taken out before all that stay have a vote, since it may
+ * be what makes the majority. If one of them leads, it steps down after the others have left, so that none of them
+ * succeeds it.
  * @param means `wait` waits for so many milliseconds
  * @returns what has to come first; undefined when none of them is a peer any more
  */
@@ -146,27 +149,30 @@ export interface RaftStep {
 /**
  * The next step of handing the leadership to the members `to`; undefined when one of them leads.
  *
- * First all of them may vote, then the others may not any more but the leader, so that none but the new ones can succeed it.
- * Until then the others could continue as if nothing had happened.
+ * First all of them may vote, then the others may not any more but the leader, so that none but the new ones can
+ * succeed it. Until then the others could continue as if nothing had happened.
  */
 export function stepToLead(to: readonly string[], peers: readonly Peer[]): RaftStep | undefined {
   const leader = peers.find((peer) => peer.leader);
   if (leader !== undefined && to.includes(leader.node_id)) return undefined;
-  const pick = (wanted: (peer: Peer) => boolean): string[] =>
-    peers.filter(wanted).map(({ node_id: id }) => id);
+  const pick = (wanted: (peer: Peer) => boolean): string[] => peers.filter(wanted).map(({ node_id: id }) => id);
   const nonVoters = pick(({ node_id: id, voter }) => to.includes(id) && !voter);
   if (nonVoters.length > 0) return { action: 'promote', ids: nonVoters };
   const rivals = pick(({ node_id: id, voter, leader: leads }) => !to.includes(id) && voter && !leads);
   return rivals.length > 0 ? { action: 'demote', ids: rivals } : { action: 'step-down', ids: [] };
 }
 
-/** The step that takes the votes of the members `to` away while they may not take over; undefined when they have none. */
+/**
+ * The step that takes the votes of the members `to` away while they may not take over; undefined when they have none.
+ */
 export function stepToWait(to: readonly string[], peers: readonly Peer[]): RaftStep | undefined {
   const voters = peers.filter(({ node_id: id, voter, leader }) => voter && !leader && to.includes(id));
   return voters.length === 0 ? undefined : { action: 'demote', ids: voters.map(({ node_id: id }) => id) };
 }
 
-/** The peers that decide whether new members may lead: these and the leader. Others that are old may be down for long. */
+/**
+ * The peers that decide whether new members may lead: these and the leader. Others that are old may be down for long.
+ */
 export function decidingPeers(to: readonly string[], peers: readonly Peer[]): Peer[] {
   return peers.filter(({ node_id: id, leader }) => leader || to.includes(id));
 }
@@ -182,9 +188,7 @@ export function stepToLeave(
   const leader = peers.find((peer) => peer.leader);
   const leads = leader !== undefined && from.includes(leader.node_id);
   // Those that stay may have lost their votes to the ones that go.
-  const nonVoters = peers
-    .filter(({ node_id: id, voter }) => to.includes(id) && !voter)
-    .map(({ node_id: id }) => id);
+  const nonVoters = peers.filter(({ node_id: id, voter }) => to.includes(id) && !voter).map(({ node_id: id }) => id);
   if (!leads && nonVoters.length > 0) return { action: 'promote', ids: nonVoters };
   return leads ? stepToLead(to, peers) : { action: 'remove-peer', ids };
 }
@@ -228,8 +232,10 @@ export function splitFindings(states: readonly ServerState[]): Finding[] {
   const pods = leaders.map(({ address }) => /\/\/([^.:]+)/.exec(address)?.[1] ?? address);
   const last = pods.at(-1) ?? '';
   const message =
-    `${pods.join(' and ')} are leaders of separate Raft clusters with different data. Decide which data to keep, then delete the ` +
-    `volume and pod of the other members, so that they rejoin. For ${last}: ${command('deleteMembers', { pods: [last] })}`;
+    `${pods.join(' and ')} are leaders of separate Raft clusters with different data. ` +
+    'Decide which data to keep, then delete the ' +
+    'volume and pod of the other members, so that they rejoin. ' +
+    `For ${last}: ${command('deleteMembers', { pods: [last] })}`;
   const finding = { reason: 'SeveralClusters', message } as const;
   return [
     { type: 'Stalled', status: 'True', ...finding },

@@ -3,11 +3,11 @@ import { describe, expect, test } from '@jest/globals';
 import { login } from '../../openbao/login.ts';
 import { OpenBaoNode } from '../../openbao/node.ts';
 import { ID, recordings, replay } from '../../openbao/testing/recordings.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import { readBackupRole, roleFinding } from './backup-role.ts';
 import { readClusterId } from './maintenance.ts';
 import { OPERATOR_MOUNT, OPERATOR_ROLE } from './operator-login.ts';
 import { giveVotes, readPeers } from './raft.ts';
-import type { SendToLeader } from '../model/openbao.ts';
 import { updateTokenKeys } from './token-keys.ts';
 
 const signal = AbortSignal.timeout(300_000);
@@ -20,10 +20,7 @@ const BACKUPS = {
 
 describe.each(recordings())('OpenBao %s', (_version, recording) => {
   /** Lets `work` ask a server in these situations with the rights of the operator. */
-  async function at<T>(
-    situations: string[],
-    work: (send: SendToLeader, node: OpenBaoNode) => Promise<T>,
-  ): Promise<T> {
+  async function at<T>(situations: string[], work: (send: SendToLeader, node: OpenBaoNode) => Promise<T>): Promise<T> {
     await using server = await replay(recording, ...situations);
     const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
     try {

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
-import type { SendToLeader } from '../model/openbao.ts';
 import { recoveryKey } from '../../seal-keys/recovery-key.ts';
+import type { SendToLeader } from '../model/openbao.ts';
 import {
   canaryRequest,
   OPERATOR_MOUNT,
@@ -11,7 +11,7 @@ import {
   restoreRole,
   rolePath,
 } from './operator-login.ts';
-import { withPrivilege, type Logins } from './privileged-sessions.ts';
+import { type Logins, withPrivilege } from './privileged-sessions.ts';
 import { EMERGENCY, privilegeRole, ROTATION_PRIVILEGE, sendAll } from './privileges.ts';
 
 const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
@@ -29,8 +29,8 @@ const DEFAULT_FIELDS = {
 };
 
 /**
- * Makes the recovery login accept only a new seal key, and undoes what it allowed a holder of the old key: roles, configuration and tokens
- * of the operator's login. It can be repeated, and interrupted after any write.
+ * Makes the recovery login accept only a new seal key, and undoes what it allowed a holder of the old key: roles,
+ * configuration and tokens of the operator's login. It can be repeated, and interrupted after any write.
  */
 export async function renewRecoveryLogin(logins: Logins, sealKey: Buffer): Promise<void> {
   const identity = await logins.identity();
@@ -46,9 +46,7 @@ export async function renewRecoveryLogin(logins: Logins, sealKey: Buffer): Promi
     const own = [
       operatorRole(identity),
       restoreRole(identity),
-      ...[ROTATION_PRIVILEGE, ...(hasEmergency ? [EMERGENCY] : [])].map((one) =>
-        privilegeRole(identity, one),
-      ),
+      ...[ROTATION_PRIVILEGE, ...(hasEmergency ? [EMERGENCY] : [])].map((one) => privilegeRole(identity, one)),
     ];
     await sendAll(send, [canaryRequest(identity, logins.now()), ...own.map(withDefaultFields)]);
     const foreign = roles.filter((role) => own.every(({ path }) => path !== rolePath(role)));

@@ -1,4 +1,6 @@
-/** The data says which OpenBaoCluster has initialized it. Nothing else shows that a volume was empty: its name does not. */
+/**
+ * The data says which OpenBaoCluster has initialized it. Nothing else shows that a volume was empty: its name does not.
+ */
 import * as z from 'zod';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import type { SendToLeader } from '../model/openbao.ts';

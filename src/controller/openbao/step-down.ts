@@ -1,6 +1,7 @@
 /**
- * Each step-down interrupts clients for about ten seconds. If the other members cannot lead, the same member leads again, so the requests
- * are counted in an annotation of its pod. The count goes with the pod, and starts again with each change of the spec.
+ * Each step-down interrupts clients for about ten seconds. If the other members cannot lead, the same member leads
+ * again, so the requests are counted in an annotation of its pod. The count goes with the pod, and starts again with
+ * each change of the spec.
  */
 import { command } from '../../advice/actions.ts';
 import { Pod } from '../../kube/kinds.ts';
@@ -26,8 +27,8 @@ export function stepDownsOf(
 }
 
 /**
- * Has a member step down if it still leads, unless it has just done so or has no attempt left. Its successor must not be asked: it may hand
- * the leadership back.
+ * Has a member step down if it still leads, unless it has just done so or has no attempt left. Its successor must not
+ * be asked: it may hand the leadership back.
  */
 export async function askToStepDown(ctx: ClusterContext, send: SendToLeader, member: string): Promise<void> {
   const { operator, cluster, names, signal } = ctx;

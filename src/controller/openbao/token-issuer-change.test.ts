@@ -18,21 +18,13 @@ const local = (ca: string) => ({ oidc_discovery_url: HERE.issuer, oidc_discovery
 test.each<[string, Record<string, object>, string[]]>([
   ['the same issuer with another key', { jwt: withKeys(HERE.issuer, OLD) }, ['jwt']],
   ['the same issuer with a key that may be foreign', { jwt: withKeys(HERE.issuer, OLD, FOREIGN) }, []],
-  [
-    'discovery',
-    { jwt: { oidc_discovery_url: EKS }, ci: { oidc_discovery_url: 'https://ci.example.com' } },
-    ['jwt'],
-  ],
+  ['discovery', { jwt: { oidc_discovery_url: EKS }, ci: { oidc_discovery_url: 'https://ci.example.com' } }, ['jwt']],
   [
     'keys, and discovery for applications',
     { jwt: withKeys(EKS, OLD), apps: { oidc_discovery_url: EKS } },
     ['apps', 'jwt'],
   ],
-  [
-    'an OIDC client',
-    { jwt: withKeys(EKS, OLD), sso: { oidc_discovery_url: EKS, oidc_client_id: 'id' } },
-    ['jwt'],
-  ],
+  ['an OIDC client', { jwt: withKeys(EKS, OLD), sso: { oidc_discovery_url: EKS, oidc_client_id: 'id' } }, ['jwt']],
   ['local discovery with the old CA', { jwt: local('old CA') }, ['jwt']],
   ['local discovery with this CA', { jwt: local('new CA\n') }, []],
   ['no login of backups', { apps: withKeys(EKS, OLD) }, []],

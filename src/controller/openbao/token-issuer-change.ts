@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { subjectOf } from '../../model/backup-login.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { KubernetesIdentity, TokenIssuer } from '../model/token-issuer.ts';
-import { fingerprint, readJwtMethods, writeJwtMethod, type JwtMethod } from './token-keys.ts';
+import { fingerprint, type JwtMethod, readJwtMethods, writeJwtMethod } from './token-keys.ts';
 
 /** The login that the backups of restored data were made with. */
 export interface RestoredBackupLogin {
@@ -24,8 +24,9 @@ const roleSchema = z.object({
 const NO_URLS = { oidc_discovery_url: '', oidc_discovery_ca_pem: '', jwks_url: '', jwks_ca_pem: '' } as const;
 
 /**
- * Makes the JWT logins of restored data trust this Kubernetes cluster instead of the one that it was backed up in. The login of backups
- * shows which that was. Only methods that trust the same issuer with the same keys are changed, and none of their roles.
+ * Makes the JWT logins of restored data trust this Kubernetes cluster instead of the one that it was backed up in. The
+ * login of backups shows which that was. Only methods that trust the same issuer with the same keys are changed, and
+ * none of their roles.
  * @returns the methods that were changed
  */
 export async function trustThisKubernetes(
@@ -52,13 +53,11 @@ export async function trustThisKubernetes(
 
 const keysOf = ({ config }: JwtMethod): string[] => (config.jwt_validation_pubkeys ?? []).map(fingerprint);
 /** The issuer that a method expects; empty if it takes any. */
-export const issuerOf = ({ config }: JwtMethod): string =>
-  config.bound_issuer || config.oidc_discovery_url || '';
+export const issuerOf = ({ config }: JwtMethod): string => config.bound_issuer || config.oidc_discovery_url || '';
 const urlOf = ({ config }: JwtMethod): string => config.oidc_discovery_url || config.jwks_url || '';
 
 /** Whether a URL means the local API server, in whichever cluster it is used. */
-const isLocal = (url: string): boolean =>
-  /^https:\/\/kubernetes(\.default(\.svc[^/]*)?)?(:443)?(\/|$)/.test(url);
+const isLocal = (url: string): boolean => /^https:\/\/kubernetes(\.default(\.svc[^/]*)?)?(:443)?(\/|$)/.test(url);
 
 /** Whether a method refuses the tokens of this Kubernetes cluster because it expects another's. */
 function trustsAnother(method: JwtMethod, tokens: KubernetesIdentity): boolean {
@@ -66,7 +65,9 @@ function trustsAnother(method: JwtMethod, tokens: KubernetesIdentity): boolean {
   return trustsOtherSigner(method, tokens) || (keysOf(method).length === 0 && hasOtherCa(method, tokens));
 }
 
-/** Whether a method has another issuer or other keys than this Kubernetes cluster. Keys behind a URL are not compared. */
+/**
+ * Whether a method has another issuer or other keys than this Kubernetes cluster. Keys behind a URL are not compared.
+ */
 export function trustsOtherSigner(method: JwtMethod, tokens: TokenIssuer): boolean {
   const [issuer, keys] = [issuerOf(method), keysOf(method)];
   if (issuer !== '' && issuer !== tokens.issuer) return true;

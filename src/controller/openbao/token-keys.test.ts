@@ -6,8 +6,7 @@ import { configureEmptyJwtMethod, updateOwnLogin, updateTokenKeys } from './toke
 
 test('a cluster is made where the issuer of Kubernetes is no https URL, and its keys are unavailable', async () => {
   const kube = new OperatorFixture();
-  const read = (path: string) =>
-    Promise.reject(KubeFailure.refused(`get ${path}`, { code: 404, reason: 'NotFound' }));
+  const read = (path: string) => Promise.reject(KubeFailure.refused(`get ${path}`, { code: 404, reason: 'NotFound' }));
   Object.assign(kube.operator.client, { read });
   kube.putCluster('bao', {});
   await kube.reconcile('bao');
@@ -48,11 +47,7 @@ test('the canary is written once an hour, and with a new CA of Kubernetes', asyn
 });
 
 test.each([
-  [
-    'no configuration gets the keys',
-    undefined,
-    [{ bound_issuer: 'https://k', jwt_validation_pubkeys: ['key'] }],
-  ],
+  ['no configuration gets the keys', undefined, [{ bound_issuer: 'https://k', jwt_validation_pubkeys: ['key'] }]],
   ['another issuer stays as it is', { data: { jwks_url: 'https://gitlab' } }, []],
 ])('auth/jwt with %s', async (_what, config, expected) => {
   const written: unknown[] = [];

@@ -1,9 +1,9 @@
 import { createHash, createPublicKey } from 'node:crypto';
 import * as z from 'zod';
 import { canaryOf, readCanary } from '../../api/canary.ts';
-import { configRequest, type OperatorIdentity } from './operator-login.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
+import { configRequest, type OperatorIdentity } from './operator-login.ts';
 
 const mountsSchema = z.object({ data: z.record(z.string(), z.object({ type: z.string() })) });
 const configSchema = z.object({
@@ -26,14 +26,10 @@ const ownSchema = z.object({
 const CANARY_AGE_MS = 60 * 60_000;
 
 /**
- * Updates the Kubernetes CA in the operator's own login, and keeps the canary there. OpenBao asks the API server whose a token is, and
- * would not trust it any longer; while the CA is changed Kubernetes names both, so there is time.
+ * Updates the Kubernetes CA in the operator's own login, and keeps the canary there. OpenBao asks the API server whose
+ * a token is, and would not trust it any longer; while the CA is changed Kubernetes names both, so there is time.
  */
-export async function updateOwnLogin(
-  send: SendToLeader,
-  identity: OperatorIdentity,
-  now: Date,
-): Promise<void> {
+export async function updateOwnLogin(send: SendToLeader, identity: OperatorIdentity, now: Date): Promise<void> {
   const { path, data } = configRequest(identity);
   const { kubernetes_ca_cert: ca, issuer } = ownSchema.safeParse(await send('GET', path)).data?.data ?? {};
   const isCurrent = (ca ?? '').trim() === identity.kubernetesCa.trim();
@@ -51,7 +47,8 @@ export function fingerprint(pem: string): string {
 /**
  * Keeps the keys with which JWT logins check tokens of this Kubernetes cluster those that it signs with. Only methods
  * that are bound to its issuer and have keys are touched, and of their keys none that Kubernetes never had.
- * @param known fingerprints of all keys that Kubernetes has had as far as we know; those that it has no more are removed
+ * @param known fingerprints of all keys that Kubernetes has had as far as we know; those that it has no more are
+ * removed
  * @returns the methods whose keys were changed
  */
 export async function updateTokenKeys(
@@ -72,8 +69,8 @@ export async function updateTokenKeys(
 }
 
 /**
- * Lets a JWT auth method without any configuration trust this Kubernetes cluster. Call it only if that method has a role for backups: else
- * it may be meant for another issuer.
+ * Lets a JWT auth method without any configuration trust this Kubernetes cluster. Call it only if that method has a
+ * role for backups: else it may be meant for another issuer.
  * @returns whether it had none
  */
 export async function configureEmptyJwtMethod(
@@ -94,7 +91,9 @@ export interface JwtMethod {
   readonly config: z.output<typeof configSchema>['data'];
 }
 
-/** The JWT auth methods of the root namespace. The operator's policy does not cover those with a slash in their path. */
+/**
+ * The JWT auth methods of the root namespace. The operator's policy does not cover those with a slash in their path.
+ */
 export async function readJwtMethods(send: SendToLeader): Promise<JwtMethod[]> {
   const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
   const methods: JwtMethod[] = [];
@@ -114,23 +113,13 @@ export async function readJwtMethod(send: SendToLeader, mount: string): Promise<
 }
 
 /** Changes settings of a JWT auth method. A write replaces all of them, so the others are sent too. */
-export async function writeJwtMethod(
-  send: SendToLeader,
-  { mount, config }: JwtMethod,
-  changes: object,
-): Promise<void> {
-  const given = Object.entries({ ...config, ...changes }).filter(
-    ([, value]) => value !== null && value !== '',
-  );
+export async function writeJwtMethod(send: SendToLeader, { mount, config }: JwtMethod, changes: object): Promise<void> {
+  const given = Object.entries({ ...config, ...changes }).filter(([, value]) => value !== null && value !== '');
   await send('POST', `auth/${mount}/config`, Object.fromEntries(given));
 }
 
 /** The keys that a login should have; undefined while those that it has will do. */
-function newKeys(
-  there: readonly string[],
-  current: readonly string[],
-  known: readonly string[],
-): string[] | undefined {
+function newKeys(there: readonly string[], current: readonly string[], known: readonly string[]): string[] | undefined {
   if (there.length === 0) return undefined;
   const [have, want] = [there.map(fingerprint), current.map(fingerprint)];
   const kept = there.filter((_key, index) => {

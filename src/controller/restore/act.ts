@@ -1,17 +1,17 @@
 import { Failure, messageOf, sentence } from '../../base/failure.ts';
+import { podOf } from '../../health/job-outcome.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { podOf } from '../../health/job-outcome.ts';
-import type { Operator } from '../model/operator.ts';
 import { isInitRestore, OpenBaoRestores } from '../../model/restores.ts';
 import { readPlaceholderId } from '../cluster/init/placeholder.ts';
 import { deleteMember } from '../cluster/replace.ts';
 import { endSidecars, permitPod } from '../cluster/write-jobs.ts';
+import type { Operator } from '../model/operator.ts';
 import { unread } from './audit.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
-import { auditJob, verifyBackupJob, isolationJob, loginOf, restoreJob, preRestoreBackupJob } from './jobs.ts';
+import { auditJob, isolationJob, loginOf, preRestoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
 import { repairLogins } from './logins.ts';
 import type { RestoreObservation } from './observed.ts';
 import type { Act } from './row.ts';
@@ -20,7 +20,8 @@ import { serversOf } from './servers.ts';
 import { ensureToken, tokenRef } from './token.ts';
 
 /**
- * Performs an act. Apart from its status, a restore writes only here. Acts are idempotent, since any of them may be interrupted.
+ * Performs an act. Apart from its status, a restore writes only here. Acts are idempotent, since any of them may be
+ * interrupted.
  * @returns new observations, which may change the step
  */
 export function perform(
@@ -32,10 +33,7 @@ export function perform(
 }
 
 const ACTS: Readonly<
-  Record<
-    Act,
-    (ctx: RestoreContext, seen: RestoreObservation) => Promise<Partial<RestoreObservation> | undefined>
-  >
+  Record<Act, (ctx: RestoreContext, seen: RestoreObservation) => Promise<Partial<RestoreObservation> | undefined>>
 > = {
   run: async (ctx, { due }) => {
     if (due === 'audit') return startReading(ctx);
@@ -111,10 +109,7 @@ async function requirePlaceholder({ restore, openbao }: RestoreContext): Promise
 }
 
 /** Deletes the pod of a Job whose program has ended, where a sidecar would keep it. */
-export async function endSidecarsOf(
-  ctx: RestoreContext,
-  { job }: Partial<RestoreObservation>,
-): Promise<void> {
+export async function endSidecarsOf(ctx: RestoreContext, { job }: Partial<RestoreObservation>): Promise<void> {
   if (job?.job === undefined) return;
   const pod = podOf(job.job, ctx.operator.pods.list(ctx.names.namespace));
   await endSidecars(ctx, [{ job: job.job, pod }]);
@@ -128,10 +123,7 @@ async function preRestoreJob(ctx: RestoreContext): Promise<KubeManifest<Job>> {
 }
 
 /** Creates a Job of a restore, or returns the existing one. */
-async function ensureJob(
-  { operator, restore, signal }: RestoreContext,
-  job: KubeManifest<Job>,
-): Promise<Stored<Job>> {
+async function ensureJob({ operator, restore, signal }: RestoreContext, job: KubeManifest<Job>): Promise<Stored<Job>> {
   const there = await operator.client.get(Job, job.metadata, signal);
   if (there === undefined) return operator.client.create(Job, job, signal);
   requireOwned(restore, 'Job', there);
@@ -163,8 +155,8 @@ function isRefused(error: unknown): boolean {
 }
 
 /**
- * Keeps an OpenBaoRestore in Kubernetes while it replaces data, also when it is deleted: members may have to restart afterwards, and
- * the operator's login to be repaired.
+ * Keeps an OpenBaoRestore in Kubernetes while it replaces data, also when it is deleted: members may have to restart
+ * afterwards, and the operator's login to be repaired.
  */
 const FINALIZER = 'openbao.org/restore';
 

@@ -1,7 +1,7 @@
 /** The rows of `phases.ts` about the audit devices of the backup. */
 import type { RestoreAudit } from '../../api/restore.ts';
 import { isInitRestore } from '../../model/restores.ts';
-import { START_TIMEOUT_MS, type Row } from './row.ts';
+import { type Row, START_TIMEOUT_MS } from './row.ts';
 
 /** What a restore could not check, for its message. */
 export function notCheckedNote(audit: RestoreAudit | undefined): string | undefined {
@@ -15,7 +15,10 @@ export const AUDIT_READ: Row = {
   keep: ({ audit }) => ({ audit }),
 };
 
-/** The wait for a cluster that fits the audit devices of the backup. Only in `Pending` does the cluster replace its members. */
+/**
+ * The wait for a cluster that fits the audit devices of the backup. Only in `Pending` does the cluster replace its
+ * members.
+ */
 export const AUDIT_WAIT: Row = {
   when: ({ auditWait }) => auditWait !== undefined,
   next: 'Pending',

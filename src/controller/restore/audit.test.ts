@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
-import { Job, Pod } from '../../kube/kinds.ts';
 import { auditDevicesIn } from '../../../simulation/openbao/audit.ts';
+import { Job, Pod } from '../../kube/kinds.ts';
 import { staticKey } from '../testing/openbao-fixture.ts';
 import { initRequests } from '../testing/origin.ts';
 import { SEAL_KEY } from '../testing/running-cluster.ts';
 import { auditAfterCheck, auditAfterReading } from './audit.ts';
-import { auditJob, verifyBackupJob, restoreJob, preRestoreBackupJob } from './jobs.ts';
+import { auditJob, preRestoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
 import type { ObservedJob } from './observed.ts';
 import { aContext, BACKUP } from './testing/restores.ts';
 import { RestoringCluster } from './testing/restoring-cluster.ts';
@@ -101,10 +101,7 @@ describe('AUDIT-1: a restore whose backup has an audit device', () => {
       const kube = await prepare(FILE, { replicas });
       const failure = { code: 'rehearsal-failed', exitCode: 44, message: 'the seal is out of reach' };
       kube.changeReport = (report) => ('auditDevices' in report ? { failure } : report);
-      await until(
-        kube,
-        () => kube.status.phase === 'Settling' && /not checked/.test(kube.status.message ?? ''),
-      );
+      await until(kube, () => kube.status.phase === 'Settling' && /not checked/.test(kube.status.message ?? ''));
       expect(kube.status.message).toContain(
         'not checked: the audit devices of the backup: Job undo-audit: the seal is out of reach',
       );

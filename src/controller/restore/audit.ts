@@ -1,5 +1,8 @@
-/** The audit devices of a backup come with its data, and members that cannot set them up never lead. `force` does not waive that. */
-import { describeAuditDevice, type AuditDevice } from '../../api/audit-device.ts';
+/**
+ * The audit devices of a backup come with its data, and members that cannot set them up never lead. `force` does not
+ * waive that.
+ */
+import { type AuditDevice, describeAuditDevice } from '../../api/audit-device.ts';
 import type { RestoreAudit } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import { problemOf } from '../../health/job-outcome.ts';
@@ -8,16 +11,18 @@ import { describeBackupMisfits } from '../../model/describe-audit-misfit.ts';
 import { memberNames } from '../../model/names.ts';
 import { isInitRestore } from '../../model/restores.ts';
 import type { RestoreReadContext } from './context.ts';
-import type { RestoreObservation, ObservedJob } from './observed.ts';
+import type { ObservedJob, RestoreObservation } from './observed.ts';
 
-/** Minutes for which a restore waits for the Job that reads the devices. A seal that is out of reach must not hold it up. */
+/**
+ * Minutes for which a restore waits for the Job that reads the devices. A seal that is out of reach must not hold it
+ * up.
+ */
 export const READ_MINUTES = 3;
 
-/** What the verification of a backup shows about its devices; undefined if it has some, which a further Job has to read. */
-export function auditAfterCheck(
-  { spec }: RestoreReadContext,
-  { outcome }: ObservedJob,
-): RestoreAudit | undefined {
+/**
+ * What the verification of a backup shows about its devices; undefined if it has some, which a further Job has to read.
+ */
+export function auditAfterCheck({ spec }: RestoreReadContext, { outcome }: ObservedJob): RestoreAudit | undefined {
   const hasDevices = outcome?.report?.verified?.hasAuditDevices;
   if (hasDevices === false) return { devices: [] };
   if (hasDevices === undefined)
@@ -33,9 +38,7 @@ export function auditAfterReading(
   if (outcome === undefined) {
     const age = operator.now().getTime() - Date.parse(job?.metadata.creationTimestamp ?? '');
     const late = `Job ${name} has not read them within ${READ_MINUTES} minutes`;
-    return age > READ_MINUTES * 60_000
-      ? unread(problem === undefined ? late : `${late}: ${problem}`)
-      : undefined;
+    return age > READ_MINUTES * 60_000 ? unread(problem === undefined ? late : `${late}: ${problem}`) : undefined;
   }
   const devices = outcome.report?.auditDevices;
   if (devices !== undefined) return { devices: [...devices], notChecked: unreachedIn(devices) };
@@ -52,7 +55,10 @@ export function unread(cause: string): RestoreAudit {
 function unreachedIn(devices: readonly AuditDevice[]): string | undefined {
   const remote = devices.filter(({ type, isFromApi }) => isFromApi && (type === 'socket' || type === 'http'));
   if (remote.length === 0) return undefined;
-  return `whether members reach these audit devices of the backup, which stay enabled: ${remote.map(describeAuditDevice).join(', ')}`;
+  return (
+    'whether members reach these audit devices of the backup, which stay enabled: ' +
+    `${remote.map(describeAuditDevice).join(', ')}`
+  );
 }
 
 /** What a restore waits for because of the devices in its status; undefined if the spec and all members fit them. */
@@ -67,9 +73,7 @@ export function auditWaitOf(ctx: RestoreReadContext): RestoreObservation['auditW
       needsUser: true,
       message: describeBackupMisfits(misfits),
     };
-  const pods = memberNames(names.members).flatMap(
-    (name) => operator.pods.get(`${names.namespace}/${name}`) ?? [],
-  );
+  const pods = memberNames(names.members).flatMap((name) => operator.pods.get(`${names.namespace}/${name}`) ?? []);
   // No status has the configuration of a placeholder, so `spec.initFrom` starts over with a new one after any wait.
   const isOutdated =
     (isInitRestore(restore) && phase === 'Pending') ||

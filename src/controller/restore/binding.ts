@@ -10,7 +10,10 @@ import { jobName } from './jobs.ts';
 
 type Restore = Stored<OpenBaoRestore>;
 
-/** Annotation of a restore that the operator has seen: its own UID. A copy, such as one that Velero has restored, must not run. */
+/**
+ * Annotation of a restore that the operator has seen: its own UID. A copy, such as one that Velero has restored, must
+ * not run.
+ */
 const BEGUN = 'openbao.org/begun';
 
 const clusterRef = ({ metadata, spec }: Restore): { readonly namespace: string; readonly name: string } => ({
@@ -19,11 +22,7 @@ const clusterRef = ({ metadata, spec }: Restore): { readonly namespace: string; 
 });
 
 /** Records in a restore its own UID, and that of the first cluster that it finds. Copies of it keep both. */
-export async function bind(
-  { client, clusters }: Operator,
-  restore: Restore,
-  signal: AbortSignal,
-): Promise<Restore> {
+export async function bind({ client, clusters }: Operator, restore: Restore, signal: AbortSignal): Promise<Restore> {
   const { uid, annotations: before = {} } = restore.metadata;
   const cluster = clusters.get(keyOf(clusterRef(restore)));
   const isNew = before[CLUSTER_UID] === undefined && isLiveClusterOf(cluster, restore);
@@ -38,34 +37,32 @@ export async function bind(
 /** @throws {Failure} `config` for a copy of another restore */
 export function requireOriginal({ metadata }: Restore): void {
   if ((metadata.annotations?.[BEGUN] ?? metadata.uid) === metadata.uid) return;
-  throw new Failure(
-    'config',
-    'this is a copy of another OpenBaoRestore, which may have run or been cancelled',
-  );
+  throw new Failure('config', 'this is a copy of another OpenBaoRestore, which may have run or been cancelled');
 }
 
-/** Whether the cluster that a restore is bound to has been deleted. Only the API server knows: the cache may lack a new one. */
+/**
+ * Whether the cluster that a restore is bound to has been deleted. Only the API server knows: the cache may lack a new
+ * one.
+ */
 export async function hasLostCluster(
   { client, clusters }: Operator,
   restore: Restore,
   signal: AbortSignal,
 ): Promise<boolean> {
   const ref = clusterRef(restore);
-  if (
-    restore.metadata.annotations?.[CLUSTER_UID] === undefined ||
-    isLiveClusterOf(clusters.get(keyOf(ref)), restore)
-  )
+  if (restore.metadata.annotations?.[CLUSTER_UID] === undefined || isLiveClusterOf(clusters.get(keyOf(ref)), restore))
     return false;
   return !isLiveClusterOf(await client.get(OpenBaoClusters, ref, signal), restore);
 }
 
-/** Deletes the Job that would replace the data. If the permissions have gone with the cluster, the next cluster does it. */
+/**
+ * Deletes the Job that would replace the data. If the permissions have gone with the cluster, the next cluster does it.
+ */
 export async function abandonJob({ client }: Operator, restore: Restore, signal: AbortSignal): Promise<void> {
   const ref = { namespace: restore.metadata.namespace, name: jobName({ restore }, 'restore') };
   try {
     const job = await client.get(Job, ref, signal);
-    if (job !== undefined && isOwnedBy(restore, job))
-      await client.delete(Job, ref, { uid: job.metadata.uid }, signal);
+    if (job !== undefined && isOwnedBy(restore, job)) await client.delete(Job, ref, { uid: job.metadata.uid }, signal);
   } catch (error) {
     if (!isRefusal(error, 'Forbidden')) throw error;
   }

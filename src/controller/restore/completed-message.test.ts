@@ -15,10 +15,7 @@ test('a restore that changes no key, or whose executor reports none, adds nothin
 
 test('external servers that stay unsealed after a forced restore get the keys, the restart and the rekey', () => {
   const keys = { changes: [{ key: 'UnsealKeys', isCertain: true, shares: '3/5' }] } as const;
-  const message = after(
-    { keys, steps: ['Restart', 'Unseal'], sealType: 'shamir' },
-    { external: { product: 'vault' } },
-  );
+  const message = after({ keys, steps: ['Restart', 'Unseal'], sealType: 'shamir' }, { external: { product: 'vault' } });
   expect(message).toMatch(
     /^\. The unseal keys of the backup \(3 of 5\) come back.*Restart each server.*vault operator unseal.*vault operator rekey$/,
   );

@@ -1,4 +1,4 @@
-import { describeKeyChanges, stepsForKeys, type KeyChange } from '../../api/key-changes.ts';
+import { describeKeyChanges, type KeyChange, stepsForKeys } from '../../api/key-changes.ts';
 import { describeSteps } from '../../archive/describe-fit.ts';
 import { withoutStop } from '../../base/failure.ts';
 import { adminTokenHint } from '../openbao/admin-token.ts';
@@ -36,9 +36,7 @@ function keysAndSteps({ restore: { status = {} }, external, rotatesAgain }: Rest
   return [
     ...(rotatesAgain ? [ROTATES_AGAIN] : []),
     ...describeKeyChanges(keys),
-    ...(ofServers.length === 0
-      ? []
-      : ['The servers need these steps, unless you have done them', ...ofServers]),
+    ...(ofServers.length === 0 ? [] : ['The servers need these steps, unless you have done them', ...ofServers]),
     ...stepsForKeys(keys, product, sealType),
   ];
 }

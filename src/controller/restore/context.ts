@@ -1,9 +1,9 @@
-import { restoreSpecOf, type OpenBaoRestore, type RestoreSpec } from '../../api/restore.ts';
+import { type OpenBaoRestore, type RestoreSpec, restoreSpecOf } from '../../api/restore.ts';
 import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { isOwnedBy, type KubeObject, type Stored } from '../../kube/object.ts';
-import { contextOf, type ClusterContext, type ReadContext } from '../model/context.ts';
-import type { Operator } from '../model/operator.ts';
 import { isLiveClusterOf, OpenBaoRestores } from '../../model/restores.ts';
+import { type ClusterContext, contextOf, type ReadContext } from '../model/context.ts';
+import type { Operator } from '../model/operator.ts';
 
 /** A restore together with its cluster, for steps that observe: it cannot write. */
 export interface RestoreReadContext extends ReadContext {

@@ -36,20 +36,13 @@ export function decide(seen: RestoreObservation): RestoreDecision {
   return { act, progress: { phase, message, ...kept, ...poll } };
 }
 
-function failed(
-  cause: string,
-  seen: RestoreObservation,
-  refusal: RestoreRefusal | undefined,
-): RestoreProgress {
+function failed(cause: string, seen: RestoreObservation, refusal: RestoreRefusal | undefined): RestoreProgress {
   const ofJob = seen.job?.outcome?.failure?.code;
   const failureCode = ofJob ?? seen.failure?.code;
-  if (refusal !== undefined)
-    return { phase: 'Failed', message: refusedMessage(refusal, seen.restore), failureCode };
+  if (refusal !== undefined) return { phase: 'Failed', message: refusedMessage(refusal, seen.restore), failureCode };
   // The Job for the pre-restore backup reads other data.
   const sourceFailure = seen.due === 'snapshot' ? undefined : ofJob;
   // The operator retries the restore of spec.initFrom itself.
-  const message = isInitRestore(seen.restore)
-    ? withoutStop(cause)
-    : failedMessage(cause, seen.restore, sourceFailure);
+  const message = isInitRestore(seen.restore) ? withoutStop(cause) : failedMessage(cause, seen.restore, sourceFailure);
   return { phase: 'Failed', message, failureCode };
 }

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import type { RestoreObservation } from './observed.ts';
-import { decide } from './decide.ts';
 import { TWO_LOSSES } from '../../health/testing/verdicts.ts';
 import { AS_LATEST } from '../../model/restores.ts';
+import { decide } from './decide.ts';
 import { verifyBackupJob } from './jobs.ts';
+import type { RestoreObservation } from './observed.ts';
 import { aContext } from './testing/restores.ts';
 
 const keyOf = (day: number): string => `team/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`;
@@ -12,8 +12,7 @@ const [OLDER, LATEST] = [keyOf(16), keyOf(17)];
 function afterCheck(verified: object, source: object = {}, ...restores: object[]) {
   const { restore, wanted } = aContext({ status: { phase: 'Preparing' }, wanted: { source } });
   const job = { job: {}, outcome: { report: { verified: { key: LATEST, ...verified } } } };
-  return decide({ restore, wanted, elapsed: 0, due: 'check', job, restores } as unknown as RestoreObservation)
-    .progress;
+  return decide({ restore, wanted, elapsed: 0, due: 'check', job, restores } as unknown as RestoreObservation).progress;
 }
 
 const earlier = (status: object = {}, cluster = 'bao'): object => ({
@@ -26,17 +25,13 @@ test('latest is refused if the store has the record of a later restore', () => {
   expect(afterCheck({ discarded: { restored: OLDER } })).toMatchObject({
     phase: 'Failed',
     failureCode: 'config',
-    message: expect.stringContaining(
-      `${LATEST}, may have data that was discarded: ${OLDER} was restored after it`,
-    ),
+    message: expect.stringContaining(`${LATEST}, may have data that was discarded: ${OLDER} was restored after it`),
   });
   expect(afterCheck({ discarded: {} }).message).toContain('another backup was restored');
 });
 
 test('also after a restore from a copy, of which the store has no record', () => {
-  expect(afterCheck({}, {}, earlier()).message).toContain(
-    `second/${OLDER} of copy offsite was restored after it`,
-  );
+  expect(afterCheck({}, {}, earlier()).message).toContain(`second/${OLDER} of copy offsite was restored after it`);
 });
 
 test('the result repeats the warning of an earlier operator', () => {
@@ -55,11 +50,7 @@ test.each<[string, object, object[]]>([
   ['that restore was into another cluster', {}, [earlier({}, 'other')]],
   ['that restore has failed', {}, [earlier({ phase: 'Failed' })]],
   ['it was made after that restore', {}, [earlier({ startTime: '2026-12-17T02:00:00Z' })]],
-  [
-    'it was restored again',
-    {},
-    [earlier({ key: `second/${LATEST}`, startTime: '2026-12-17T10:00:00Z' }), earlier()],
-  ],
+  ['it was restored again', {}, [earlier({ key: `second/${LATEST}`, startTime: '2026-12-17T10:00:00Z' }), earlier()]],
 ])('latest is taken if %s', (_why, source, restores) => {
   expect(afterCheck({}, source, ...restores)).toMatchObject({
     phase: 'Preparing',
@@ -67,15 +58,12 @@ test.each<[string, object, object[]]>([
   });
 });
 
-test.each(['EntriesLost', 'OtherServers', 'OfALaterRelease'])(
-  'latest is refused for the doubt %s',
-  (reason) => {
-    expect(afterCheck({ doubt: { reason, alternative: OLDER } })).toMatchObject({
-      phase: 'Failed',
-      message: expect.stringContaining(OLDER),
-    });
-  },
-);
+test.each(['EntriesLost', 'OtherServers', 'OfALaterRelease'])('latest is refused for the doubt %s', (reason) => {
+  expect(afterCheck({ doubt: { reason, alternative: OLDER } })).toMatchObject({
+    phase: 'Failed',
+    message: expect.stringContaining(OLDER),
+  });
+});
 
 test.each([
   [LATEST, 'Preparing'],
@@ -86,9 +74,10 @@ test.each([
     ...context.restore,
     metadata: { ...context.restore.metadata, annotations: { [AS_LATEST]: 'true' } },
   };
-  expect(
-    verifyBackupJob({ ...context, restore }).spec?.template.spec?.containers[0]?.args?.slice(0, 2),
-  ).toEqual(['verify', 'latest']);
+  expect(verifyBackupJob({ ...context, restore }).spec?.template.spec?.containers[0]?.args?.slice(0, 2)).toEqual([
+    'verify',
+    'latest',
+  ]);
   const job = { job: {}, outcome: { report: { verified: { key: LATEST } } } };
   const seen = { restore, wanted: context.wanted, elapsed: 0, due: 'check', job };
   expect(decide(seen as unknown as RestoreObservation).progress.phase).toBe(phase);
@@ -119,8 +108,7 @@ test.each([IN_DOUBT, AMBIGUOUS])(
     expect([phase, failureCode, refusal?.candidates]).toEqual(['Failed', 'config', TWO_LOSSES.candidates]);
     expect(message.match(/kubectl .*/g)).toEqual(
       TWO_LOSSES.candidates.map(
-        ({ key }) =>
-          `kubectl openbao restore bao --backup=${key} --copy=offsite --token-secret=login --namespace=team`,
+        ({ key }) => `kubectl openbao restore bao --backup=${key} --copy=offsite --token-secret=login --namespace=team`,
       ),
     );
   },

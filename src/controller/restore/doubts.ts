@@ -1,15 +1,15 @@
 import type { ReportedDoubt, ReportedVerdict } from '../../api/report.ts';
 import type { OpenBaoRestore, RestoreChoice, RestoreRefusal } from '../../api/restore.ts';
 import { sentence } from '../../base/failure.ts';
-import type { Stored } from '../../kube/object.ts';
 import {
-  namedCandidate,
   choiceIn,
   hasCandidates,
   mergeCandidates,
+  namedCandidate,
   restoredCandidate,
 } from '../../health/candidates.ts';
 import { describeDoubt, doubtIn } from '../../health/doubts.ts';
+import type { Stored } from '../../kube/object.ts';
 import { AS_LATEST, restoreAfter } from '../../model/restores.ts';
 import type { RestoreObservation } from './observed.ts';
 
@@ -18,12 +18,14 @@ export function asksForLatest({ restore, wanted }: Pick<RestoreObservation, 'res
   return wanted?.source.key === undefined || restore.metadata.annotations?.[AS_LATEST] === 'true';
 }
 
-/** Why the latest backup is not restored: the executor doubts it, a restore that the store cannot know has followed, or it is not the one that was shown. */
+/**
+ * Why the latest backup is not restored: the executor doubts it, a restore that the store cannot know has followed, or
+ * it is not the one that was shown.
+ */
 export function whyRefused(seen: RestoreObservation): RestoreRefusal | undefined {
   const { report, failure } = (asksForLatest(seen) && seen.job?.outcome) || {};
   const { verified, verdict } = report ?? {};
-  if (verified !== undefined)
-    return refusalOf(seen, { latest: verified.key, doubt: doubtIn(verified), ...verdict });
+  if (verified !== undefined) return refusalOf(seen, { latest: verified.key, doubt: doubtIn(verified), ...verdict });
   if (failure === undefined || verdict === undefined || !hasCandidates(verdict)) return undefined;
   // The hint ends with the same candidates as text, and may be cut.
   return { cause: sentence({ ...failure, hint: undefined }), ...choiceIn(verdict) };

@@ -42,7 +42,8 @@ test('sealed servers are named with the command for each, and by their address w
   const { userTask } = await EXTERNAL.observeFailure(ctx, new Error('2 of 3 servers are not back'));
   expect(userTask).toBe(
     '2 of 3 servers are sealed. Unseal each of them with the unseal keys of the cluster that was backed up: ' +
-      'kubectl exec -it bao-1 --namespace=team -- bao operator unseal; on https://bao-2.bao-internal.team.svc:8200, bao operator unseal',
+      'kubectl exec -it bao-1 --namespace=team -- bao operator unseal; ' +
+      'on https://bao-2.bao-internal.team.svc:8200, bao operator unseal',
   );
 });
 
@@ -83,9 +84,7 @@ test('a restore without a login is refused', () => {
   const ctx = aContext({ spec: { tls: undefined, external: { addresses: ['https://bao-0:8200'] } } });
   expect(() => {
     EXTERNAL.requireLogin(ctx);
-  }).toThrow(
-    'spec.tokenSecretRef is missing: the operator has no login to the external servers of OpenBaoCluster bao',
-  );
+  }).toThrow('spec.tokenSecretRef is missing: the operator has no login to the external servers of OpenBaoCluster bao');
 });
 
 test('servers that need a restart and a migration are told so, with the command for each', async () => {

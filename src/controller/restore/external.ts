@@ -1,6 +1,8 @@
 import { command } from '../../advice/actions.ts';
+import { describeSteps, serverCommandFor } from '../../archive/describe-fit.ts';
+import { serverSideOf } from '../../archive/fit.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { Secret, type Pod } from '../../kube/kinds.ts';
+import { type Pod, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { withLeader } from '../../openbao/leader.ts';
@@ -8,16 +10,14 @@ import { findAbsentees, hostOf, membersAmong, readAutopilotMembers } from '../..
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
 import { hasStandbyReads, type ServerState } from '../../openbao/state.ts';
-import { serverCommandFor, describeSteps } from '../../archive/describe-fit.ts';
-import { serverSideOf } from '../../archive/fit.ts';
 import { phaseStart, type RestoreContext, type RestoreReadContext } from './context.ts';
 import { isReplaced, type RestoredServers } from './members.ts';
 
 /**
- * External servers: the operator only replaces their data, and the user does the rest. Observed with the official chart, three members
- * and a Shamir seal (OpenBao 2.4.0 and 2.6.2):
- * - After a backup of the cluster itself all servers stay unsealed. From 2.5 on, standbys keep the old policies and mounts until they
- *   restart, and then have to be unsealed.
+ * External servers: the operator only replaces their data, and the user does the rest. Observed with the official
+ * chart, three members and a Shamir seal (OpenBao 2.4.0 and 2.6.2):
+ * - After a backup of the cluster itself all servers stay unsealed. From 2.5 on, standbys keep the old policies and
+ *   mounts until they restart, and then have to be unsealed.
  * - After one of another cluster all are sealed, and take only the unseal keys of that one.
  */
 export const EXTERNAL: RestoredServers = {
@@ -29,10 +29,12 @@ export const EXTERNAL: RestoredServers = {
     if (wanted.tokenSecretRef !== undefined) return;
     throw new Failure(
       'config',
-      `spec.tokenSecretRef is missing: the operator has no login to the external servers of OpenBaoCluster ${names.cluster}`,
+      'spec.tokenSecretRef is missing: ' +
+        `the operator has no login to the external servers of OpenBaoCluster ${names.cluster}`,
       {
         hint:
-          'Store a token that has the capability update on sys/storage/raft/snapshot under the key token of a Secret, and name ' +
+          'Store a token that has the capability update on sys/storage/raft/snapshot under the key ' +
+          'token of a Secret, and name ' +
           'that Secret there.',
       },
     );
@@ -84,7 +86,9 @@ async function findNotMembers(
   const members = () => readAutopilotMembers(leader, token, signal);
   const { notMembers } = await findAbsentees(await openbao.access(), leader.address, members, signal);
   if (notMembers.length > 0) {
-    const note = `not members of the cluster, and not waited for: ${notMembers.join(', ')}. Remove them from spec.external.addresses`;
+    const note =
+      `not members of the cluster, and not waited for: ${notMembers.join(', ')}. ` +
+      'Remove them from spec.external.addresses';
     operator.events.record(restore, { type: 'Warning', reason: 'ServersLeftOut', action: 'Restore', note });
   }
   return notMembers;
@@ -118,7 +122,10 @@ function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): str
     .flatMap((step) => serverCommandFor(step, product) ?? [])
     .flatMap((bao) => waiting.map(({ address }) => commandAt(ctx, address, bao)));
   const list = lines.map((line, index) => `(${index + 1}) ${line}`).join(' ');
-  return `the data is restored, and ${waiting.length} of ${states.length} servers need these steps. ${list}${commands.length > 0 ? `. That is: ${commands.join('; ')}` : ''}`;
+  return (
+    `the data is restored, and ${waiting.length} of ${states.length} servers need these steps. ` +
+    `${list}${commands.length > 0 ? `. That is: ${commands.join('; ')}` : ''}`
+  );
 }
 
 /** Asks for the unseal keys, with a command for each server. */
@@ -127,7 +134,8 @@ function unsealTask(ctx: RestoreReadContext, states: readonly ServerState[]): st
   if (sealed.length === 0) return undefined;
   const commands = sealed.map(({ address }) => commandAt(ctx, address, command('unseal', {})));
   return (
-    `${sealed.length} of ${states.length} servers are sealed. Unseal each of them with the unseal keys of the cluster that was backed ` +
+    `${sealed.length} of ${states.length} servers are sealed. ` +
+    'Unseal each of them with the unseal keys of the cluster that was backed ' +
     `up: ${commands.join('; ')}`
   );
 }
@@ -151,14 +159,15 @@ function restartTask(ctx: RestoreReadContext, states: readonly ServerState[]): s
   if (next === undefined) return undefined;
   const { name, namespace } = next.metadata;
   return (
-    `the data is restored, but ${name} still applies policies and mounts from before. Restart it, and unseal it if it does not unseal ` +
+    `the data is restored, but ${name} still applies policies and mounts from before. ` +
+    'Restart it, and unseal it if it does not unseal ' +
     `itself: ${command('deletePods', { pods: [name] }, namespace)}`
   );
 }
 
 /**
- * Whether a server has reloaded its data since `time`. A forced restore may seal it, and then unsealing is enough: it becomes ready
- * again.
+ * Whether a server has reloaded its data since `time`. A forced restore may seal it, and then unsealing is enough: it
+ * becomes ready again.
  */
 function hasStartedSince({ status }: Stored<Pod>, time: Date, wasForced: boolean): boolean {
   const starts = (status?.containerStatuses ?? []).map(({ state }) => state?.running?.startedAt);
@@ -180,8 +189,6 @@ function podAt({ operator, names }: RestoreReadContext, address: string): Stored
   return operator.pods
     .list(names.namespace)
     .find(({ metadata, status }) =>
-      ip === undefined
-        ? host === status?.podIP || host.split('.')[0] === metadata.name
-        : ip === status?.podIP,
+      ip === undefined ? host === status?.podIP || host.split('.')[0] === metadata.name : ip === status?.podIP,
     );
 }

@@ -1,7 +1,7 @@
 import { command } from '../../advice/actions.ts';
-import { withoutStop } from '../../base/failure.ts';
 import { describeMisfit, describeWaived, type FitSubject } from '../../archive/describe-fit.ts';
-import { fitOf, type BackupSide, type Fit, type Misfit } from '../../archive/fit.ts';
+import { type BackupSide, type Fit, fitOf, type Misfit } from '../../archive/fit.ts';
+import { withoutStop } from '../../base/failure.ts';
 import type { RestoreObservation } from './observed.ts';
 
 function backupIn({ job }: RestoreObservation): BackupSide {
@@ -22,7 +22,10 @@ export function fitIn(seen: RestoreObservation): Fit {
 export function whyUnfit(seen: RestoreObservation): string | undefined {
   const { servers = {}, cluster = '' } = seen;
   if (servers.sealKeyIds?.length === 0)
-    return `the Secret with the seal key of OpenBaoCluster ${cluster} is gone or empty. Restart no member, and put the key back first`;
+    return (
+      `the Secret with the seal key of OpenBaoCluster ${cluster} is gone or empty. ` +
+      'Restart no member, and put the key back first'
+    );
   const fit = fitIn(seen);
   if (fit.fits) return undefined;
   const { message, hint } = describeMisfit(fit.reason, subjectOf(seen));
@@ -43,13 +46,15 @@ function whyKeyIsMissing(reason: Misfit, seen: RestoreObservation): string | und
   const uses = `OpenBaoCluster ${cluster} uses ${sealKeyIds.join(' and ')}`;
   if (reason === 'RootKeyMissing') {
     return (
-      `the root key in the backup needs seal key ${rootSealKeyId}, but ${uses}. Add that key as previous_key in spec.unseal.config ` +
+      `the root key in the backup needs seal key ${rootSealKeyId}, but ${uses}. ` +
+      'Add that key as previous_key in spec.unseal.config ' +
       'first, as the manual shows under "Change the seal key"'
     );
   }
   if (reason !== 'SealKeyMissing') return undefined;
-  const lacking = [sealKeyId, rootSealKeyId]
-    .filter((id) => id !== '' && !sealKeyIds.includes(id))
-    .join(' and ');
-  return `the backup needs seal key ${lacking}, but ${uses}. Add that key with ${command('loadSealKey', { fromFile: true, add: true })}, or restore into a new cluster that has it`;
+  const lacking = [sealKeyId, rootSealKeyId].filter((id) => id !== '' && !sealKeyIds.includes(id)).join(' and ');
+  return (
+    `the backup needs seal key ${lacking}, but ${uses}. Add that key with ` +
+    `${command('loadSealKey', { fromFile: true, add: true })}, or restore into a new cluster that has it`
+  );
 }

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { verifyBackupJob, loginOf, restoreJob, preRestoreBackupJob } from './jobs.ts';
+import { loginOf, preRestoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
 import { aContext, BACKUP } from './testing/restores.ts';
 
 const containerOf = ({ spec }: KubeManifest<Job>) => spec?.template.spec?.containers[0];
@@ -58,15 +58,9 @@ test('a restore from a copy finds a key of the first store there, and backs up t
     aContext({ wanted: { source: { copy, key } }, spec: { backup: { ...BACKUP, copies } } });
   const ctx = from('offsite');
   expect(containerOf(verifyBackupJob(ctx))?.args).toContain(`p/${key}`);
-  for (const job of [
-    verifyBackupJob(ctx),
-    preRestoreBackupJob(ctx, BACKUP),
-    restoreJob(ctx, key, loginOf(ctx)),
-  ])
+  for (const job of [verifyBackupJob(ctx), preRestoreBackupJob(ctx, BACKUP), restoreJob(ctx, key, loginOf(ctx))])
     expect(containerOf(job)?.env).toContainEqual({ name: 'BACKUP_BUCKET', value: 'far' });
-  expect(() => verifyBackupJob(from('other'))).toThrow(
-    'spec.source.copy: spec.backup.copies has no copy named other',
-  );
+  expect(() => verifyBackupJob(from('other'))).toThrow('spec.source.copy: spec.backup.copies has no copy named other');
 });
 
 test('a foreign key becomes neither a flag nor the value of a variable', () => {

@@ -1,21 +1,21 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
+import { TARGET, targetUrl } from '../../health/target.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
+import { labelsOf } from '../../model/names.ts';
 import { executorInput, serverImage } from '../cluster/backup/objects.ts';
 import {
   asOfFlags,
+  CLEARED_LOGIN,
   copyOf,
   keyArgument,
-  CLEARED_LOGIN,
+  type NamedSource,
   sourceInput,
   verifyArguments,
-  type NamedSource,
 } from '../cluster/backup/source-job.ts';
-import { executorJob, type ExecutorInput } from '../manifests/executor-pod.ts';
+import { type ExecutorInput, executorJob } from '../manifests/executor-pod.ts';
 import { readingJobSpec } from '../manifests/rehearsal-cron-job.ts';
-import { targetUrl, TARGET } from '../../health/target.ts';
-import { labelsOf } from '../../model/names.ts';
 import { READ_MINUTES } from './audit.ts';
 import type { RestoreContext } from './context.ts';
 import { asksForLatest } from './doubts.ts';
@@ -40,8 +40,8 @@ export function verifyBackupJob(ctx: RestoreContext): KubeManifest<Job> {
 }
 
 /**
- * The Job that reads the audit devices of the verified backup. Its pod is that of rehearsals, and has the seal. So it never runs
- * `spec.image`: the right to restore must not give the seal key to any program.
+ * The Job that reads the audit devices of the verified backup. Its pod is that of rehearsals, and has the seal. So it
+ * never runs `spec.image`: the right to restore must not give the seal key to any program.
  */
 export function auditJob(ctx: RestoreContext, key: string): KubeManifest<Job> {
   const input = { ...sourceInput(ctx, namedSource(ctx)), server: serverImage(ctx) };
@@ -83,12 +83,7 @@ export function preRestoreBackupJob(
  * there is never a second one. Its pod is never retried.
  * @param skipsSignature whether the members lack the key that signed the backup, but have the one that opens it
  */
-export function restoreJob(
-  ctx: RestoreContext,
-  key: string,
-  login: Login,
-  skipsSignature = false,
-): KubeManifest<Job> {
+export function restoreJob(ctx: RestoreContext, key: string, login: Login, skipsSignature = false): KubeManifest<Job> {
   const force = ctx.wanted.force || skipsSignature ? ['--force'] : [];
   const options = serversOf(ctx).restoreOptions(ctx.wanted);
   const spec = executorJob(

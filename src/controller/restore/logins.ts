@@ -1,21 +1,16 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import { Failure, sentence } from '../../base/failure.ts';
-import { namesOf } from '../../model/names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
+import { Failure, sentence } from '../../base/failure.ts';
 import { OWN_AUTH_PATH } from '../../model/backup-login.ts';
+import { namesOf } from '../../model/names.ts';
 import { DEFAULT_BACKUP_ROLE, givenAuthPath } from '../model/default-logins.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import { findBackupLogin } from '../openbao/backup-login.ts';
-import { trustThisKubernetes, type RestoredBackupLogin } from '../openbao/token-issuer-change.ts';
+import { type RestoredBackupLogin, trustThisKubernetes } from '../openbao/token-issuer-change.ts';
 import type { RestoreContext } from './context.ts';
 
 /** Failures that a retry may fix. The restore waits for them, and for no others: its data is in place. */
-const TRANSIENT: ReadonlySet<string> = new Set([
-  'server-unreachable',
-  'server-sealed',
-  'no-leader',
-  'server-failed',
-]);
+const TRANSIENT: ReadonlySet<string> = new Set(['server-unreachable', 'server-sealed', 'no-leader', 'server-failed']);
 
 /** Lets backups and administrators log in to data that was backed up in another Kubernetes cluster. */
 export async function repairLogins(ctx: RestoreContext): Promise<void> {
@@ -39,8 +34,8 @@ export async function repairLogins(ctx: RestoreContext): Promise<void> {
 }
 
 /**
- * The login that the restored backup was made with; its key names the cluster. Undefined if it was made with a token: an auth method of
- * the user may then trust any issuer, although it still has a role for backups.
+ * The login that the restored backup was made with; its key names the cluster. Undefined if it was made with a token:
+ * an auth method of the user may then trust any issuer, although it still has a role for backups.
  */
 async function backupLogin(
   { cluster, names, spec, restore }: RestoreContext,

@@ -15,7 +15,8 @@ test('a member with the data of a Shamir seal asks for the old unseal keys, with
     return userTask;
   };
   expect(await taskWith(true)).toBe(
-    'the backup is of a Shamir seal, and 1 of 3 members are sealed. Enter the unseal keys of the cluster that was backed up, one for ' +
+    'the backup is of a Shamir seal, and 1 of 3 members are sealed. ' +
+      'Enter the unseal keys of the cluster that was backed up, one for ' +
       'each run: kubectl exec -it bao-0 --namespace=team -- bao operator unseal -migrate -ca-cert=/openbao/tls/ca.crt',
   );
   expect(await taskWith(false)).toBeUndefined();

@@ -1,18 +1,21 @@
 import { command } from '../../advice/actions.ts';
 import type { RestoreSpec } from '../../api/restore.ts';
+import type { ServerSide } from '../../archive/fit.ts';
 import { asFailure } from '../../base/failure.ts';
+import { PATHS } from '../../model/server-pod.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { waitUntilRestored } from '../../openbao/wait-until-restored.ts';
-import type { ServerSide } from '../../archive/fit.ts';
 import { markBeforeRestore } from '../cluster/seal-key/mark.ts';
-import { PATHS } from '../../model/server-pod.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
-import { timeInPhase, type RestoreContext, type RestoreReadContext } from './context.ts';
+import { type RestoreContext, type RestoreReadContext, timeInPhase } from './context.ts';
 import type { RestoreObservation } from './observed.ts';
 import { mayBeSplit, memberThatCannotLead, nextRestart, outdatedMember, sealedMember } from './restarts.ts';
 
-/** What the operator has noted just before a restore. The user's token may be gone with the old data, so it cannot ask again. */
+/**
+ * What the operator has noted just before a restore. The user's token may be gone with the old data, so it cannot ask
+ * again.
+ */
 export interface Marked extends RestoreMarker {
   /** Addresses of external servers that are no members of their cluster. */
   readonly notMembers?: readonly string[];
@@ -37,10 +40,7 @@ export interface RestoredServers {
   /** What the running restore Job would wait for in vain. */
   readonly observeWhileRestoring: (ctx: RestoreReadContext) => Partial<RestoreObservation>;
   /** Whether all servers serve the restored data, and what is left to do. */
-  readonly observe: (
-    ctx: RestoreReadContext,
-    marker: Marked | undefined,
-  ) => Promise<Partial<RestoreObservation>>;
+  readonly observe: (ctx: RestoreReadContext, marker: Marked | undefined) => Promise<Partial<RestoreObservation>>;
   /** The observations after {@link observe} or a later act has failed. */
   readonly observeFailure: (
     ctx: RestoreReadContext,
@@ -104,7 +104,8 @@ function migrationTask({ names }: RestoreReadContext, states: readonly ServerSta
     return command('runInPod', { pod, command: unseal }, names.namespace);
   });
   return (
-    `the backup is of a Shamir seal, and ${waiting.length} of ${states.length} members are sealed. Enter the unseal keys of the ` +
+    `the backup is of a Shamir seal, and ${waiting.length} of ${states.length} members are sealed. ` +
+    'Enter the unseal keys of the ' +
     `cluster that was backed up, one for each run: ${commands.join('; ')}`
   );
 }

@@ -1,19 +1,19 @@
 import { findCondition } from '../../api/condition.ts';
-import { CronJob, Job } from '../../kube/kinds.ts';
 import { withStorageHint } from '../../health/conditions.ts';
-import { storageHint } from '../manifests/network-policies.ts';
-import { readingJob } from '../model/backup-runs.ts';
-import { readUncachedPods } from '../model/uncached-pods.ts';
 import { mayRun, outcomeOf, podOf } from '../../health/job-outcome.ts';
+import { CronJob, Job } from '../../kube/kinds.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { awaitsPermit } from '../../model/permit.ts';
 import { isInitRestore, restoresOf } from '../../model/restores.ts';
+import { storageHint } from '../manifests/network-policies.ts';
+import { readingJob } from '../model/backup-runs.ts';
+import { readUncachedPods } from '../model/uncached-pods.ts';
 import { auditAfterCheck, auditAfterReading, auditWaitOf } from './audit.ts';
 import { requireOriginal } from './binding.ts';
-import { requireOwned, timeInPhase, type RestoreReadContext } from './context.ts';
+import { requireOwned, type RestoreReadContext, timeInPhase } from './context.ts';
 import { jobName } from './jobs.ts';
 import type { Marked } from './members.ts';
-import type { ObservedJob, JobPurpose, RestoreObservation } from './observed.ts';
+import type { JobPurpose, ObservedJob, RestoreObservation } from './observed.ts';
 import { isOver, phaseOf } from './phases.ts';
 import { retiredKeyObstacle, rotationObstacle } from './seal-key.ts';
 import { serversOf } from './servers.ts';
@@ -97,8 +97,7 @@ async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<Resto
 async function observeLastJobs(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
   const { restore, spec, wanted } = ctx;
   const isolation = spec.network.isolated ? await observeJob(ctx, 'isolation') : undefined;
-  if (isolation !== undefined && isolation.outcome?.succeeded !== true)
-    return { due: 'isolation', job: isolation };
+  if (isolation !== undefined && isolation.outcome?.succeeded !== true) return { due: 'isolation', job: isolation };
   const { snapshot } = restore.status ?? {};
   return wanted.preRestoreSnapshot && spec.backup !== undefined && snapshot === undefined
     ? { due: 'snapshot', job: await observeJob(ctx, 'snapshot') }
@@ -106,7 +105,8 @@ async function observeLastJobs(ctx: RestoreReadContext): Promise<Partial<Restore
 }
 
 /**
- * A leader cannot receive a snapshot while it sends one. The cluster's own reconcile pauses backups; this waits until it has.
+ * A leader cannot receive a snapshot while it sends one. The cluster's own reconcile pauses backups; this waits until
+ * it has.
  */
 async function activeBackup(ctx: RestoreReadContext): Promise<string | undefined> {
   const { operator, names, spec, signal } = ctx;
@@ -155,10 +155,7 @@ async function observeRun(ctx: RestoreReadContext): Promise<ObservedJob> {
   return { name, isActive };
 }
 
-async function describeJob(
-  ctx: RestoreReadContext,
-  job: NonNullable<ObservedJob['job']>,
-): Promise<ObservedJob> {
+async function describeJob(ctx: RestoreReadContext, job: NonNullable<ObservedJob['job']>): Promise<ObservedJob> {
   const { operator, names } = ctx;
   const pods = [...operator.pods.list(names.namespace), ...(await readUncachedPods(ctx, job))];
   const pod = podOf(job, pods);

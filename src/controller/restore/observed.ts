@@ -1,10 +1,10 @@
 import type { OpenBaoRestore, RestoreAudit, RestoreSpec, RestoreStatus } from '../../api/restore.ts';
+import type { ServerSide } from '../../archive/fit.ts';
 import type { Failure } from '../../base/failure.ts';
+import type { JobOutcome } from '../../health/job-outcome.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { JobOutcome } from '../../health/job-outcome.ts';
 import type { Member } from '../../model/members.ts';
-import type { ServerSide } from '../../archive/fit.ts';
 
 /** What a Job of a restore is for; also the suffix of its name. */
 export type JobPurpose = 'check' | 'audit' | 'isolation' | 'snapshot' | 'restore';

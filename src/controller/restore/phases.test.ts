@@ -2,9 +2,9 @@ import { expect, test } from '@jest/globals';
 import type { RestoreStatus } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Member } from '../../model/members.ts';
+import { decide } from './decide.ts';
 import { needsRestart } from './external.ts';
 import type { ObservedJob, RestoreObservation } from './observed.ts';
-import { decide } from './decide.ts';
 import { statusAfter } from './reconcile.ts';
 import { aContext } from './testing/restores.ts';
 
@@ -37,10 +37,7 @@ test.each<[string, Partial<RestoreObservation>]>([
   ['Pending: bao is not ready', { obstacle: 'bao is not ready' }],
   ['Pending: no (no-leader)', { failure: failure('no-leader') }],
   [`Failed: no (config). ${UNCHANGED}`, { failure: failure('config') }],
-  [
-    `Failed: could not start within an hour: no cluster. ${UNCHANGED}`,
-    { absence: 'no cluster', elapsed: 61 * MINUTE },
-  ],
+  [`Failed: could not start within an hour: no cluster. ${UNCHANGED}`, { absence: 'no cluster', elapsed: 61 * MINUTE }],
 ])('a restore that is Pending: %s', (expected, seen) => {
   expect(next('Pending', seen)).toBe(expected);
 });
@@ -54,17 +51,20 @@ test.each<[string, Partial<RestoreObservation>]>([
     { due: 'check', job: { ...RUNNING, problem: 'no node' } },
   ],
   [
-    "Failed: no (object-missing). The cluster's data is unchanged. The bucket has no such backup: create a new OpenBaoRestore with an existing one in source.key, or with another source.target",
+    "Failed: no (object-missing). The cluster's data is unchanged. The bucket has no such backup: " +
+      'create a new OpenBaoRestore with an existing one in source.key, or with another source.target',
     { due: 'check', job: ended({}, 'object-missing') },
   ],
   [
-    "Failed: no (config). The cluster's data is unchanged. To retry, create a new OpenBaoRestore that names the backup in source.key",
+    "Failed: no (config). The cluster's data is unchanged. " +
+      'To retry, create a new OpenBaoRestore that names the backup in source.key',
     { due: 'check', job: ended({}, 'config') },
   ],
   [`Failed: the report of the verification was lost. ${UNCHANGED}`, { due: 'check', job: ended({}) }],
   ['Preparing: a.snap is verified', { due: 'check', job: ended({ verified: { key: 'a.snap' } }) }],
   [
-    'Failed: the backup needs seal key k0, but OpenBaoCluster bao uses k1. Add that key with kubectl openbao seal-key load ' +
+    'Failed: the backup needs seal key k0, but OpenBaoCluster bao uses k1. ' +
+      'Add that key with kubectl openbao seal-key load ' +
       `FILE --add, or restore into a new cluster that has it. ${UNCHANGED}`,
     {
       due: 'check',
@@ -73,7 +73,8 @@ test.each<[string, Partial<RestoreObservation>]>([
     },
   ],
   [
-    'Failed: the root key in the backup needs seal key k0, but OpenBaoCluster bao uses k1. Add that key as previous_key in ' +
+    'Failed: the root key in the backup needs seal key k0, but OpenBaoCluster bao uses k1. ' +
+      'Add that key as previous_key in ' +
       `spec.unseal.config first, as the manual shows under "Change the seal key". ${UNCHANGED}`,
     { due: 'check', job: ended({ verified: TWO_KEYS }), servers: { sealKeyIds: ['k1'] } },
   ],
@@ -82,7 +83,8 @@ test.each<[string, Partial<RestoreObservation>]>([
     { due: 'check', job: ended({ verified: TWO_KEYS }), servers: { sealKeyIds: ['k1', 'k0'] } },
   ],
   [
-    "Failed: no (snapshot-unproven). The cluster's data is unchanged. This backup is damaged: create a new OpenBaoRestore with an " +
+    "Failed: no (snapshot-unproven). The cluster's data is unchanged. " +
+      'This backup is damaged: create a new OpenBaoRestore with an ' +
       'older one in source.key. The cluster lists the latest in status.backup.recent',
     { due: 'check', job: ended({}, 'snapshot-unproven') },
   ],
@@ -91,7 +93,8 @@ test.each<[string, Partial<RestoreObservation>]>([
   [`Failed: no (network-open). ${UNCHANGED}`, { due: 'isolation', job: ended({}, 'network-open') }],
   ['run: Preparing: backing up the current data', { due: 'snapshot', job: LOST }],
   [
-    'Failed: the current data could not be backed up: no (store-login). To restore without that backup, set preRestoreSnapshot to ' +
+    'Failed: the current data could not be backed up: no (store-login). ' +
+      'To restore without that backup, set preRestoreSnapshot to ' +
       `false. ${UNCHANGED}`,
     { due: 'snapshot', job: ended({}, 'store-login') },
   ],
@@ -120,7 +123,8 @@ test.each<[string, Partial<RestoreObservation>]>([
 
 const REPLACED = ended({ restored: { key: 'a.snap', proven: true } });
 const UNSURE =
-  'could not confirm whether a.snap was restored. The cluster is serving. Read a secret that was changed after the backup: if it ' +
+  'could not confirm whether a.snap was restored. The cluster is serving. ' +
+  'Read a secret that was changed after the backup: if it ' +
   'still has the newer value, create a new OpenBaoRestore';
 
 test.each<[string, Partial<RestoreObservation>]>([
@@ -130,10 +134,7 @@ test.each<[string, Partial<RestoreObservation>]>([
     'restart: Settling: no; bao-1 is restarting',
     { job: REPLACED, failure: failure('restore-unsettled'), elapsed: MINUTE, restart: MEMBER },
   ],
-  [
-    'Unknown: no (restore-unsettled)',
-    { job: REPLACED, failure: failure('restore-unsettled'), elapsed: 31 * MINUTE },
-  ],
+  ['Unknown: no (restore-unsettled)', { job: REPLACED, failure: failure('restore-unsettled'), elapsed: 31 * MINUTE }],
   ['restart: Settling: bao-1 is restarting', { job: REPLACED, restart: MEMBER }],
   ['Settling: unseal it', { job: REPLACED, userTask: 'unseal it', failure: failure('restore-unsettled') }],
   [
@@ -157,8 +158,10 @@ test.each<[string, Partial<RestoreObservation>]>([
     { job: ended({}, 'no-report'), isVerified: true, hasAccess: true },
   ],
   [
-    'Completed: restored a.snap. Log in again: users, policies and tokens are now the ones from the backup. The operator can no longer ' +
-      'log in. Give it the token of an administrator, which it uses once to create its login: bao token create -orphan -ttl=1h -field=token | kubectl create secret ' +
+    'Completed: restored a.snap. Log in again: users, policies and tokens are now the ones from the backup. ' +
+      'The operator can no longer ' +
+      'log in. Give it the token of an administrator, which it uses once to create its login: ' +
+      'bao token create -orphan -ttl=1h -field=token | kubectl create secret ' +
       'generic bao-admin-token --from-file=token=/dev/stdin --namespace=team',
     { job: REPLACED, hasAccess: false },
   ],
@@ -186,9 +189,7 @@ test('a deleted restore does not wait for users any longer', () => {
 test('force does not skip the check of the root key, which OpenBao would not notice', () => {
   const { wanted } = aContext({ wanted: { force: true } });
   const seen = { wanted, due: 'check', job: ended({ verified: TWO_KEYS }) } as const;
-  expect(next('Preparing', { ...seen, servers: { sealKeyIds: ['k1'] } })).toMatch(
-    /^Failed: the root key .* k0/,
-  );
+  expect(next('Preparing', { ...seen, servers: { sealKeyIds: ['k1'] } })).toMatch(/^Failed: the root key .* k0/);
   expect(next('Preparing', { ...seen, servers: { sealKeyIds: [] } })).toMatch(
     /^Failed: the Secret .* is gone or empty/,
   );

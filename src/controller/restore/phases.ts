@@ -2,12 +2,12 @@ import type { OpenBaoRestore } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { JobOutcome } from '../../health/job-outcome.ts';
 import type { RestorePhase } from '../../model/restores.ts';
-import { completedMessage } from './completed-message.ts';
 import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notCheckedNote } from './audit-rows.ts';
+import { completedMessage } from './completed-message.ts';
 import { whyRefused } from './doubts.ts';
 import { fitIn, waivedIn, whyUnfit } from './fit.ts';
-import type { RestoreObservation, JobPurpose } from './observed.ts';
-import { START_TIMEOUT_MS, type Row, type VerifiedBackup } from './row.ts';
+import type { JobPurpose, RestoreObservation } from './observed.ts';
+import { type Row, START_TIMEOUT_MS, type VerifiedBackup } from './row.ts';
 
 /** Milliseconds after which a server that was sent a snapshot has surely begun to apply it. */
 const APPLY_DELAY_MS = 15_000;
@@ -94,11 +94,9 @@ const BEFORE_THE_START: readonly Row[] = [
 ];
 
 const isLost = ({ job }: RestoreObservation): boolean => job !== undefined && job.job === undefined;
-const isDeleted = ({ restore }: RestoreObservation): boolean =>
-  restore.metadata.deletionTimestamp !== undefined;
+const isDeleted = ({ restore }: RestoreObservation): boolean => restore.metadata.deletionTimestamp !== undefined;
 const isRunning = (seen: RestoreObservation): boolean => !isLost(seen) && seen.job?.outcome === undefined;
-const isRestarting = ({ restart, kept }: RestoreObservation): boolean =>
-  restart !== undefined && kept === undefined;
+const isRestarting = ({ restart, kept }: RestoreObservation): boolean => restart !== undefined && kept === undefined;
 const restarting = ({ restart, kept }: RestoreObservation): string | undefined =>
   kept ?? (restart && `${restart.pod} is restarting`);
 
@@ -107,8 +105,7 @@ const UNTIL_THE_RUN_ENDS: readonly Row[] = [
   {
     when: ({ hasLostCluster }) => hasLostCluster === true,
     next: 'Unknown',
-    message: (seen) =>
-      `${lostCluster(seen)}. The restore had started: volumes that were kept may have either data`,
+    message: (seen) => `${lostCluster(seen)}. The restore had started: volumes that were kept may have either data`,
   },
   {
     when: ({ absence, elapsed }) => absence !== undefined && elapsed > START_TIMEOUT_MS,
@@ -164,8 +161,8 @@ const doubtIn = (seen: RestoreObservation): string | undefined =>
   isLost(seen) ? `Job ${seen.job?.name ?? ''} was deleted` : causeOf(seen);
 
 /**
- * The state machine of a restore: for each phase, its acts, transitions and messages. If an act returns new observations, the table
- * is evaluated again. The final phases are listed in `ENDS`.
+ * The state machine of a restore: for each phase, its acts, transitions and messages. If an act returns new
+ * observations, the table is evaluated again. The final phases are listed in `ENDS`.
  */
 export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Settling', readonly Row[]>> = {
   // Waits for the cluster.
@@ -222,7 +219,8 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       when: (seen) => seen.due === 'snapshot' && reportOf(seen)?.backup === undefined,
       next: 'Failed',
       message: (seen) =>
-        `the current data could not be backed up: ${withoutStop(causeOf(seen) ?? 'the report of the backup was lost')}. ` +
+        'the current data could not be backed up: ' +
+        `${withoutStop(causeOf(seen) ?? 'the report of the backup was lost')}. ` +
         'To restore without that backup, set preRestoreSnapshot to false',
     },
     {
@@ -251,8 +249,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: (seen) => seen.userTask !== undefined && isDeleted(seen),
       next: 'Unknown',
-      message: ({ userTask = '' }) =>
-        `the OpenBaoRestore was deleted, and the restore is not complete: ${userTask}`,
+      message: ({ userTask = '' }) => `the OpenBaoRestore was deleted, and the restore is not complete: ${userTask}`,
     },
     {
       when: ({ userTask, elapsed }) => userTask !== undefined && elapsed <= USER_TIMEOUT_MS,
@@ -286,9 +283,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: ({ failure }) => failure !== undefined,
       message: ({ failure, kept, restore }) =>
-        [failure?.message, kept, notCheckedNote(restore.status?.audit)]
-          .filter((part) => part !== undefined)
-          .join('; '),
+        [failure?.message, kept, notCheckedNote(restore.status?.audit)].filter((part) => part !== undefined).join('; '),
     },
     { when: isRestarting, act: 'restart', message: (seen) => restarting(seen) ?? '' },
     // Later the cluster's own reconcile replaces that member. Backups are paused until the restore ends.
@@ -316,7 +311,8 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
           .filter(Boolean)
           .map(withoutStop)
           .join('. ') +
-        '. The cluster is serving. Read a secret that was changed after the backup: if it still has the newer value, create a new OpenBaoRestore',
+        '. The cluster is serving. Read a secret that was changed after the backup: ' +
+        'if it still has the newer value, create a new OpenBaoRestore',
     },
   ],
 };

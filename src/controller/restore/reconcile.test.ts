@@ -203,8 +203,7 @@ describe('a restore', () => {
     for (const hasRecoveryLogin of [true, false]) {
       const kube = await RestoringCluster.prepare();
       await kube.until('Settling');
-      for (const role of ['operator', 'restore'])
-        kube.openbao.request('DELETE', `auth/openbao-operator/role/${role}`);
+      for (const role of ['operator', 'restore']) kube.openbao.request('DELETE', `auth/openbao-operator/role/${role}`);
       if (!hasRecoveryLogin) kube.openbao.request('DELETE', 'sys/auth/openbao-operator-recovery');
       await kube.until('Completed');
       expect(kube.status.phase).toBe('Completed');

@@ -4,24 +4,20 @@ import { Failure } from '../../base/failure.ts';
 import { mergeConditions } from '../../kube/conditions.ts';
 import type { Result } from '../../kube/controller.ts';
 import type { Key, Stored } from '../../kube/object.ts';
-import type { Operator } from '../model/operator.ts';
 import { hasBegun, hasEnded, isEnd, OpenBaoRestores } from '../../model/restores.ts';
+import type { Operator } from '../model/operator.ts';
 import { endSidecarsOf, isKept, letGo, perform } from './act.ts';
 import { abandonJob, bind, hasLostCluster } from './binding.ts';
-import { restoreContextOf, timeInPhase, type RestoreContext } from './context.ts';
+import { type RestoreContext, restoreContextOf, timeInPhase } from './context.ts';
+import { decide, type RestoreProgress } from './decide.ts';
 import { knownFacts, observeRestore } from './observe.ts';
 import type { RestoreObservation } from './observed.ts';
-import { decide, type RestoreProgress } from './decide.ts';
 import { phaseOf } from './phases.ts';
 import { serversOf } from './servers.ts';
 import { deleteToken } from './token.ts';
 
 /** Advances a restore by one step (observe, decide, act) and writes its status. */
-export async function reconcileRestore(
-  operator: Operator,
-  key: Key,
-  signal: AbortSignal,
-): Promise<Result | undefined> {
+export async function reconcileRestore(operator: Operator, key: Key, signal: AbortSignal): Promise<Result | undefined> {
   const restore = operator.restores.get(key);
   if (restore === undefined || (isDeleted(restore) && !isKept(restore))) return undefined;
   if (!hasEnded(restore)) return continueRestore(operator, restore, signal);
@@ -80,7 +76,10 @@ async function step(ctx: RestoreContext): Promise<RestoreProgress> {
   }
 }
 
-/** Before the data is touched, the table of phases handles a failure. Any other error is rethrown, so that the step is retried. */
+/**
+ * Before the data is touched, the table of phases handles a failure. Any other error is rethrown, so that the step is
+ * retried.
+ */
 function expected({ restore }: RestoreContext, error: unknown): Failure {
   if (hasBegun(restore) || !(error instanceof Failure) || error.code === 'internal') throw error;
   return error;
@@ -94,11 +93,7 @@ async function actOn(ctx: RestoreContext, seen: RestoreObservation): Promise<Res
 }
 
 /** The status after a step. */
-export function statusAfter(
-  restore: Stored<OpenBaoRestore>,
-  progress: RestoreProgress,
-  now: Date,
-): RestoreStatus {
+export function statusAfter(restore: Stored<OpenBaoRestore>, progress: RestoreProgress, now: Date): RestoreStatus {
   const changes = { waitingForUser: undefined, ...progress, requeueAfter: undefined };
   const before = restore.status ?? {};
   const { generation } = restore.metadata;
@@ -148,10 +143,7 @@ async function writeProgress(
 }
 
 /** Records the end of a restore, if this step has ended it. */
-function recordEnd(
-  { operator, cluster, restore }: RestoreContext,
-  { phase, message }: RestoreProgress,
-): void {
+function recordEnd({ operator, cluster, restore }: RestoreContext, { phase, message }: RestoreProgress): void {
   if (!isEnd(phase)) return;
   // The restore invalidates what the last maintenance found.
   operator.maintenanceSchedule.forget(cluster.metadata);

@@ -1,27 +1,22 @@
 /**
  * Which member restarts next during a restore. After a restore, all of them have to:
- * - OpenBao keeps its TLS key for Raft connections if the restored key has the same rotation count (`setTLSKeyring`). A member that
- *   starts later loads the restored key and cannot connect: `tls: unrecognized name`. This happens with a backup of another cluster,
- *   and when a restore is undone. The key is encrypted, so the operator cannot compare it.
+ * - OpenBao keeps its TLS key for Raft connections if the restored key has the same rotation count (`setTLSKeyring`). A
+ *   member that starts later loads the restored key and cannot connect: `tls: unrecognized name`. This happens with a
+ *   backup of another cluster, and when a restore is undone. The key is encrypted, so the operator cannot compare it.
  * - From OpenBao 2.5 on, standbys keep serving the old policies and mounts.
  *
  * Progress is read from the age of the pods, so an interrupted reconcile loses nothing.
  */
-import type { ServerState } from '../../openbao/state.ts';
-import { observeMembers, serverContainerStatus, type Member } from '../../model/members.ts';
+import { type Member, observeMembers, serverContainerStatus } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';
+import type { ServerState } from '../../openbao/state.ts';
 import { isObserved } from '../model/rollout.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { phaseStart, type RestoreReadContext } from './context.ts';
 import type { RestoreObservation } from './observed.ts';
 
 /** The members by whether their pod was created before or in the current phase. */
-function membersOf({
-  operator,
-  names,
-  sets,
-  restore,
-}: RestoreReadContext): Record<'old' | 'restarted', Member[]> {
+function membersOf({ operator, names, sets, restore }: RestoreReadContext): Record<'old' | 'restarted', Member[]> {
   const pods = operator.pods.list(names.namespace);
   const updateRevision = isObserved(sets.active) ? sets.active?.status?.updateRevision : undefined;
   const select = (isOld: boolean): Member[] =>
@@ -34,29 +29,27 @@ function membersOf({
 }
 
 /**
- * A member that has sealed itself, as a leader does if it loses its leadership while it applies the snapshot. OpenBao unseals
- * automatically only at startup. A member that is already terminating comes first.
+ * A member that has sealed itself, as a leader does if it loses its leadership while it applies the snapshot. OpenBao
+ * unseals automatically only at startup. A member that is already terminating comes first.
  */
 export function sealedMember(ctx: RestoreReadContext): Member | undefined {
   const { old } = membersOf(ctx);
   return old.find(({ leaving }) => leaving) ?? old.find(({ sealed }) => sealed === true);
 }
 
-/** A restarted member that cannot start with a spec that has changed since. The cluster's own reconcile replaces none during a restore. */
+/**
+ * A restarted member that cannot start with a spec that has changed since. The cluster's own reconcile replaces none
+ * during a restore.
+ */
 export function outdatedMember(ctx: RestoreReadContext): Member | undefined {
-  return membersOf(ctx).restarted.find(
-    ({ serves, current, problem }) => !serves && !current && problem !== undefined,
-  );
+  return membersOf(ctx).restarted.find(({ serves, current, problem }) => !serves && !current && problem !== undefined);
 }
 
 /**
- * A member to restart with a changed spec while none can lead, as with audit devices that were not checked. The spec may now have what
- * those need.
+ * A member to restart with a changed spec while none can lead, as with audit devices that were not checked. The spec
+ * may now have what those need.
  */
-export function memberThatCannotLead(
-  ctx: RestoreReadContext,
-  states: readonly ServerState[],
-): Member | undefined {
+export function memberThatCannotLead(ctx: RestoreReadContext, states: readonly ServerState[]): Member | undefined {
   const isLeaderless = states.length > 0 && states.every(({ role }) => role === 'standby');
   if (!isLeaderless || ctx.restore.status?.audit?.notChecked === undefined) return undefined;
   const members = Object.values(membersOf(ctx)).flat();
@@ -73,30 +66,27 @@ export async function nextRestart(ctx: RestoreReadContext): Promise<Partial<Rest
   return { starting, ...(ctx.wanted.force ? await checkForcedRestart(ctx, restart) : { restart }) };
 }
 
-/** After a forced restore a member can keep serving with the root key in its memory, although it could not unseal again. */
-async function checkForcedRestart(
-  ctx: RestoreReadContext,
-  restart: Member,
-): Promise<Partial<RestoreObservation>> {
+/**
+ * After a forced restore a member can keep serving with the root key in its memory, although it could not unseal again.
+ */
+async function checkForcedRestart(ctx: RestoreReadContext, restart: Member): Promise<Partial<RestoreObservation>> {
   const needed = ctx.restore.status?.sealKeyId;
   const configured = await readSealKeyIds(ctx);
   // With an unknown key, the first standby is the test. Never risk the only member.
   if (needed === undefined || configured === undefined) return ctx.spec.replicas > 1 ? { restart } : {};
   if (configured.includes(needed)) return { restart };
   const kept =
-    `${restart.pod} has to restart, and cannot: the restored data needs seal key ${needed}. Add that key as previous_key in ` +
+    `${restart.pod} has to restart, and cannot: the restored data needs seal key ${needed}. ` +
+    'Add that key as previous_key in ' +
     'spec.unseal.config';
   return { restart, kept, lacksSealKey: true };
 }
 
 /**
- * Whether members may be unable to reach each other because only some have restarted. They then lag or have no leader until the
- * others have restarted too.
+ * Whether members may be unable to reach each other because only some have restarted. They then lag or have no leader
+ * until the others have restarted too.
  */
-export function mayBeSplit(
-  { operator, names, restore }: RestoreReadContext,
-  states: readonly ServerState[],
-): boolean {
+export function mayBeSplit({ operator, names, restore }: RestoreReadContext, states: readonly ServerState[]): boolean {
   const isUnsealed = states.every(({ role }) => role === 'active' || role === 'standby');
   // A member with another cluster ID has not received the snapshot yet, and would load the old key again.
   if (!isUnsealed || new Set(states.map(({ clusterId }) => clusterId)).size !== 1) return false;
@@ -104,8 +94,7 @@ export function mayBeSplit(
   return memberNames(names.members, states.length).some((name) => {
     const pod = operator.pods.get(`${names.namespace}/${name}`);
     return (
-      pod &&
-      new Date(serverContainerStatus(pod)?.state?.running?.startedAt ?? pod.metadata.creationTimestamp) > sent
+      pod && new Date(serverContainerStatus(pod)?.state?.running?.startedAt ?? pod.metadata.creationTimestamp) > sent
     );
   });
 }

@@ -4,7 +4,8 @@ import type { RestoreObservation } from './observed.ts';
 
 /**
  * What can be done in a step:
- * - `run`: create the Job that verifies the backup, that reads its audit devices, that checks the members' isolation, or that backs up the current data
+ * - `run`: create the Job that verifies the backup, that reads its audit devices, that checks the members' isolation,
+ *   or that backs up the current data
  * - `create`: create the Job that replaces the data, suspended
  * - `release`: let that Job create its pod
  * - `permit`: let that pod run
@@ -33,14 +34,7 @@ export interface Row {
     seen: RestoreObservation,
   ) => Pick<
     RestoreStatus,
-    | keyof VerifiedBackup
-    | 'keys'
-    | 'snapshot'
-    | 'job'
-    | 'waitingForUser'
-    | 'warning'
-    | 'failureCode'
-    | 'refusal'
+    keyof VerifiedBackup | 'keys' | 'snapshot' | 'job' | 'waitingForUser' | 'warning' | 'failureCode' | 'refusal'
   >;
 }
 

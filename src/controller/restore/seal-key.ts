@@ -1,6 +1,6 @@
 import { command } from '../../advice/actions.ts';
-import { delaysRestores, mayNeedOldKey, type Rotation } from '../../seal-keys/rotation.ts';
 import { retiredKeyFor, rotationIn, usableRetiredKeys } from '../../seal-keys/keys.ts';
+import { delaysRestores, mayNeedOldKey, type Rotation } from '../../seal-keys/rotation.ts';
 import { readSealSecret } from '../model/secrets.ts';
 import type { RestoreReadContext } from './context.ts';
 
@@ -13,7 +13,10 @@ export function rotationObstacle({ operator, cluster }: RestoreReadContext): str
     : undefined;
 }
 
-/** Why the verified backup cannot be sent yet: the cluster's own reconcile first restarts members with the key that it needs. */
+/**
+ * Why the verified backup cannot be sent yet: the cluster's own reconcile first restarts members with the key that it
+ * needs.
+ */
 export async function retiredKeyObstacle(ctx: RestoreReadContext): Promise<string | undefined> {
   const { spec, restore } = ctx;
   const secret = await readSealSecret(ctx);
@@ -27,7 +30,8 @@ export async function retiredKeyObstacle(ctx: RestoreReadContext): Promise<strin
 function whyMembersLack(needed: string, rotation: Rotation | undefined): string | undefined {
   if (rotation !== undefined && rotation.from !== needed) {
     return (
-      `the backup needs seal key ${needed}, the data may still need ${rotation.from}, and OpenBao takes only one earlier key. Delete ` +
+      `the backup needs seal key ${needed}, the data may still need ${rotation.from}, ` +
+      'and OpenBao takes only one earlier key. Delete ' +
       `this OpenBaoRestore, and let the rotation end first: ${command('rotateSealKey', {})}`
     );
   }
@@ -37,8 +41,8 @@ function whyMembersLack(needed: string, rotation: Rotation | undefined): string 
 }
 
 /**
- * Whether the backup needs two retired keys, as one from the middle of an earlier rotation does. Members get the one that encrypts the
- * data, so OpenBao has to skip the signature of the checksums.
+ * Whether the backup needs two retired keys, as one from the middle of an earlier rotation does. Members get the one
+ * that encrypts the data, so OpenBao has to skip the signature of the checksums.
  */
 export async function lacksSignatureKey(ctx: RestoreReadContext): Promise<boolean> {
   const secret = await readSealSecret(ctx);

@@ -65,9 +65,7 @@ function tokenIn({ restore }: RestoreReadContext, secret: Stored<Secret> | undef
   const [token, mark, notMembers] = ['token', 'mark', 'notMembers'].map((key) =>
     Buffer.from(secret.data?.[key] ?? '', 'base64').toString(),
   );
-  return token && mark
-    ? { token, mark, ...(notMembers && { notMembers: notMembers.split('\n') }) }
-    : undefined;
+  return token && mark ? { token, mark, ...(notMembers && { notMembers: notMembers.split('\n') }) } : undefined;
 }
 
 /** Revokes the token of a restore that has ended, where OpenBao still knows it, and removes its Secret. */

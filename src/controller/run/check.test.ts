@@ -5,9 +5,7 @@ import type { Stored } from '../../kube/object.ts';
 import { evaluateClusters } from './check.ts';
 
 const ready = (status: 'True' | 'False', message: string): ClusterStatus => ({
-  conditions: [
-    { type: 'Ready', status, message, reason: 'Serving', lastTransitionTime: '2026-07-01T12:00:00Z' },
-  ],
+  conditions: [{ type: 'Ready', status, message, reason: 'Serving', lastTransitionTime: '2026-07-01T12:00:00Z' }],
 });
 
 /** The output for a cluster with this status, and the code of the failure. */
@@ -31,11 +29,7 @@ function judged(status: ClusterStatus): [string, string | undefined] {
 test.each([
   [{ ...ready('True', ''), sealed: false }, 'prod/bao: is unsealed and ready', undefined],
   [{ ...ready('True', ''), sealed: true }, 'prod/bao: a member is sealed', 'server-sealed'],
-  [
-    ready('False', '1 of 3 members are ready'),
-    'prod/bao: is not ready: 1 of 3 members are ready',
-    'no-leader',
-  ],
+  [ready('False', '1 of 3 members are ready'), 'prod/bao: is not ready: 1 of 3 members are ready', 'no-leader'],
   [{ observedGeneration: -1 }, 'prod/bao: is not ready: the operator has not reconciled it yet', 'no-leader'],
 ])('%j', (status, description, code) => {
   expect(judged(status)).toEqual([description, code]);

@@ -28,10 +28,7 @@ export async function checkClusters(
 }
 
 /** What {@link checkClusters} does with what it finds. */
-export function evaluateClusters(
-  clusters: readonly Stored<OpenBaoCluster>[],
-  log: (line: string) => void,
-): void {
+export function evaluateClusters(clusters: readonly Stored<OpenBaoCluster>[], log: (line: string) => void): void {
   if (clusters.length === 0) log('The operator is running. There is no OpenBaoCluster yet.');
   const problems = clusters.map((cluster) => {
     const problem = problemOf(cluster);

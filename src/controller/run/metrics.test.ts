@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import { Registry } from 'prom-client';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../api/testing/examples.ts';
-import type { Stored } from '../../kube/object.ts';
 import type { BackupStatus } from '../../health/history.ts';
+import type { Stored } from '../../kube/object.ts';
 import { registerClusterMetrics } from './metrics.ts';
 
 const NOW = new Date('2026-07-01T12:00:00Z');
@@ -26,8 +26,7 @@ async function linesFor(backup: BackupStatus, spec: object = {}): Promise<string
   );
   const text = await registry.metrics();
   return text.split('\n').flatMap((line) => {
-    const [, name, labels, value] =
-      /^openbao_(\w+){namespace="prod",name="bao",?(.*)} (.*)$/.exec(line) ?? [];
+    const [, name, labels, value] = /^openbao_(\w+){namespace="prod",name="bao",?(.*)} (.*)$/.exec(line) ?? [];
     return name === undefined ? [] : [`${name}{${labels ?? ''}} ${value ?? ''}`];
   });
 }
@@ -59,11 +58,7 @@ test('the newest backup is exported with its size, its time and how long it bloc
 
 test('what was never made has no time', async () => {
   const names = (await linesFor({})).map((line) => line.split('{')[0]);
-  expect(names).toEqual([
-    'cluster_created_timestamp_seconds',
-    'backup_overdue_seconds',
-    'backup_consecutive_failures',
-  ]);
+  expect(names).toEqual(['cluster_created_timestamp_seconds', 'backup_overdue_seconds', 'backup_consecutive_failures']);
 });
 
 test.each([

@@ -2,11 +2,11 @@ import { Gauge, type Registry } from 'prom-client';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { CLUSTER_METRICS, type MetricText } from '../../api/metrics.ts';
-import type { Stored } from '../../kube/object.ts';
 import { isFailing } from '../../health/copies.ts';
-import { failedRuns, type BackupStatus } from '../../health/history.ts';
-import { lateFrom, timesOf } from '../../health/schedule.ts';
+import { type BackupStatus, failedRuns } from '../../health/history.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
+import { lateFrom, timesOf } from '../../health/schedule.ts';
+import type { Stored } from '../../kube/object.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
 type Labels = Readonly<Record<string, string>>;
@@ -48,8 +48,7 @@ const SAMPLERS: Readonly<Record<keyof typeof CLUSTER_METRICS, Sampler>> = {
   openbao_cluster_condition: ({ status }) =>
     (status?.conditions ?? []).map(({ type, status: is, reason }) => [{ type, status: is, reason }, 1]),
   openbao_cluster_created_timestamp_seconds: ({ metadata }) => only(secondsOf(metadata.creationTimestamp)),
-  openbao_cluster_certificate_expiry_timestamp_seconds: ({ status }) =>
-    only(secondsOf(status?.certificateExpiry)),
+  openbao_cluster_certificate_expiry_timestamp_seconds: ({ status }) => only(secondsOf(status?.certificateExpiry)),
   openbao_backup_last_run_timestamp_seconds: ofBackup(({ lastAttemptTime }) => secondsOf(lastAttemptTime)),
   openbao_backup_last_success_timestamp_seconds: ofBackup(({ lastSuccess }) => secondsOf(lastSuccess?.time)),
   openbao_backup_overdue_seconds: (cluster, now) => only(overdue(cluster, now)),
@@ -78,15 +77,11 @@ const SAMPLERS: Readonly<Record<keyof typeof CLUSTER_METRICS, Sampler>> = {
 };
 
 /**
- * Registers the metrics of each cluster. They are read from the status at each scrape, so every replica of the operator has them from its
- * start.
+ * Registers the metrics of each cluster. They are read from the status at each scrape, so every replica of the operator
+ * has them from its start.
  * @param clusters returns the current clusters
  */
-export function registerClusterMetrics(
-  registry: Registry,
-  clusters: () => readonly Cluster[],
-  now: () => Date,
-): void {
+export function registerClusterMetrics(registry: Registry, clusters: () => readonly Cluster[], now: () => Date): void {
   for (const [name, samples] of Object.entries(SAMPLERS)) {
     const { help, labels = [] }: MetricText = CLUSTER_METRICS[name as keyof typeof CLUSTER_METRICS];
     new Gauge({
@@ -98,8 +93,7 @@ export function registerClusterMetrics(
         this.reset();
         for (const cluster of clusters()) {
           const { namespace, name: of } = cluster.metadata;
-          for (const [more, value] of samples(cluster, now()))
-            this.set({ namespace, name: of, ...more }, value);
+          for (const [more, value] of samples(cluster, now())) this.set({ namespace, name: of, ...more }, value);
         }
       },
     });

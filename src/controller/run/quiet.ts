@@ -4,17 +4,17 @@ import type { Operator } from '../model/operator.ts';
 
 type Reconcile = ControllerOptions['reconcile'];
 
-/** A cluster is polled after this share of the time for which it has not changed, but at least every so many milliseconds. */
+/**
+ * A cluster is polled after this share of the time for which it has not changed, but at least every so many
+ * milliseconds.
+ */
 const [SHARE, LONGEST] = [0.1, 2 * 60_000];
 
 /**
- * Polls a cluster less often the longer it stays as it is: whatever it waits for may take days. Changes of watched objects are still
- * reconciled at once.
+ * Polls a cluster less often the longer it stays as it is: whatever it waits for may take days. Changes of watched
+ * objects are still reconciled at once.
  */
-export function slowWhenQuiet(
-  { clusters, now }: Pick<Operator, 'clusters' | 'now'>,
-  reconcile: Reconcile,
-): Reconcile {
+export function slowWhenQuiet({ clusters, now }: Pick<Operator, 'clusters' | 'now'>, reconcile: Reconcile): Reconcile {
   const seen = new Map<Key, { readonly version: string; readonly since: number }>();
   return async (key, signal) => {
     const result = await reconcile(key, signal);

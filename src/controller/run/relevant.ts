@@ -49,9 +49,7 @@ export function ofClaim({ metadata, spec, status }: Stored<PersistentVolumeClaim
 /** The progress of a Job is read from its pod. */
 export function ofJob({ metadata, spec, status }: Stored<Job>): object {
   const { uid, labels, annotations } = metadata;
-  const conditions = (['Complete', 'Failed', 'Suspended'] as const).filter((type) =>
-    isTrue(status?.conditions, type),
-  );
+  const conditions = (['Complete', 'Failed', 'Suspended'] as const).filter((type) => isTrue(status?.conditions, type));
   return { uid, labels, annotations, suspend: spec?.suspend, startTime: status?.startTime, conditions };
 }
 

@@ -3,7 +3,6 @@ import { Applier, ownerCheck } from '../../kube/apply.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { connectToKubernetes } from '../../kube/connect.ts';
 import { runController } from '../../kube/controller.ts';
-import { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import { EventRecorder } from '../../kube/events.ts';
 import { Informer } from '../../kube/informer.ts';
 import {
@@ -22,7 +21,9 @@ import {
 } from '../../kube/kinds.ts';
 import { whileLeading } from '../../kube/leader-election.ts';
 import type { Kind, KubeObject } from '../../kube/object.ts';
+import { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
 import type { Logger } from '../../telemetry/log.ts';
 import { createMetrics } from '../../telemetry/metrics.ts';
 import { serveTelemetry, telemetryPort } from '../../telemetry/server.ts';
@@ -31,9 +32,8 @@ import { rememberOrphaning } from '../cluster/deletion.ts';
 import { reconcileCluster } from '../cluster/reconcile.ts';
 import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores } from '../../model/restores.ts';
-import { LEASE, operatorSettings, watchedNamespaces } from '../model/settings.ts';
 import { ProgressDeadline } from '../model/progress-deadline.ts';
+import { LEASE, operatorSettings, watchedNamespaces } from '../model/settings.ts';
 import { TokenIssuerReader } from '../model/token-issuer.ts';
 import { OpenBaoClient } from '../openbao/client.ts';
 import { reconcileRestore } from '../restore/reconcile.ts';

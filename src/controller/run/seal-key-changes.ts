@@ -1,7 +1,7 @@
-import { isExternal, specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { isExternal, type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import type { WatchSource } from '../../kube/controller.ts';
 import { Secret } from '../../kube/kinds.ts';
-import { keyOf, type Key, type Stored } from '../../kube/object.ts';
+import { type Key, keyOf, type Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
 import type { Operator } from '../model/operator.ts';
 import { polling } from './polling.ts';
@@ -12,8 +12,9 @@ const POLL_INTERVAL_MS = 60_000;
 type Poller = Pick<Operator, 'client' | 'clusters' | 'log'>;
 
 /**
- * Reports clusters whose static seal key was deleted, replaced or put back. It polls, since a watch would need the permission to
- * list all Secrets. The first poll of a cluster reports it too: the Secret may have changed since its last reconcile.
+ * Reports clusters whose static seal key was deleted, replaced or put back. It polls, since a watch would need the
+ * permission to list all Secrets. The first poll of a cluster reports it too: the Secret may have changed since its
+ * last reconcile.
  */
 export function sealKeyChanges(operator: Poller): WatchSource {
   let versions: ReadonlyMap<Key, string> = new Map();
@@ -50,9 +51,7 @@ async function poll(
 }
 
 function needsSealKey(cluster: Stored<OpenBaoCluster>): boolean {
-  return (
-    cluster.status?.initialized === true && !isExternal(cluster) && specOf(cluster).unseal.type === 'static'
-  );
+  return cluster.status?.initialized === true && !isExternal(cluster) && specOf(cluster).unseal.type === 'static';
 }
 
 function isReportedMissing({ status }: Stored<OpenBaoCluster>): boolean {

@@ -7,10 +7,10 @@ import {
   ofClaim,
   ofCluster,
   ofJob,
-  ofPod,
-  ofStatefulSet,
   ofOwnRestore,
+  ofPod,
   ofRestoredCluster,
+  ofStatefulSet,
 } from './relevant.ts';
 import { sealKeyChanges } from './seal-key-changes.ts';
 import { batched } from './sources.ts';
@@ -43,11 +43,7 @@ test('a seal key that is deleted or put back is noticed within a minute, at one 
   kube.putCluster('bao', {}, { initialized: true });
   kube.putCluster('new', {});
   kube.putCluster('transit', { unseal: { type: 'transit' } }, { initialized: true });
-  kube.putCluster(
-    'external',
-    { tls: undefined, external: { addresses: ['https://bao:8200'] } },
-    { initialized: true },
-  );
+  kube.putCluster('external', { tls: undefined, external: { addresses: ['https://bao:8200'] } }, { initialized: true });
   const get = jest.spyOn(kube.operator.client, 'get');
   const keys: string[] = [];
   const stop = sealKeyChanges(kube.operator).feed((key) => keys.push(key));
@@ -113,7 +109,6 @@ test.each<[string, (object: never) => object, object, boolean]>([
 });
 
 test('the deletion of a claim starts a reconcile, although its pod still holds it', () => {
-  const claim = (deletionTimestamp?: string) =>
-    ofClaim({ metadata: { uid: 'a', deletionTimestamp } } as never);
+  const claim = (deletionTimestamp?: string) => ofClaim({ metadata: { uid: 'a', deletionTimestamp } } as never);
   expect(claim('2026-12-18T10:00:00Z')).not.toEqual(claim());
 });

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { owns, reconciles, watches, type WatchSource } from '../../kube/controller.ts';
 import type { Informer } from '../../kube/informer.ts';
-import { type Key, type KubeObject, keyOf, type Stored } from '../../kube/object.ts';
+import { type Key, keyOf, type KubeObject, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores, restoresOf } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
@@ -11,11 +11,11 @@ import {
   ofClaim,
   ofCluster,
   ofJob,
+  ofOwnRestore,
   ofPod,
   ofRestore,
-  ofStatefulSet,
-  ofOwnRestore,
   ofRestoredCluster,
+  ofStatefulSet,
 } from './relevant.ts';
 import { sealKeyChanges } from './seal-key-changes.ts';
 
@@ -41,7 +41,10 @@ export function clusterSource(operator: Operator, applied: readonly Informer<Kub
   ]);
 }
 
-/** The changes that start the reconcile of a restore. One that has not ended is also polled, so a missed change only delays it. */
+/**
+ * The changes that start the reconcile of a restore. One that has not ended is also polled, so a missed change only
+ * delays it.
+ */
 export function restoreSources(operator: Operator): WatchSource[] {
   const { restores, jobs, clusters } = operator;
   const pendingRestores = ({ metadata: { namespace, name } }: Stored<OpenBaoCluster>): Key[] =>
@@ -53,7 +56,10 @@ export function restoreSources(operator: Operator): WatchSource[] {
   ];
 }
 
-/** Joins sources into one that reports a key {@link BATCH_WINDOW_MS} after its first change, once for all changes until then. */
+/**
+ * Joins sources into one that reports a key {@link BATCH_WINDOW_MS} after its first change, once for all changes until
+ * then.
+ */
 export function batched(sources: readonly WatchSource[]): WatchSource {
   return {
     synced: Promise.all(sources.map(({ synced }) => synced)).then(() => undefined),

@@ -13,8 +13,8 @@ import { LEASE, watchedNamespaces } from '../model/settings.ts';
 const STOP_TIMEOUT_MS = 40_000;
 
 /**
- * Stops the operator and waits until it has resumed all suspended backups: `helm uninstall` removes its permissions together with it.
- * Errors are only logged, since they must not block the uninstall.
+ * Stops the operator and waits until it has resumed all suspended backups: `helm uninstall` removes its permissions
+ * together with it. Errors are only logged, since they must not block the uninstall.
  * @param log receives a line for the user
  */
 export async function stopOperator(
@@ -57,8 +57,7 @@ export async function releaseClusters(
   }
 }
 
-const NOT_BY_HELM =
-  'Nothing was stopped: the operator was not installed by Helm, so Helm is not uninstalling it.';
+const NOT_BY_HELM = 'Nothing was stopped: the operator was not installed by Helm, so Helm is not uninstalling it.';
 
 /** Annotation that Helm gives to what it installs. */
 const HELM_RELEASE = 'meta.helm.sh/release-name';

@@ -18,15 +18,13 @@ export function runControllers(api: ApiServer, clock: SimulatedClock, runtime: R
     planned.add(time);
     clock.after(time - clock.now(), () => {
       const context = { api, now: clock.now(), wakeAt, suffix: () => String(api.version) };
-      for (const sync of [collectGarbage, syncCronJobs, syncJobs, syncStatefulSets, syncVolumes])
-        sync(context);
+      for (const sync of [collectGarbage, syncCronJobs, syncJobs, syncStatefulSets, syncVolumes]) sync(context);
       kubelet.sync();
     });
   };
   api.onChange(({ kind, now }) => {
     // Most writes are to a status of ours, which no controller reads.
-    if (!kind.startsWith('OpenBao') || now === undefined)
-      wakeAt((Math.floor(clock.now() / 1_000) + 1) * 1_000);
+    if (!kind.startsWith('OpenBao') || now === undefined) wakeAt((Math.floor(clock.now() / 1_000) + 1) * 1_000);
   });
   return kubelet;
 }

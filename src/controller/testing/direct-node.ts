@@ -1,6 +1,6 @@
+import type { Fields } from '../../../simulation/openbao/messages.ts';
 import { OpenBaoNode, type RawResponse } from '../../openbao/node.ts';
 import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
-import type { Fields } from '../../../simulation/openbao/messages.ts';
 
 /** A request as the client sends it. */
 export interface SentRequest {

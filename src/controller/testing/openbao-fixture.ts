@@ -1,20 +1,14 @@
-import { digestOf } from '../../seal-keys/keys.ts';
-import type { StandIn } from '../../openbao/node.ts';
-import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 import type { SimulatedClock } from '../../../simulation/machine/clock.ts';
 import type { Disk } from '../../../simulation/openbao/disk.ts';
-import {
-  type Fields,
-  NOT_FOUND,
-  type Request,
-  type Response,
-  routeOf,
-} from '../../../simulation/openbao/messages.ts';
+import { type Fields, NOT_FOUND, type Request, type Response, routeOf } from '../../../simulation/openbao/messages.ts';
 import type { OpenBao } from '../../../simulation/openbao/openbao.ts';
 import { type SealKey, sealKeyOf } from '../../../simulation/openbao/seal.ts';
 import { type Server, type ServerSettings, VERSION } from '../../../simulation/openbao/server.ts';
 import { below } from '../../../simulation/openbao/storage.ts';
 import { type Token, TOKENS } from '../../../simulation/openbao/tokens.ts';
+import type { StandIn } from '../../openbao/node.ts';
+import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import type { Peer } from '../model/openbao.ts';
 import { DirectNode, type SentRequest } from './direct-node.ts';
 import { initRequests, type Origin } from './origin.ts';
@@ -24,7 +18,10 @@ export function staticKey(key: Buffer | string): SealKey {
   return sealKeyOf(digestOf(key), Buffer.from(key));
 }
 
-/** Arranges the servers of one cluster in the simulated OpenBao, and connects the operator to them. None runs until a test starts it. */
+/**
+ * Arranges the servers of one cluster in the simulated OpenBao, and connects the operator to them. None runs until a
+ * test starts it.
+ */
 export class OpenBaoFixture {
   readonly fake: OpenBao;
   /** What follows the name of a member in its host name. */
@@ -102,8 +99,7 @@ export class OpenBaoFixture {
 
   /** Kills the servers of these members. */
   stop(...members: readonly string[]): void {
-    for (const server of this.fake.raft.servers)
-      if (members.includes(server.settings.id)) this.fake.stop(server);
+    for (const server of this.fake.raft.servers) if (members.includes(server.settings.id)) this.fake.stop(server);
   }
 
   /** Seals the servers of these members. */
@@ -179,8 +175,6 @@ export class OpenBaoFixture {
     if (intercepted !== undefined) return intercepted;
     const response = this.fake.respond(server, { ...request, ...routeOf(method, path, query) });
     const fields = this.#overrides.get(`${request.server} ${path}`);
-    return fields === undefined
-      ? response
-      : { ...response, body: { ...(response.body as Fields), ...fields } };
+    return fields === undefined ? response : { ...response, body: { ...(response.body as Fields), ...fields } };
   }
 }

@@ -1,4 +1,9 @@
 import pino from 'pino';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { isSelected } from '../../../simulation/kubernetes/selectors.ts';
+import { SimulatedClock } from '../../../simulation/machine/clock.ts';
+import { claimsSignedBy } from '../../../simulation/machine/jwt.ts';
+import { OpenBao } from '../../../simulation/openbao/openbao.ts';
 import { API_VERSION, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import { Random } from '../../base/testing/oracle.ts';
@@ -22,18 +27,13 @@ import {
 } from '../../kube/kinds.ts';
 import { type Kind, type KubeObject, refOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
-import { isSelected } from '../../../simulation/kubernetes/selectors.ts';
-import { SimulatedClock } from '../../../simulation/machine/clock.ts';
-import { claimsSignedBy } from '../../../simulation/machine/jwt.ts';
-import { OpenBao } from '../../../simulation/openbao/openbao.ts';
-import { reconcileCluster } from '../cluster/reconcile.ts';
-import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import { isReady } from '../../model/members.ts';
 import { labelsOf, volumeOf } from '../../model/names.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
+import { reconcileCluster } from '../cluster/reconcile.ts';
+import { MaintenanceSchedule } from '../model/maintenance-schedule.ts';
 import type { OpenBaoTarget } from '../model/openbao.ts';
 import type { Operator } from '../model/operator.ts';
-import { OpenBaoRestores } from '../../model/restores.ts';
 import { ProgressDeadline } from '../model/progress-deadline.ts';
 import { readTokenIssuer, TokenIssuerReader } from '../model/token-issuer.ts';
 import { OpenBaoClient } from '../openbao/client.ts';
@@ -43,28 +43,15 @@ import { LOGIN_ACCOUNT } from './origin.ts';
 const NOW = new Date('2026-12-18T10:00:00Z');
 const EARLIER = '2026-12-18T09:00:00Z';
 /** What the operator's applier has in its caches besides StatefulSets. */
-const APPLIED = [
-  ServiceAccount,
-  Role,
-  RoleBinding,
-  Service,
-  ConfigMap,
-  PodDisruptionBudget,
-  NetworkPolicy,
-  CronJob,
-];
+const APPLIED = [ServiceAccount, Role, RoleBinding, Service, ConfigMap, PodDisruptionBudget, NetworkPolicy, CronJob];
 const OURS = 'app.kubernetes.io/managed-by=openbao-operator';
 /** All API servers of tests sign with the same keys. */
-const { keys: TOKEN_KEYS } = await readTokenIssuer(
-  new ApiFixture().client,
-  'team',
-  new AbortController().signal,
-);
+const { keys: TOKEN_KEYS } = await readTokenIssuer(new ApiFixture().client, 'team', new AbortController().signal);
 
 /**
- * An operator at the simulated API server and the simulated OpenBao, to show what a reconcile leaves behind, even an interrupted one. Its caches are never late,
- * and what it writes to a StatefulSet is observed at once. Every cluster counts as just maintained, so OpenBao gets only the requests
- * that cannot wait.
+ * An operator at the simulated API server and the simulated OpenBao, to show what a reconcile leaves behind, even an
+ * interrupted one. Its caches are never late, and what it writes to a StatefulSet is observed at once. Every cluster
+ * counts as just maintained, so OpenBao gets only the requests that cannot wait.
  */
 export class OperatorFixture extends ApiFixture {
   /** The events that the operator has recorded. */
@@ -174,12 +161,7 @@ export class OperatorFixture extends ApiFixture {
   }
 
   /** Stores the volume of a member, with additional labels. */
-  putVolume(
-    cluster: string,
-    member: string,
-    labels: Readonly<Record<string, string>> = {},
-    more: object = {},
-  ): void {
+  putVolume(cluster: string, member: string, labels: Readonly<Record<string, string>> = {}, more: object = {}): void {
     const metadata = {
       name: volumeOf(member),
       labels: { ...labelsOf(cluster, 'server'), ...labels },
@@ -211,7 +193,8 @@ export class OperatorFixture extends ApiFixture {
 }
 
 /**
- * What `look` sees after a reconcile of the cluster `bao` was interrupted after no write, one write, and so on until it completes.
+ * What `look` sees after a reconcile of the cluster `bao` was interrupted after no write, one write, and so on until it
+ * completes.
  * @param prepare returns the same cluster each time
  */
 export async function afterEachWrite<T>(

@@ -1,20 +1,17 @@
-import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { Fields } from '../../../simulation/openbao/messages.ts';
 import type { InitRequest } from '../../../simulation/openbao/server.ts';
+import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import { contentOf } from '../manifests/configuration.ts';
-import {
-  ALL_RIGHTS,
-  firstLoginRequests,
-  OPERATOR_MOUNT,
-  OPERATOR_ROLE,
-  rolePath,
-} from '../openbao/operator-login.ts';
+import { ALL_RIGHTS, firstLoginRequests, OPERATOR_MOUNT, OPERATOR_ROLE, rolePath } from '../openbao/operator-login.ts';
 import { EMERGENCY, grantRequests, ROTATION_PRIVILEGE } from '../openbao/privileges.ts';
 
 /** The ServiceAccount with which the operator of a test logs in. */
 export const LOGIN_ACCOUNT = { namespace: 'openbao-system', name: 'operator-login' };
 
-/** How the data of a cluster was initialized. By default the operator did that, for the cluster `bao` with the seal key `key`. */
+/**
+ * How the data of a cluster was initialized. By default the operator did that, for the cluster `bao` with the seal key
+ * `key`.
+ */
 export interface Origin {
   /** Null for another seal than the static one. */
   readonly sealKey?: Buffer | string | null;

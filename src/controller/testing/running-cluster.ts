@@ -1,10 +1,5 @@
 import { X509Certificate } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
-import { OpenBaoClusters } from '../../model/clusters.ts';
-import { memberNames, volumeOf } from '../../model/names.ts';
 import type { Kubelet } from '../../../simulation/kubernetes/kubelet/kubelet.ts';
 import type { Container, ContainerStart } from '../../../simulation/kubernetes/kubelet/runtime.ts';
 import { PersistentVolume } from '../../../simulation/kubernetes/objects.ts';
@@ -13,6 +8,11 @@ import { bundleProgram } from '../../../simulation/programs/bundle.ts';
 import { Program } from '../../../simulation/programs/program.ts';
 import { startJob, startMember } from '../../../simulation/world/containers.ts';
 import { World } from '../../../simulation/world/world.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { memberNames, volumeOf } from '../../model/names.ts';
 import { runControllers } from './controllers.ts';
 import { OperatorFixture } from './operator-fixture.ts';
 import type { Origin } from './origin.ts';
@@ -35,8 +35,8 @@ const PROGRAMS = {
 };
 
 /**
- * A cluster `bao` with backups whose pods run while time passes: members as simulated servers, Jobs as the real executor. The operator
- * acts only when a test has it reconcile.
+ * A cluster `bao` with backups whose pods run while time passes: members as simulated servers, Jobs as the real
+ * executor. The operator acts only when a test has it reconcile.
  */
 export class RunningCluster extends OperatorFixture {
   readonly world: World;

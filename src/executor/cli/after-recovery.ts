@@ -1,4 +1,7 @@
-/** What ends the break of an engine that `recover` has brought back. No backup shows that: recovered secrets look like new ones. */
+/**
+ * What ends the break of an engine that `recover` has brought back. No backup shows that: recovered secrets look like
+ * new ones.
+ */
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { shellWord } from '../../base/shell.ts';
 import { joinWords, type Words } from '../../base/words.ts';
@@ -8,13 +11,16 @@ import { evaluateLatest, type LatestVerdict } from '../../history/verdict.ts';
 import type { FolderReport } from '../../recovery/recover-folder.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
 import { holdIn } from '../repository/inventory.ts';
+import { type CommandInput, LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
 import { flagsAmong, flagWords } from './command-words.ts';
-import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type CommandInput } from './command.ts';
 import { listGivenUp } from './explain-hold.ts';
 
 const OF_BACKUP = ['config', 'origin', ...SERVER_SETTINGS, ...STORE_SETTINGS, ...LOCATION_SETTINGS];
 
-/** The step that follows a complete recovery into the live server; undefined if its engine causes no alarm. Never rejects. */
+/**
+ * The step that follows a complete recovery into the live server; undefined if its engine causes no alarm. Never
+ * rejects.
+ */
 export async function stepAfterRecovery(
   input: CommandInput,
   { mountId = '' }: Pick<RecoveredFolder, 'mountId'>,
@@ -38,7 +44,10 @@ export async function stepAfterRecovery(
     return joinWords(lines, '\n');
   }
   if (engineAction !== 'enable' || !hasEngine(verdict.latest, mountId)) return undefined;
-  return `The engine has a new UUID, so the next backup reports the old one as gone. Make it now: it prints how to accept that.\n  ${backUp}`;
+  return (
+    'The engine has a new UUID, so the next backup reports the old one as gone. ' +
+    `Make it now: it prints how to accept that.\n  ${backUp}`
+  );
 }
 
 function hasEngine(backup: ListedBackup, uuid: string): boolean {

@@ -7,14 +7,21 @@ import type { Command, CommandInput, CommandResult } from './command.ts';
 import type { CommandOption } from './options.ts';
 import { versionsHint } from './versions-hint.ts';
 
-/** It has no variable: an older executor would ignore that, and use another backup. It refuses a flag that it does not know. */
+/**
+ * It has no variable: an older executor would ignore that, and use another backup. It refuses a flag that it does not
+ * know.
+ */
 const AS_OF: CommandOption = {
   flags: '--as-of <time>',
   description:
-    'read a versioned S3 bucket as it was before this time, such as 2026-12-18T09:30:00Z: later deletions, overwrites and new objects do not count',
+    'read a versioned S3 bucket as it was before this time, such as 2026-12-18T09:30:00Z: later deletions, ' +
+    'overwrites and new objects do not count',
 };
 
-/** Gives a command that reads backups the option `--as-of`, and suggests it where the backups are gone but their versions are not. */
+/**
+ * Gives a command that reads backups the option `--as-of`, and suggests it where the backups are gone but their
+ * versions are not.
+ */
 export function withAsOf(command: Command): Command {
   const run = async (given: CommandInput): Promise<CommandResult> => {
     const { asOf: text } = given.options;

@@ -1,5 +1,5 @@
-import { joinWords, paragraph, words, type Words } from '../../base/words.ts';
 import { nameOf } from '../../archive/backup-names.ts';
+import { joinWords, paragraph, type Words, words } from '../../base/words.ts';
 
 /** Makes the line `LABEL  BACKUP: REMARK` of a listing. */
 export type BackupLine = (label: Words, key: string, remark?: Words) => Words;

@@ -1,15 +1,15 @@
-import { backupHealth, type HealthProblem } from '../../health/backup-health.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import { FAILURES } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
+import { backupHealth, type HealthProblem } from '../../health/backup-health.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
 import { policyOf } from '../config/retention.ts';
 import type { EndedRun } from './ended-run.ts';
-import { isToleratedDrop, lossMetrics, type LossMetrics } from './loss-metrics.ts';
-import { secondsOf, type CommandMetrics, type ConditionLabels, type MetricValues } from './metric-values.ts';
+import { isToleratedDrop, type LossMetrics, lossMetrics } from './loss-metrics.ts';
+import { type CommandMetrics, type ConditionLabels, type MetricValues, secondsOf } from './metric-values.ts';
 
 /** Milliseconds after its due time from which a run counts as late. */
 const GRACE_MS = 60 * 60_000;
@@ -116,10 +116,7 @@ export function lastBackupStart(values: MetricValues): number {
 }
 
 /** Why the latest backup cannot be restored. A run that has not seen the bucket changes nothing. */
-function unusableReason(
-  { data = {}, now }: EndedRun,
-  values: MetricValues,
-): Reason<'BackupHealthy'> | undefined {
+function unusableReason({ data = {}, now }: EndedRun, values: MetricValues): Reason<'BackupHealthy'> | undefined {
   if (data.backup !== undefined) return undefined;
   if (data.inventory === undefined) {
     const before = values.condition('BackupHealthy')?.reason;

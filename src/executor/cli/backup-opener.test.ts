@@ -20,8 +20,7 @@ function cluster(seed: string, type: 'static' | 'shamir' = 'static') {
 const stanza = (key: string, id = 'k1', more = ''): string =>
   `seal "static" { current_key_id = "${id}", current_key = "${key}" ${more} }\n`;
 const sealFile = (...stanzas: string[]): string => `--seal-file=${write(stanzas.join(''))}`;
-const recover = (file: string, ...flags: string[]) =>
-  execute(['recover', 'secret/db', `--backup=${file}`, ...flags]);
+const recover = (file: string, ...flags: string[]) => execute(['recover', 'secret/db', `--backup=${file}`, ...flags]);
 const FOUND = { code: 0, stdout: expect.stringContaining('password') };
 const fails = (code: number, stderr: RegExp) => ({ code, stdout: '', stderr: expect.stringMatching(stderr) });
 
@@ -46,24 +45,14 @@ test.each([
     44,
     /no seal key in --seal-file .*\n.*needs seal key k1\./,
   ],
-  [
-    'the same ID',
-    () => [own, sealFile(stanza(WRONG))],
-    44,
-    /has the ID k1, but does not decrypt.*\nTwo seal keys/,
-  ],
+  ['the same ID', () => [own, sealFile(stanza(WRONG))], 44, /has the ID k1, but does not decrypt.*\nTwo seal keys/],
   [
     'a disabled seal',
     () => [own, sealFile(stanza(WRONG, 'k2'), stanza(WRONG, 'k1', ', disabled = true'))],
     44,
     /no seal key .* Nor did the disabled seal open it: .* has the ID k1/,
   ],
-  [
-    'a Shamir seal',
-    () => [shamir, `--unseal-keys-file=${write(WRONG)}`],
-    2,
-    /unseal keys do not open the backup/,
-  ],
+  ['a Shamir seal', () => [shamir, `--unseal-keys-file=${write(WRONG)}`], 2, /unseal keys do not open the backup/],
 ] as [string, () => [typeof own, string], number, RegExp][])(
   'a wrong key with %s is named as such, unless the backup is damaged too',
   async (_what, given, code, message) => {
@@ -111,8 +100,7 @@ test('an unknown layout is never "not found": without a sandbox, the error has b
 test('compare shows the UUID of each engine, and both of one that was enabled again', async () => {
   const { storage, root, key, save } = cluster('engines');
   const uuid = (digit: string): string => `${digit.repeat(8)}-0000-0000-0000-000000000000`;
-  const enable = (path: string, digit: string) =>
-    root.mount('mounts', path, 'transit', { uuid: uuid(digit) });
+  const enable = (path: string, digit: string) => root.mount('mounts', path, 'transit', { uuid: uuid(digit) });
   enable('again/', '1');
   enable('gone/', '2');
   enable('kept/', '3');

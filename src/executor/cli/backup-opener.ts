@@ -1,10 +1,11 @@
 import { machineSettings } from '../config/sandbox.ts';
 import { BackupOpener } from '../operations/open-backup.ts';
 import type { CommandInput, CommandResult } from './command.ts';
-import { onMachine, sealSettingsFor, type KeyOptions } from './sandbox-settings.ts';
+import { type KeyOptions, onMachine, sealSettingsFor } from './sandbox-settings.ts';
 
 /**
- * Opens the backups of a command that has `OPEN_SETTINGS`. Call it once for a command: it keeps the keys that were entered or found.
+ * Opens the backups of a command that has `OPEN_SETTINGS`. Call it once for a command: it keeps the keys that were
+ * entered or found.
  * @throws {Failure} `config` at once for what is wrong whichever backup is opened
  */
 export function backupOpener(input: CommandInput, keys: KeyOptions = {}): BackupOpener {

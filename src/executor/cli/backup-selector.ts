@@ -1,9 +1,9 @@
 import type { SettingName } from '../../api/settings.ts';
+import { isForeignKey } from '../../archive/keys.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseTime } from '../../base/parse-time.ts';
 import { warning } from '../../base/words.ts';
-import { isForeignKey } from '../../archive/keys.ts';
-import { LATEST, type BackupQuery } from '../repository/select.ts';
+import { type BackupQuery, LATEST } from '../repository/select.ts';
 import type { CommandInput } from './command.ts';
 import type { CommandOption } from './options.ts';
 

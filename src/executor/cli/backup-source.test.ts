@@ -5,15 +5,15 @@ import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
-import { reportOf } from './report.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { stateEntry } from '../../archive/testing/entries.ts';
 import { pack, snapshotFiles, sumsOf } from '../../archive/testing/generate.ts';
 import { backup, LOCATION, NOW } from '../testing/backups.ts';
-import { readBackupFacts, openSource, selectFrom } from './backup-source.ts';
+import { openSource, readBackupFacts, selectFrom } from './backup-source.ts';
 import type { CommandInput } from './command.ts';
 import { listCommand } from './commands/list.ts';
 import { verifyCommand } from './commands/verify.ts';
+import { reportOf } from './report.ts';
 
 const snapshot = Buffer.concat([...pack(snapshotFiles({ stateBytes: 600_000 }), 1)]);
 const sha256 = createHash('sha256').update(snapshot).digest('hex');
@@ -113,9 +113,7 @@ test('what is no file is refused with its cause', async () => {
     code: 'object-missing',
     message: './none.snap: no such file',
   });
-  await expect(verify('none.snap')).rejects.toThrow(
-    /^--bucket is missing .*, and there is no file none\.snap$/,
-  );
+  await expect(verify('none.snap')).rejects.toThrow(/^--bucket is missing .*, and there is no file none\.snap$/);
   await expect(verify(folder)).rejects.toThrow('is a folder');
   await expect(verify('/dev/null')).rejects.toThrow('is not a regular file');
   await expect(verify(write('empty.snap', ''))).rejects.toThrow('the snapshot is empty');
@@ -178,8 +176,7 @@ test.each([
 });
 
 test('list mentions the snapshots of other tools, and a Job only those in its own folder', async () => {
-  const notes = async (more: Settings = {}) =>
-    (await listCommand.run(inputFor('', { ...store, ...more }))).data.notes;
+  const notes = async (more: Settings = {}) => (await listCommand.run(inputFor('', { ...store, ...more }))).data.notes;
   write('notes.txt');
   expect(await notes()).toEqual([]);
   write('last night.snap.gz');
@@ -187,7 +184,5 @@ test('list mentions the snapshots of other tools, and a Job only those in its ow
   expect(await notes()).toEqual([
     expect.stringMatching(/^2 snapshots of another tool.* rehearse 'last night\.snap\.gz'$/),
   ]);
-  expect(await notes({ jobName: 'job' })).toEqual([
-    expect.stringMatching(/^1 snapshot of .*\/old\.snapshot$/),
-  ]);
+  expect(await notes({ jobName: 'job' })).toEqual([expect.stringMatching(/^1 snapshot of .*\/old\.snapshot$/)]);
 });

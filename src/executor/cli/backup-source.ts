@@ -1,21 +1,21 @@
 import { realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import type { Settings } from '../../api/settings.ts';
-import { asFailure, Failure } from '../../base/failure.ts';
-import { shellWord } from '../../base/shell.ts';
-import { words } from '../../base/words.ts';
 import { withKey } from '../../archive/backup-names.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { isShortId } from '../../archive/short-id.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import { shellWord } from '../../base/shell.ts';
+import { words } from '../../base/words.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
 import { missingSetting } from '../config/settings.ts';
 import { readSnapshotFacts } from '../inspect/snapshot-facts.ts';
 import type { SearchedBackup } from '../operations/open-backup.ts';
 import { resolveShortId } from '../repository/find-by-id.ts';
 import type { Repository } from '../repository/repository.ts';
-import { LATEST, selectBackup, type BackupQuery, type ResolvedBackup } from '../repository/select.ts';
-import { fileReader, selectFile, unwrapping, type SnapshotReader } from '../repository/snapshot-reader.ts';
+import { type BackupQuery, LATEST, type ResolvedBackup, selectBackup } from '../repository/select.ts';
+import { fileReader, selectFile, type SnapshotReader, unwrapping } from '../repository/snapshot-reader.ts';
 import { backupSelectorOf } from './backup-selector.ts';
 import type { CommandInput } from './command.ts';
 
@@ -28,8 +28,8 @@ export interface BackupSource extends AsyncDisposable {
 }
 
 /**
- * Opens the source of the backup that `input.argument` names. A path that begins with `./` or `../` is a file. Any other name is
- * the file or the object that exists.
+ * Opens the source of the backup that `input.argument` names. A path that begins with `./` or `../` is a file. Any
+ * other name is the file or the object that exists.
  * @throws {Failure} `config` if both exist
  */
 export async function openSource(input: CommandInput): Promise<BackupSource> {
@@ -59,7 +59,9 @@ function withoutAsOf(file: BackupSource, { argument, options }: CommandInput): B
   });
 }
 
-/** Whether a name is a file, as far as that is known without the store. A key may be written with a slash at its start. */
+/**
+ * Whether a name is a file, as far as that is known without the store. A key may be written with a slash at its start.
+ */
 function isPath(name: string, settings: Settings): boolean {
   if (/^\.\.?(\/|$)/.test(name)) return true;
   if (hasStore(settings)) return isAbsolute(name) && isFile(name);
@@ -89,11 +91,7 @@ async function isOnlyFile(repository: Repository, input: CommandInput): Promise<
 }
 
 /** The object that a key or a short ID names; undefined if there is none. */
-async function storedKeyOf(
-  repository: Repository,
-  name: string,
-  signal: AbortSignal,
-): Promise<string | undefined> {
+async function storedKeyOf(repository: Repository, name: string, signal: AbortSignal): Promise<string | undefined> {
   if (!isShortId(name)) return (await repository.exists(name, signal)) ? name : undefined;
   return resolveShortId(repository, name, signal).catch((error: unknown) => {
     if (asFailure(error).code !== 'object-missing') throw error;
@@ -114,10 +112,7 @@ export function isFile(path: string): boolean {
  * Finds the backup in its source.
  * @throws {Failure} as {@link selectBackup}
  */
-export function selectFrom(
-  { repository, selector }: BackupSource,
-  signal: AbortSignal,
-): Promise<ResolvedBackup> {
+export function selectFrom({ repository, selector }: BackupSource, signal: AbortSignal): Promise<ResolvedBackup> {
   return repository === undefined
     ? selectFile(selector.wanted, selector.warn)
     : selectBackup(repository, selector, signal);
@@ -148,6 +143,5 @@ export async function* candidatesOf(
   const { repository, selector } = source;
   if (repository !== undefined && (selector.wanted === LATEST || !selector.withoutManifest))
     yield* inRepository(repository);
-  else
-    yield { manifest: await readBackupFacts(source, await selectFrom(source, signal), signal), skipped: [] };
+  else yield { manifest: await readBackupFacts(source, await selectFrom(source, signal), signal), skipped: [] };
 }

@@ -69,9 +69,7 @@ test('the command of a candidate repeats all that was typed, and changes only th
   const typed = ['--dry-run', '--skip-backup', '--force', '--wait=9m', '--test'];
   const { commands } = await refusal(folder, 'restore', '--before', new Date().toISOString(), ...typed);
   expect(commands.map((command) => command.trim().split(' ').sort())).toEqual(
-    [bad, good].map(({ id }) =>
-      ['backup-executor', 'restore', id, ...typed, ...folder.flags, '--output=json'].sort(),
-    ),
+    [bad, good].map(({ id }) => ['backup-executor', 'restore', id, ...typed, ...folder.flags, '--output=json'].sort()),
   );
 });
 

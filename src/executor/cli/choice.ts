@@ -1,14 +1,14 @@
 /** Shows the backups to choose from, each with the command that takes it. */
-import { describeChoice, type Candidate, type Choice } from '../../api/candidates.ts';
+import { type Candidate, type Choice, describeChoice } from '../../api/candidates.ts';
 import type { Settings } from '../../api/settings.ts';
 import type { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
-import { joinWords, words, type Words } from '../../base/words.ts';
+import { joinWords, type Words, words } from '../../base/words.ts';
 import { shareAddress } from '../../history/addresses.ts';
 import { LATEST } from '../repository/select.ts';
 import { BEFORE } from './backup-selector.ts';
-import { camelCase, flagWords, nameIn } from './command-words.ts';
 import type { Command, CommandInput } from './command.ts';
+import { camelCase, flagWords, nameIn } from './command-words.ts';
 import type { Options } from './options.ts';
 
 type Typed = Pick<CommandInput, 'argument' | 'flags' | 'options' | 'settings' | 'now'>;
@@ -43,7 +43,10 @@ function remarkOn({ address }: Candidate, { address: given, jobName }: Settings)
   return `which is ${shareAddress([address], given) ? 'one' : 'none'} of the servers that you have named`;
 }
 
-/** The user's command with another backup, and nothing else changed: a dry run must stay one. A Job does not know what its user has typed. */
+/**
+ * The user's command with another backup, and nothing else changed: a dry run must stay one. A Job does not know what
+ * its user has typed.
+ */
 export function repeatWith(key: string, command: Command, typed: Typed): string | undefined {
   const { argument, flags = {}, settings } = typed;
   const { jobName, cluster = '', namespace = 'default' } = settings;

@@ -5,8 +5,9 @@ import { runInNewContext } from 'node:vm';
 const INTERVAL = 4 * 2 ** 20;
 
 /**
- * Returns a function for the progress of downloads, which frees their used buffers. Node allocates one for each read from a socket,
- * and V8 lets about 30 MB of them pile up. A collection of the young generation takes about a millisecond.
+ * Returns a function for the progress of downloads, which frees their used buffers. Node allocates one for each read
+ * from a socket, and V8 lets about 30 MB of them pile up. A collection of the young generation takes about a
+ * millisecond.
  */
 export function garbageCollector(): (bytes: number) => void {
   let collect: NodeJS.GCFunction | undefined;
@@ -20,8 +21,8 @@ export function garbageCollector(): (bytes: number) => void {
 }
 
 /**
- * Stops the growth of V8's young generation, which would take 25 MB during a backup of 5 GB, and 50 MiB for two long listings.
- * Call it after the code is loaded: once a flag has changed, V8 rejects all cached bytecode.
+ * Stops the growth of V8's young generation, which would take 25 MB during a backup of 5 GB, and 50 MiB for two long
+ * listings. Call it after the code is loaded: once a flag has changed, V8 rejects all cached bytecode.
  */
 export function limitYoungGeneration(): void {
   setFlagsFromString('--semi-space-growth-factor=1');

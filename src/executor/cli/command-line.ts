@@ -1,18 +1,12 @@
-import { Option, type Command as Program } from 'commander';
-import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
+import { type Command as Program, Option } from 'commander';
+import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
-import { addTopics, addHelp, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
+import { addHelp, addTopics, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
 import { isMeantAsRule, nearestTo } from '../config/misspelt-settings.ts';
 import type { GivenFlags } from '../config/settings.ts';
+import { type Command, OUTPUT_SETTINGS } from './command.ts';
 import { camelCase } from './command-words.ts';
-import { OUTPUT_SETTINGS, type Command } from './command.ts';
-import {
-  describedOption,
-  EXIT_CODES,
-  HIDDEN_SETTINGS,
-  SETTINGS_TOPICS,
-  type SettingsTopic,
-} from './help-topics.ts';
+import { describedOption, EXIT_CODES, HIDDEN_SETTINGS, SETTINGS_TOPICS, type SettingsTopic } from './help-topics.ts';
 import type { CommandOption } from './options.ts';
 import type { RunInput } from './run.ts';
 
@@ -40,8 +34,7 @@ export function describeProgram(program: Program): Program {
     .exitOverride();
   addTopics(program, topics);
   return addHelp(program, {
-    details:
-      'Every flag with a [VARIABLE] in its help can be given as that variable, or in the file of --config.',
+    details: 'Every flag with a [VARIABLE] in its help can be given as that variable, or in the file of --config.',
     examples: [
       {
         comment: 'Does this snapshot open?',
@@ -55,21 +48,14 @@ export function describeProgram(program: Program): Program {
 }
 
 /** Adds a command. Its help shows its own flags, and names the topics with the others. */
-export function addCommand(
-  program: Program,
-  command: Command,
-  run: (line: ParsedLine) => Promise<void>,
-): void {
+export function addCommand(program: Program, command: Command, run: (line: ParsedLine) => Promise<void>): void {
   const { name, summary, details, argument, examples, isHidden = false } = command;
   const names = [...command.settings, ...OUTPUT_SETTINGS];
   // A single flag is not worth a look at another page.
-  const topics = SETTINGS_TOPICS.filter(
-    ({ settings }) => settings.filter((each) => names.includes(each)).length > 1,
-  );
+  const topics = SETTINGS_TOPICS.filter(({ settings }) => settings.filter((each) => names.includes(each)).length > 1);
   const sub = program.command(name, { hidden: isHidden }).description(summary);
   addHelp(sub, { details, examples, topics: [...topics, EXIT_CODES] });
-  if (argument !== undefined)
-    sub.argument(ARGUMENT_NAMES[argument.kind], argument.description, argument.default);
+  if (argument !== undefined) sub.argument(ARGUMENT_NAMES[argument.kind], argument.description, argument.default);
   const takesBackup = argument?.kind === 'backup';
   if (takesBackup) sub.option('--backup <backup>', 'the same as the argument, as kubectl openbao takes it');
   for (const own of ownOptions(command))
@@ -78,8 +64,7 @@ export function addCommand(
   sub.addHelpOption(new Option('-h, --help', 'show this help').helpGroup(GENERAL));
   let misspeltRule: Failure | undefined;
   program.hook('preSubcommand', (_program, chosen) => {
-    if (chosen === sub && command.onInvalidRules === 'runAnyway')
-      misspeltRule = admitMisspeltRules(sub, program.args);
+    if (chosen === sub && command.onInvalidRules === 'runAnyway') misspeltRule = admitMisspeltRules(sub, program.args);
   });
   sub.action(() => {
     const given = sub.opts();

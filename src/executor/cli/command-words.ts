@@ -1,15 +1,15 @@
 /** The words of commands that a run prints for its user. */
-import { SETTINGS, type SettingName, type Settings } from '../../api/settings.ts';
-import { shellWord } from '../../base/shell.ts';
-import { withoutPassword } from '../../base/urls.ts';
-import { trimSlashes } from '../../base/paths.ts';
+import { type SettingName, SETTINGS, type Settings } from '../../api/settings.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { shortId } from '../../archive/short-id.ts';
+import { trimSlashes } from '../../base/paths.ts';
+import { shellWord } from '../../base/shell.ts';
+import { withoutPassword } from '../../base/urls.ts';
 import type { GivenFlags } from '../config/settings.ts';
 
 /**
- * The settings of a command line as words for a shell, without passwords in URLs. A command that is printed for the user has to
- * repeat them, or it may reach another server or store.
+ * The settings of a command line as words for a shell, without passwords in URLs. A command that is printed for the
+ * user has to repeat them, or it may reach another server or store.
  */
 export function flagWords(flags: GivenFlags): string[] {
   return Object.entries(flags).flatMap(([name, value]) => {
@@ -19,13 +19,13 @@ export function flagWords(flags: GivenFlags): string[] {
   });
 }
 
-/** What to call a backup in a command with these settings: its ID, if they name its folder, where an ID is looked up. */
+/**
+ * What to call a backup in a command with these settings: its ID, if they name its folder, where an ID is looked up.
+ */
 export function nameIn({ pathPrefix = '', namespace = 'default', cluster }: Settings, key: string): string {
   const parts = parseObjectKey(key);
   const isOwn =
-    parts?.pathPrefix === trimSlashes(pathPrefix) &&
-    parts.namespace === namespace &&
-    parts.cluster === cluster;
+    parts?.pathPrefix === trimSlashes(pathPrefix) && parts.namespace === namespace && parts.cluster === cluster;
   return isOwn ? shortId(key) : key;
 }
 

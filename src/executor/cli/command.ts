@@ -67,8 +67,8 @@ export interface CommandNotifications {
 }
 
 /**
- * One command of a program. The code that runs commands knows none by its name, and goes by what is declared here. These facts
- * are not part of the result, since a run that fails before it has one is reported too.
+ * One command of a program. The code that runs commands knows none by its name, and goes by what is declared here.
+ * These facts are not part of the result, since a run that fails before it has one is reported too.
  */
 export interface Command {
   readonly name: string;
@@ -82,7 +82,8 @@ export interface Command {
   readonly settings: readonly SettingName[];
   readonly options?: readonly CommandOption[];
   /**
-   * What a mistake in a retention rule does. Every command that takes those rules has to declare it; the others ignore the mistake.
+   * What a mistake in a retention rule does. Every command that takes those rules has to declare it; the others ignore
+   * the mistake.
    * - `refuse`: the command does not run.
    * - `runAnyway`: it runs, also with a misspelt flag, and gets the error as {@link CommandInput.invalidRules}.
    */
@@ -146,10 +147,4 @@ export const SANDBOX_SETTINGS = [
 export const OPEN_SETTINGS = [...SANDBOX_SETTINGS, 'sandbox'] as const satisfies SettingName[];
 
 /** Settings of every command. */
-export const OUTPUT_SETTINGS = [
-  'config',
-  'output',
-  'quiet',
-  'verbose',
-  'reportFile',
-] as const satisfies SettingName[];
+export const OUTPUT_SETTINGS = ['config', 'output', 'quiet', 'verbose', 'reportFile'] as const satisfies SettingName[];

@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../api/report.ts';
-import { WIDTH } from '../../base/layout.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
+import { WIDTH } from '../../base/layout.ts';
 import { recordings, replay } from '../../openbao/testing/recordings.ts';
 import { backup, LOCATION } from '../testing/backups.ts';
 import { execute } from '../testing/command-line.ts';
@@ -77,20 +77,16 @@ test('on a terminal, check prints the policies only with --policy', async () => 
 
 const echo: Command['run'] = ({ argument }) => Promise.resolve({ data: {}, text: argument });
 
-test.each(['verify', 'rehearse', 'restore'])(
-  '%s takes its backup as --backup too, but not two',
-  async (name) => {
-    const named = (...args: string[]): ReturnType<typeof execute> => execute([name, ...args], { run: echo });
-    expect((await named()).stdout).toBe('latest\n');
-    for (const args of [['a'], ['--backup=a'], ['a', '--backup', 'a']])
-      expect((await named(...args)).stdout).toBe('a\n');
-    expect(await named('latest', '--backup=a')).toMatchObject({
-      code: 2,
-      stdout: '',
-      stderr: expect.stringContaining('two backups'),
-    });
-  },
-);
+test.each(['verify', 'rehearse', 'restore'])('%s takes its backup as --backup too, but not two', async (name) => {
+  const named = (...args: string[]): ReturnType<typeof execute> => execute([name, ...args], { run: echo });
+  expect((await named()).stdout).toBe('latest\n');
+  for (const args of [['a'], ['--backup=a'], ['a', '--backup', 'a']]) expect((await named(...args)).stdout).toBe('a\n');
+  expect(await named('latest', '--backup=a')).toMatchObject({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('two backups'),
+  });
+});
 
 test('an empty --backup is not latest', async () => {
   expect(await execute(['verify', '--backup=', ...STORE])).toMatchObject({
@@ -142,7 +138,6 @@ test.each([
   await using receiver = createServer((_request, response) => response.end());
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
   const env = { [variable]: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}` };
-  const run = () =>
-    Promise.resolve({ data: { inventory: { count: 2, bytes: 1, newest: second } }, text: '' });
+  const run = () => Promise.resolve({ data: { inventory: { count: 2, bytes: 1, newest: second } }, text: '' });
   expect((await execute(args, { env, run })).stderr).toContain(`reported the success to ${variable}`);
 });

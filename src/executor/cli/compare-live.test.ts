@@ -183,11 +183,7 @@ test('another cluster is compared if the seal or the unseal keys open it, and is
   const other = later(cluster('other'));
   for (const live of [other, shamir])
     expect(await compare(own, live, sealOf(own))).toMatchObject(fails(2, /live data cannot be opened/));
-  const shown = await compare(
-    own,
-    other,
-    sealOf(own, `, previous_key_id = "k2", previous_key = "${hex(other)}"`),
-  );
+  const shown = await compare(own, other, sealOf(own, `, previous_key_id = "k2", previous_key = "${hex(other)}"`));
   expect(shown).toMatchObject(SHOWN);
   expect(shown.stdout).toMatch(/^The backup is of ANOTHER cluster/);
   expect(await compare(own, later(shamir), sealOf(own), keysOf(shamir))).toMatchObject(SHOWN);

@@ -3,8 +3,8 @@ import process from 'node:process';
 import { nameOf } from '../../archive/backup-names.ts';
 import { sideOf } from '../../archive/facts.ts';
 import { describePreview } from '../../recovery/describe-preview.ts';
-import { loginCredentials } from '../config/server-login.ts';
 import { clusterAccess } from '../config/server.ts';
+import { loginCredentials } from '../config/server-login.ts';
 import { snapshotLimits } from '../config/snapshot-limits.ts';
 import { hasSealableNamespaces, keyChangesOf } from '../inspect/key-changes.ts';
 import { readSideAndKeys } from '../inspect/snapshot-facts.ts';
@@ -14,19 +14,13 @@ import { beginLiveData } from '../operations/preview/live-data.ts';
 import { previewRestore, requireReadable } from '../operations/preview/preview.ts';
 import { backupOpener } from './backup-opener.ts';
 import type { CommandInput, CommandResult } from './command.ts';
-import { readPluginInput, type LiveSource } from './plugin-input.ts';
+import { type LiveSource, readPluginInput } from './plugin-input.ts';
 
 /**
  * Where the live data comes from: the plugin, or the servers of the settings.
  * @throws {Failure} `config` at once if their address or the login is wrong
  */
-export async function liveSourceOf({
-  settings,
-  options,
-  env,
-  log,
-  signal,
-}: CommandInput): Promise<LiveSource> {
+export async function liveSourceOf({ settings, options, env, log, signal }: CommandInput): Promise<LiveSource> {
   if (options.liveFromStdin === true) return readPluginInput(process);
   const cluster = clusterAccess(settings, { env, log, needsAddress: true });
   const credentials = () => loginCredentials(settings, env);

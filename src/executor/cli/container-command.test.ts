@@ -7,12 +7,10 @@ import { containerCommand } from './container-command.ts';
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'my files ')));
 afterAll(() => rmSync(folder, { recursive: true }));
-const [, hcl = '', key = '', program = ''] = ['03:00,a.snap', 'server.hcl', 'seal.key', 'vault'].map(
-  (name) => {
-    writeFileSync(join(folder, name), '');
-    return join(folder, name);
-  },
-);
+const [, hcl = '', key = '', program = ''] = ['03:00,a.snap', 'server.hcl', 'seal.key', 'vault'].map((name) => {
+  writeFileSync(join(folder, name), '');
+  return join(folder, name);
+});
 const args = ['recover', 'kv/a', '--backup', './03:00,a.snap', '--seal-file', hcl, '--file=out/a.json'];
 
 const IMAGE = 'registry.example.com/backup-executor:v1.2.3';

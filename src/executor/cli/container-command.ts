@@ -1,11 +1,11 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { SERVER_ENV } from '../../api/sandbox.ts';
-import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
+import { type Setting, type SettingName, SETTINGS, type Settings } from '../../api/settings.ts';
+import { manifestKey } from '../../archive/keys.ts';
 import { shellWord } from '../../base/shell.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { hasStore } from '../config/repository.ts';
-import { manifestKey } from '../../archive/keys.ts';
 import { filesOf } from '../config/sandbox-seal.ts';
 import type { SandboxSettings } from '../operations/open-settings.ts';
 import type { CommandInput } from './command.ts';
@@ -22,8 +22,9 @@ const OTHER_VARIABLES = /^((AWS|AZURE|GOOGLE)_\w+|(BAO|VAULT)_(NAMESPACE|SEAL_TY
 const LOGIN_FOLDERS = ['.aws', '.config/gcloud'];
 
 /**
- * The command that repeats this run in our image: as the same user, with the same paths and variables. It names variables, but
- * has none of their values. The container has the network of the machine, for the store and the seal; the sandbox in it has none.
+ * The command that repeats this run in our image: as the same user, with the same paths and variables. It names
+ * variables, but has none of their values. The container has the network of the machine, for the store and the seal;
+ * the sandbox in it has none.
  */
 export function containerCommand(input: Input, sandbox: SandboxSettings, invocation: Invocation): string {
   const absolute = (path: string): string => resolve(invocation.cwd(), path);
@@ -37,9 +38,7 @@ export function containerCommand(input: Input, sandbox: SandboxSettings, invocat
     dockerRun(sandbox, invocation),
     [`--workdir=${invocation.cwd()}`, ...variableNames(input, sandbox).map((name) => `--env=${name}`)],
     ...[...written].map((path) => [mount(path)]),
-    ...read
-      .filter((path) => !written.has(path) && existsSync(path))
-      .map((path) => [`${mount(path)},readonly`]),
+    ...read.filter((path) => !written.has(path) && existsSync(path)).map((path) => [`${mount(path)},readonly`]),
     ...(isLinux ? [] : [[`${ELSEWHERE.volume}:ro`, `--tmpfs=${folder}:exec,mode=1777`]]),
   ];
   const run = [
@@ -54,8 +53,8 @@ export function containerCommand(input: Input, sandbox: SandboxSettings, invocat
 const lineOf = (words: readonly string[]): string => words.map(shellWord).join(' ');
 
 /**
- * Stands for our image, and stops the shell until it is set. A release gets its registry after it was built, so this program cannot know
- * the name, and a guess would give the seal key to whoever owns that name.
+ * Stands for our image, and stops the shell until it is set. A release gets its registry after it was built, so this
+ * program cannot know the name, and a guess would give the seal key to whoever owns that name.
  */
 function imageVariable(version: string): string {
   return `"\${EXECUTOR_IMAGE:?set it to your image of backup-executor ${version}}"`;
@@ -71,14 +70,7 @@ const ELSEWHERE = {
 function dockerRun({ maker = '' }: SandboxSettings, { getuid, getgid }: Invocation): string[] {
   // Vault's published program has this file capability, and cannot be executed without it.
   const capabilities = maker.startsWith('Vault') ? ['--cap-add=IPC_LOCK'] : [];
-  return [
-    'docker',
-    'run',
-    '--rm',
-    '--network=host',
-    `--user=${getuid?.() ?? 0}:${getgid?.() ?? 0}`,
-    ...capabilities,
-  ];
+  return ['docker', 'run', '--rm', '--network=host', `--user=${getuid?.() ?? 0}:${getgid?.() ?? 0}`, ...capabilities];
 }
 
 function copyProgram({ maker = '' }: SandboxSettings): string {

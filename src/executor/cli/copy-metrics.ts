@@ -1,5 +1,5 @@
 import { parse } from 'node:path';
-import { secondsOf, type CommandMetrics } from './metric-values.ts';
+import { type CommandMetrics, secondsOf } from './metric-values.ts';
 
 /** The metrics of `copy`. A copy is named like the file of `--to`. */
 export const COPY_METRICS: CommandMetrics = {
@@ -7,7 +7,6 @@ export const COPY_METRICS: CommandMetrics = {
     const labels = { copy: parse(to).name };
     const { finished } = data?.copy?.latest ?? {};
     values.set('openbao_backup_copy_healthy', Number((failure ?? data?.held) === undefined), labels);
-    if (finished !== undefined)
-      values.set('openbao_backup_copy_latest_timestamp_seconds', secondsOf(finished), labels);
+    if (finished !== undefined) values.set('openbao_backup_copy_latest_timestamp_seconds', secondsOf(finished), labels);
   },
 };

@@ -21,16 +21,8 @@ test.each<[string, Settings, string]>([
     { jobName: 'bao-backup-1', namespace: 'prod', cluster: 'bao' },
     'kubectl annotate openbaocluster bao --namespace=prod --overwrite openbao.org/accepted-backup=new.snap',
   ],
-  [
-    'with a configuration file',
-    { config: '/etc/bao.yaml' },
-    'write into /etc/bao.yaml: accepted-backup: new.snap',
-  ],
-  [
-    'on the command line',
-    {},
-    'add --accepted-backup=new.snap to the next backup, or set BACKUP_ACCEPTED for it',
-  ],
+  ['with a configuration file', { config: '/etc/bao.yaml' }, 'write into /etc/bao.yaml: accepted-backup: new.snap'],
+  ['on the command line', {}, 'add --accepted-backup=new.snap to the next backup, or set BACKUP_ACCEPTED for it'],
 ])('%s a hold explains how to accept it there', (_where, settings, how) => {
   expect(explain(held, settings)).toContain(how);
 });
@@ -61,14 +53,10 @@ test('a key that accepts something else is named', () => {
 
 test('a hold gives the command that shows the loss, with IDs and only the flags that compare takes', () => {
   const [lastGood, key] = [backup(1).key, backup(0).key];
-  const text = explain(
-    { ...held, key, lastGood, losses: [{ what: 'it', backup: shortId(lastGood) }] },
-    {},
-    true,
-    { bucket: 'b', maxCount: '2' },
-  );
-  expect(text).toContain(
-    `backup-executor compare ${shortId(lastGood)} ${shortId(key)} --bucket=b --seal-file=FILE`,
-  );
+  const text = explain({ ...held, key, lastGood, losses: [{ what: 'it', backup: shortId(lastGood) }] }, {}, true, {
+    bucket: 'b',
+    maxCount: '2',
+  });
+  expect(text).toContain(`backup-executor compare ${shortId(lastGood)} ${shortId(key)} --bucket=b --seal-file=FILE`);
   expect(text).toContain(`--accepted-backup=${key}`);
 });

@@ -1,12 +1,12 @@
-import { backupsWithLostData, describeLosses, mayBeRoutine, type LossList } from '../../api/losses.ts';
+import { backupsWithLostData, describeLosses, type LossList, mayBeRoutine } from '../../api/losses.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
-import { shellWord } from '../../base/shell.ts';
-import { field, joinWords, paragraph, toned, words, type Words } from '../../base/words.ts';
 import { nameOf } from '../../archive/backup-names.ts';
+import { shellWord } from '../../base/shell.ts';
+import { field, joinWords, paragraph, toned, type Words, words } from '../../base/words.ts';
 import type { Hold } from '../../history/retention-holds.ts';
 import type { GivenFlags } from '../config/settings.ts';
-import { flagsAmong, flagWords } from './command-words.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS } from './command.ts';
+import { flagsAmong, flagWords } from './command-words.ts';
 
 /** The flags that lead `compare` to the same backups. */
 const OF_BACKUPS: readonly string[] = ['config', 'sealFile', ...STORE_SETTINGS, ...LOCATION_SETTINGS];
@@ -43,7 +43,10 @@ export function explainHold(hold: Hold, settings: Settings, holdsAll = true, fla
 }
 
 /** What an alarm says of `keepLostFor`. */
-const ROUTINE = words`If engines are removed on purpose here, set ${field('spec.backup.retention.keepLostFor')} to 30d, for example: their last backup is then kept for that long, without an alarm.`;
+const ROUTINE = joinWords([
+  words`If engines are removed on purpose here, set ${field('spec.backup.retention.keepLostFor')} to 30d, `,
+  'for example: their last backup is then kept for that long, without an alarm.',
+]);
 
 /**
  * The losses that `keepLostFor` covers; nothing if there are none.
@@ -79,39 +82,26 @@ function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
  * The command that names the paths in which an older backup differs from the newest.
  * @param older its ID or name
  */
-export function compareCommandLine(
-  older: string,
-  newest: string,
-  settings: Settings,
-  flags: GivenFlags,
-): string {
+export function compareCommandLine(older: string, newest: string, settings: Settings, flags: GivenFlags): string {
   const { jobName, sealFile, namespace = 'default', cluster = '' } = settings;
   const names = [older, nameOf(newest)].map(shellWord);
   if (jobName !== undefined)
-    return [
-      'kubectl openbao compare',
-      ...names,
-      ...[cluster, `--namespace=${namespace}`].map(shellWord),
-    ].join(' ');
+    return ['kubectl openbao compare', ...names, ...[cluster, `--namespace=${namespace}`].map(shellWord)].join(' ');
   const given = flagsAmong(flags, OF_BACKUPS);
-  const isSealKnown =
-    sealFile !== undefined && (flags.sealFile !== undefined || given.config === settings.config);
-  return [
-    'backup-executor compare',
-    ...names,
-    ...flagWords(given),
-    ...(isSealKnown ? [] : ['--seal-file=FILE']),
-  ].join(' ');
+  const isSealKnown = sealFile !== undefined && (flags.sealFile !== undefined || given.config === settings.config);
+  return ['backup-executor compare', ...names, ...flagWords(given), ...(isSealKnown ? [] : ['--seal-file=FILE'])].join(
+    ' ',
+  );
 }
 
 /** With the full name, which keeps its meaning after that backup is deleted. An ID does not. */
-function howToAccept(
-  key: string,
-  { config, jobName, namespace = 'default', cluster = '' }: Settings,
-): string {
+function howToAccept(key: string, { config, jobName, namespace = 'default', cluster = '' }: Settings): string {
   const { flag, env } = SETTINGS.acceptedBackup;
   if (jobName !== undefined)
-    return `run: kubectl annotate openbaocluster ${cluster} --namespace=${namespace} --overwrite ${shellWord(`openbao.org/${flag}=${key}`)}`;
+    return (
+      `run: kubectl annotate openbaocluster ${cluster} --namespace=${namespace} --overwrite ` +
+      `${shellWord(`openbao.org/${flag}=${key}`)}`
+    );
   if (config !== undefined) return `write into ${config}: ${flag}: ${key}`;
   return `add ${shellWord(`--${flag}=${key}`)} to the next backup, or set ${env} for it`;
 }

@@ -63,11 +63,7 @@ test.each<[string, Buffer | string, RegExp]>([
   ['GnuPG with a passphrase', beginning('8c0d0409'), /gpg -d/],
   ['GnuPG with a public key', beginning('85018c03'), /gpg -d/],
   ['OpenSSL', beginning('53616c7465645f5f'), /openssl enc -d/],
-  [
-    'a manifest',
-    JSON.stringify(aManifest({ version: 1, key: 'a' }), undefined, 2),
-    /the manifest of a backup/,
-  ],
+  ['a manifest', JSON.stringify(aManifest({ version: 1, key: 'a' }), undefined, 2), /the manifest of a backup/],
 ])('%s is named for what it is', async (_what, content, named) => {
   const printed = await verify(content);
   expect(printed).toMatch(named);
@@ -85,9 +81,7 @@ test.each([`Unseal Key 1: ${KEY}\n`, `{\n  "unseal_keys_b64": [\n    "${KEY}"`, 
 
 test('a snapshot of OpenBao with a fault keeps its own cause', async () => {
   const files = snapshotFiles({ stateBytes: 300 });
-  expect(await verify(Buffer.concat([...pack(files.slice(0, 3), 6)]))).toContain(
-    'the seal of the server failed',
-  );
+  expect(await verify(Buffer.concat([...pack(files.slice(0, 3), 6)]))).toContain('the seal of the server failed');
   const inFolder = Object.fromEntries(files.map(({ name, content }) => [`./${name}`, content]));
   expect(await verify(gzipSync(tar({ './': undefined, ...inFolder })))).toContain('COPYFILE_DISABLE');
   expect(await verify(gunzipSync(SNAPSHOT))).toContain('was unpacked');
@@ -108,11 +102,7 @@ test('each command names a foreign file before it needs a key or a server, in a 
     ['restore', 'any.snap', '--force', `--address=${server.address}`, ...store],
   ]) {
     const { code, stderr } = await execute(args, { env: { BAO_TOKEN: 's.token' } });
-    expect([args, code, stderr]).toEqual([
-      args,
-      17,
-      expect.stringContaining('any.snap: is a snapshot of Consul'),
-    ]);
+    expect([args, code, stderr]).toEqual([args, 17, expect.stringContaining('any.snap: is a snapshot of Consul')]);
   }
   expect(requests).toEqual([]);
 });

@@ -10,9 +10,7 @@ const TOPICS = [...SETTINGS_TOPICS, EXIT_CODES].map(({ name }) => name);
 
 let printed = '';
 const print = (text: string): void => void (printed += text);
-const program = describeProgram(
-  new Program('backup-executor').configureOutput({ writeOut: print, writeErr: print }),
-);
+const program = describeProgram(new Program('backup-executor').configureOutput({ writeOut: print, writeErr: print }));
 
 beforeAll(async () => {
   for (const load of COMMANDS.values()) addCommand(program, await load(), () => Promise.resolve());
@@ -51,9 +49,7 @@ test('the explanation comes before the flags, and the examples after them', () =
 test('the first page names all topics, and nothing that serves only the operator is shown', () => {
   expect(topicsOn(outputOf('--help'))).toEqual(TOPICS);
   const pages = ['', 'backup', 'rehearse', 'recover', ...TOPICS].map((name) => outputOf('help', name));
-  expect(pages.join()).not.toMatch(
-    /--job-name|--retention|--verified-last|--envelope|--for |check-isolation/,
-  );
+  expect(pages.join()).not.toMatch(/--job-name|--retention|--verified-last|--envelope|--for |check-isolation/);
 });
 
 test('a misspelt flag of a topic gets a suggestion', () => {

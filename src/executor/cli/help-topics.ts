@@ -1,9 +1,9 @@
 import { Option } from 'commander';
 import { NOTIFY_VARIABLES } from '../../api/notify.ts';
 import { RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
-import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
+import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
 import { FAILURES } from '../../base/failure.ts';
-import { exitCodesTopic, itemsOf, type HelpTopic } from '../../base/help.ts';
+import { exitCodesTopic, type HelpTopic, itemsOf } from '../../base/help.ts';
 import { LOCATION_SETTINGS, OPEN_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
 
 /** Settings that serve only the operator. They work, but no help shows them. */
@@ -56,14 +56,16 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
     name: 'stores',
     summary: 'where the backups are: --bucket, --cluster, credentials',
     details:
-      'The backups of a cluster are below PREFIX/NAMESPACE/CLUSTER/ in a bucket or a folder. backup-executor help providers has ' +
+      'The backups of a cluster are below PREFIX/NAMESPACE/CLUSTER/ in a bucket or a folder. ' +
+      'backup-executor help providers has ' +
       'the flags that only some stores take.',
     settings: OF_EVERY_STORE,
     examples: [
       {
         comment: 'A store with the API of S3, such as MinIO',
         command:
-          'backup-executor list --endpoint=https://minio.example.com --use-path-style --bucket=openbao-backups --cluster=production --credentials-dir=/etc/openbao/s3',
+          'backup-executor list --endpoint=https://minio.example.com --use-path-style --bucket=openbao-backups ' +
+          '--cluster=production --credentials-dir=/etc/openbao/s3',
       },
       {
         comment: 'A folder',
@@ -80,7 +82,8 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
     name: 'logins',
     summary: 'how to reach OpenBao and log in: --address, TLS, tokens',
     details:
-      'Give one login: a token, a JWT role, an AppRole or a certificate role. Without any, the token that bao would use counts.',
+      'Give one login: a token, a JWT role, an AppRole or a certificate role. ' +
+      'Without any, the token that bao would use counts.',
     settings: SERVER_SETTINGS,
     examples: [
       {
@@ -93,14 +96,14 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
     name: 'retention',
     summary: 'which backups are kept: --max-count, --keep-daily, --pin',
     details:
-      'Without a limit or a period, nothing is deleted. If a backup lacks data that an earlier one has, retention is held: the earlier ' +
+      'Without a limit or a period, nothing is deleted. ' +
+      'If a backup lacks data that an earlier one has, retention is held: the earlier ' +
       'one stays until you accept the later one with --accepted-backup, or for the time of --keep-lost-for.',
     settings: [...RETENTION_SETTING_NAMES, 'acceptedBackup', 'abandonedAfter'],
     examples: [
       {
         comment: 'Show what 24 backups, 14 days and 12 months would keep',
-        command:
-          'backup-executor prune --config bao.yaml --max-count 24 --keep-daily 14 --keep-monthly 12 --dry-run',
+        command: 'backup-executor prune --config bao.yaml --max-count 24 --keep-daily 14 --keep-monthly 12 --dry-run',
       },
     ],
   }),
@@ -108,16 +111,20 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
     name: 'sandbox',
     summary: 'how a backup is opened: --seal-file, --unseal-keys-file',
     details:
-      'A backup opens with the seal or the unseal keys of the cluster that made it. rehearse restores it into a sandbox: a temporary ' +
-      'OpenBao without a network, which needs Linux and the program of the server. browse, changes, recover and compare decrypt it ' +
-      'themselves. They need that program only for a seal other than static or Shamir, for data in an unknown layout, and with --sandbox.',
+      'A backup opens with the seal or the unseal keys of the cluster that made it. ' +
+      'rehearse restores it into a sandbox: a temporary ' +
+      'OpenBao without a network, which needs Linux and the program of the server. ' +
+      'browse, changes, recover and compare decrypt it ' +
+      'themselves. They need that program only for a seal other than static or Shamir, ' +
+      'for data in an unknown layout, and with --sandbox.',
     settings: OPEN_SETTINGS,
   }),
   topicOf({
     name: 'monitoring',
     summary: 'metrics, reports, and URLs for success and failure',
     details:
-      'A run with --kind=scheduled or --scheduled reports its success to a URL, and any run its failure. These URLs are secrets, so ' +
+      'A run with --kind=scheduled or --scheduled reports its success to a URL, and any run its failure. ' +
+      'These URLs are secrets, so ' +
       `they have only variables: ${URLS.join(', ')}.`,
     settings: ['metricsFile', 'interval', 'reportFile'],
   }),

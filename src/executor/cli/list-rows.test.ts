@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { evaluateLatest } from '../../history/verdict.ts';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { backupListing } from '../../api/backup-rows.ts';
 import { shortId } from '../../archive/short-id.ts';
-import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
+import { evaluateLatest } from '../../history/verdict.ts';
 import { holdIn } from '../repository/inventory.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { listNotes, listRows } from './list-rows.ts';

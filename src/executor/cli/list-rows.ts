@@ -1,16 +1,16 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { shortId } from '../../archive/short-id.ts';
 import { byKey } from '../../base/paths.ts';
 import { sentences, type Words } from '../../base/words.ts';
-import { reasonLabels } from '../../history/retention-reasons.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
-import type { RetentionPlan } from '../../history/retention.ts';
-import { shortId } from '../../archive/short-id.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import type { Catalogue, Unusable } from '../repository/catalogue.ts';
-import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
-import { offerToAccept, unusablePredecessorNote } from '../repository/predecessor.ts';
 import { BREAK_KINDS } from '../../history/history.ts';
-import type { LatestVerdict, LatestQuery } from '../../history/verdict.ts';
+import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
+import type { RetentionPlan } from '../../history/retention.ts';
+import { reasonLabels } from '../../history/retention-reasons.ts';
+import type { LatestQuery, LatestVerdict } from '../../history/verdict.ts';
+import type { Catalogue, Unusable } from '../repository/catalogue.ts';
+import { offerToAccept, unusablePredecessorNote } from '../repository/predecessor.ts';
 import { findUnusable, futureBackups, mayBeRunning } from '../repository/unusable.ts';
 
 const MARKS: Readonly<Record<Unusable['reason'], string>> = {
@@ -88,9 +88,7 @@ export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: La
   const { backups, orphans, withoutObject, invalid } = catalogue;
   return [
     ...orphans.map(({ key }) => `${key} has no manifest yet; the next backup run verifies it and writes one`),
-    ...withoutObject.map(
-      ({ key }) => `${key} has no snapshot: it was deleted, or has not been copied here yet`,
-    ),
+    ...withoutObject.map(({ key }) => `${key} has no snapshot: it was deleted, or has not been copied here yet`),
     ...invalid,
     ...notesOnLatest(catalogue, viewer, verdict),
     ...futureBackups(backups, viewer.now).map(({ failure }) => failure.words),
@@ -102,7 +100,8 @@ function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: Lates
   if (latest === undefined) return [];
   const misdated = findMisdated(catalogue.backups, latest);
   const ofPredecessors = sentences(
-    `${predecessors.length} backup(s) are of an earlier cluster with this name, so latest is ambiguous. Restore one by its ID.`,
+    `${predecessors.length} backup(s) are of an earlier cluster with this name, so latest is ambiguous. ` +
+      'Restore one by its ID.',
     offerToAccept(verdict, 'their data'),
   );
   return [

@@ -1,9 +1,9 @@
 import { withLeader } from '../../openbao/leader.ts';
 import { login } from '../../openbao/login.ts';
 import { namespaceIn } from '../../recovery/kv-path.ts';
-import { readPermissions, type LiveSession } from '../../recovery/live/permissions.ts';
-import { loginCredentials } from '../config/server-login.ts';
+import { type LiveSession, readPermissions } from '../../recovery/live/permissions.ts';
 import { clusterAccess } from '../config/server.ts';
+import { loginCredentials } from '../config/server-login.ts';
 import type { CommandInput } from './command.ts';
 
 /** Connects to the live server, logs in, does some work there, and logs out. */

@@ -12,9 +12,7 @@ test.each([
   ['the record of prune could not be read', { count: 1 }, true, undefined],
 ])('the time of the last loss when, of ten backups, %s', (_what, found, hasRetention, lastLoss) => {
   const data = { inventory: { bytes: 1, ...found } };
-  expect(lossMetrics({ accounted: 10, lastLoss: undefined }, data, { now, hasRetention }).lastLoss).toBe(
-    lastLoss,
-  );
+  expect(lossMetrics({ accounted: 10, lastLoss: undefined }, data, { now, hasRetention }).lastLoss).toBe(lastLoss);
 });
 
 test.each([

@@ -13,7 +13,8 @@ export interface LossMetrics {
 
 /**
  * The values after a run.
- * @param hasRetention whether the run has limits. Without any retention, a lifecycle rule may delete a few of the oldest
+ * @param hasRetention whether the run has limits. Without any retention, a lifecycle rule may delete a few of the
+ * oldest
  */
 export function lossMetrics(
   before: LossMetrics,
@@ -43,7 +44,10 @@ function oldestIn({ oldest = '' }: Inventory): number | undefined {
   return time && time.getTime() / 1_000;
 }
 
-/** Whether a lifecycle rule can explain missing backups. It takes the oldest first, and is not used together with `prune`. */
+/**
+ * Whether a lifecycle rule can explain missing backups. It takes the oldest first, and is not used together with
+ * `prune`.
+ */
 function mayHaveExpired(inventory: Inventory, { oldest }: LossMetrics): boolean {
   return inventory.pruned === 0 && (oldest === undefined || oldest !== oldestIn(inventory));
 }

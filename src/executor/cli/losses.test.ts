@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { readReport, type ExecutorReport } from '../../api/report.ts';
+import { type ExecutorReport, readReport } from '../../api/report.ts';
 import { contentsWith } from '../../history/testing/days.ts';
 import { execute } from '../testing/command-line.ts';
 import { Folder } from '../testing/folder.ts';
@@ -35,9 +35,7 @@ test('an engine that only a mark still shows is named beside another of the same
   using folder = new Folder();
   const good = folder.add(3, 'other:90 a:9 b:8');
   const bad = folder.add(1, 'other:90 b:8');
-  const breaks = [
-    { kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'b', hasVanished: false } },
-  ];
+  const breaks = [{ kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'b', hasVanished: false } }];
   folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
   expect((await listed(folder)).held?.losses?.map(({ engine }) => engine)).toEqual(['a', 'b']);
 });
@@ -52,11 +50,7 @@ test('of 200 engines that are lost at once, each place names as many as fit, and
 
   const fitted = fitReport(report);
   const { losses = [], moreLosses = 0 } = readReport(fitted)?.held ?? {};
-  expect([fitted.length <= MAX_REPORT, losses.length > 2, losses.length + moreLosses]).toEqual([
-    true,
-    true,
-    200,
-  ]);
+  expect([fitted.length <= MAX_REPORT, losses.length > 2, losses.length + moreLosses]).toEqual([true, true, 200]);
 
   const { text } = describeRun({ report, settings: {}, env: {}, scheduled: true, took: 0 });
   const [, more] =
@@ -81,9 +75,7 @@ test('a command that only reads warns once of all lost engines', async () => {
 test('a break whose last good backup has vanished is reported until it is accepted, and refuses nothing', async () => {
   using folder = new Folder();
   const [good, bad] = [folder.add(3, 'other:90 a:9'), folder.add(2, 'other:90')];
-  const breaks = [
-    { kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'a', hasVanished: false } },
-  ];
+  const breaks = [{ kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'a', hasVanished: false } }];
   folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
   for (const key of [good.key, `${good.key}.json`]) rmSync(join(folder.path, key));
   const list = async (...more: string[]) => (await execute(['list', ...folder.flags, ...more])).stdout;
@@ -96,20 +88,15 @@ test.each([
   ['its own servers ends it', 'prod-1', 'other:90 a:9', false],
   ['other servers does not end it, whatever is written since', 'spare', 'other:90 a:9', true],
   ['its own servers does not end it if the data is not there', 'prod-1', 'other:90 a:2', true],
-])(
-  'after the loss of a KV 1 engine, a restore without --take-over into %s',
-  async (_what, server, after, isHeld) => {
-    using folder = new Folder();
-    const [good, bad] = [folder.add(4, 'other:90 a:9'), folder.add(3, 'other:90')];
-    const breaks = [
-      { kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'a', hasVanished: false } },
-    ];
-    folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
-    folder.restore(2, good.key, server);
-    folder.add(1, after);
-    expect((await listed(folder)).held !== undefined).toBe(isHeld);
-  },
-);
+])('after the loss of a KV 1 engine, a restore without --take-over into %s', async (_what, server, after, isHeld) => {
+  using folder = new Folder();
+  const [good, bad] = [folder.add(4, 'other:90 a:9'), folder.add(3, 'other:90')];
+  const breaks = [{ kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'a', hasVanished: false } }];
+  folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
+  folder.restore(2, good.key, server);
+  folder.add(1, after);
+  expect((await listed(folder)).held !== undefined).toBe(isHeld);
+});
 
 test('the alarm for a lost engine mentions the setting, and with it list shows the loss without one', async () => {
   using folder = new Folder();
@@ -118,21 +105,14 @@ test('the alarm for a lost engine mentions the setting, and with it list shows t
   const list = async (): Promise<string> => (await execute(['list', ...folder.flags])).stdout;
   expect(await list()).toContain('set --keep-lost-for to 30d');
   folder.add(1, 'other:90', { keepLostSeconds: 30 * 86_400 });
-  expect(await list()).toMatch(
-    new RegExp(`\\(UUID a\\), last in backup ${good.id}, which is kept until \\d{4}-`),
-  );
+  expect(await list()).toMatch(new RegExp(`\\(UUID a\\), last in backup ${good.id}, which is kept until \\d{4}-`));
   expect(await list()).not.toContain('Retention is held');
   expect(await listed(folder)).toMatchObject({ keptLosses: { losses: [{ engine: 'a' }] } });
 });
 
 test.each(['6m', '60m'])('--keep-lost-for=%s is refused, since months may be meant', async (age) => {
   using folder = new Folder();
-  const { code, stderr } = await execute([
-    'prune',
-    ...folder.flags,
-    '--max-count=1',
-    `--keep-lost-for=${age}`,
-  ]);
+  const { code, stderr } = await execute(['prune', ...folder.flags, '--max-count=1', `--keep-lost-for=${age}`]);
   expect([code, stderr]).toEqual([
     2,
     expect.stringContaining(`--keep-lost-for: "${age}" is refused, since m stands for minutes`),

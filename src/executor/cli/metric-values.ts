@@ -11,12 +11,11 @@ export type MetricName = keyof typeof CLUSTER_METRICS | keyof typeof FILE_METRIC
 export type Labels = Readonly<Record<string, string>>;
 
 /** The labels `status` and `reason` of a condition's metric. */
-export type ConditionLabels<Type extends ConditionType> = Pick<
-  ConditionState<Type, Reason<Type>>,
-  'status' | 'reason'
->;
+export type ConditionLabels<Type extends ConditionType> = Pick<ConditionState<Type, Reason<Type>>, 'status' | 'reason'>;
 
-/** What a command writes into the metrics file. It applies to every run, also to one that fails before its work begins. */
+/**
+ * What a command writes into the metrics file. It applies to every run, also to one that fails before its work begins.
+ */
 export interface CommandMetrics {
   /** Whether a file with the backup runs of another cluster is replaced, which ends that cluster's alerts. */
   readonly mayReplaceFile?: true;
@@ -48,8 +47,7 @@ export class MetricValues {
 
   /** Sets a metric. Without a value, it stays as it was. */
   set(name: MetricName, value: number | undefined, labels: Labels = {}): void {
-    if (value !== undefined)
-      this.#values.set(labels.type ?? name + (labels.copy ?? ''), { name, labels, value });
+    if (value !== undefined) this.#values.set(labels.type ?? name + (labels.copy ?? ''), { name, labels, value });
   }
 
   /** The state of a condition. Another release may have written the file, and with it a reason that this one lacks. */
@@ -58,10 +56,7 @@ export class MetricValues {
   }
 
   /** Sets the state of a condition. */
-  setCondition<Type extends ConditionType>(
-    type: Type,
-    { status, reason }: ConditionLabels<NoInfer<Type>>,
-  ): void {
+  setCondition<Type extends ConditionType>(type: Type, { status, reason }: ConditionLabels<NoInfer<Type>>): void {
     this.set('openbao_cluster_condition', 1, { type, status, reason });
   }
 }

@@ -101,9 +101,7 @@ test('a rehearsal sets BackupRestorable, and nothing that is about backup runs',
     expect(lines).toEqual(expect.arrayContaining(before));
     return lines.filter((line) => !before.includes(line));
   };
-  const failed = [
-    'openbao_cluster_condition{type="BackupRestorable",status="False",reason="RehearsalFailed"} 1',
-  ];
+  const failed = ['openbao_cluster_condition{type="BackupRestorable",status="False",reason="RehearsalFailed"} 1'];
   expect(await added('object-missing')).toEqual(failed);
   const finished = '2026-12-02T04:00:00Z';
   const rehearsal = { key: 'k', made: backup.started, finished, level: 4, seconds: 9 } as const;
@@ -165,31 +163,20 @@ test.each([
   expect(await after('backup', LATER, 'store-login')).toContain(health('False', reason));
   expect(await after('backup', LATER, { backup })).toContain(health('True', 'Proven'));
   await lose();
-  expect(await after('check', LATER, { inventory: { ...sizes, newest: KEY } })).toContain(
-    health('True', 'Proven'),
-  );
+  expect(await after('check', LATER, { inventory: { ...sizes, newest: KEY } })).toContain(health('True', 'Proven'));
 });
 
 test('without backups in the file, the rehearsal of an older backup does not end an alert', async () => {
   const older = KEY.replace('1202', '1201');
   const passed = async (key: string, found: object, more: Partial<EndedRun>): Promise<string | undefined> => {
     const rehearsal = { key, made: backup.started, finished: LATER, level: 4, seconds: 9 } as const;
-    const lines = await after(
-      'rehearse',
-      LATER,
-      { rehearsal, inventory: { count: 2, bytes: 9, ...found } },
-      more,
-    );
+    const lines = await after('rehearse', LATER, { rehearsal, inventory: { count: 2, bytes: 9, ...found } }, more);
     return lines.find((line) => line.includes('BackupRestorable'));
   };
   await after('rehearse', LATER, 'snapshot-unproven');
   expect(await passed(older, { newest: KEY }, { argument: older })).toContain('status="False"');
-  expect(await passed(older, { newest: KEY }, { options: { before: '2026-12-02' } })).toContain(
-    'status="False"',
-  );
-  expect(await passed(older, { newest: older, unusable: KEY }, { argument: older })).toContain(
-    'status="False"',
-  );
+  expect(await passed(older, { newest: KEY }, { options: { before: '2026-12-02' } })).toContain('status="False"');
+  expect(await passed(older, { newest: older, unusable: KEY }, { argument: older })).toContain('status="False"');
   expect(await passed(KEY, { newest: KEY }, { argument: KEY })).toContain('status="True"');
 });
 

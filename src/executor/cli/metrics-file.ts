@@ -6,13 +6,13 @@ import type { Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { flag, words } from '../../base/words.ts';
 import type { EndedRun } from './ended-run.ts';
-import { MetricValues, type CommandMetrics, type Labels, type MetricName } from './metric-values.ts';
+import { type CommandMetrics, type Labels, type MetricName, MetricValues } from './metric-values.ts';
 
 const METRICS = { ...CLUSTER_METRICS, ...FILE_METRICS };
 
 /**
- * Writes the metrics of a run for the textfile collector of the node exporter. What the run does not know, such as the last
- * success after a failure, stays as it was.
+ * Writes the metrics of a run for the textfile collector of the node exporter. What the run does not know, such as the
+ * last success after a failure, stays as it was.
  */
 export async function saveMetrics(
   path: string,
@@ -21,7 +21,8 @@ export async function saveMetrics(
   run: EndedRun,
 ): Promise<void> {
   const cluster = { namespace: settings.namespace ?? 'default', name: settings.cluster ?? '' };
-  // A dry run has done nothing, and the bucket's past shows nothing about the present backups: neither may end an alert.
+  // A dry run has done nothing, and the bucket's past shows nothing about the present backups: neither may end an
+  // alert.
   if (run.options.dryRun === true || run.data?.asOf !== undefined) return;
   if (metrics.isAboutOthers?.(run, cluster) === true) return;
   const values = readValues(path, cluster, metrics.mayReplaceFile === true);

@@ -34,8 +34,7 @@ type KebabCase<Name extends string> = Name extends `${infer First}${infer Rest}`
 /** The declaration of an option. */
 export interface CommandOption {
   /** As commander writes it: `--dry-run` or `--before <time>`. It has to be one of {@link Options}. */
-  readonly flags:
-    `--${KebabCase<Switch | 'wait'>}` | `--${KebabCase<WithValue>} <${string}>` | `--wait [${string}]`;
+  readonly flags: `--${KebabCase<Switch | 'wait'>}` | `--${KebabCase<WithValue>} <${string}>` | `--wait [${string}]`;
   readonly description: string;
   /** Whether it serves only the operator or the plugin, so that no help shows it. */
   readonly isHidden?: true;

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
+import { shortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
 import { field, warning, words } from '../../base/words.ts';
-import { shortId } from '../../archive/short-id.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { backup, LOCATION } from '../testing/backups.ts';
 import type { Command } from './command.ts';
@@ -31,10 +31,7 @@ const chatty: Command = {
 async function run(command: Partial<Command>, flags: GivenFlags = {}, env = {}, options = {}) {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const process = Object.assign(new EventEmitter(), { stdout, stderr, env }) as never;
-  const code = await runCommand(
-    { ...chatty, ...command },
-    { argument: '', flags, options, version: '1', process },
-  );
+  const code = await runCommand({ ...chatty, ...command }, { argument: '', flags, options, version: '1', process });
   return { code, stdout: String(stdout.read() ?? ''), stderr: String(stderr.read() ?? '') };
 }
 
@@ -51,11 +48,7 @@ test('--quiet hides nothing from a person who is asked to confirm', async () => 
 
 test('--verbose adds details, and where each setting comes from, without passwords', async () => {
   expect((await run({})).stderr).toBe('working\nwarning: careful\n');
-  const { stderr } = await run(
-    {},
-    { verbose: true },
-    { BACKUP_PROXY: 'http://me:hunter,22@proxy:3128?sig=hunter22' },
-  );
+  const { stderr } = await run({}, { verbose: true }, { BACKUP_PROXY: 'http://me:hunter,22@proxy:3128?sig=hunter22' });
   expect(stderr).toContain('debug: BACKUP_PROXY is http://proxy:3128\n');
   expect(stderr).toContain('debug: a detail\n');
 });

@@ -1,9 +1,9 @@
 import type { ExecutorReport } from '../../api/report.ts';
 import type { Settings } from '../../api/settings.ts';
-import { tonedLabel, type Failure } from '../../base/failure.ts';
+import { type Failure, tonedLabel } from '../../base/failure.ts';
 import { renderFor } from '../../base/terminal.ts';
 import { causesOf } from '../../base/verbose.ts';
-import { isAlarming, joinWords, words, type Audience, type Words } from '../../base/words.ts';
+import { type Audience, isAlarming, joinWords, type Words, words } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
 import { Progress } from './progress.ts';
 

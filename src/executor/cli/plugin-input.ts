@@ -31,7 +31,8 @@ export async function readPluginInput({
       stdout.write(LIVE_INPUT.cue);
       return chunks();
     },
-    // A connection that is closed with unread data is reset, which may drop the report. The plugin ends its input when it sees that.
+    // A connection that is closed with unread data is reset, which may drop the report. The plugin ends its input when
+    // it sees that.
     [Symbol.dispose]: () => void stdin.resume(),
   };
 }

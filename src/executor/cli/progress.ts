@@ -30,8 +30,7 @@ export class Progress {
     this.#shown = now;
     this.#open = true;
     const percent = Math.min(100, Math.floor((100 * count) / total));
-    const amount =
-      total > 0 ? `${percent}%  ${formatBytes(count)} of ${formatBytes(total)}` : formatBytes(count);
+    const amount = total > 0 ? `${percent}%  ${formatBytes(count)} of ${formatBytes(total)}` : formatBytes(count);
     this.#out.write(`\r\x1b[K${amount}  ${formatBytes(count / (took / 1000))}/s  ${formatDuration(took)}`);
   }
 

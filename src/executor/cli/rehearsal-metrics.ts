@@ -4,20 +4,22 @@ import { parseObjectKey } from '../../archive/keys.ts';
 import { LATEST } from '../repository/select.ts';
 import { describeHealth, lastBackupStart } from './backup-metrics.ts';
 import type { EndedRun } from './ended-run.ts';
-import { secondsOf, type CommandMetrics, type Labels, type MetricValues } from './metric-values.ts';
+import { type CommandMetrics, type Labels, type MetricValues, secondsOf } from './metric-values.ts';
 
 /** The metrics of `rehearse`. */
 export const REHEARSAL_METRICS: CommandMetrics = {
   // A file, another cluster's backup and a mistyped name show nothing about the cluster's backups.
-  isAboutOthers: ({ argument, data }, cluster) =>
-    argument !== LATEST && !isOwnKey(data?.rehearsal?.key ?? '', cluster),
+  isAboutOthers: ({ argument, data }, cluster) => argument !== LATEST && !isOwnKey(data?.rehearsal?.key ?? '', cluster),
   update: (values, run) => {
     describeRestorable(values, run);
     if (values.condition('BackupHealthy') !== undefined) describeHealth(values, run);
   },
 };
 
-/** Whether a rehearsal passes over a newer backup. On a machine that only rehearses, the file has no last backup to show that. */
+/**
+ * Whether a rehearsal passes over a newer backup. On a machine that only rehearses, the file has no last backup to show
+ * that.
+ */
 export function choseOlder({ argument, options, data = {} }: EndedRun): boolean {
   if (argument === LATEST && options.before === undefined) return false;
   const { inventory, rehearsal } = data;

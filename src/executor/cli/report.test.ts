@@ -84,10 +84,7 @@ describe('a report that is too long', () => {
     const data: ReportedResult = { ...reports('production', 'a note')[0], held: undefined };
     const { recent = [], ...rest } = readReport(fit(data)) ?? {};
     expect({ held: undefined, ...rest, recent: data.recent }).toMatchObject(data);
-    expect(recent).toEqual([
-      { ...data.backup, source: undefined },
-      ...(data.recent ?? []).slice(1, recent.length),
-    ]);
+    expect(recent).toEqual([{ ...data.backup, source: undefined }, ...(data.recent ?? []).slice(1, recent.length)]);
     expect(recent.length).toBeGreaterThan(1);
     expect(recent.length).toBeLessThan(5);
   });

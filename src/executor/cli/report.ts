@@ -5,8 +5,8 @@ import { KUBERNETES, renderAll, type Unworded } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
 
 /**
- * Largest report for a termination message, in bytes. The kubelet divides 12,288 bytes among the containers of a pod, and
- * drops the start of a longer message. This fits a pod with six.
+ * Largest report for a termination message, in bytes. The kubelet divides 12,288 bytes among the containers of a pod,
+ * and drops the start of a longer message. This fits a pod with six.
  */
 export const MAX_REPORT = 2_048;
 
@@ -52,8 +52,9 @@ const ESSENTIAL = [
 const TEXT_LIMITS = [1_000, 600, 400, 200, 80] as const;
 
 /**
- * The report as one line of JSON for a termination message. What matters least is dropped first: fields for people, then the
- * older entries of `recent`, then candidates and losses, then the ends of messages. `cut` is set if more than text is missing.
+ * The report as one line of JSON for a termination message. What matters least is dropped first: fields for people,
+ * then the older entries of `recent`, then candidates and losses, then the ends of messages. `cut` is set if more than
+ * text is missing.
  */
 export function fitReport(report: ExecutorReport): string {
   const whole = withTextLimit(report, TEXT_LIMITS[0]);
@@ -79,8 +80,7 @@ function shrink(report: ExecutorReport): ExecutorReport | undefined {
     each.key === report.backup?.key ? { ...each, source: undefined, leaderSeconds: undefined } : each,
   );
   const fewer =
-    recent?.map((_backup, dropped) => ({ ...report, recent: recent.slice(0, recent.length - dropped) })) ??
-    [];
+    recent?.map((_backup, dropped) => ({ ...report, recent: recent.slice(0, recent.length - dropped) })) ?? [];
   const cut = [withFewerCandidates, withFewerLosses].reduce<ExecutorReport[]>(
     (versions, cutFurther) => [...versions, ...cutFurther(versions.at(-1) ?? report)],
     fewer,
@@ -116,7 +116,10 @@ function withFewerCandidates(whole: ExecutorReport): ExecutorReport[] {
 /** More losses never fit. */
 const MAX_LOSSES = 20;
 
-/** The report with one loss less each time, down to one. They matter more than `recent`, which only repeats the backup by then. */
+/**
+ * The report with one loss less each time, down to one. They matter more than `recent`, which only repeats the backup
+ * by then.
+ */
 function withFewerLosses(whole: ExecutorReport): ExecutorReport[] {
   const { held, keptLosses, backup, recent } = whole;
   const count = Math.min((held ?? keptLosses)?.losses?.length ?? 0, MAX_LOSSES);

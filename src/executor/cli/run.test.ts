@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
-import { setImmediate } from 'node:timers/promises';
 import { Writable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import type { Command } from './command.ts';

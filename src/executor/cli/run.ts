@@ -4,14 +4,14 @@ import { requirePermit } from '../../api/permit.ts';
 import type { SettingName, Settings } from '../../api/settings.ts';
 import { withoutSecrets } from '../../api/target.ts';
 import { NeedsUnsealKeys } from '../../api/unseal-keys.ts';
+import { isShortId } from '../../archive/short-id.ts';
 import { asFailure, describeFailure, Failure } from '../../base/failure.ts';
 import { withoutToken } from '../../base/named-file.ts';
 import { withoutPassword } from '../../base/urls.ts';
 import { traceRequests } from '../../base/verbose.ts';
-import { warning, words, type Audience, type Words } from '../../base/words.ts';
-import { isShortId } from '../../archive/short-id.ts';
+import { type Audience, warning, type Words, words } from '../../base/words.ts';
 import { JOB_READER, machineReader } from '../config/reader.ts';
-import { readSettings, type GivenFlags, type GivenSettings, type GivenText } from '../config/settings.ts';
+import { type GivenFlags, type GivenSettings, type GivenText, readSettings } from '../config/settings.ts';
 import { verdictIn } from '../repository/reported-verdict.ts';
 import { withChoice } from './choice.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
@@ -77,13 +77,8 @@ function needsOf(failure: Failure | undefined): { readonly unsealKeysNeeded?: nu
   return failure instanceof NeedsUnsealKeys ? { unsealKeysNeeded: failure.threshold } : {};
 }
 
-function warningsOf(
-  { settings }: Command,
-  { warnings = [], storeConflict }: GivenSettings,
-): readonly Words[] {
-  return storeConflict && settings.includes('bucket')
-    ? [...warnings, describeFailure(storeConflict)]
-    : warnings;
+function warningsOf({ settings }: Command, { warnings = [], storeConflict }: GivenSettings): readonly Words[] {
+  return storeConflict && settings.includes('bucket') ? [...warnings, describeFailure(storeConflict)] : warnings;
 }
 
 function mayAsk({ options = [], asks }: Command, input: RunInput): boolean {
@@ -110,8 +105,7 @@ async function attempt(
   }: GivenSettings & { readonly output: Output; readonly signal: AbortSignal },
 ): Promise<Attempted> {
   // A mistake in a retention rule must stop neither a backup nor a restore.
-  if (failure !== undefined && (onlyRules !== true || command.onInvalidRules === 'refuse'))
-    return { failure };
+  if (failure !== undefined && (onlyRules !== true || command.onInvalidRules === 'refuse')) return { failure };
   const { log, debug, progress } = output;
   const input = {
     settings,
@@ -195,7 +189,10 @@ function flagsOfStore({ destinationFile }: Command, { flags, options }: RunInput
   return config === undefined ? flags : { config };
 }
 
-/** `head` and pagers close the pipe early (EPIPE), and a terminal can hang up (EIO). Neither changes the work or its exit code. */
+/**
+ * `head` and pagers close the pipe early (EPIPE), and a terminal can hang up (EIO). Neither changes the work or its
+ * exit code.
+ */
 export function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
 }
@@ -209,12 +206,7 @@ function saveReport(path: string | undefined, text: string, { log }: Output): vo
   }
 }
 
-async function writeMetrics(
-  { metrics }: Command,
-  settings: Settings,
-  run: EndedRun,
-  { log }: Output,
-): Promise<void> {
+async function writeMetrics({ metrics }: Command, settings: Settings, run: EndedRun, { log }: Output): Promise<void> {
   const { metricsFile } = settings;
   if (metrics === undefined || metricsFile === undefined) return;
   try {

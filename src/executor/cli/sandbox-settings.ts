@@ -1,16 +1,11 @@
 import process from 'node:process';
-import { unsealKeySource, type UnsealKeySource } from '../../api/unseal-keys.ts';
-import { warning } from '../../base/words.ts';
+import { type UnsealKeySource, unsealKeySource } from '../../api/unseal-keys.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
+import { warning } from '../../base/words.ts';
 import { machineSettings, sealSettings } from '../config/sandbox.ts';
 import { ambiguousFiles, replacedOptions } from '../config/sandbox-seal.ts';
 import { readFactsAndKeys } from '../inspect/snapshot-facts.ts';
-import type {
-  MachineSettings,
-  SandboxSettings,
-  SealSettings,
-  SettingsFor,
-} from '../operations/open-settings.ts';
+import type { MachineSettings, SandboxSettings, SealSettings, SettingsFor } from '../operations/open-settings.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 import type { CommandInput } from './command.ts';
 import { containerCommand } from './container-command.ts';
@@ -24,7 +19,8 @@ export interface KeyOptions {
 }
 
 /**
- * Reads the seal or the unseal keys of a command's backups. Call it once for a command, so that it asks for unseal keys only once.
+ * Reads the seal or the unseal keys of a command's backups. Call it once for a command, so that it asks for unseal keys
+ * only once.
  * @throws {Failure} `config` at once for what is wrong whichever backup is opened
  */
 export function sealSettingsFor(
@@ -59,11 +55,7 @@ export function sandboxSettingsFor(input: CommandInput): SettingsFor<SandboxSett
 }
 
 /** The settings of a sandbox, with the advice for a machine that cannot run any. */
-export function onMachine(
-  input: CommandInput,
-  machine: MachineSettings,
-  seal: SealSettings,
-): SandboxSettings {
+export function onMachine(input: CommandInput, machine: MachineSettings, seal: SealSettings): SandboxSettings {
   const sandbox = { ...machine, ...seal };
   if (input.settings.jobName !== undefined) return sandbox;
   return { ...sandbox, containerCommand: () => containerCommand(input, sandbox, process) };

@@ -1,13 +1,16 @@
+import { isProbeKey } from '../../archive/keys.ts';
 import { Failure } from '../../base/failure.ts';
 import { sentences, words } from '../../base/words.ts';
-import { isProbeKey } from '../../archive/keys.ts';
 import { openRepository } from '../config/repository.ts';
-import type { Repository } from '../repository/repository.ts';
 import { LatestRefused } from '../repository/reported-verdict.ts';
+import type { Repository } from '../repository/repository.ts';
 import { LATEST } from '../repository/select.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 
-/** Runs a command on a backup. If `latest` fails, the report has `unused` where the location has no trace of any, or `ambiguous`. */
+/**
+ * Runs a command on a backup. If `latest` fails, the report has `unused` where the location has no trace of any, or
+ * `ambiguous`.
+ */
 export async function reportingUnused(
   input: CommandInput,
   run: (input: CommandInput) => Promise<CommandResult>,
@@ -17,8 +20,7 @@ export async function reportingUnused(
   } catch (error) {
     if (error instanceof LatestRefused && error.isAmbiguous)
       return { data: { ambiguous: true }, text: '', failure: error };
-    if (!(error instanceof Failure) || error.code !== 'object-missing' || input.argument !== LATEST)
-      throw error;
+    if (!(error instanceof Failure) || error.code !== 'object-missing' || input.argument !== LATEST) throw error;
     await using repository = await openRepository(input.settings);
     const unused = await isUnused(repository.live, input.signal).catch((cause: unknown) => {
       if (!(cause instanceof Failure)) throw cause;
@@ -30,7 +32,10 @@ export async function reportingUnused(
   }
 }
 
-/** Any object counts as a trace, such as an index or another tool's snapshot. So does a deleted backup that the bucket has versions of. */
+/**
+ * Any object counts as a trace, such as an index or another tool's snapshot. So does a deleted backup that the bucket
+ * has versions of.
+ */
 async function isUnused(repository: Repository, signal: AbortSignal): Promise<boolean> {
   const { prefix } = repository;
   for await (const { key } of repository.objectsBelow(prefix, signal)) {

@@ -1,10 +1,10 @@
 import { Option } from 'commander';
-import { parseTime } from '../../base/parse-time.ts';
-import { shellWord } from '../../base/shell.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { isShortId, keysWithId } from '../../archive/short-id.ts';
+import { parseTime } from '../../base/parse-time.ts';
+import { shellWord } from '../../base/shell.ts';
 import { openRepository, type SourceSettings } from '../config/repository.ts';
-import { lastIntact, type Fate } from '../repository/lost-backups.ts';
+import { type Fate, lastIntact } from '../repository/lost-backups.ts';
 import { LATEST } from '../repository/select.ts';
 import type { Command, CommandInput } from './command.ts';
 import { flagWords } from './command-words.ts';
@@ -73,7 +73,5 @@ function commandLine(command: Command, { argument, options, flags = {} }: Input,
     return shellWord(value === true ? `--${option.name()}` : `--${option.name()}=${value}`);
   });
   const words = argument === '' ? [] : argument.split('\n').map((word) => shellWord(word));
-  return ['backup-executor', command.name, ...words, `--as-of=${time}`, ...own, ...flagWords(flags)].join(
-    ' ',
-  );
+  return ['backup-executor', command.name, ...words, `--as-of=${time}`, ...own, ...flagWords(flags)].join(' ');
 }

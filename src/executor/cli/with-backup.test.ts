@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
-import { KUBERNETES, renderAll } from '../../base/words.ts';
-import { shortId } from '../../archive/short-id.ts';
 import { clusterPrefix, manifestKey } from '../../archive/keys.ts';
-import { pack, snapshotFiles, sumsOf, type PlainFile } from '../../archive/testing/generate.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { pack, type PlainFile, snapshotFiles, sumsOf } from '../../archive/testing/generate.ts';
+import { KUBERNETES, renderAll } from '../../base/words.ts';
+import { backup, LOCATION, NOW } from '../testing/backups.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
 import { listCommand } from './commands/list.ts';
 import { verifyCommand } from './commands/verify.ts';
-import { backup, NOW, LOCATION } from '../testing/backups.ts';
 
 const snapshot = Buffer.concat([...pack(snapshotFiles({ stateBytes: 2_000 }), 1)]);
 const sha256 = createHash('sha256').update(snapshot).digest('hex');
@@ -24,10 +24,7 @@ beforeEach(() => {
   for (const each of [old, newest]) {
     const key = `main/${each.key}`;
     writeFileSync(join(bucket, key), snapshot);
-    writeFileSync(
-      join(bucket, manifestKey(key)),
-      JSON.stringify({ ...each, key, sha256, bytes: snapshot.length }),
-    );
+    writeFileSync(join(bucket, manifestKey(key)), JSON.stringify({ ...each, key, sha256, bytes: snapshot.length }));
   }
 });
 afterEach(() => rmSync(bucket, { recursive: true }));
@@ -51,24 +48,19 @@ async function run(
   return renderAll<CommandResult>(result, KUBERNETES);
 }
 
-test.each(['offsite/main', ''])(
-  'a copy under the prefix "%s" is listed and read where it is',
-  async (pathPrefix) => {
-    cpSync(join(bucket, 'main'), join(bucket, pathPrefix), { recursive: true });
-    rmSync(join(bucket, 'main'), { recursive: true });
-    const key = join(pathPrefix, newest.key);
-    expect((await run(listCommand, { pathPrefix })).text).toContain(`  ${key}  (latest)`);
-    expect((await run(verifyCommand, { pathPrefix })).data.verified).toMatchObject({ key });
-  },
-);
+test.each(['offsite/main', ''])('a copy under the prefix "%s" is listed and read where it is', async (pathPrefix) => {
+  cpSync(join(bucket, 'main'), join(bucket, pathPrefix), { recursive: true });
+  rmSync(join(bucket, 'main'), { recursive: true });
+  const key = join(pathPrefix, newest.key);
+  expect((await run(listCommand, { pathPrefix })).text).toContain(`  ${key}  (latest)`);
+  expect((await run(verifyCommand, { pathPrefix })).data.verified).toMatchObject({ key });
+});
 
 test('the manifest of another backup, or of another cluster, is still refused', async () => {
   cpSync(join(bucket, 'main/security/prod'), join(bucket, 'main/security/test'), { recursive: true });
   cpSync(join(bucket, 'main', manifestKey(old.key)), join(bucket, 'main', manifestKey(newest.key)));
   for (const key of [newest.key, old.key.replace('prod', 'test')]) {
-    await expect(run(verifyCommand, { argument: `main/${key}` })).rejects.toThrow(
-      `describes main/${old.key}`,
-    );
+    await expect(run(verifyCommand, { argument: `main/${key}` })).rejects.toThrow(`describes main/${old.key}`);
   }
 });
 
@@ -106,12 +98,9 @@ test('list has a line for an unusable backup, and does not call an older one the
 function withRootKeyUnder(sealKeyId: string): Buffer {
   type Files = [meta: PlainFile, state: PlainFile, sums: PlainFile, sealed: PlainFile];
   const sized = (bytes: Buffer): Buffer => Buffer.concat([Buffer.of(bytes.length), bytes]);
-  const field = (number: number, bytes: Buffer): Buffer =>
-    Buffer.concat([Buffer.of(number * 8 + 2), sized(bytes)]);
+  const field = (number: number, bytes: Buffer): Buffer => Buffer.concat([Buffer.of(number * 8 + 2), sized(bytes)]);
   const rootKey = field(5, field(3, Buffer.from(sealKeyId)));
-  const content = sized(
-    Buffer.concat([field(1, Buffer.from('core/hsm/barrier-unseal-keys')), field(2, rootKey)]),
-  );
+  const content = sized(Buffer.concat([field(1, Buffer.from('core/hsm/barrier-unseal-keys')), field(2, rootKey)]));
   const [meta, , , sealed] = snapshotFiles({ stateBytes: content.length, sealKeyId: 'k2' }) as Files;
   const state = { name: 'state.bin', content };
   return Buffer.concat([...pack([meta, state, sumsOf([state, meta]), sealed], 1)]);
@@ -120,18 +109,15 @@ function withRootKeyUnder(sealKeyId: string): Buffer {
 test.each([
   ['k1', 'k1'],
   ['k2', undefined],
-])(
-  'verify names a root key under %s only if it differs from the key of the checksums',
-  async (id, rootSealKeyId) => {
-    writeFileSync(join(bucket, 'saved.snap'), withRootKeyUnder(id));
-    const { data, text } = await run(verifyCommand, {
-      argument: 'saved.snap',
-      options: { withoutManifest: true },
-    });
-    expect(data.verified).toMatchObject({ sealKeyId: 'k2', rootSealKeyId });
-    expect(String(text).includes('Every server needs both')).toBe(rootSealKeyId !== undefined);
-  },
-);
+])('verify names a root key under %s only if it differs from the key of the checksums', async (id, rootSealKeyId) => {
+  writeFileSync(join(bucket, 'saved.snap'), withRootKeyUnder(id));
+  const { data, text } = await run(verifyCommand, {
+    argument: 'saved.snap',
+    options: { withoutManifest: true },
+  });
+  expect(data.verified).toMatchObject({ sealKeyId: 'k2', rootSealKeyId });
+  expect(String(text).includes('Every server needs both')).toBe(rootSealKeyId !== undefined);
+});
 
 test('an older backup that is offered for a damaged one comes with a warning if its data was discarded', async () => {
   const between = backup(5_400_000);
@@ -155,8 +141,6 @@ test('an older backup that is offered for a damaged one comes with a warning if 
   });
   writeFileSync(join(bucket, 'main', newest.key), Buffer.from(snapshot).fill(0, 100, 120));
   const lines: string[] = [];
-  await expect(run(verifyCommand, { log: (line) => void lines.push(String(line)) })).rejects.toThrow(
-    newest.key,
-  );
+  await expect(run(verifyCommand, { log: (line) => void lines.push(String(line)) })).rejects.toThrow(newest.key);
   expect(lines.join('\n')).toContain(`${shortId(old.key)} may have data that was discarded`);
 });

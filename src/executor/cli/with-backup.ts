@@ -1,21 +1,21 @@
-import { asFailure, type Failure } from '../../base/failure.ts';
-import type { Words } from '../../base/words.ts';
 import { keyIn, withKey } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
+import { asFailure, type Failure } from '../../base/failure.ts';
+import type { Words } from '../../base/words.ts';
 import { latestBackup } from '../../history/latest.ts';
 import { isUnloadable } from '../../sandbox/unloadable.ts';
 import { isDamage } from '../repository/object-faults.ts';
 import type { Repository } from '../repository/repository.ts';
-import { notesOnOffered, olderHint, type BackupQuery, type ResolvedBackup } from '../repository/select.ts';
+import { type BackupQuery, notesOnOffered, olderHint, type ResolvedBackup } from '../repository/select.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
-import { openSource, selectFrom, type BackupSource } from './backup-source.ts';
-import { nameIn } from './command-words.ts';
+import { type BackupSource, openSource, selectFrom } from './backup-source.ts';
 import type { CommandInput, CommandResult } from './command.ts';
+import { nameIn } from './command-words.ts';
 
 /**
- * Runs a command on the backup that its command line names. Warnings about the selection go into the report as `notes`, and the
- * error for a damaged backup names the next older one.
+ * Runs a command on the backup that its command line names. Warnings about the selection go into the report as `notes`,
+ * and the error for a damaged backup names the next older one.
  */
 export async function withBackup(
   input: CommandInput,
@@ -31,10 +31,7 @@ export async function withBackup(
   };
   let key = selector.wanted;
   try {
-    const backup = await selectFrom(
-      { ...source, selector: { ...selector, ...replacing, warn } },
-      input.signal,
-    );
+    const backup = await selectFrom({ ...source, selector: { ...selector, ...replacing, warn } }, input.signal);
     ({ key } = backup);
     const result = await use(backup, source.reader, source);
     const { verdict } = backup;

@@ -126,9 +126,9 @@ describe('without Kubernetes', () => {
     };
     const responses = { ...recording.responses, denied };
     await using server = await replay({ ...recording, responses }, 'active', 'unknown token', 'denied');
-    expect(
-      await errorOf(['backup', `--address=${server.address}`, ...FOLDER], { BAO_TOKEN: 's.old' }),
-    ).toMatch(/not valid.*A restore causes this.*backup-executor\.env:\n {2}bao token create -orphan/s);
+    expect(await errorOf(['backup', `--address=${server.address}`, ...FOLDER], { BAO_TOKEN: 's.old' })).toMatch(
+      /not valid.*A restore causes this.*backup-executor\.env:\n {2}bao token create -orphan/s,
+    );
   });
 });
 
@@ -155,9 +155,7 @@ describe('a setting has the name that the user wrote', () => {
     const line = ['backup', '--address=http://localhost:1', ...FOLDER];
     const env = { BAO_TOKEN_FILE: `${folder}/none` };
     expect(await errorOf(line, env)).toContain('(config): BAO_TOKEN_FILE: cannot read');
-    expect(await errorOf([...line, '--jwt-role=r'], env)).toContain(
-      '--jwt-role and BAO_TOKEN_FILE are both given',
-    );
+    expect(await errorOf([...line, '--jwt-role=r'], env)).toContain('--jwt-role and BAO_TOKEN_FILE are both given');
   });
 
   test('in the report too', async () => {
@@ -168,8 +166,7 @@ describe('a setting has the name that the user wrote', () => {
   });
 
   test("and one of a copy's destination is a key of its file, also if it is not there", async () => {
-    const copyTo = (text: string): Promise<string> =>
-      errorOf(['copy', ...FOLDER, `--to=${file('to.yaml', text)}`]);
+    const copyTo = (text: string): Promise<string> => errorOf(['copy', ...FOLDER, `--to=${file('to.yaml', text)}`]);
     const to = join(folder, 'to.yaml');
     expect(await copyTo('provider: File\nbucket: /mnt')).toContain(`(config): provider in ${to}: `);
     expect(await copyTo('bucket: s3://b/prod')).toContain(`path-prefix in ${to}`);
@@ -177,11 +174,8 @@ describe('a setting has the name that the user wrote', () => {
     expect(await copyTo('bukket: b')).toContain(`(config): --to: ${to} has the unknown key`);
   });
 
-  test.each(['target.bucket', 'target.region/of the pod'])(
-    'but the value %s stays as it is',
-    async (name) => {
-      const { stderr } = await execute(['verify', ...FOLDER, `--path-prefix=${name}`]);
-      expect(stderr).toContain(`${name}/default/bao/`);
-    },
-  );
+  test.each(['target.bucket', 'target.region/of the pod'])('but the value %s stays as it is', async (name) => {
+    const { stderr } = await execute(['verify', ...FOLDER, `--path-prefix=${name}`]);
+    expect(stderr).toContain(`${name}/default/bao/`);
+  });
 });

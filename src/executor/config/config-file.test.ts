@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { readSettings, type GivenSettings } from './settings.ts';
+import { type GivenSettings, readSettings } from './settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'config-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -87,11 +87,7 @@ test.each([
     /^Write it like "bucket: …"/,
   ],
   ['bucket: { name: a }', /bucket: has keys of its own/, /"bucket: …"/],
-  [
-    'bucket: a\nbucket: b',
-    /is not valid YAML: Map keys must be unique at line 2, column 1$/,
-    /one setting a line/,
-  ],
+  ['bucket: a\nbucket: b', /is not valid YAML: Map keys must be unique at line 2, column 1$/, /one setting a line/],
   ['BACKUP_BUCKET=a', /has no settings$/, /one setting a line/],
 ])('%j is refused with the file, the key and the fix', async (content, message, hint) => {
   const { failure } = await settingsIn(content);
@@ -145,11 +141,7 @@ test.each([
 test.each([
   ['bucket: b', { BACKUP_BUCKET: 'a' }, '--bucket=a'],
   ['bucket: a\npath-prefix: p', { BACKUP_PATH_PREFIX: 'q' }, '--path-prefix=q'],
-  [
-    'bucket: a',
-    { BACKUP_BUCKET: 'a', BACKUP_ENDPOINT: 'https://me:secret@minio/' },
-    '--endpoint=https://minio/',
-  ],
+  ['bucket: a', { BACKUP_BUCKET: 'a', BACKUP_ENDPOINT: 'https://me:secret@minio/' }, '--endpoint=https://minio/'],
   ['bucket: a/', { BACKUP_BUCKET: 'a', BACKUP_PROVIDER: 's3' }, undefined],
   ['bucket: a', { BACKUP_ENDPOINT: 'https://minio' }, undefined],
   ['cluster: c', { BACKUP_BUCKET: 'a' }, undefined],

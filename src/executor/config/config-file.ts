@@ -1,6 +1,6 @@
-import { isMap, isScalar, isSeq, parseDocument, type Node, type Scalar, type YAMLMap } from 'yaml';
-import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
+import { isMap, isScalar, isSeq, type Node, parseDocument, type Scalar, type YAMLMap } from 'yaml';
 import { formatPairs, list, pairs } from '../../api/setting-parsers.ts';
+import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { readDocument } from '../../base/named-file.ts';
 import { requireShallowYaml } from '../../base/yaml-depth.ts';
@@ -108,7 +108,8 @@ function unknownKey(file: string, key: string): Failure {
   const nearest = nearestTo(key);
   const isSecret = /token|secret|password|access.?key|role.?id|(success|failure).?url/i.test(key);
   const hint = isSecret
-    ? 'Secrets do not belong in this file: put them into files of their own (token-file, credentials-dir), or into variables.'
+    ? 'Secrets do not belong in this file: put them into files of their own (token-file, credentials-dir), ' +
+      'or into variables.'
     : nearest === undefined
       ? 'Keys are the flags without their dashes: backup-executor --help leads to them.'
       : `Write ${nearest}.`;

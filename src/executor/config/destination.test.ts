@@ -1,7 +1,7 @@
-import { afterAll, expect, test } from '@jest/globals';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { afterAll, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
 import { destinationOf } from './destination.ts';
 

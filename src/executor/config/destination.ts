@@ -1,7 +1,7 @@
 import { loginKeysIn } from '../../api/credentials.ts';
 import type { Settings } from '../../api/settings.ts';
-import { isSameLocation, isSameService, sameLocation } from '../../api/target-location.ts';
 import { COPY_PART_SIZE, type Target } from '../../api/target.ts';
+import { isSameLocation, isSameService, sameLocation } from '../../api/target-location.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { ofDestination, words } from '../../base/words.ts';
 import { hasStore, locationOf, targetOf } from './repository.ts';
@@ -20,17 +20,13 @@ const KEY_VARIABLES = {
 const ENDPOINT_VARIABLES = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'];
 
 /**
- * The settings of a copy's destination. Store, credentials and retention come from the file alone. Only what describes the cluster
- * defaults to the source's: namespace, name, origin, addresses and the accepted backup. So do `keepLostFor` and the wait for listings, which a
- * Job may have only as variables.
+ * The settings of a copy's destination. Store, credentials and retention come from the file alone. Only what describes
+ * the cluster defaults to the source's: namespace, name, origin, addresses and the accepted backup. So do `keepLostFor`
+ * and the wait for listings, which a Job may have only as variables.
  * @param env only checked for variables that an SDK would apply to both stores
  * @throws {Failure} `config`
  */
-export async function destinationOf(
-  file: string,
-  source: Settings,
-  env: NodeJS.ProcessEnv,
-): Promise<Settings> {
+export async function destinationOf(file: string, source: Settings, env: NodeJS.ProcessEnv): Promise<Settings> {
   const { namespace, cluster } = locationOf(source);
   // The source's faults come first.
   targetOf(source);
@@ -49,8 +45,7 @@ export async function destinationOf(
     partSize: COPY_PART_SIZE,
   };
   const settings = { ...defaults, ...own } as Settings;
-  const refusal = (problem: Failure): Failure =>
-    problem.with({ message: words`--to: ${file}: ${problem.words}` });
+  const refusal = (problem: Failure): Failure => problem.with({ message: words`--to: ${file}: ${problem.words}` });
   if (settings.namespace !== namespace || settings.cluster !== cluster)
     throw refusal(otherCluster(`${namespace}/${cluster}`));
   if (!hasStore(settings))
@@ -82,7 +77,10 @@ function otherCluster(own: string): Failure {
   });
 }
 
-/** The failure with its settings named as in the file of `--to`. A hint to set a flag or a variable would change the source. */
+/**
+ * The failure with its settings named as in the file of `--to`. A hint to set a flag or a variable would change the
+ * source.
+ */
 export function withDestinationSettings(failure: Failure): Failure {
   const { words: message, hintWords: hint } = failure;
   return failure.with({ message: ofDestination(message), hint: hint && ofDestination(hint) });

@@ -1,4 +1,4 @@
-import { SETTINGS, type SettingName } from '../../api/settings.ts';
+import { type SettingName, SETTINGS } from '../../api/settings.ts';
 import { TARGET_ROWS } from '../../api/target-fields.ts';
 import { asFailure } from '../../base/failure.ts';
 import { backupKindOf } from './backup-kind.ts';
@@ -32,8 +32,8 @@ export interface UsableVariables {
 }
 
 /**
- * The environment without the variables that have one of our names and a value that is none of ours. Names such as `BACKUP_VERBOSE` are
- * common in other scripts, and must not stop a backup.
+ * The environment without the variables that have one of our names and a value that is none of ours. Names such as
+ * `BACKUP_VERBOSE` are common in other scripts, and must not stop a backup.
  */
 export function withoutForeignVariables(env: NodeJS.ProcessEnv): UsableVariables {
   const problems = new Map<string, string>();

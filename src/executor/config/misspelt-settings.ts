@@ -1,5 +1,5 @@
 import { RETENTION_SETTINGS } from '../../api/retention-settings.ts';
-import { SETTINGS, type Setting } from '../../api/settings.ts';
+import { type Setting, SETTINGS } from '../../api/settings.ts';
 
 /**
  * Whether a flag or a key of the configuration file is a retention rule, or was meant as one.
@@ -32,9 +32,7 @@ export function nearestTo(given: string): string | undefined {
 function similarity(one: string, other: string): number {
   const pairsOf = (text: string): Set<string> => {
     const letters = text.toLowerCase().replace(/[^a-z]/g, '');
-    return new Set(
-      Array.from({ length: Math.max(0, letters.length - 1) }, (_, at) => letters.slice(at, at + 2)),
-    );
+    return new Set(Array.from({ length: Math.max(0, letters.length - 1) }, (_, at) => letters.slice(at, at + 2)));
   };
   const [a, b] = [pairsOf(one), pairsOf(other)];
   return (2 * a.intersection(b).size) / Math.max(1, a.size + b.size);

@@ -1,6 +1,6 @@
 /** How a run's messages name its settings. */
-import { SETTINGS, type Setting, type SettingName } from '../../api/settings.ts';
-import { KUBERNETES, type Audience, type SettingRef } from '../../base/words.ts';
+import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
+import { type Audience, KUBERNETES, type SettingRef } from '../../base/words.ts';
 
 /** Where a user has written a setting. */
 export type SettingSource = 'flag' | 'variable' | 'file';
@@ -17,7 +17,9 @@ export interface Written {
 
 const ENTRIES = Object.entries(SETTINGS) as [SettingName, Setting<unknown>][];
 
-/** The settings that a text can mean. Several may share a field, and a block such as `assumeRole` stands for its fields. */
+/**
+ * The settings that a text can mean. Several may share a field, and a block such as `assumeRole` stands for its fields.
+ */
 function settingsOf(ref: SettingRef): typeof ENTRIES {
   if ('flag' in ref) return ENTRIES.filter(([, { flag }]) => flag === ref.flag);
   const path = `.${ref.field}.`;

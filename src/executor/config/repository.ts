@@ -1,10 +1,10 @@
 import { parseTarget } from '../../api/parse-target.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
-import { targetFrom } from '../../api/target-settings.ts';
 import type { Target } from '../../api/target.ts';
+import { targetFrom } from '../../api/target-settings.ts';
+import type { BackupLocation } from '../../archive/keys.ts';
 import { trimSlashes } from '../../base/paths.ts';
 import { parseDuration } from '../../base/units.ts';
-import type { BackupLocation } from '../../archive/keys.ts';
 import { Repository } from '../repository/repository.ts';
 import { readSecretFolder } from './secret-folder.ts';
 import { missingSetting, requireSetting } from './settings.ts';
@@ -17,12 +17,7 @@ export type SourceSettings = Settings & { readonly asOf?: Date | undefined };
 
 /** Opens the repository that the settings name; with `asOf`, a read-only view of its past. */
 export function openRepository(settings: SourceSettings): Promise<Repository> {
-  const {
-    credentialsDir,
-    storeTimeout: timeout = STORE_TIMEOUT,
-    listingWait = LISTING_WAIT,
-    asOf,
-  } = settings;
+  const { credentialsDir, storeTimeout: timeout = STORE_TIMEOUT, listingWait = LISTING_WAIT, asOf } = settings;
   const target = targetOf(settings);
   const credentials = credentialsDir === undefined ? {} : readSecretFolder(credentialsDir);
   return Repository.open(target, { credentials, timeout, listingWait, asOf }, () => locationOf(settings));

@@ -6,7 +6,7 @@ import { retentionSchema } from '../../api/retention.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
 import { parseLimits } from '../../history/retention-limits.ts';
 import { policyOf } from './retention.ts';
-import { readSettings, type GivenFlags } from './settings.ts';
+import { type GivenFlags, readSettings } from './settings.ts';
 
 const HOUR = 3_600_000;
 const PIN = 'a,$(HOME)/ns/bao/20261218T030000.123Z-manual-1a2b3c4d.snap';
@@ -120,22 +120,19 @@ test.each(['BACKUP_MAX_COUNT', 'BACKUP_MAX_AGE', 'BACKUP_RETENTION_MAXCOUNT'])(
 
 const MONTHS = ['1m', '6m', '06m', '18m', '1.5m', '6.0m', '36m', '84m', '108m', '6m15d', '1m2w', '6m12h'];
 
-test.each(MONTHS)(
-  'the age %s is refused as months wherever it is given, and stops no backup',
-  async (age) => {
-    for (const [flags, env] of [
-      [{ maxAge: age }, {}],
-      [{ minAge: age }, {}],
-      [{}, { BACKUP_RETENTION_MAX_AGE: age }],
-      [{}, { BACKUP_RETENTION: JSON.stringify({ maxCount: 1, minAge: age }) }],
-    ] as const) {
-      expect(await readSettings(flags, env)).toMatchObject({
-        failure: { message: expect.stringContaining('minutes, not months') },
-        onlyRules: true,
-      });
-    }
-  },
-);
+test.each(MONTHS)('the age %s is refused as months wherever it is given, and stops no backup', async (age) => {
+  for (const [flags, env] of [
+    [{ maxAge: age }, {}],
+    [{ minAge: age }, {}],
+    [{}, { BACKUP_RETENTION_MAX_AGE: age }],
+    [{}, { BACKUP_RETENTION: JSON.stringify({ maxCount: 1, minAge: age }) }],
+  ] as const) {
+    expect(await readSettings(flags, env)).toMatchObject({
+      failure: { message: expect.stringContaining('minutes, not months') },
+      onlyRules: true,
+    });
+  }
+});
 
 test.each(MONTHS)('a stored resource with the age %s gives no limit to a Job of any release', (age) => {
   const block = retentionSchema.parse({ maxCount: 3, maxAge: age });
@@ -169,32 +166,26 @@ test('a misnamed limit that is ignored is named in a warning', async () => {
   ]);
 });
 
-test.each([30, 45, 60, 120])(
-  'the age %dm is minutes wherever it is given, with a warning',
-  async (minutes) => {
-    const age = `${minutes}m`;
-    const ofMax = { maxAge: minutes * 60_000, ambiguousMaxAge: age };
-    for (const [flags, env, limits] of [
-      [{ maxAge: age }, {}, ofMax],
-      [{ minAge: age }, {}, { minAge: minutes * 60_000 }],
-      [{}, { BACKUP_RETENTION_MAX_AGE: String(retentionSettings({ maxAge: age }).maxAge) }, ofMax],
-      [{}, { BACKUP_RETENTION: String(retentionSettings({ maxAge: age, minAge: '1s' }).retention) }, ofMax],
-    ] as const) {
-      expect(await policy(flags, env)).toMatchObject(limits);
-      expect((await readSettings(flags, env)).warnings?.map(String)).toEqual([
-        expect.stringContaining(`${minutes} months as ${minutes * 30}d, and ${minutes} minutes as 0h${age}`),
-      ]);
-    }
-  },
-);
+test.each([30, 45, 60, 120])('the age %dm is minutes wherever it is given, with a warning', async (minutes) => {
+  const age = `${minutes}m`;
+  const ofMax = { maxAge: minutes * 60_000, ambiguousMaxAge: age };
+  for (const [flags, env, limits] of [
+    [{ maxAge: age }, {}, ofMax],
+    [{ minAge: age }, {}, { minAge: minutes * 60_000 }],
+    [{}, { BACKUP_RETENTION_MAX_AGE: String(retentionSettings({ maxAge: age }).maxAge) }, ofMax],
+    [{}, { BACKUP_RETENTION: String(retentionSettings({ maxAge: age, minAge: '1s' }).retention) }, ofMax],
+  ] as const) {
+    expect(await policy(flags, env)).toMatchObject(limits);
+    expect((await readSettings(flags, env)).warnings?.map(String)).toEqual([
+      expect.stringContaining(`${minutes} months as ${minutes * 30}d, and ${minutes} minutes as 0h${age}`),
+    ]);
+  }
+});
 
-test.each(['1h', '0h60m'])(
-  'the age %s has one meaning, also if it overrides one that has two',
-  async (maxAge) => {
-    const { settings, warnings } = await readSettings({ maxAge }, { BACKUP_RETENTION: '{"maxAge":"60m"}' });
-    expect([policyOf(settings).ambiguousMaxAge, warnings]).toEqual([undefined, undefined]);
-  },
-);
+test.each(['1h', '0h60m'])('the age %s has one meaning, also if it overrides one that has two', async (maxAge) => {
+  const { settings, warnings } = await readSettings({ maxAge }, { BACKUP_RETENTION: '{"maxAge":"60m"}' });
+  expect([policyOf(settings).ambiguousMaxAge, warnings]).toEqual([undefined, undefined]);
+});
 
 test.each([
   ['18m', '18 months as 540d, and 18 minutes as 0h18m'],

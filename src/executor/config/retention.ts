@@ -3,7 +3,7 @@ import { PERIODS, type RetentionSpec } from '../../api/retention.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseDuration } from '../../base/units.ts';
-import { flag, words, type Words } from '../../base/words.ts';
+import { flag, type Words, words } from '../../base/words.ts';
 import type { RetentionPolicy } from '../../history/retention.ts';
 import type { Calendar } from '../../history/retention-calendar.ts';
 import { isCalendarOnly, parseLimits } from '../../history/retention-limits.ts';
@@ -58,9 +58,7 @@ export function checkLimitNames(settings: Settings, env: NodeJS.ProcessEnv): str
  * @param nameOf names a flag as the user has written it
  */
 export function ambiguousAges(settings: Settings, nameOf: (name: string) => Words = flag): Words[] {
-  return ageWarnings(blockOf(settings)).map(
-    ([name, warning]) => words`${nameOf(SETTINGS[name].flag)}: ${warning}`,
-  );
+  return ageWarnings(blockOf(settings)).map(([name, warning]) => words`${nameOf(SETTINGS[name].flag)}: ${warning}`);
 }
 
 /** The `retention` block, with the single limits that override it. */

@@ -1,9 +1,12 @@
 import { SERVER_ENV } from '../../api/sandbox.ts';
 import type { Settings } from '../../api/settings.ts';
-import { variablesOf, type Seal } from '../../sandbox/seal-configuration.ts';
+import { type Seal, variablesOf } from '../../sandbox/seal-configuration.ts';
 import { withoutLastSlash } from './server-addresses.ts';
 
-/** Variables that clouds give to a pod with a workload identity, and those that lead through a proxy. A seal needs them as the store does. */
+/**
+ * Variables that clouds give to a pod with a workload identity, and those that lead through a proxy. A seal needs them
+ * as the store does.
+ */
 const SHARED = [
   /^AWS_(ROLE_ARN|WEB_IDENTITY_TOKEN_FILE|(DEFAULT_)?REGION|STS_REGIONAL_ENDPOINTS|CONTAINER_\w+)$/,
   /^AZURE_(CLIENT_ID|TENANT_ID|FEDERATED_TOKEN_FILE|AUTHORITY_HOST)$/,
@@ -31,8 +34,8 @@ const CLOUDS: Readonly<Record<string, { readonly login: RegExp; readonly provide
 const TRANSIT_LOGIN = /^(BAO|VAULT)_(TOKEN|NAMESPACE|CACERT|CAPATH|CLIENT_CERT|CLIENT_KEY|TLS_SERVER_NAME)$/;
 
 /**
- * The variables of a sandbox: those that its seal would read on a server, unless they belong to the store or to the live cluster.
- * The prefix {@link SERVER_ENV} passes any other.
+ * The variables of a sandbox: those that its seal would read on a server, unless they belong to the store or to the
+ * live cluster. The prefix {@link SERVER_ENV} passes any other.
  */
 export function sandboxEnvironment(
   settings: Settings,
@@ -40,8 +43,7 @@ export function sandboxEnvironment(
   seal: Seal | undefined,
 ): Record<string, string> {
   // A Job gets the variables of its seal with the prefix.
-  const isOfSeal =
-    seal === undefined || settings.jobName !== undefined ? () => false : readBy(seal, settings, env);
+  const isOfSeal = seal === undefined || settings.jobName !== undefined ? () => false : readBy(seal, settings, env);
   const all = Object.entries(env).map(([name, value = '']) => [name, value] as const);
   return Object.fromEntries([
     ...all.filter(([name]) => SHARED.some((shared) => shared.test(name)) || isOfSeal(name)),
@@ -62,14 +64,14 @@ function readBy(seal: Seal, settings: Settings, env: NodeJS.ProcessEnv): (name: 
   return (name) => named.includes(name) || patterns.some((pattern) => pattern.test(name));
 }
 
-function usesStore(
-  { bucket, azureContainer, provider = 's3' }: Settings,
-  wanted: string | undefined,
-): boolean {
+function usesStore({ bucket, azureContainer, provider = 's3' }: Settings, wanted: string | undefined): boolean {
   return (bucket ?? azureContainer) !== undefined && provider === wanted;
 }
 
-/** A token that comes with the address of another server is the login to the live cluster, and must not be sent to the seal. */
+/**
+ * A token that comes with the address of another server is the login to the live cluster, and must not be sent to the
+ * seal.
+ */
 function isLoginOf({ options }: Seal, settings: Settings, env: NodeJS.ProcessEnv): boolean {
   const prefixed = [`${SERVER_ENV}BAO_TOKEN`, `${SERVER_ENV}VAULT_TOKEN`];
   if (options.token !== undefined || prefixed.some((name) => env[name])) return false;

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { formatSealKeyFile } from '../../seal-keys/key-file.ts';
 import { aSealKey } from '../../api/testing/seal-keys.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
-import type { SealNeeds } from './sandbox-keys.ts';
+import { formatSealKeyFile } from '../../seal-keys/key-file.ts';
 import { sealSettings } from './sandbox.ts';
+import type { SealNeeds } from './sandbox-keys.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'seal keys '));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -71,11 +71,7 @@ test('a backup that does not name the key of its root key also gets the previous
 
 test.each([
   [TEXT, { keyId: third.id, rootKeyId: '0badc0de' }, `needs seal key 0badc0de, but .* has ${third.id}, `],
-  [
-    TEXT,
-    { type: 'transit', keyId: '0badc0de' },
-    'has the static seal, but the backup needs its transit seal',
-  ],
+  [TEXT, { type: 'transit', keyId: '0badc0de' }, 'has the static seal, but the backup needs its transit seal'],
   [TEXT.slice(0, -50), { keyId: third.id }, 'is cut off'],
 ])('KEYFILE-4: a key file that cannot open the backup is refused (%#)', (text, needs, message) => {
   expect(() => optionsFor(write('other.yaml', text), needs)).toThrow(

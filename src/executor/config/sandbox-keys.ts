@@ -1,19 +1,13 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import {
-  isManifest,
-  keysById,
-  parseSealKeyFile,
-  RETIRED_PREFIX,
-  type KeyEntries,
-} from '../../seal-keys/key-file.ts';
+import type { BackupFacts } from '../../archive/facts.ts';
 import { digestOf } from '../../base/digest.ts';
 import { Failure } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { readRepeatably } from '../../base/named-file.ts';
 import { flag, words } from '../../base/words.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
-import type { BackupFacts } from '../../archive/facts.ts';
+import { isManifest, type KeyEntries, keysById, parseSealKeyFile, RETIRED_PREFIX } from '../../seal-keys/key-file.ts';
 import { isConfigMap } from './sandbox-seal.ts';
 
 /** What is known about the seal of a backup. Empty before a backup is chosen. */
@@ -38,19 +32,18 @@ export function sealOfKeyFile(path: string, needs: SealNeeds): Seal | undefined 
     const key = DIGEST.test(id) ? byId.get(id) : [keys.key, keys.previous][index];
     if (key !== undefined) return [id, key.length === 32 ? key.toString('hex') : key.toString().trim()];
     const has = [...byId.keys()].join(', ');
-    throw new Failure(
-      'config',
-      words`${flag('seal-file')}: the backup needs seal key ${id}, but ${path} has ${has}`,
-      {
-        hint: 'Name a key file of this cluster that was saved after the backup. If you have set current_key_id yourself, name the configuration of the servers.',
-      },
-    );
+    throw new Failure('config', words`${flag('seal-file')}: the backup needs seal key ${id}, but ${path} has ${has}`, {
+      hint:
+        'Name a key file of this cluster that was saved after the backup. ' +
+        'If you have set current_key_id yourself, name the configuration of the servers.',
+    });
   });
   return { type: 'static', options: staticOptions(options), plugins: [], pluginSettings: {} };
 }
 
 /**
- * Replaces the keys of a static seal if a backup needs a retired one. Those are files next to the current key, as in a member's pod.
+ * Replaces the keys of a static seal if a backup needs a retired one. Those are files next to the current key, as in a
+ * member's pod.
  */
 export function withRetiredKeys(seal: Seal | undefined, needs: SealNeeds): Seal | undefined {
   const [, file] = /^file:\/\/(.+)$/.exec(String(seal?.options.current_key)) ?? [];
@@ -85,10 +78,7 @@ function neededIds({ type, keyId, rootKeyId }: SealNeeds, current: string): stri
 /** Older manifests do not name the key of the root key, which may be the previous one. */
 function idsToTry(needs: SealNeeds, { key, previous }: KeyEntries): string[] {
   const { rootKeyId } = needs;
-  const needed = neededIds(
-    needs,
-    rootKeyId === undefined || DIGEST.test(rootKeyId) ? digestOf(key) : rootKeyId,
-  );
+  const needed = neededIds(needs, rootKeyId === undefined || DIGEST.test(rootKeyId) ? digestOf(key) : rootKeyId);
   return rootKeyId === undefined && previous ? [...new Set([...needed, digestOf(previous)])] : needed;
 }
 

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
-import { ambiguousFiles, replacedOptions } from './sandbox-seal.ts';
 import { sealSettings } from './sandbox.ts';
+import { ambiguousFiles, replacedOptions } from './sandbox-seal.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -49,8 +49,7 @@ test('a folder is read as the server reads it: all HCL and JSON, and nothing els
   write('20-plugins.json', '{"plugin_directory": "/plugins"}');
   write('empty.hcl', '');
   write('blank.hcl', '\r\n');
-  for (const ignored of ['seal.hcl~', '.#seal.hcl', 'seal.hcl.dpkg-old', 'server.env'])
-    write(ignored, TRANSIT);
+  for (const ignored of ['seal.hcl~', '.#seal.hcl', 'seal.hcl.dpkg-old', 'server.env']) write(ignored, TRANSIT);
   mkdirSync(join(folder, 'old.hcl'));
   expect(open(folder, 'awskms').seal).toEqual({
     type: 'awskms',
@@ -61,8 +60,7 @@ test('a folder is read as the server reads it: all HCL and JSON, and nothing els
 });
 
 test('a backup from before a migration gets the disabled seal', () => {
-  const replacedBy = (content: string, type: string) =>
-    open(write('server.hcl', content), type).seal?.replacedBy;
+  const replacedBy = (content: string, type: string) => open(write('server.hcl', content), type).seal?.replacedBy;
   expect([
     replacedBy(OLD_TRANSIT + STATIC, 'transit'),
     replacedBy(OLD_TRANSIT, 'transit'),
@@ -111,8 +109,7 @@ test('a folder without a configuration, and a file that is missing, are refused'
 test('a relative file is that of the working directory, or else the one next to the configuration', () => {
   const [key, ca] = [write('seal.key', 'key'), write('ca.pem', 'ca')];
   write('package.json', '{}');
-  const options =
-    'a = "file://seal.key" b = "file://package.json" tls_ca_cert = "ca.pem" key_name = "ca.pem"';
+  const options = 'a = "file://seal.key" b = "file://package.json" tls_ca_cert = "ca.pem" key_name = "ca.pem"';
   expect(open(write('server.hcl', `seal "transit" { ${options} }`), 'transit').seal?.options).toEqual({
     a: `file://${key}`,
     b: 'file://package.json',
@@ -122,10 +119,7 @@ test('a relative file is that of the working directory, or else the one next to 
 });
 
 test('a seal gets the variables that it names and those of seals, except in a Job', () => {
-  const file = write(
-    'server.hcl',
-    'seal "static" { current_key = "env://KEY" previous_key = "file:///gone" }',
-  );
+  const file = write('server.hcl', 'seal "static" { current_key = "env://KEY" previous_key = "file:///gone" }');
   const own = { KEY: 'key', BAO_STATIC_SEAL_PREVIOUS_KEY: 'old' };
   const env = { ...own, OTHER: 'other', BAO_TOKEN: 'login', AWS_SECRET_ACCESS_KEY: 'store' };
   expect(open(file, 'static', env).env).toEqual(own);
@@ -140,9 +134,7 @@ test('a transit seal gets the token of the shell, unless that is the login to an
   expect(open(file, 'transit', { ...token, VAULT_ADDR: 'https://keeper:8200/' }).env).toEqual(token);
   expect(open(file, 'transit', { ...token, BAO_ADDR: 'https://live:8200' }).env).toEqual({});
   expect(open(file, 'transit', token, { address: ['https://live:8200'] }).env).toEqual({});
-  expect(open(file, 'transit', { BAO_TOKEN: 'login', REHEARSAL_ENV_VAULT_TOKEN: 'token' }).env).toEqual(
-    token,
-  );
+  expect(open(file, 'transit', { BAO_TOKEN: 'login', REHEARSAL_ENV_VAULT_TOKEN: 'token' }).env).toEqual(token);
   expect(open(write('own.hcl', TRANSIT.replace('{', '{ token = "own"')), 'transit', token).env).toEqual({});
 });
 

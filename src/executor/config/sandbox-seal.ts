@@ -3,15 +3,15 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import * as z from 'zod';
 import { SERVER_ENV } from '../../api/sandbox.ts';
+import { fitOf } from '../../archive/fit.ts';
 import { baoVariable } from '../../base/environment.ts';
 import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { readDocument, readRepeatably } from '../../base/named-file.ts';
+import { flag, type Words, words } from '../../base/words.ts';
 import { requireShallowYaml } from '../../base/yaml-depth.ts';
-import { flag, words, type Words } from '../../base/words.ts';
-import { joinItems, parseConfiguration, type Block } from '../../sandbox/hcl.ts';
-import { sealIn, sealsIn, type Seal } from '../../sandbox/seal-configuration.ts';
-import { fitOf } from '../../archive/fit.ts';
+import { type Block, joinItems, parseConfiguration } from '../../sandbox/hcl.ts';
+import { type Seal, sealIn, sealsIn } from '../../sandbox/seal-configuration.ts';
 
 const FLAG = flag('seal-file');
 const CONFIGURATION_FILE = /\.(hcl|json)$/;
@@ -26,16 +26,9 @@ const PATH_OPTIONS = /^((tls_)?(ca_cert|client_cert|client_key)|tls_ca_path|serv
  * @returns undefined if it has none, as with a Shamir seal
  * @throws {Failure} `config`
  */
-export function readSeal(
-  path: string,
-  env: NodeJS.ProcessEnv,
-  type?: string,
-  isDisabled = false,
-): Seal | undefined {
+export function readSeal(path: string, env: NodeJS.ProcessEnv, type?: string, isDisabled = false): Seal | undefined {
   const isFolder = existsSync(path) && statSync(path).isDirectory();
-  const items = (isFolder ? filesIn(path) : [path])
-    .flatMap(readBlocks)
-    .flatMap((block) => Object.entries(block));
+  const items = (isFolder ? filesIn(path) : [path]).flatMap(readBlocks).flatMap((block) => Object.entries(block));
   // The server ignores the case of these names.
   const configuration = joinItems(items.map(([name, value]) => [name.toLowerCase(), value]));
   requireOneSeal(path, configuration);
@@ -100,13 +93,9 @@ function requireOneSeal(path: string, configuration: Block): void {
   const enabled = sealsIn(configuration).filter(({ isDisabled }) => !isDisabled);
   if (enabled.length < 2) return;
   const types = enabled.map(({ type }) => type).join(', ');
-  throw new Failure(
-    'config',
-    words`${FLAG}: ${path} has ${enabled.length} seals that are enabled: ${types}`,
-    {
-      hint: 'A server takes only one. Remove the others, or give them disabled = true.',
-    },
-  );
+  throw new Failure('config', words`${FLAG}: ${path} has ${enabled.length} seals that are enabled: ${types}`, {
+    hint: 'A server takes only one. Remove the others, or give them disabled = true.',
+  });
 }
 
 /** The server reads a relative path from its working directory, which is often the folder of its configuration. */
@@ -142,7 +131,8 @@ export function filesOf({ options }: Seal): string[] {
 }
 
 /**
- * A warning for each relative file that is taken from the working directory, although the configuration has another next to it.
+ * A warning for each relative file that is taken from the working directory, although the configuration has another
+ * next to it.
  * @param path of the configuration
  */
 export function ambiguousFiles(seal: Seal, path: string): string[] {
@@ -189,7 +179,8 @@ export function requireAddress(
 }
 
 /**
- * Fails early if a seal names a file or a variable that is missing. Otherwise that would look like a fault of the backup.
+ * Fails early if a seal names a file or a variable that is missing. Otherwise that would look like a fault of the
+ * backup.
  * @param env of the sandbox
  * @throws {Failure} `config`
  */
@@ -201,7 +192,9 @@ export function requireReferences({ type, options }: Seal, env: Readonly<Record<
     if (scheme === 'file') requireReadable(subject, name);
     if (scheme !== 'env' || env[name] !== undefined) continue;
     throw new Failure('config', words`${subject} is in the variable ${name}, which is not set`, {
-      hint: `Export ${name} as the servers have it, for example from the EnvironmentFile of their unit. sudo drops it without -E.`,
+      hint:
+        `Export ${name} as the servers have it, for example from the EnvironmentFile of their unit. ` +
+        'sudo drops it without -E.',
     });
   }
 }
@@ -216,9 +209,7 @@ function variableFor(option: string, env: Readonly<Record<string, string>>): str
  * @param env of the sandbox
  */
 export function replacedOptions({ type, options }: Seal, env: Readonly<Record<string, string>>): Words[] {
-  const ofType = Object.entries(env).filter(
-    ([name, value]) => value && name.includes(`_${type.toUpperCase()}_`),
-  );
+  const ofType = Object.entries(env).filter(([name, value]) => value && name.includes(`_${type.toUpperCase()}_`));
   return Object.entries(options).flatMap(([option, value]) => {
     const name = variableFor(option, Object.fromEntries(ofType));
     if (name === undefined || [env[name], `env://${name}`].includes(String(value))) return [];
@@ -233,7 +224,8 @@ function requireReadable(subject: Words, path: string): void {
     const { code = 'error' } = error as NodeJS.ErrnoException;
     const ifMissing = isAbsolute(path)
       ? 'Copy it from a server.'
-      : 'It is neither in this folder nor next to the configuration: run the command in the working directory of the server.';
+      : 'It is neither in this folder nor next to the configuration: ' +
+        'run the command in the working directory of the server.';
     throw new Failure('config', words`${subject}: cannot read ${path} (${code})`, {
       cause: error,
       hint: code === 'EACCES' ? 'Run the command as the user of the server.' : ifMissing,

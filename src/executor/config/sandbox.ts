@@ -1,19 +1,19 @@
 import { existsSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { SPACE_FACTOR } from '../../api/sandbox.ts';
 import { programName } from '../../api/product.ts';
+import { SPACE_FACTOR } from '../../api/sandbox.ts';
 import type { Settings } from '../../api/settings.ts';
+import { type BackupFacts, sideOf } from '../../archive/facts.ts';
+import { fitOf } from '../../archive/fit.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
-import { byPlace, flag, words } from '../../base/words.ts';
+import { byPlace, flag, joinWords, words } from '../../base/words.ts';
 import type { ServerHealth } from '../../openbao/node.ts';
-import { sideOf, type BackupFacts } from '../../archive/facts.ts';
-import { fitOf } from '../../archive/fit.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { MachineSettings, SealSettings } from '../operations/open-settings.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
-import { isKeyFile, sealOfKeyFile, withRetiredKeys, type SealNeeds } from './sandbox-keys.ts';
+import { isKeyFile, type SealNeeds, sealOfKeyFile, withRetiredKeys } from './sandbox-keys.ts';
 import { readSeal, requireAddress, requireReferences, requireType } from './sandbox-seal.ts';
 
 /**
@@ -21,11 +21,7 @@ import { readSeal, requireAddress, requireReferences, requireType } from './sand
  * @param manifest of the backup, whose seal decides which one that is
  * @throws {Failure} `config`
  */
-export function sealSettings(
-  settings: Settings,
-  env: NodeJS.ProcessEnv,
-  manifest?: BackupFacts,
-): SealSettings {
+export function sealSettings(settings: Settings, env: NodeJS.ProcessEnv, manifest?: BackupFacts): SealSettings {
   const seal = sealFor(settings, env, manifest);
   const variables = sandboxEnvironment(settings, env, seal);
   // A Job goes on, so that the operator learns how far the backup gets. Only the backup decides which seal is needed.
@@ -57,11 +53,7 @@ export function machineSettings(
 }
 
 /** No backup says which of two seals of one type it needs. */
-function disabledSeal(
-  settings: Settings,
-  env: NodeJS.ProcessEnv,
-  enabled: Seal | undefined,
-): SealSettings['disabled'] {
+function disabledSeal(settings: Settings, env: NodeJS.ProcessEnv, enabled: Seal | undefined): SealSettings['disabled'] {
   const { sealFile } = settings;
   if (enabled === undefined || enabled.replacedBy !== undefined || sealFile === undefined) return undefined;
   if (isKeyFile(sealFile)) return undefined;
@@ -77,9 +69,13 @@ function requireFit(facts: BackupFacts, { product, version }: ServerHealth): voi
   if (fit.fits) return;
   throw new Failure(
     'rehearsal-failed',
-    `was made by ${programName(backup.product, backup.version)}, whose secrets engines ${programName(product, version)} does not see`,
+    `was made by ${programName(backup.product, backup.version)}, ` +
+      `whose secrets engines ${programName(product, version)} does not see`,
     {
-      hint: words`Use the product and version that made the backup: set ${byPlace({ kubernetes: 'spec.backup.rehearsal.image', machine: flag('server-binary') })}.`,
+      hint: joinWords([
+        'Use the product and version that made the backup: ',
+        words`set ${byPlace({ kubernetes: 'spec.backup.rehearsal.image', machine: flag('server-binary') })}.`,
+      ]),
     },
   );
 }
@@ -100,7 +96,10 @@ function requireSpace(folder: string, manifest: BackupFacts | undefined): void {
   if (needed <= free) return;
   throw new Failure(
     'config',
-    words`${flag('work-dir')}: a sandbox for this backup needs ${formatBytes(needed)}, but ${folder} has ${formatBytes(free)} free`,
+    joinWords([
+      words`${flag('work-dir')}: a sandbox for this backup needs ${formatBytes(needed)}, `,
+      words`but ${folder} has ${formatBytes(free)} free`,
+    ]),
     {
       hint: byPlace({
         kubernetes: 'Give the node more room: the sandbox uses its disk.',

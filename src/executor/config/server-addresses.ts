@@ -1,5 +1,5 @@
-import type { Settings } from '../../api/settings.ts';
 import { list } from '../../api/setting-parsers.ts';
+import type { Settings } from '../../api/settings.ts';
 import { flag, type Words } from '../../base/words.ts';
 import { variableIn } from '../../openbao/environment/variables.ts';
 import type { RunSettings } from './settings.ts';
@@ -11,8 +11,8 @@ export interface GivenAddresses {
 }
 
 /**
- * The addresses of the servers; none if nothing names them. As for `bao`, an agent replaces `BAO_ADDR`, unless a login is given too. It
- * never replaces the address of a flag or of the configuration file: it may lead to another cluster.
+ * The addresses of the servers; none if nothing names them. As for `bao`, an agent replaces `BAO_ADDR`, unless a login
+ * is given too. It never replaces the address of a flag or of the configuration file: it may lead to another cluster.
  */
 export function addressesOf(settings: RunSettings, env: NodeJS.ProcessEnv): GivenAddresses {
   const { address } = settings;

@@ -3,17 +3,18 @@ import { Failure } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { readNamedFile } from '../../base/named-file.ts';
 import { flag, joinWords, words } from '../../base/words.ts';
-import { noLogin } from '../../openbao/token.ts';
 import { DEFAULT_ADDRESS } from '../../openbao/environment/address.ts';
 import { plainToken, tokenIn } from '../../openbao/environment/saved-token.ts';
 import { variableIn } from '../../openbao/environment/variables.ts';
 import type { Credentials } from '../../openbao/login.ts';
+import { noLogin } from '../../openbao/token.ts';
 import { addressesOf } from './server-addresses.ts';
 import { missingSetting } from './settings.ts';
 
 /**
- * What to log in to OpenBao with. Read again for every login, since Kubernetes replaces projected tokens while a pod runs.
- * The token that `bao` would use counts only where no other login is given. Without that either, an agent may add its own.
+ * What to log in to OpenBao with. Read again for every login, since Kubernetes replaces projected tokens while a pod
+ * runs. The token that `bao` would use counts only where no other login is given. Without that either, an agent may add
+ * its own.
  */
 export function loginCredentials(settings: Settings, env: NodeJS.ProcessEnv): Credentials {
   requireOneLogin(settings, env);
@@ -30,10 +31,7 @@ export function loginCredentials(settings: Settings, env: NodeJS.ProcessEnv): Cr
   return appRoleCredentials(settings, env) ?? foundToken(settings, env);
 }
 
-function requireOneLogin(
-  { jwtRole, tokenFile, roleIdFile, certRole }: Settings,
-  env: NodeJS.ProcessEnv,
-): void {
+function requireOneLogin({ jwtRole, tokenFile, roleIdFile, certRole }: Settings, env: NodeJS.ProcessEnv): void {
   const logins = [
     [flag('jwt-role'), jwtRole],
     [flag('token-file'), tokenFile],
@@ -54,11 +52,7 @@ function jwtCredentials({ jwtFile, jwtMount }: Settings, role: string): Credenti
   return { kind: 'jwt', role, jwt, mount: jwtMount ?? SETTINGS.jwtMount.default };
 }
 
-function certCredentials(
-  { clientCert, certMount }: Settings,
-  env: NodeJS.ProcessEnv,
-  role: string,
-): Credentials {
+function certCredentials({ clientCert, certMount }: Settings, env: NodeJS.ProcessEnv, role: string): Credentials {
   const certificate = clientCert ?? variableIn(env, 'CLIENT_CERT') ?? variableIn(env, 'CLIENT_CERT_BYTES');
   if (certificate === undefined) throw missingSetting('clientCert');
   return { kind: 'cert', role, mount: certMount ?? SETTINGS.certMount.default };
@@ -84,7 +78,9 @@ function foundToken(settings: Settings, env: NodeJS.ProcessEnv): Credentials {
   return { kind: 'token', token: found.value, ...(found.name !== 'BAO_TOKEN' && { source: found.name }) };
 }
 
-/** A secret from the file that a setting names, else from a variable that contains it; undefined if there is neither. */
+/**
+ * A secret from the file that a setting names, else from a variable that contains it; undefined if there is neither.
+ */
 function secretOf(
   name: 'roleIdFile' | 'secretIdFile',
   variable: string,

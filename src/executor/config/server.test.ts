@@ -1,14 +1,14 @@
-import { describe, expect, test } from '@jest/globals';
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { describe, expect, test } from '@jest/globals';
 import type { Settings } from '../../api/settings.ts';
 import { OF_THE_CONNECTION } from '../../openbao/environment/variables.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
-import { loginCredentials } from './server-login.ts';
 import { clusterAccess } from './server.ts';
+import { loginCredentials } from './server-login.ts';
 import { readSettings } from './settings.ts';
 
 /** The access for these settings and variables, and its warnings. */
@@ -214,24 +214,21 @@ describe('a login', () => {
   });
 });
 
-test.each(['static', 'transit'])(
-  'no variable of the live cluster reaches a sandbox with a %s seal',
-  (type) => {
-    const names = [
-      'TOKEN',
-      'TOKEN_PATH',
-      'CONFIG_PATH',
-      'NAMESPACE',
-      'CACERT',
-      'CAPATH',
-      'CACERT_BYTES',
-      ...OF_THE_CONNECTION,
-    ];
-    const seal = { type, options: { address: 'https://seal' } } as unknown as Seal;
-    for (const address of ['BAO_ADDR', 'VAULT_ADDR', 'BAO_AGENT_ADDR', 'VAULT_AGENT_ADDR']) {
-      const all = [address, ...names.flatMap((name) => [`BAO_${name}`, `VAULT_${name}`])];
-      const env = Object.fromEntries(all.map((name) => [name, 'https://live']));
-      expect(sandboxEnvironment({}, env, seal)).toEqual({});
-    }
-  },
-);
+test.each(['static', 'transit'])('no variable of the live cluster reaches a sandbox with a %s seal', (type) => {
+  const names = [
+    'TOKEN',
+    'TOKEN_PATH',
+    'CONFIG_PATH',
+    'NAMESPACE',
+    'CACERT',
+    'CAPATH',
+    'CACERT_BYTES',
+    ...OF_THE_CONNECTION,
+  ];
+  const seal = { type, options: { address: 'https://seal' } } as unknown as Seal;
+  for (const address of ['BAO_ADDR', 'VAULT_ADDR', 'BAO_AGENT_ADDR', 'VAULT_AGENT_ADDR']) {
+    const all = [address, ...names.flatMap((name) => [`BAO_${name}`, `VAULT_${name}`])];
+    const env = Object.fromEntries(all.map((name) => [name, 'https://live']));
+    expect(sandboxEnvironment({}, env, seal)).toEqual({});
+  }
+});

@@ -2,19 +2,13 @@ import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { readCertificates } from '../../base/certificates.ts';
 import { Failure } from '../../base/failure.ts';
 import { flag, warning, type Words } from '../../base/words.ts';
-import { clientOptionsIn, type Warn } from '../../openbao/environment/client-options.ts';
 import { DEFAULT_ADDRESS, serverAddress } from '../../openbao/environment/address.ts';
+import { clientOptionsIn, type Warn } from '../../openbao/environment/client-options.ts';
 import { OF_THE_CONNECTION, unobeyedIn, variableIn } from '../../openbao/environment/variables.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import type { ClientOptions } from '../../openbao/route.ts';
 import { readSecretFolder } from './secret-folder.ts';
-import {
-  addressesOf,
-  hasOwnLogin,
-  isFromVariable,
-  overridesFile,
-  withoutLastSlash,
-} from './server-addresses.ts';
+import { addressesOf, hasOwnLogin, isFromVariable, overridesFile, withoutLastSlash } from './server-addresses.ts';
 import { missingSetting, type RunSettings } from './settings.ts';
 
 /** A path, and the setting or variable that has it. */
@@ -35,7 +29,8 @@ export interface ClusterAccessInput {
 }
 
 /**
- * How the OpenBao servers are reached: by the settings, and where they are silent, as `bao` or `vault` would in this environment.
+ * How the OpenBao servers are reached: by the settings, and where they are silent, as `bao` or `vault` would in this
+ * environment.
  * @throws {Failure} `config`
  */
 export function clusterAccess(settings: RunSettings, input: ClusterAccessInput): ClusterAccess {
@@ -50,14 +45,9 @@ export function clusterAccess(settings: RunSettings, input: ClusterAccessInput):
   };
   const files = { caFile: file('caFile'), clientCert: file('clientCert'), clientKey: file('clientKey') };
   const extraCas = files.caFile === undefined ? storeCas(settings) : [];
-  const options = clientOptionsIn(
-    env,
-    { addresses, ...files, extraCas, serverName: settings.tlsServerName },
-    warn,
-  );
+  const options = clientOptionsIn(env, { addresses, ...files, extraCas, serverName: settings.tlsServerName }, warn);
   if (input.needsAddress === true)
-    for (const line of [...overriddenByFile(settings, env), ...unverifiedRoute(addresses, options)])
-      warn(line);
+    for (const line of [...overriddenByFile(settings, env), ...unverifiedRoute(addresses, options)]) warn(line);
   return {
     ...options,
     addresses,
@@ -69,11 +59,7 @@ export function clusterAccess(settings: RunSettings, input: ClusterAccessInput):
   };
 }
 
-function requireAddresses(
-  settings: RunSettings,
-  { env, needsAddress }: ClusterAccessInput,
-  warn: Warn,
-): string[] {
+function requireAddresses(settings: RunSettings, { env, needsAddress }: ClusterAccessInput, warn: Warn): string[] {
   const { name, addresses } = addressesOf(settings, env);
   if (needsAddress === true) requireOneServer(name, env);
   if (overridesFile(settings)) {
@@ -95,16 +81,15 @@ function requireAddresses(
 function requireOneServer(used: Words, env: NodeJS.ProcessEnv): void {
   const [agent, address] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'ADDR')];
   if (agent?.name !== used || address === undefined || address.value === agent.value) return;
-  throw new Failure(
-    'config',
-    `${address.name} and ${agent.name} are both set, and may lead to different clusters`,
-    {
-      hint: `Unset ${agent.name} to use the server in ${address.name}.`,
-    },
-  );
+  throw new Failure('config', `${address.name} and ${agent.name} are both set, and may lead to different clusters`, {
+    hint: `Unset ${agent.name} to use the server in ${address.name}.`,
+  });
 }
 
-/** A user of `vault` may expect `VAULT_ADDR` to choose the server. It is no error, since it may be the address of a seal. */
+/**
+ * A user of `vault` may expect `VAULT_ADDR` to choose the server. It is no error, since it may be the address of a
+ * seal.
+ */
 function overriddenByFile({ address = [], config }: Settings, env: NodeJS.ProcessEnv): string[] {
   const variable = variableIn(env, 'ADDR');
   if (config === undefined || address.length === 0 || variable?.name !== 'VAULT_ADDR') return [];
@@ -115,12 +100,13 @@ function overriddenByFile({ address = [], config }: Settings, env: NodeJS.Proces
 /** An agent or server that is mistaken for an HTTP proxy ignores the address, and responds for its own cluster. */
 function unverifiedRoute(addresses: readonly string[], { proxy }: ClientOptions): string[] {
   if (proxy === undefined || !addresses.some((address) => address.startsWith('http:'))) return [];
-  return [
-    `the proxy ${new URL(proxy).origin} decides which server is reached: without TLS, that is not verified`,
-  ];
+  return [`the proxy ${new URL(proxy).origin} decides which server is reached: without TLS, that is not verified`];
 }
 
-/** Settings with an address and a login of their own must not get the certificate or proxy of another server, such as that of a seal. */
+/**
+ * Settings with an address and a login of their own must not get the certificate or proxy of another server, such as
+ * that of a seal.
+ */
 function withoutOtherServer(
   settings: Settings,
   env: NodeJS.ProcessEnv,
@@ -141,13 +127,9 @@ function unusedIn(settings: Settings, env: NodeJS.ProcessEnv): string[] {
   const [agent, namespace] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'NAMESPACE')];
   const given = hasOwnLogin(settings, env) ? 'an address and a login are given' : '--address is given';
   return [
-    ...(agent && agent.name !== addressesOf(settings, env).name
-      ? [`${agent.name} is not obeyed: ${given}`]
-      : []),
+    ...(agent && agent.name !== addressesOf(settings, env).name ? [`${agent.name} is not obeyed: ${given}`] : []),
     ...(namespace && !/^\/*(root)?\/*$/.test(namespace.value)
-      ? [
-          `${namespace.name} is not obeyed: a snapshot has all namespaces, and the login is in the root namespace`,
-        ]
+      ? [`${namespace.name} is not obeyed: a snapshot has all namespaces, and the login is in the root namespace`]
       : []),
   ];
 }
@@ -165,7 +147,9 @@ function proxyHint(addresses: readonly string[], env: NodeJS.ProcessEnv): string
   return name && `${name} applies only to the store: if OpenBao is behind a proxy, set BAO_PROXY_ADDR.`;
 }
 
-/** Without a CA of its own, OpenBao may have a certificate from the store's `caCert`: one company CA often signs both. */
+/**
+ * Without a CA of its own, OpenBao may have a certificate from the store's `caCert`: one company CA often signs both.
+ */
 function storeCas({ credentialsDir }: Settings): string[] {
   try {
     const pem = credentialsDir === undefined ? undefined : readSecretFolder(credentialsDir)['caCert'];

@@ -5,7 +5,7 @@ import { DEFAULT_SNAPSHOT_LIMITS } from '../../openbao/limits.ts';
 import { backupKindOf } from './backup-kind.ts';
 import { targetOf } from './repository.ts';
 import { loginCredentials } from './server-login.ts';
-import { requireSetting, readSettings } from './settings.ts';
+import { readSettings, requireSetting } from './settings.ts';
 
 const failure = (work: () => unknown): unknown => {
   try {
@@ -121,10 +121,7 @@ describe('kindOf', () => {
   });
 });
 
-test.each(['address', 'config'])(
-  'an empty --%s does not fall back to the server of the shell',
-  async (flag) => {
-    const { failure } = await readSettings({ [flag]: '' }, { BAO_ADDR: 'https://other:8200' });
-    expect(failure?.message).toBe(`--${flag}: is empty`);
-  },
-);
+test.each(['address', 'config'])('an empty --%s does not fall back to the server of the shell', async (flag) => {
+  const { failure } = await readSettings({ [flag]: '' }, { BAO_ADDR: 'https://other:8200' });
+  expect(failure?.message).toBe(`--${flag}: is empty`);
+});

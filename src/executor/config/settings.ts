@@ -1,8 +1,8 @@
-import { list } from '../../api/setting-parsers.ts';
 import { requireKnownRules, RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
-import { SETTINGS, type Setting, type SettingName, type Settings } from '../../api/settings.ts';
+import { list } from '../../api/setting-parsers.ts';
+import { type Setting, type SettingName, SETTINGS, type Settings } from '../../api/settings.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { byPlace, words, type Words } from '../../base/words.ts';
+import { byPlace, type Words, words } from '../../base/words.ts';
 import type { ConfiguredSetting, ConfiguredSettings } from './config-file.ts';
 import { withoutForeignVariables } from './foreign-variables.ts';
 import type { SettingSource } from './reader.ts';
@@ -41,7 +41,8 @@ export interface GivenSettings {
 const RULES: ReadonlySet<string> = new Set([...RETENTION_SETTING_NAMES, 'abandonedAfter']);
 
 /**
- * Settings from the command line, else from the environment, else from the configuration file. An empty variable counts as not set.
+ * Settings from the command line, else from the environment, else from the configuration file. An empty variable counts
+ * as not set.
  * @param onGiven receives the text of each valid setting, and where it was given
  * @param configName what errors call the option that names the file, if that is not `--config`
  */
@@ -95,7 +96,9 @@ export async function readSettings(
   };
 }
 
-/** An unset variable in a script leaves a flag empty. These would then fall back to whichever server the shell names. */
+/**
+ * An unset variable in a script leaves a flag empty. These would then fall back to whichever server the shell names.
+ */
 function requireServerFlags(flags: GivenFlags): void {
   const empty = (['address', 'config'] as const).find((name) => flags[name] === '');
   if (empty !== undefined)
@@ -108,10 +111,7 @@ function addPins(settings: { pinned?: unknown }, overridden: readonly Configured
   if (pins.length > 0) settings.pinned = [settings.pinned ?? [], pins].flat();
 }
 
-function firstOf(
-  [failure]: readonly Failure[],
-  [ofRule]: readonly Failure[],
-): Omit<GivenSettings, 'settings'> {
+function firstOf([failure]: readonly Failure[], [ofRule]: readonly Failure[]): Omit<GivenSettings, 'settings'> {
   if (failure !== undefined) return { failure };
   return ofRule === undefined ? {} : { failure: ofRule, onlyRules: true };
 }

@@ -1,4 +1,4 @@
-import { SETTINGS, type SettingName } from '../../api/settings.ts';
+import { type SettingName, SETTINGS } from '../../api/settings.ts';
 import { withoutSecrets } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { trimSlashes } from '../../base/paths.ts';
@@ -22,8 +22,8 @@ interface Difference {
 }
 
 /**
- * The doubt if variables lead to another store than the configuration file, and no flag decides; undefined otherwise. Variables may
- * complete a file, unless both name a bucket: each then describes a whole store.
+ * The doubt if variables lead to another store than the configuration file, and no flag decides; undefined otherwise.
+ * Variables may complete a file, unless both name a bucket: each then describes a whole store.
  * @param flags the settings of the command line
  */
 export function storeConflict(
@@ -32,8 +32,7 @@ export function storeConflict(
   flags: Readonly<Record<string, unknown>>,
 ): Failure | undefined {
   const buckets = ['bucket', 'azureContainer'] as const;
-  const areWhole =
-    buckets.some((name) => file.settings[name]) && buckets.some((name) => env[SETTINGS[name].env]);
+  const areWhole = buckets.some((name) => file.settings[name]) && buckets.some((name) => env[SETTINGS[name].env]);
   const differences = NAMING.flatMap((name): Difference[] => {
     const ofVariable = env[SETTINGS[name].env];
     const ofFile = file.settings[name]?.text ?? (areWhole ? (name === 'provider' ? 's3' : '') : undefined);

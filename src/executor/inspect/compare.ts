@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto';
-import { OTHER_ENGINES, PARTS, type Compared, type DifferencePart } from '../../api/difference.ts';
+import { type Compared, type DifferencePart, OTHER_ENGINES, PARTS } from '../../api/difference.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import {
-  UnreadableEntry,
-  wasDeleted,
   type Metadata,
   type MountStorage,
   type OpenedBackup,
+  UnreadableEntry,
+  wasDeleted,
 } from '../../archive/opened-backup.ts';
 import { ITEM_KINDS, kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import type { KvPath } from '../../recovery/kv-path.ts';
@@ -16,9 +16,7 @@ import { listItems, mountIn, type MountInBackup } from './items.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** The names in a backup, each with a short text that changes with what it stands for. */
-export interface Contents extends Readonly<
-  Record<DifferencePart | 'password policies', Map<string, string>>
-> {
+export interface Contents extends Readonly<Record<DifferencePart | 'password policies', Map<string, string>>> {
   /** The secrets of KV version 2, also deleted ones. */
   readonly histories: Map<string, SecretHistory>;
   /** The items of engines and auth methods, by the categories of {@link Compared.items}. */
@@ -97,20 +95,12 @@ async function addEngines(backup: OpenedBackup, namespace: string, found: Conten
 async function addItems(backup: OpenedBackup, mount: MountInBackup, found: Contents): Promise<void> {
   const prefix = mount.namespace + mount.mount;
   const add = (category: string, name: string, value: unknown): void => {
-    found.items.set(
-      category,
-      (found.items.get(category) ?? new Map<string, string>()).set(name, jsonHash(value)),
-    );
+    found.items.set(category, (found.items.get(category) ?? new Map<string, string>()).set(name, jsonHash(value)));
   };
   try {
-    for (const item of await listItems(backup, mount))
-      add(item.kind.noun[1], prefix + pathInMount(item), item.fields);
+    for (const item of await listItems(backup, mount)) add(item.kind.noun[1], prefix + pathInMount(item), item.fields);
     if (mount.table === 'mounts' && kindsOf(mount.type).length === 0)
-      add(
-        OTHER_ENGINES,
-        prefix,
-        await digestsOf(await backup.storage(mount.namespace, 'mounts', mount.path)),
-      );
+      add(OTHER_ENGINES, prefix, await digestsOf(await backup.storage(mount.namespace, 'mounts', mount.path)));
   } catch (error) {
     if (!(error instanceof UnreadableEntry)) throw error;
     found.unreadable.add(prefix);
@@ -119,8 +109,7 @@ async function addItems(backup: OpenedBackup, mount: MountInBackup, found: Conte
 
 async function digestsOf(storage: MountStorage): Promise<[key: string, digest: string][]> {
   const digests: [string, string][] = [];
-  for (const key of storage.keys.toSorted())
-    digests.push([key, hash('sha256', (await storage.read(key)) ?? '')]);
+  for (const key of storage.keys.toSorted()) digests.push([key, hash('sha256', (await storage.read(key)) ?? '')]);
   return digests;
 }
 
@@ -147,11 +136,7 @@ function historyOf(metadata: Metadata): SecretHistory {
 }
 
 /** What readers get; undefined if it was deleted. A recovered secret has these values under another number and time. */
-async function latestValues(
-  backup: OpenedBackup,
-  secret: KvPath,
-  metadata: Metadata | undefined,
-): Promise<unknown> {
+async function latestValues(backup: OpenedBackup, secret: KvPath, metadata: Metadata | undefined): Promise<unknown> {
   const latest = metadata?.versions[metadata.current_version];
   if (metadata === undefined || latest === undefined) return undefined;
   if (latest.destroyed || wasDeleted(backup, latest)) return undefined;
@@ -162,7 +147,10 @@ function jsonHash(value: unknown): string {
   return hash('sha256', JSON.stringify(value ?? ''));
 }
 
-/** What was added, removed and changed from one backup to a later one. What cannot be read in one of them is left out of both. */
+/**
+ * What was added, removed and changed from one backup to a later one. What cannot be read in one of them is left out of
+ * both.
+ */
 export function compareContents(older: Contents, newer: Contents): Omit<Compared, 'from' | 'to'> {
   const skipped = [...new Map([...older.skipped, ...newer.skipped])].map(([namespace, reason]) => ({
     namespace,
@@ -172,8 +160,7 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
     !skipped.some(({ namespace }) => name !== namespace && name.startsWith(namespace));
   const unreadable = [...older.unreadable.union(newer.unreadable)].toSorted();
   const isReadable = (name: string): boolean =>
-    isCompared(name) &&
-    !unreadable.some((path) => name === path || (path.endsWith('/') && name.startsWith(path)));
+    isCompared(name) && !unreadable.some((path) => name === path || (path.endsWith('/') && name.startsWith(path)));
   const parts = PARTS.map((part) => [
     part,
     differenceOf(older[part], newer[part], part === 'secrets' ? isReadable : isCompared),
@@ -197,9 +184,7 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
     },
     items: compareItems(older, newer, isReadable),
     engineIds: Object.fromEntries(
-      engines
-        .toSorted()
-        .map((path) => [path, { from: older.engineIds.get(path), to: newer.engineIds.get(path) }]),
+      engines.toSorted().map((path) => [path, { from: older.engineIds.get(path), to: newer.engineIds.get(path) }]),
     ),
     skipped,
     unreadable,
@@ -207,18 +192,10 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
 }
 
 /** An engine that only one backup has is listed as a secrets engine already. */
-function compareItems(
-  older: Contents,
-  newer: Contents,
-  isCompared: (name: string) => boolean,
-): Compared['items'] {
+function compareItems(older: Contents, newer: Contents, isCompared: (name: string) => boolean): Compared['items'] {
   const none = new Map<string, string>();
   const differences = [...ITEM_KINDS.map(({ noun }) => noun[1]), OTHER_ENGINES].map((category) => {
-    const all = differenceOf(
-      older.items.get(category) ?? none,
-      newer.items.get(category) ?? none,
-      isCompared,
-    );
+    const all = differenceOf(older.items.get(category) ?? none, newer.items.get(category) ?? none, isCompared);
     return [category, category === OTHER_ENGINES ? { ...all, added: [], removed: [] } : all] as const;
   });
   // The reader leaves out unchanged items, so an empty category would depend on how the backups were opened.
@@ -234,13 +211,13 @@ function differenceOf(
   return {
     added: names.filter((name) => !before.has(name)),
     removed: names.filter((name) => !after.has(name)),
-    changed: names.filter(
-      (name) => before.has(name) && after.has(name) && before.get(name) !== after.get(name),
-    ),
+    changed: names.filter((name) => before.has(name) && after.has(name) && before.get(name) !== after.get(name)),
   };
 }
 
-/** The versions of a secret that only the older backup has, as one entry. A secret that is listed as removed needs none. */
+/**
+ * The versions of a secret that only the older backup has, as one entry. A secret that is listed as removed needs none.
+ */
 function lostVersions(name: string, older: Contents, newer: Contents): string[] {
   const [before, after] = [older.histories.get(name), newer.histories.get(name)];
   const values = older.secrets.get(name);

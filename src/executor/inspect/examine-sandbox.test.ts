@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
+import { aManifest } from '../../archive/testing/manifest.ts';
 import { Failure } from '../../base/failure.ts';
 import { requireAnyEngine } from '../../sandbox/engines.ts';
-import { aManifest } from '../../archive/testing/manifest.ts';
 import { checkEngines } from './examine-sandbox.ts';
 import { requireSecret } from './known-secret.ts';
 
@@ -35,9 +35,7 @@ test('a program that mounts none of the engines of a backup has not opened it', 
 test.each(['Vault 2.0.1', 'OpenBao 2.4.0'])(
   '%s fails if it misses an engine of OpenBao 2.6.2, and is named if not',
   (program) => {
-    expect(() => check(program, ['kv', 'pki'])).toThrow(
-      `${program} unsealed the backup, but does not see 1 of its 3`,
-    );
+    expect(() => check(program, ['kv', 'pki'])).toThrow(`${program} unsealed the backup, but does not see 1 of its 3`);
     expect(check(program, ['kv', 'pki', 'team-kv'])).toEqual([
       `OpenBao 2.6.2, which made the backup: the sandbox ran ${program}`,
     ]);
@@ -90,9 +88,6 @@ test('a known secret that is missing, or in a sealed namespace, fails with a hin
   });
 });
 
-test.each(['v2/config', 'v2/metadata/destroyed', 'v2/data/empty'])(
-  '%s is no secret with a value',
-  async (path) => {
-    await expect(lookFor(path)).rejects.toThrow('has no secret');
-  },
-);
+test.each(['v2/config', 'v2/metadata/destroyed', 'v2/data/empty'])('%s is no secret with a value', async (path) => {
+  await expect(lookFor(path)).rejects.toThrow('has no secret');
+});

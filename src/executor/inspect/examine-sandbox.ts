@@ -4,21 +4,16 @@ import { CANARY_PATH, readCanary } from '../../api/canary.ts';
 import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
 import { programName } from '../../api/product.ts';
 import type { ReportedRehearsal } from '../../api/report.ts';
-import { Failure } from '../../base/failure.ts';
-import { firstNames } from '../../base/first-names.ts';
-import type { Sandbox } from '../../sandbox/sandbox.ts';
-import {
-  enginesMissing,
-  readMountedEngines,
-  type SandboxAccess,
-  type MountedEngines,
-} from '../../sandbox/engines.ts';
-import { takeSandboxSnapshot } from '../../sandbox/requests.ts';
-import { manifestIn, type BackupFacts } from '../../archive/facts.ts';
+import { type BackupFacts, manifestIn } from '../../archive/facts.ts';
 import type { StateSummary } from '../../archive/state.ts';
 import { verifyStream } from '../../archive/verify-stream.ts';
+import { Failure } from '../../base/failure.ts';
+import { firstNames } from '../../base/first-names.ts';
+import { byPlace, field, flag, type Words, words } from '../../base/words.ts';
+import { enginesMissing, type MountedEngines, readMountedEngines, type SandboxAccess } from '../../sandbox/engines.ts';
+import { takeSandboxSnapshot } from '../../sandbox/requests.ts';
+import type { Sandbox } from '../../sandbox/sandbox.ts';
 import { requireSecret } from './known-secret.ts';
-import { words, field, flag, byPlace, type Words } from '../../base/words.ts';
 
 /** The report of a rehearsal, before it is worded. */
 export type Rehearsal = Omit<ReportedRehearsal, 'why'> & { readonly why?: Words | undefined };
@@ -39,10 +34,7 @@ export interface Examination {
  * Compares a sandbox with its backup, and reports what it could not try. The sandbox cannot be read afterwards.
  * @throws {Failure} `rehearsal-failed`
  */
-export async function examineSandbox(
-  sandbox: Sandbox,
-  examination: Examination,
-): Promise<Partial<Rehearsal>> {
+export async function examineSandbox(sandbox: Sandbox, examination: Examination): Promise<Partial<Rehearsal>> {
   const { manifest, secret } = examination;
   const { notTried: gaps = [], ...found } =
     sandbox.open === undefined
@@ -92,8 +84,8 @@ async function examineOpen(
 }
 
 /**
- * Looks for each engine of a backup among the mounts of the sandbox. If the program that made the backup does not see one
- * either, its entries are left over from an interrupted unmount.
+ * Looks for each engine of a backup among the mounts of the sandbox. If the program that made the backup does not see
+ * one either, its entries are left over from an interrupted unmount.
  * @returns lines for `notTried`
  * @throws {Failure} `rehearsal-failed` if another program does not see one
  */
@@ -102,9 +94,7 @@ export function checkEngines(
   { types, closedNamespaces }: MountedEngines,
   { manifest, program }: Pick<Examination, 'manifest' | 'program'>,
 ): string[] {
-  const readable = new Set(engines.filter(({ id }) => types.has(id)).map(({ namespace }) => namespace)).add(
-    undefined,
-  );
+  const readable = new Set(engines.filter(({ id }) => types.has(id)).map(({ namespace }) => namespace)).add(undefined);
   const missing = engines.filter(
     ({ id, namespace }) => !types.has(id) && (closedNamespaces.length === 0 || readable.has(namespace)),
   );
@@ -125,9 +115,7 @@ export function checkEngines(
 }
 
 function isLaterVersion(program: string, maker: string): boolean {
-  return (
-    program.split(' ')[0] === maker.split(' ')[0] && program.localeCompare(maker, 'en', { numeric: true }) > 0
-  );
+  return program.split(' ')[0] === maker.split(' ')[0] && program.localeCompare(maker, 'en', { numeric: true }) > 0;
 }
 
 /** Share of a KV engine's entries that has to be there. Other engines delete what has expired when they start. */
@@ -139,10 +127,7 @@ function requireSecretsKept(backup: StateSummary, sandbox: StateSummary, { types
   for (const { id, entries } of backup.engines ?? []) {
     const now = kept.get(id) ?? 0;
     if (types.get(id) === 'kv' && now < entries * KEPT)
-      throw new Failure(
-        'rehearsal-failed',
-        `KV engine ${id} had ${entries} entries, and the sandbox has ${now}`,
-      );
+      throw new Failure('rehearsal-failed', `KV engine ${id} had ${entries} entries, and the sandbox has ${now}`);
   }
 }
 
@@ -155,15 +140,15 @@ async function findCanary({ node, token, signal }: SandboxAccess): Promise<Date 
   return readCanary(loginSchema.safeParse(login).data?.data.issuer);
 }
 
-function whySealed(
-  { seal: { type } }: BackupFacts,
-  secret: string | undefined,
-): Pick<Rehearsal, 'reason' | 'why'> {
+function whySealed({ seal: { type } }: BackupFacts, secret: string | undefined): Pick<Rehearsal, 'reason' | 'why'> {
   const reason = type === 'shamir' ? 'ShamirSeal' : type === DEVICE_SEAL ? 'DeviceSeal' : 'NoSealFile';
   const why = {
     ShamirSeal:
-      'the cluster has a Shamir seal: only people with its unseal keys can open the sandbox, with backup-executor rehearse --unseal-keys-file',
-    DeviceSeal: `the ${type} seal needs a device and its library: run backup-executor rehearse --seal-file on a machine that has both`,
+      'the cluster has a Shamir seal: only people with its unseal keys can open the sandbox, ' +
+      'with backup-executor rehearse --unseal-keys-file',
+    DeviceSeal:
+      `the ${type} seal needs a device and its library: ` +
+      'run backup-executor rehearse --seal-file on a machine that has both',
     NoSealFile: byPlace({
       kubernetes: `the ${type} seal of the cluster is not configured for rehearsals`,
       machine: words`the ${type} seal was not tried: add ${flag('seal-file')} to open the backup`,

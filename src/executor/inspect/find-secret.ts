@@ -1,14 +1,9 @@
+import type { Miss, RecoveredSecret, RecoveredVersion, SecretLocation } from '../../api/recovered.ts';
+import { type Metadata, type OpenedBackup, UnreadableEntry, wasDeleted } from '../../archive/opened-backup.ts';
 import { firstNames } from '../../base/first-names.ts';
 import { apiPath, asFolder, folderPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
-import type { Miss, RecoveredSecret, RecoveredVersion, SecretLocation } from '../../api/recovered.ts';
 import { printableName } from '../../recovery/versions.ts';
-import {
-  UnreadableEntry,
-  wasDeleted,
-  type Metadata,
-  type OpenedBackup,
-} from '../../archive/opened-backup.ts';
 import { locate, type NotInBackup } from './locate.ts';
 
 /** A secret in one backup. */
@@ -58,9 +53,7 @@ async function readVersioned(backup: OpenedBackup, place: Place): Promise<Secret
     ...(config.cas_required === true && { mountRequiresCas: true }),
     ...(stored.versions[latest]?.destroyed && { destroyedVersion: latest }),
   };
-  const times = Object.entries(stored.versions).map(
-    ([number, state]) => [Number(number), state.created_time] as const,
-  );
+  const times = Object.entries(stored.versions).map(([number, state]) => [Number(number), state.created_time] as const);
   return { secret, latest, written: new Map(times) };
 }
 
@@ -85,16 +78,14 @@ async function readVersions(
   return { versions, ...(unreadable.length > 0 && { unreadableVersions: unreadable }) };
 }
 
-async function explainMiss(
-  backup: OpenedBackup,
-  location: SecretLocation,
-  path: string,
-): Promise<Partial<Miss>> {
+async function explainMiss(backup: OpenedBackup, location: SecretLocation, path: string): Promise<Partial<Miss>> {
   const readPath = apiPath(location, 'data');
   const listPath = folderPath(location);
   const names = (await backup.list(asFolder(location))).map(({ name }) => printableName(name));
   if (names.length === 0) return { readPath, location };
-  const hint = `Name one of its secrets: ${firstNames(names, SHOWN_NAMES)}. For all of them, add --recursive. The command browse lists the folder in one backup.`;
+  const hint =
+    `Name one of its secrets: ${firstNames(names, SHOWN_NAMES)}. For all of them, add --recursive. ` +
+    'The command browse lists the folder in one backup.';
   return {
     readPath,
     listPath,

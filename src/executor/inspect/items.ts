@@ -1,8 +1,8 @@
 /** The items of a backup that are no KV secrets. `recovery/kinds/` knows each kind. */
 import { isKv } from '../../api/kv-engine.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
-import type { Mount, MountStorage, TableName, OpenedBackup, Values } from '../../archive/opened-backup.ts';
-import type { ItemKind, Place, ItemSource } from '../../recovery/kinds/kind.ts';
+import type { Mount, MountStorage, OpenedBackup, TableName, Values } from '../../archive/opened-backup.ts';
+import type { ItemKind, ItemSource, Place } from '../../recovery/kinds/kind.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 
 /** A secrets engine, an auth method or `sys/`, in a backup. */

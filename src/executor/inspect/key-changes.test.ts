@@ -64,13 +64,7 @@ test.each<[string, Data, Partial<Data>, string, string]>([
     'forced',
     'SealKey? RecoveryKeys? RootKey?',
   ],
-  [
-    'a migration to Shamir',
-    STATIC,
-    { ...SHAMIR, recovery: 0, root: 2 },
-    'forced',
-    'SealKey RecoveryKeys RootKey?',
-  ],
+  ['a migration to Shamir', STATIC, { ...SHAMIR, recovery: 0, root: 2 }, 'forced', 'SealKey RecoveryKeys RootKey?'],
   ['another cluster', SHAMIR, { clusterId: 'b' }, 'forced unread', 'UnsealKeys RootKey EncryptionKey'],
   ['another cluster', STATIC, { clusterId: 'b' }, 'unread', 'RecoveryKeys RootKey EncryptionKey'],
   ['another cluster', SELF_INIT, { clusterId: 'b' }, 'unread', 'RootKey EncryptionKey'],
@@ -89,7 +83,8 @@ test.each<[string, Data, Partial<Data>, string, string]>([
 test('a backup from before a rekey names the keys that apply from now on, and the next rekey', () => {
   const keys = keyChangesOf(sides(SHAMIR, { root: 2, unseal: 2 }, 'forced'));
   expect(describeKeyChanges(keys)).toEqual([
-    'The unseal keys of the backup (3 of 5) come back, and the current keys stop working. The servers and all new backups then open only with the keys of the backup.',
+    'The unseal keys of the backup (3 of 5) come back, and the current keys stop working. ' +
+      'The servers and all new backups then open only with the keys of the backup.',
     'The root key of the backup comes back.',
   ]);
   expect(stepsForKeys(keys, 'vault', 'shamir')).toEqual([
@@ -98,17 +93,14 @@ test('a backup from before a rekey names the keys that apply from now on, and th
 });
 
 test('sys/rotate/root is never advised under a Shamir seal, whose keys OpenBao 2.4 loses with it', () => {
-  const stepsFor = (data: Data) =>
-    stepsForKeys(keyChangesOf(sides(data, { root: 2 })), 'openbao', data.sealType);
+  const stepsFor = (data: Data) => stepsForKeys(keyChangesOf(sides(data, { root: 2 })), 'openbao', data.sealType);
   expect(stepsFor(SHAMIR)).toEqual([expect.stringMatching(/: bao operator rotate-keys$/)]);
   expect(stepsFor(STATIC)).toEqual([expect.stringMatching(/: bao write -f sys\/rotate\/root$/)]);
 });
 
 test('unseal keys that go into servers with another seal become the recovery keys', () => {
   const keys = keyChangesOf(sides(SHAMIR, { ...STATIC, unseal: 0, root: 2 }, 'forced'));
-  expect(describeKeyChanges(keys)[0]).toMatch(
-    /^The unseal keys of the backup \(3 of 5\) become the recovery keys/,
-  );
+  expect(describeKeyChanges(keys)[0]).toMatch(/^The unseal keys of the backup \(3 of 5\) become the recovery keys/);
   expect(stepsForKeys(keys, 'openbao', 'shamir')[0]).toMatch(/rotate-keys -target=recovery$/);
 });
 

@@ -1,20 +1,20 @@
 /**
- * Which keys a restore puts back, found without any key. A server encrypts with a new nonce at each write, and writes the entries of
- * these keys only when they change, so equal bytes are an equal key.
+ * Which keys a restore puts back, found without any key. A server encrypts with a new nonce at each write, and writes
+ * the entries of these keys only when they change, so equal bytes are an equal key.
  */
-import { NO_SHARES, type KeyChange, type KeyChanges } from '../../api/key-changes.ts';
+import { type KeyChange, type KeyChanges, NO_SHARES } from '../../api/key-changes.ts';
 import type { VerifiedArchive } from '../../archive/archive.ts';
-import { differ, hasOtherSealType, type BackupSide, type ServerSide } from '../../archive/fit.ts';
+import { type BackupSide, differ, hasOtherSealType, type ServerSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';
 import { STORED_ROOT_KEY } from '../../reader/keys.ts';
 import {
   CLUSTER_INFO,
+  type CoreEntries,
   RECOVERY_CONFIG,
   RECOVERY_KEY,
   ROOT_KEY_COPIES,
   sealConfigIn,
   UNSEAL_KEY,
-  type CoreEntries,
 } from './snapshot-facts.ts';
 
 /** A backup, and the live data that it would replace. */
@@ -74,7 +74,10 @@ export function areOfDifferentClusters(sides: Omit<KeySides, 'isForced'>): boole
   return [CLUSTER_INFO, STORED_ROOT_KEY].every((name) => compareEntry(sides, name) === 'other');
 }
 
-/** Whether both have a Shamir seal, and the backup is from before a rekey. A rotation of the root key alone leaves {@link UNSEAL_KEY} as it is. */
+/**
+ * Whether both have a Shamir seal, and the backup is from before a rekey. A rotation of the root key alone leaves
+ * {@link UNSEAL_KEY} as it is.
+ */
 export function wasRekeyed(sides: Omit<KeySides, 'isForced'>): boolean {
   if (sides.backup.sealType !== 'shamir' || sides.live.sealType !== 'shamir') return false;
   return [STORED_ROOT_KEY, UNSEAL_KEY].every((name) => compareEntry(sides, name) === 'other');
@@ -139,7 +142,10 @@ function recoverySharesIn(entries: CoreEntries): string {
   return (entries.has(RECOVERY_KEY) && sealConfigIn(entries, RECOVERY_CONFIG).shares) || NO_SHARES;
 }
 
-/** The number of the newest encryption key. Each rotation writes the copy of the root key under it, and an entry begins with that number. */
+/**
+ * The number of the newest encryption key. Each rotation writes the copy of the root key under it, and an entry begins
+ * with that number.
+ */
 function termIn(entries: CoreEntries): number | undefined {
   const copy = ROOT_KEY_COPIES.map((name) => entries.get(name)).find((entry) => entry !== undefined);
   return copy !== undefined && copy.length > 4 ? copy.readUInt32BE(0) : undefined;

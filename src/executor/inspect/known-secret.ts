@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
 import { apiPath } from '../../recovery/kv-path.ts';
-import { requestSandbox, sandboxTables, type SandboxLogin } from './sandbox-backup.ts';
 import { locate } from './locate.ts';
+import { requestSandbox, type SandboxLogin, sandboxTables } from './sandbox-backup.ts';
 
 /**
  * Looks for the known secret: as it is written and percent-decoded, from the root namespace and from the user's.
@@ -37,11 +37,13 @@ const nonEmptySchema = z.object({
 });
 const versionedSchema = z.object({ data: nonEmptySchema });
 
-/** KV version 2 also responds with settings and metadata, which show nothing about values. So there, only `data/` is read. */
+/**
+ * KV version 2 also responds with settings and metadata, which show nothing about values. So there, only `data/` is
+ * read.
+ */
 async function hasValues(sandbox: SandboxLogin, path: string, version: string | undefined): Promise<boolean> {
   const query = version === undefined ? undefined : { version };
-  const read = (at: string): Promise<unknown> =>
-    requestSandbox(sandbox, 'GET', at, { query }).catch(hideSecretValue);
+  const read = (at: string): Promise<unknown> => requestSandbox(sandbox, 'GET', at, { query }).catch(hideSecretValue);
   const located = await locate(sandboxTables(sandbox), path);
   if (!('location' in located) || located.location.engine === 1)
     return nonEmptySchema.safeParse(await read(path)).success;
@@ -63,7 +65,9 @@ function secretFailure(secret: string, closed: string | undefined, failure: Fail
   return (
     failure ??
     new Failure('rehearsal-failed', `has no secret ${secret} with a value`, {
-      hint: 'Correct the path, or restore an older backup if the secret was lost. Write it as for bao kv get, or as in the API.',
+      hint:
+        'Correct the path, or restore an older backup if the secret was lost. ' +
+        'Write it as for bao kv get, or as in the API.',
     })
   );
 }

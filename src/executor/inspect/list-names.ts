@@ -4,11 +4,11 @@ import { ENTRY_KINDS, type EntryState, type NameList, type Names, type TreeEntry
 import type { SecretLocation } from '../../api/recovered.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import {
-  UnreadableEntry,
-  wasDeleted,
   type Metadata,
   type NamesScope,
   type OpenedBackup,
+  UnreadableEntry,
+  wasDeleted,
 } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { folderOf } from '../../base/paths.ts';
@@ -50,7 +50,9 @@ async function namesIn(walk: Walk, namespace: string): Promise<Listed> {
   const failure = {
     code: state === 'sealed' ? 'server-sealed' : 'server-failed',
     message: `${path}: the namespace ${namespace}${child} is ${state} in the backup`,
-    hint: 'Choose another backup with --before or --backup, or restore this one into an empty server and open the namespace there.',
+    hint:
+      'Choose another backup with --before or --backup, ' +
+      'or restore this one into an empty server and open the namespace there.',
   };
   return { lists: [], failure };
 }
@@ -62,7 +64,8 @@ function areEmpty(lists: readonly NameList[]): boolean {
 function orMissing({ path }: Walk, lists: readonly NameList[], problem = 'is not in the backup'): Listed {
   if (!areEmpty(lists)) return { lists };
   const hint =
-    'Check the path: browse lists each part of it, beginning without a path. Write a secret as for bao kv get, without data/. ' +
+    'Check the path: browse lists each part of it, beginning without a path. ' +
+    'Write a secret as for bao kv get, without data/. ' +
     'If it was removed earlier, choose an older backup with --before.';
   return { lists, failure: { code: 'object-missing', message: `${path}: ${problem}`, hint } };
 }
@@ -78,7 +81,10 @@ function isKvEngine({ table, entry }: MountInBackup): boolean {
   return table === 'mounts' && isKv(entry);
 }
 
-/** The namespaces, mounts and policies of a namespace whose paths have a beginning, without the mounts that every namespace has. */
+/**
+ * The namespaces, mounts and policies of a namespace whose paths have a beginning, without the mounts that every
+ * namespace has.
+ */
 async function topOf(walk: Walk, namespace: string, beginning = ''): Promise<NameList[]> {
   const children: TreeEntry[] = [];
   for (const name of beginning === '' ? await walk.backup.namespaces(namespace) : [])
@@ -189,9 +195,7 @@ async function namesInOther(walk: Walk, mount: MountInBackup, folder: string): P
   const below = known.filter((kind) => kind.folder.startsWith(folder));
   const kinds = known.filter((kind) => below.includes(kind) || folder.startsWith(kind.folder));
   if (kinds.length === 0) {
-    const lists = [
-      { request: { namespace: mount.namespace, table: mount.table }, entries: [mountEntry(mount)] },
-    ];
+    const lists = [{ request: { namespace: mount.namespace, table: mount.table }, entries: [mountEntry(mount)] }];
     return folder === '' ? { lists } : { lists, failure: unlisted(walk, mount, known) };
   }
   const lists = await itemLists(walk, mount, kinds, folder);
@@ -208,7 +212,8 @@ function unlisted({ path }: Walk, mount: MountInBackup, kinds: readonly ItemKind
       ? `the contents of ${place}, of type ${mount.entry.type}, cannot be listed`
       : `only the ${nounsOf(kinds)} of ${place} can be listed`;
   const hint =
-    'The backup may have it. To look, restore the backup into a second, isolated server: see docs/outage/restore.md#isolate-a-second-cluster.';
+    'The backup may have it. To look, restore the backup into a second, isolated server: ' +
+    'see docs/outage/restore.md#isolate-a-second-cluster.';
   return { code: 'config', message: `${path}: ${cause}`, hint };
 }
 

@@ -1,5 +1,5 @@
-import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
+import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import type { Mount, MountTables } from '../../archive/opened-backup.ts';
 import { kindsOf } from '../../recovery/kinds/kinds.ts';
@@ -57,11 +57,7 @@ export async function locate(backup: MountTables, path: string): Promise<Located
  * @param path from the root namespace, as `secretPath` returns it
  * @param namespace the part of the path that is known to be a namespace
  */
-export async function findMount(
-  backup: MountTables,
-  path: string,
-  namespace = '',
-): Promise<InMount | NotInBackup> {
+export async function findMount(backup: MountTables, path: string, namespace = ''): Promise<InMount | NotInBackup> {
   // `sys/policy/` is the older name of `sys/policies/acl/`.
   const folder = `${path.slice(namespace.length)}/`.replace(/^sys\/policy\//, 'sys/policies/acl/');
   const table = folder.startsWith('auth/') ? 'auth' : 'mounts';
@@ -72,11 +68,7 @@ export async function findMount(
   return table === 'auth' ? { miss: { readPath: path } } : findInChild(backup, path, namespace);
 }
 
-async function findInChild(
-  backup: MountTables,
-  path: string,
-  parent: string,
-): Promise<InMount | NotInBackup> {
+async function findInChild(backup: MountTables, path: string, parent: string): Promise<InMount | NotInBackup> {
   const [name = '', ...others] = path.slice(parent.length).split('/');
   if (!(await backup.namespaces(parent)).includes(`${name}/`)) return { miss: {} };
   if (others.length === 0) return aboveMounts(path);
@@ -89,10 +81,7 @@ async function findInChild(
 }
 
 /** The miss for a path of which nothing can be recovered. It says what can. */
-export function cannotRecover(
-  path: string,
-  { mount: { namespace, mount, type, table, entry } }: InMount,
-): NotInBackup {
+export function cannotRecover(path: string, { mount: { namespace, mount, type, table, entry } }: InMount): NotInBackup {
   const what =
     table === 'auth'
       ? `is part of an auth method of type ${entry.type}`
@@ -100,7 +89,8 @@ export function cannotRecover(
   const can = kindsOf(type).map(({ noun, folder }) => `${noun[1]} (${mount}${folder})`);
   const hint =
     `${can.length === 0 ? 'Nothing of it can be recovered' : `Only these can be recovered there: ${can.join(', ')}`}. ` +
-    'To read it, restore a backup into a second, isolated server: see docs/outage/restore.md#isolate-a-second-cluster. ' +
+    'To read it, restore a backup into a second, isolated server: ' +
+    'see docs/outage/restore.md#isolate-a-second-cluster. ' +
     'To get it back, restore a whole backup, which undoes all later changes.';
   // An older backup may have had a KV engine at the path of another engine, or of a namespace.
   const isFinal = namespace === '' && (table === 'auth' || isBuiltIn(entry));
@@ -111,7 +101,6 @@ export function cannotRecover(
 
 function aboveMounts(path: string): NotInBackup {
   const message = `${path}: is a namespace, or only the beginning of the path of a secrets engine`;
-  const hint =
-    'Name one secrets engine, or a path in it. The command browse lists what the backup has there.';
+  const hint = 'Name one secrets engine, or a path in it. The command browse lists what the backup has there.';
   return { miss: { failure: { code: 'config', message, hint } } };
 }

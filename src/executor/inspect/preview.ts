@@ -7,14 +7,9 @@ const VERSIONS = 'versions of secrets';
  * What replacing the live data with a backup would change.
  * @param unfinished the UUIDs of the engines that were not compared completely
  */
-export function previewOf(
-  backup: Contents,
-  live: Contents,
-  unfinished: ReadonlySet<string>,
-): Omit<Preview, 'backup'> {
+export function previewOf(backup: Contents, live: Contents, unfinished: ReadonlySet<string>): Omit<Preview, 'backup'> {
   // A secret whose value differs is listed once, and not again for its versions.
-  const isAlike = ([name]: readonly [string, unknown]): boolean =>
-    backup.secrets.get(name) === live.secrets.get(name);
+  const isAlike = ([name]: readonly [string, unknown]): boolean => backup.secrets.get(name) === live.secrets.get(name);
   const alike = (side: Contents): Contents => ({
     ...side,
     histories: new Map([...side.histories].filter(isAlike)),

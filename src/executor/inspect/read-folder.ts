@@ -1,17 +1,12 @@
-import type { EngineSettings, FolderSecret, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
+import type { EngineSettings, FolderSecret, RecoveredFolder } from '../../api/recovered-folder.ts';
+import { type Metadata, type OpenedBackup, UnreadableEntry, wasDeleted } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { apiPath, folderPath, type KvPath } from '../../recovery/kv-path.ts';
 import { changedSettings } from '../../recovery/kv-settings.ts';
 import { whyFileOnly, whyUnaddressable } from '../../recovery/odd-secrets.ts';
-import {
-  UnreadableEntry,
-  wasDeleted,
-  type Metadata,
-  type OpenedBackup,
-} from '../../archive/opened-backup.ts';
 import { enableRequest } from './enable-request.ts';
-import { locate, type NotInBackup, type DeletedVersion, type Deletions, type Located } from './locate.ts';
+import { type DeletedVersion, type Deletions, locate, type Located, type NotInBackup } from './locate.ts';
 import { walkFolder } from './walk-folder.ts';
 
 /** A folder in one backup. */
@@ -104,20 +99,14 @@ function required<T>(value: T | undefined): T {
 async function isSecret(backup: OpenedBackup, location: KvPath): Promise<boolean> {
   if (location.name === '') return false;
   try {
-    return (
-      (await (location.engine === 1 ? backup.readPlain(location) : backup.metadata(location))) !== undefined
-    );
+    return (await (location.engine === 1 ? backup.readPlain(location) : backup.metadata(location))) !== undefined;
   } catch (error) {
     if (error instanceof UnreadableEntry) return true;
     throw error;
   }
 }
 
-function missAt(
-  path: string,
-  location: SecretLocation,
-  isOneSecret: boolean,
-): Extract<NotInBackup, { miss: unknown }> {
+function missAt(path: string, location: SecretLocation, isOneSecret: boolean): Extract<NotInBackup, { miss: unknown }> {
   const miss = { location, readPath: apiPath(location, 'data'), listPath: folderPath(location) };
   if (!isOneSecret) return { miss };
   const message = `${path}: is a secret, not a folder`;

@@ -1,14 +1,14 @@
 /** Reads the items at a path, for `recover`. */
 import type { ItemName, RecoveredItems } from '../../api/recovered-items.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
-import { UnreadableEntry, type OpenedBackup } from '../../archive/opened-backup.ts';
+import { type OpenedBackup, UnreadableEntry } from '../../archive/opened-backup.ts';
 import { shellWord } from '../../base/shell.ts';
 import type { ItemKind, ItemSource } from '../../recovery/kinds/kind.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { whyUnaddressable } from '../../recovery/odd-secrets.ts';
 import { enableRequest } from './enable-request.ts';
 import { isNamed, itemsIn, itemSourceOf, type ListedItem } from './items.ts';
-import { cannotRecover, type NotInBackup, type InMount } from './locate.ts';
+import { cannotRecover, type InMount, type NotInBackup } from './locate.ts';
 
 /** The contents of some items. */
 export type ItemContents = Pick<RecoveredItems, 'items' | 'unreadable'>;

@@ -3,15 +3,15 @@ import * as z from 'zod';
 import { policySettingsIn } from '../../api/policy-settings.ts';
 import { valuesSchema } from '../../api/recovered.ts';
 import {
-  UnreadableEntry,
   type ListedName,
   type Metadata,
   type Mount,
   type MountStorage,
-  type TableName,
   type MountTables,
   type NamespaceState,
   type OpenedBackup,
+  type TableName,
+  UnreadableEntry,
   type Values,
   type VersionState,
 } from '../../archive/opened-backup.ts';
@@ -69,12 +69,10 @@ export function sandboxBackup(
     list: (folder) => list(sandbox, folder).catch(asUnreadable(folder)),
     has: (secret) => isListed(sandbox, secret).catch(asUnreadable(secret)),
     config: async ({ namespace, mount }) =>
-      plainSchema.safeParse(await requestSandbox(sandbox, 'GET', `${namespace}${mount}config`)).data?.data ??
-      {},
+      plainSchema.safeParse(await requestSandbox(sandbox, 'GET', `${namespace}${mount}config`)).data?.data ?? {},
     metadata: (secret) => readMetadata(sandbox, secret).catch(asUnreadable(secret)),
     readPlain: (secret) => readPlain(sandbox, secret).catch(asUnreadable(secret)),
-    readVersion: (secret, version, state) =>
-      readVersion(sandbox, secret, version, state).catch(asUnreadable(secret)),
+    readVersion: (secret, version, state) => readVersion(sandbox, secret, version, state).catch(asUnreadable(secret)),
     storage: (namespace, table, path) => readStorage(sandbox, namespace, table, path),
     readApi,
   };
@@ -88,30 +86,23 @@ async function readStorage(
 ): Promise<MountStorage> {
   const mount = new Map(await readMounts(sandbox, namespace, table)).get(path);
   if (mount === undefined) throw new Failure('internal', 'the storage of an unknown mount was requested');
-  return sandboxStorage(
-    (method, below, query) => requestSandbox(sandbox, method, below, query && { query }),
-    {
-      ...{ namespace, table, path },
-      type: mount.type,
-      uuid: mount.uuid,
-    },
-  );
+  return sandboxStorage((method, below, query) => requestSandbox(sandbox, method, below, query && { query }), {
+    ...{ namespace, table, path },
+    type: mount.type,
+    uuid: mount.uuid,
+  });
 }
 
 /** A refused read, a redirect for a name with an empty segment, and a name with the segment `.` or `..`. */
-const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set([
-  'server-failed',
-  'server-sealed',
-  'no-leader',
-  'config',
-]);
+const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set(['server-failed', 'server-sealed', 'no-leader', 'config']);
 
 /** For `catch`. The server's message is dropped: it can be the secret's value. */
 function asUnreadable({ namespace, mount, engine, name }: KvPath): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof Failure && OF_ONE_ENTRY.has(error.code))) throw error;
     throw new UnreadableEntry(
-      `${namespace}${mount}${name}: the sandbox lists it, but does not return it (the reason is not shown: it can be the secret's value)`,
+      `${namespace}${mount}${name}: the sandbox lists it, but does not return it (the reason is not shown: ` +
+        "it can be the secret's value)",
       engine === 1 ? 'KV version 1 responds so for a secret whose only key is "error".' : undefined,
     );
   };
@@ -128,14 +119,8 @@ const mountSchema = z.looseObject({
 });
 const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
 
-async function readMounts(
-  sandbox: SandboxLogin,
-  namespace: string,
-  table: TableName,
-): Promise<[string, Mount][]> {
-  return Object.entries(
-    mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`)).data,
-  );
+async function readMounts(sandbox: SandboxLogin, namespace: string, table: TableName): Promise<[string, Mount][]> {
+  return Object.entries(mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`)).data);
 }
 
 const namespaceSchema = z.object({ data: z.object({ locked: z.boolean().default(false) }) });
@@ -194,8 +179,7 @@ async function list(sandbox: SandboxLogin, folder: KvPath): Promise<ListedName[]
       ? await requestSandbox(sandbox, 'LIST', apiPath(folder, 'detailed-metadata')).catch(() => undefined)
       : undefined;
   const details = detailsSchema.safeParse(response).data?.data.key_info;
-  if (details === undefined)
-    return (await listKeys(sandbox, apiPath(folder, 'metadata'))).map((name) => ({ name }));
+  if (details === undefined) return (await listKeys(sandbox, apiPath(folder, 'metadata'))).map((name) => ({ name }));
   return keysIn(response).map((name) => ({
     name,
     metadata: metadataSchema.safeParse({ data: details[name] }).data?.data,

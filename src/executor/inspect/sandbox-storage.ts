@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isLastingEntry } from '../../archive/lasting-entries.ts';
-import { UnreadableEntry, type MountStorage, type TableName } from '../../archive/opened-backup.ts';
+import { type MountStorage, type TableName, UnreadableEntry } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { keysIn } from '../../recovery/kv-path.ts';
 

@@ -1,7 +1,7 @@
 /** What one backup has at the path of a secret or an item. */
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { Miss, SecretLocation } from '../../api/recovered.ts';
-import { UnreadableEntry, wasDeleted, type OpenedBackup, type Values } from '../../archive/opened-backup.ts';
+import { type OpenedBackup, UnreadableEntry, type Values, wasDeleted } from '../../archive/opened-backup.ts';
 import { folderRefusal } from '../../recovery/changes/failures.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { asFolder } from '../../recovery/kv-path.ts';
@@ -96,11 +96,7 @@ function ifDamaged(error: unknown): undefined {
   throw error;
 }
 
-async function sightItem(
-  backup: OpenedBackup,
-  { mount, rest }: InMount,
-  path: string,
-): Promise<PathSighting> {
+async function sightItem(backup: OpenedBackup, { mount, rest }: InMount, path: string): Promise<PathSighting> {
   const place = mount.namespace + mount.mount;
   const readPath = place + rest;
   const kinds = kindsOf(mount.type);
@@ -122,7 +118,8 @@ async function sightItem(
     message: `${path}: cannot be followed through the backups: ${place} is of type ${mount.entry.type}`,
     hint:
       known.length === 0
-        ? 'compare shows whether that mount differs between two backups. If another one had this path earlier, add --before.'
+        ? 'compare shows whether that mount differs between two backups. ' +
+          'If another one had this path earlier, add --before.'
         : `In that mount, changes follows what is below ${known.join(' and ')}.`,
   };
   return { versions: [], readPath, refusal };

@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { parseJson } from '../../base/json.ts';
-import { decodeEntry, readBeginning } from '../../sandbox/core-entries.ts';
 import { AUDIT_TABLES } from '../../archive/audit-tables.ts';
-import { sideOf, type BackupFacts, type SnapshotFacts } from '../../archive/facts.ts';
+import { type BackupFacts, sideOf, type SnapshotFacts } from '../../archive/facts.ts';
 import type { BackupSide } from '../../archive/fit.ts';
 import { sealKeyId } from '../../archive/seal.ts';
+import { parseJson } from '../../base/json.ts';
 import { KEYRING, STORED_ROOT_KEY } from '../../reader/keys.ts';
+import { decodeEntry, readBeginning } from '../../sandbox/core-entries.ts';
 import { peek, type SnapshotReader } from '../repository/snapshot-reader.ts';
 
 /** Each version that has run the cluster left an entry with its name here. */
@@ -53,8 +53,8 @@ const sealSchema = z.object({
 export type CoreEntries = ReadonlyMap<string, Buffer>;
 
 /**
- * Reads from the beginning of a snapshot what a manifest would have: time, size, product, version and type of seal. No key is
- * needed for that. The rest is not read, so the snapshot is not verified.
+ * Reads from the beginning of a snapshot what a manifest would have: time, size, product, version and type of seal. No
+ * key is needed for that. The rest is not read, so the snapshot is not verified.
  * @throws {Failure} `snapshot-unproven` if what was read is damaged
  */
 export async function readSnapshotFacts(key: string, source: AsyncIterable<Buffer>): Promise<SnapshotFacts> {
@@ -89,8 +89,8 @@ export async function readFactsAndKeys(
 }
 
 /**
- * What decides whether a backup fits some servers. The snapshot is asked for what its manifest lacks: the shares of a Shamir seal, and
- * the product if an early release has written it.
+ * What decides whether a backup fits some servers. The snapshot is asked for what its manifest lacks: the shares of a
+ * Shamir seal, and the product if an early release has written it.
  * @throws {Failure} as {@link readSnapshotFacts}
  */
 export async function readBackupSide(

@@ -1,12 +1,12 @@
-import { Failure, asFailure } from '../../base/failure.ts';
-import { isOtherLog } from '../../history/raft-log.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
-import { ADOPTED, describeArchive, type BackupManifest } from '../../archive/manifest.ts';
+import { ADOPTED, type BackupManifest, describeArchive } from '../../archive/manifest.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
+import { type Words, words } from '../../base/words.ts';
+import { isOtherLog } from '../../history/raft-log.ts';
 import type { ObjectInfo } from '../../stores/store.ts';
 import type { Catalogue } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
 import { LONGEST_RUN_MS } from '../repository/unusable.ts';
-import { words, type Words } from '../../base/words.ts';
 
 /** What became of the snapshots without a manifest. */
 export interface Adoption {
@@ -46,17 +46,12 @@ export async function adoptOrphans(
 const UNKNOWN_ORIGIN = 'unknown';
 
 /**
- * The origin of the backups around a snapshot that may be of its Raft log, if they agree. It may be of a clone, or the last snapshot of
- * a lost cluster, which must not be attributed to its successor.
+ * The origin of the backups around a snapshot that may be of its Raft log, if they agree. It may be of a clone, or the
+ * last snapshot of a lost cluster, which must not be attributed to its successor.
  */
 function originOf(snapshot: BackupManifest, backups: readonly BackupManifest[]): string | undefined {
-  const fitting = backups.filter(
-    (each) => each.cluster.id === snapshot.cluster.id && !isOtherLog(each, snapshot),
-  );
-  const around = [
-    fitting.findLast(({ key }) => key < snapshot.key),
-    fitting.find(({ key }) => key > snapshot.key),
-  ];
+  const fitting = backups.filter((each) => each.cluster.id === snapshot.cluster.id && !isOtherLog(each, snapshot));
+  const around = [fitting.findLast(({ key }) => key < snapshot.key), fitting.find(({ key }) => key > snapshot.key)];
   const [origin, ...others] = new Set(around.flatMap((each) => (each ? [each.origin] : [])));
   return fitting.length > 0 && others.length === 0 ? origin : UNKNOWN_ORIGIN;
 }
@@ -83,8 +78,7 @@ async function describe(
     product: made.product,
     started: parts.time,
     // In a copy of the bucket, the store's time is that of the copying.
-    finished:
-      orphan.modified.getTime() - parts.time.getTime() > LONGEST_RUN_MS ? parts.time : orphan.modified,
+    finished: orphan.modified.getTime() - parts.time.getTime() > LONGEST_RUN_MS ? parts.time : orphan.modified,
     executor: made.executor,
     provenBy: ADOPTED,
   };

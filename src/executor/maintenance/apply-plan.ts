@@ -1,24 +1,25 @@
+import { acceptedKey, endedKey, manifestKey, parseObjectKey, restoreTime } from '../../archive/keys.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { manifestKey, parseObjectKey, acceptedKey, endedKey, restoreTime } from '../../archive/keys.ts';
+import { words } from '../../base/words.ts';
+import { isAfter, type StoredBreak, timeOfRestore } from '../../history/history.ts';
 import type { PlannedDeletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
+import { storeAcceptance } from '../repository/acceptances.ts';
 import { snapshotKeyOf } from '../repository/listing.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
 import { LONGEST_RUN_MS } from '../repository/unusable.ts';
-import { planRefusal } from './refusals.ts';
 import type { CheckedPlan } from './plan.ts';
-import { words } from '../../base/words.ts';
-import { isAfter, timeOfRestore, type StoredBreak } from '../../history/history.ts';
-import { storeAcceptance } from '../repository/acceptances.ts';
+import { planRefusal } from './refusals.ts';
 
 /**
- * Stores what the plan has found, and carries out the deletions of a plan, several at a time. If one fails, the others still happen.
+ * Stores what the plan has found, and carries out the deletions of a plan, several at a time. If one fails, the others
+ * still happen.
  *
  * The plan may be hours old, so each deletion checks its precondition again.
- * @throws {Failure} `store-forbidden` when deleting is not permitted, `retention-failed` when some could not be deleted or a pin
- *   names no backup, `config` for an age that was meant as months
+ * @throws {Failure} `store-forbidden` when deleting is not permitted, `retention-failed` when some could not be deleted
+ * or a pin names no backup, `config` for an age that was meant as months
  */
 export async function applyPlan(
   repository: Repository,
@@ -94,7 +95,10 @@ async function deleteChecked(
   return true;
 }
 
-/** The mark of a break that has ended goes before its backup: left alone by a run that is killed, it would be reported as a loss. */
+/**
+ * The mark of a break that has ended goes before its backup: left alone by a run that is killed, it would be reported
+ * as a loss.
+ */
 async function removeMark(
   repository: Repository,
   { catalogue, released }: CheckedPlan,
@@ -102,8 +106,7 @@ async function removeMark(
   signal: AbortSignal,
 ): Promise<void> {
   const mark = { key, kind: 'keep' } as const;
-  if (catalogue.sidecars.has(sidecarKey(mark)) && !released.includes(key))
-    await repository.removeSidecar(mark, signal);
+  if (catalogue.sidecars.has(sidecarKey(mark)) && !released.includes(key)) await repository.removeSidecar(mark, signal);
 }
 
 async function deleteLeftover(repository: Repository, key: string, signal: AbortSignal): Promise<boolean> {
@@ -112,16 +115,15 @@ async function deleteLeftover(repository: Repository, key: string, signal: Abort
   return true;
 }
 
-async function missingPartOf(
-  repository: Repository,
-  key: string,
-  signal: AbortSignal,
-): Promise<string | undefined> {
+async function missingPartOf(repository: Repository, key: string, signal: AbortSignal): Promise<string | undefined> {
   for (const object of [key, manifestKey(key)]) if (!(await repository.exists(object, signal))) return object;
   return undefined;
 }
 
-/** Whether a backup that is gone has a later one of its cluster. The run that made that one has deleted it, and deletes the rest too. */
+/**
+ * Whether a backup that is gone has a later one of its cluster. The run that made that one has deleted it, and deletes
+ * the rest too.
+ */
 async function isOvertaken(repository: Repository, gone: string, signal: AbortSignal): Promise<boolean> {
   for await (const { key } of repository.objectsBelow(repository.prefix, signal))
     if (key.endsWith('.json') && followsClosely(snapshotKeyOf(key), gone)) return true;
@@ -152,12 +154,11 @@ export function isOnlyProtected({ code, cause }: Failure): boolean {
   return code === 'store-forbidden' && isProtected(cause);
 }
 
-/** Stores an acceptance, the open breaks and new counts, and removes the marks of breaks that have ended. Later runs go by these objects, so this precedes any deletion. */
-async function storeFindings(
-  repository: Repository,
-  checked: CheckedPlan,
-  signal: AbortSignal,
-): Promise<void> {
+/**
+ * Stores an acceptance, the open breaks and new counts, and removes the marks of breaks that have ended. Later runs go
+ * by these objects, so this precedes any deletion.
+ */
+async function storeFindings(repository: Repository, checked: CheckedPlan, signal: AbortSignal): Promise<void> {
   const { plan, catalogue, accepted, released, recounted } = checked;
   if (accepted !== undefined && !catalogue.records.includes(acceptedKey(accepted.key)))
     await storeAcceptance(repository, accepted, signal);
@@ -175,14 +176,13 @@ async function storeFindings(
     await repository.addSidecar(mark, JSON.stringify({ breaks }), signal);
   }
   for (const key of released) await repository.removeSidecar({ key, kind: 'keep' }, signal);
-  for (const [key, { kind, contents }] of [...recounted].filter(([one]) =>
-    plan.keep.some((each) => each.key === one),
-  ))
+  for (const [key, { kind, contents }] of [...recounted].filter(([one]) => plan.keep.some((each) => each.key === one)))
     await repository.addSidecar({ key, kind }, JSON.stringify(contents), signal);
 }
 
 /**
- * Removes the records of restores that no backup is older than. The last take-over stays, since a copy may still need it.
+ * Removes the records of restores that no backup is older than. The last take-over stays, since a copy may still need
+ * it.
  * @param gone keys that this run has deleted
  */
 async function removeOldRecords(
@@ -200,9 +200,7 @@ async function removeOldRecords(
     const restore = catalogue.restores.find(({ record }) => key === record || key === endedKey(record));
     if (restore === undefined) return Number(restoreTime(key)) < limit;
     return (
-      restore !== lastTakeOver &&
-      timeOfRestore(restore) < limit &&
-      !left.some((backup) => isAfter(restore, backup))
+      restore !== lastTakeOver && timeOfRestore(restore) < limit && !left.some((backup) => isAfter(restore, backup))
     );
   };
   // The start goes first: without its end, a restore that was refused would count.

@@ -1,15 +1,15 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { Failure } from '../../base/failure.ts';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
-import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
-import { ObjectProtected } from '../../stores/failures.ts';
-import { runMaintenance, type MaintenanceResult, type MaintenanceInput } from './maintenance.ts';
-import { reportNewestBackups } from '../repository/inventory.ts';
-import { latestBackup } from '../../history/latest.ts';
-import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { shortId } from '../../archive/short-id.ts';
+import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
+import { Failure } from '../../base/failure.ts';
+import { latestBackup } from '../../history/latest.ts';
+import { ObjectProtected } from '../../stores/failures.ts';
+import { reportNewestBackups } from '../repository/inventory.ts';
+import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
+import { type MaintenanceInput, type MaintenanceResult, runMaintenance } from './maintenance.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -47,18 +47,15 @@ test('a clock that is ahead makes no backup too old, and no upload abandoned', a
   expect(done).toMatchObject({ deleted: [old.key], swept: [] });
 });
 
-test.concurrent(
-  'a run whose backup is not listed fails, deletes nothing, and reports no inventory',
-  async () => {
-    const [old, newer, made] = [backup(3 * DAY), backup(DAY), backup(0)];
-    const store = storeWith(old, newer, made);
-    const listed = store.bucket.listing('').filter(({ key }) => key < made.key);
-    jest.spyOn(store.bucket, 'listing').mockReturnValue(listed);
-    const done = await maintain(store, made, { policy: ONE });
-    expect(done).toMatchObject({ deleted: [], failure: { code: 'backup-unusable', exitCode: 30 } });
-    expect(done.inventory).toBeUndefined();
-  },
-);
+test.concurrent('a run whose backup is not listed fails, deletes nothing, and reports no inventory', async () => {
+  const [old, newer, made] = [backup(3 * DAY), backup(DAY), backup(0)];
+  const store = storeWith(old, newer, made);
+  const listed = store.bucket.listing('').filter(({ key }) => key < made.key);
+  jest.spyOn(store.bucket, 'listing').mockReturnValue(listed);
+  const done = await maintain(store, made, { policy: ONE });
+  expect(done).toMatchObject({ deleted: [], failure: { code: 'backup-unusable', exitCode: 30 } });
+  expect(done.inventory).toBeUndefined();
+});
 
 test('a run waits for a listing that lags', async () => {
   const [old, made] = [backup(DAY), backup(0)];
@@ -90,14 +87,11 @@ describe('a backup that is not listed', () => {
     return failure?.hint;
   };
 
-  test.concurrent.each([future, backup(-1_000)])(
-    'fails the run although the later $key is',
-    async (later) => {
-      const store = storeWith(old, made, later);
-      without(store, true);
-      expect(await failureIn(store)).toContain('raise --listing-wait');
-    },
-  );
+  test.concurrent.each([future, backup(-1_000)])('fails the run although the later $key is', async (later) => {
+    const store = storeWith(old, made, later);
+    without(store, true);
+    expect(await failureIn(store)).toContain('raise --listing-wait');
+  });
 
   test.concurrent('has vanished, which one from the future does not excuse', async () => {
     expect(await failureIn(storeWith(old, future))).toContain('what else deletes objects');

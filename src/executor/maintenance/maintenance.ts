@@ -1,15 +1,19 @@
 import type { Inventory, ReportedBackup, ReportedVerdict } from '../../api/report.ts';
+import { objectProblem } from '../../archive/backup-names.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { firstNames } from '../../base/first-names.ts';
 import { byKey } from '../../base/paths.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
-import type { BackupManifest } from '../../archive/manifest.ts';
+import { field, joinWords, type Words, words } from '../../base/words.ts';
 import type { RetentionPlan, RetentionPolicy } from '../../history/retention.ts';
-import { evaluateLatest } from '../../history/verdict.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
-import { endOfAges, type Catalogue } from '../repository/catalogue.ts';
+import { evaluateLatest } from '../../history/verdict.ts';
+import { isArchiveClass } from '../../stores/store.ts';
+import { type Catalogue, endOfAges } from '../repository/catalogue.ts';
 import type { FolderChanges } from '../repository/changes.ts';
 import { reportNewestBackups, summarizeBackups } from '../repository/inventory.ts';
+import { formatManifest, readManifest } from '../repository/manifest-io.ts';
 import { toReportedVerdict } from '../repository/reported-verdict.ts';
 import type { Repository } from '../repository/repository.ts';
 import { Unlisted } from '../repository/unlisted.ts';
@@ -18,10 +22,6 @@ import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { planMaintenance } from './plan.ts';
 import { updateIndex } from './plan-checks.ts';
-import { field, words, type Words } from '../../base/words.ts';
-import { isArchiveClass } from '../../stores/store.ts';
-import { formatManifest, readManifest } from '../repository/manifest-io.ts';
-import { objectProblem } from '../../archive/backup-names.ts';
 
 /** Maintenance runs after a backup was made, and never before: a run that fails deletes nothing. */
 export interface MaintenanceInput {
@@ -66,8 +66,8 @@ export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
 }
 
 /**
- * Looks for the new backup in the listing, adopts orphans, applies retention and aborts stale uploads. A failure of these steps is part of the
- * result, since the backup itself has succeeded.
+ * Looks for the new backup in the listing, adopts orphans, applies retention and aborts stale uploads. A failure of
+ * these steps is part of the result, since the backup itself has succeeded.
  * @throws {UnusableBackup} if it has not
  */
 export async function runMaintenance(input: MaintenanceInput): Promise<MaintenanceResult> {
@@ -83,24 +83,20 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
   let changes: Promise<FolderChanges> | undefined;
   const { repository, made, policy, signal, now } = input;
   /** Does one step. A missing optional permission becomes a note; any other failure is kept, and the next step runs. */
-  const step = async (
-    name: string,
-    act: () => Promise<void>,
-    isNeeded: () => boolean = () => false,
-  ): Promise<void> => {
+  const step = async (name: string, act: () => Promise<void>, isNeeded: () => boolean = () => false): Promise<void> => {
     try {
       await act();
     } catch (error) {
       if (error instanceof UnusableBackup) throw error;
       const cause = asFailure(error);
       const isFine = isOnlyProtected(cause) || !isNeeded();
-      if (cause.code === 'store-forbidden' && isFine)
-        done.notes.push(words`${name}: not permitted (${cause.words})`);
+      if (cause.code === 'store-forbidden' && isFine) done.notes.push(words`${name}: not permitted (${cause.words})`);
       else if (cause instanceof Unlisted) failures.unshift(unlistedFailure(cause));
       else failures.push(retentionFailure(name, cause));
     }
   };
-  // The store may protect one backup, or all of them for a time. If none may ever be deleted, the bucket outgrows its limit.
+  // The store may protect one backup, or all of them for a time. If none may ever be deleted, the bucket outgrows its
+  // limit.
   const isGrowing = (): boolean => hasLimit(policy) && done.deleted.length === 0;
   let end = now;
 
@@ -119,19 +115,13 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     ({ plan, catalogue } = checked);
     done.notes.push(...checked.notes);
     const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [], ageInMonths: undefined };
-    await applyPlan(
-      repository,
-      { ...checked, plan: due },
-      { deleted: (key) => done.deleted.push(key), signal },
-    );
+    await applyPlan(repository, { ...checked, plan: due }, { deleted: (key) => done.deleted.push(key), signal });
   };
   await requireReadableManifest(made, signal);
   requireReadableClass(made, input.storageClass);
   await step('retention', retain, isGrowing);
   if (catalogue !== undefined) {
-    done.notes.push(
-      ...(await updateIndex(repository, catalogue, { deleted: done.deleted, hasAdded: true }, signal)),
-    );
+    done.notes.push(...(await updateIndex(repository, catalogue, { deleted: done.deleted, hasAdded: true }, signal)));
     await step('listing', () => repository.requireStillListed(made.key, signal));
   }
   if (failures[0]?.cause instanceof Unlisted) await noteUnlisted(repository, made.key, signal);
@@ -160,7 +150,9 @@ function findingsIn({ held, holdsAll = false, keptLosses }: Partial<RetentionPla
   return { held, holdsAll, keptLosses };
 }
 
-/** The backup that is about to be restored may exceed the limits, and an invalid rule may be meant to keep any backup. */
+/**
+ * The backup that is about to be restored may exceed the limits, and an invalid rule may be meant to keep any backup.
+ */
 function mayDelete({ made, invalidRules, withoutLeader }: MaintenanceInput): boolean {
   return made.kind !== 'pre-restore' && invalidRules === undefined && withoutLeader !== true;
 }
@@ -214,19 +206,16 @@ function stillListed(keys: readonly string[]): string {
 /** A run has stored a backup that a restore refuses. It is no success, and no other backup is deleted in its favour. */
 export class UnusableBackup extends Failure {
   constructor(key: string, cause: Failure, fix: Words = 'Correct the cause') {
-    super(
-      'backup-unusable',
-      words`${key} is stored, but a restore cannot use it: ${objectProblem(cause, key)}`,
-      {
-        hint: words`Nothing was deleted. ${fix}, and back up again.`,
-        cause,
-      },
-    );
+    super('backup-unusable', words`${key} is stored, but a restore cannot use it: ${objectProblem(cause, key)}`, {
+      hint: words`Nothing was deleted. ${fix}, and back up again.`,
+      cause,
+    });
   }
 }
 
 /**
- * Reads the manifest of a new backup as a restore does. That takes no request, so it works with credentials that may only write.
+ * Reads the manifest of a new backup as a restore does. That takes no request, so it works with credentials that may
+ * only write.
  * @throws {UnusableBackup}
  */
 export async function requireReadableManifest(made: BackupManifest, signal: AbortSignal): Promise<void> {
@@ -238,8 +227,8 @@ export async function requireReadableManifest(made: BackupManifest, signal: Abor
 }
 
 /**
- * Looks for a new backup among those that `latest` passes over. One that these credentials may not read can be read by others, and one
- * whose manifest is not listed yet has been waited for.
+ * Looks for a new backup among those that `latest` passes over. One that these credentials may not read can be read by
+ * others, and one whose manifest is not listed yet has been waited for.
  * @throws {UnusableBackup}
  */
 export function requireUsable({ key }: BackupManifest, { backups, unusable }: Catalogue): void {
@@ -257,12 +246,12 @@ export function requireReadableClass({ key }: BackupManifest, storageClass: stri
 }
 
 /** The fix for backups that go straight into an archive tier. */
-export const ARCHIVE_FIX = words`Use an archive class only for a copy: remove ${field('spec.backup.target.storageClass')}`;
+export const ARCHIVE_FIX = joinWords([
+  'Use an archive class only for a copy: ',
+  words`remove ${field('spec.backup.target.storageClass')}`,
+]);
 
 function archived(key: string): UnusableBackup {
-  const cause = new Failure(
-    'object-archived',
-    'it is in an archive tier, from which it takes hours to get it back',
-  );
+  const cause = new Failure('object-archived', 'it is in an archive tier, from which it takes hours to get it back');
   return new UnusableBackup(key, cause, ARCHIVE_FIX);
 }

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
-import type { RetentionPolicy } from '../../history/retention.ts';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../archive/keys.ts';
+import type { RetentionPolicy } from '../../history/retention.ts';
 import { LATEST, selectBackup } from '../repository/select.ts';
 import { addBackup, ago, emptyStore, NOW, repositoryIn, snapshotsIn } from '../testing/backups.ts';
 import { HOUR, signal } from '../testing/copies.ts';
@@ -18,12 +18,7 @@ async function madeIn(store: MemoryStore, key: string) {
 }
 
 /** What a run does after it has stored a backup of this age. */
-async function backUp(
-  store: MemoryStore,
-  age: number,
-  limits: Partial<RetentionPolicy> = {},
-  accepted?: string,
-) {
+async function backUp(store: MemoryStore, age: number, limits: Partial<RetentionPolicy> = {}, accepted?: string) {
   const made = await madeIn(store, await addBackup(store, age, 1_000 - Math.round(age / HOUR)));
   const policy = { abandonedAfter: DAY, ...limits };
   return runMaintenance({ repository: repositoryIn(store), made, policy, accepted, now: NOW, signal });
@@ -64,10 +59,7 @@ test.each<[Partial<RetentionPolicy>, number]>([
   async (limits, count) => {
     const { store } = await emptied();
     const { held, deleted } = await backUp(store, HOUR, limits);
-    expect([held !== undefined, deleted.filter((key) => key.endsWith('.json')).length]).toEqual([
-      count > 0,
-      2 - count,
-    ]);
+    expect([held !== undefined, deleted.filter((key) => key.endsWith('.json')).length]).toEqual([count > 0, 2 - count]);
   },
 );
 

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
-import { Failure } from '../../base/failure.ts';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
+import { Failure } from '../../base/failure.ts';
 import { selectBackup } from '../repository/select.ts';
 import { backup, NOW, repositoryIn, snapshotsIn, storeWith } from '../testing/backups.ts';
 import { runMaintenance } from './maintenance.ts';

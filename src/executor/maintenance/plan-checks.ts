@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
-import type { BackupManifest } from '../../archive/manifest.ts';
-import type { RetentionPlan } from '../../history/retention.ts';
-import type { CheckDepth, Repository } from '../repository/repository.ts';
-import { words, type Words } from '../../base/words.ts';
 import { objectProblem } from '../../archive/backup-names.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import type { Catalogue } from '../repository/catalogue.ts';
 import { asFailure } from '../../base/failure.ts';
+import { type Words, words } from '../../base/words.ts';
+import type { RetentionPlan } from '../../history/retention.ts';
+import type { Catalogue } from '../repository/catalogue.ts';
+import type { CheckDepth, Repository } from '../repository/repository.ts';
 
 /** How many of the newest kept backups must have passed a check before a deletion. */
 const CHECKED_BACKUPS = 24;
@@ -41,11 +41,7 @@ export class PlanChecks {
    * Whether all of them pass.
    * @param older the backups of the same cluster before the verified one, oldest first
    */
-  async pass(
-    plan: RetentionPlan,
-    verified: BackupManifest,
-    older: readonly BackupManifest[],
-  ): Promise<boolean> {
+  async pass(plan: RetentionPlan, verified: BackupManifest, older: readonly BackupManifest[]): Promise<boolean> {
     const before = this.failed.size;
     if (before === 0 && plan.delete.every(({ newer }) => newer === undefined)) return true;
     const deleted = new Set(plan.delete.map(({ key }) => key));
@@ -58,25 +54,22 @@ export class PlanChecks {
     for (const each of kept.filter(({ key }) => withLostData.has(key))) await this.#check(each, 'start');
     for (const each of firstsBeforeDeletions(older, plan)) await this.#check(each, 'start-once');
     // What made one backup unreadable may affect all. After a failure the plan is made again, and comes back here.
-    for (const each of reliedOn)
-      await this.#check(each, before > 0 || again.has(each) ? 'start' : 'start-once');
+    for (const each of reliedOn) await this.#check(each, before > 0 || again.has(each) ? 'start' : 'start-once');
     return this.failed.size === before;
   }
 
   async #check(manifest: BackupManifest, depth: CheckDepth, { mayBeArchived = true } = {}): Promise<void> {
     const { key } = manifest;
-    if (this.failed.has(key) || this.#passed.has(`full ${key}`) || this.#passed.has(`${depth} ${key}`))
-      return;
+    if (this.failed.has(key) || this.#passed.has(`full ${key}`) || this.#passed.has(`${depth} ${key}`)) return;
     const failure = await this.#repository.check(manifest, depth, this.#signal);
     if (failure === undefined) this.#passed.add(`${depth} ${key}`);
-    else if (!mayBeArchived || failure.code !== 'object-archived')
-      this.failed.set(key, objectProblem(failure, key));
+    else if (!mayBeArchived || failure.code !== 'object-archived') this.failed.set(key, objectProblem(failure, key));
   }
 }
 
 /**
- * The backups to check again: a snapshot can become unreadable without a change in the listing. These are the oldest, which each
- * becomes in turn, and as many others, which differ from run to run.
+ * The backups to check again: a snapshot can become unreadable without a change in the listing. These are the oldest,
+ * which each becomes in turn, and as many others, which differ from run to run.
  * @param reliedOn newest first
  */
 function toCheckAgain(
@@ -93,7 +86,9 @@ function toCheckAgain(
   return new Set([...oldest, ...others].slice(0, RECHECKS * deleted.size));
 }
 
-/** The backups with lost data whose nearest older backup is to be deleted. From then on, no other may have that data. */
+/**
+ * The backups with lost data whose nearest older backup is to be deleted. From then on, no other may have that data.
+ */
 function lastWithData(
   older: readonly BackupManifest[],
   withLostData: ReadonlySet<string>,
@@ -109,7 +104,10 @@ function lastWithData(
   return last;
 }
 
-/** The first backups of periods whose others are to be deleted. If one fails, the next takes its place while it still exists. */
+/**
+ * The first backups of periods whose others are to be deleted. If one fails, the next takes its place while it still
+ * exists.
+ */
 function firstsBeforeDeletions(older: readonly BackupManifest[], plan: RetentionPlan): BackupManifest[] {
   const firsts = new Set(plan.keep.filter(({ periods }) => periods !== undefined).map(({ key }) => key));
   const deleted = new Set(plan.delete.map(({ key }) => key));
@@ -118,8 +116,8 @@ function firstsBeforeDeletions(older: readonly BackupManifest[], plan: Retention
 }
 
 /**
- * Stores a new manifest index if that is due. It first checks the backups that a later deletion would rely on, so that one run does
- * not have to check them all. Never rejects: an outdated index only costs requests.
+ * Stores a new manifest index if that is due. It first checks the backups that a later deletion would rely on, so that
+ * one run does not have to check them all. Never rejects: an outdated index only costs requests.
  * @param deleted keys that were deleted since the catalogue was read
  * @param hasAdded whether this run has stored a backup
  * @returns notes about a failure

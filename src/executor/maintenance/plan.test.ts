@@ -1,16 +1,16 @@
 import { expect, jest, test } from '@jest/globals';
-import { Failure } from '../../base/failure.ts';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../archive/keys.ts';
-import { describeArchive, type BackupManifest } from '../../archive/manifest.ts';
+import { type BackupManifest, describeArchive } from '../../archive/manifest.ts';
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { readState } from '../../archive/testing/read-state.ts';
+import { Failure } from '../../base/failure.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { summarizeBackups } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
-import { planMaintenance, type CheckedPlan, type Planning } from './plan.ts';
-import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { backup, emptyStore, LOCATION, NOW, repositoryIn } from '../testing/backups.ts';
+import { applyPlan, isOnlyProtected } from './apply-plan.ts';
+import { type CheckedPlan, planMaintenance, type Planning } from './plan.ts';
 
 const DAY = 24 * 3_600_000;
 const PREFIX = 'security/prod/';
@@ -33,11 +33,7 @@ async function fill(
     const contents = { entries: 900, mounts: 1, certificates: 0, engines };
     const manifest = { ...backup((lists.length - 1 - at) * DAY), ...described, contents };
     store.bucket.put(prefix + manifest.key, body, manifest.finished);
-    store.bucket.put(
-      prefix + manifestKey(manifest.key),
-      Buffer.from(JSON.stringify(manifest)),
-      manifest.finished,
-    );
+    store.bucket.put(prefix + manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
     all.push(manifest);
   }
   return { store, all, keys: all.map(({ key }) => key) };
@@ -212,14 +208,11 @@ test('nothing is deleted once the last backup with an engine has disappeared', a
 test.each<[Failure, boolean]>([
   [new ObjectProtected('it'), true],
   [new Failure('store-forbidden', 'access denied'), false],
-])(
-  'a retention policy of the store is distinguished from a missing permission: %s',
-  async (failure, expected) => {
-    const { store } = await fill(same(2));
-    jest.spyOn(store, 'delete').mockRejectedValue(failure);
-    expect(await prune(store, 1).catch(isOnlyProtected)).toBe(expected);
-  },
-);
+])('a retention policy of the store is distinguished from a missing permission: %s', async (failure, expected) => {
+  const { store } = await fill(same(2));
+  jest.spyOn(store, 'delete').mockRejectedValue(failure);
+  expect(await prune(store, 1).catch(isOnlyProtected)).toBe(expected);
+});
 
 test('the inventory points out a predecessor and a newer backup that is unusable', async () => {
   const { store, all, keys } = await fill(same(3));

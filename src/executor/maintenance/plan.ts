@@ -1,14 +1,14 @@
-import type { BackupManifest } from '../../archive/manifest.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
-import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
-import { newlyAccepted } from '../../history/lineage.ts';
-import { hasLimit } from '../../history/retention-limits.ts';
-import { endOfAges, markedBackups, type Catalogue } from '../repository/catalogue.ts';
+import type { BackupManifest } from '../../archive/manifest.ts';
+import { type Words, words } from '../../base/words.ts';
 import { latestBackup, newestBackup } from '../../history/latest.ts';
+import { newlyAccepted } from '../../history/lineage.ts';
+import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
+import { hasLimit } from '../../history/retention-limits.ts';
+import { type Catalogue, endOfAges, markedBackups } from '../repository/catalogue.ts';
 import type { Repository } from '../repository/repository.ts';
 import { PlanChecks } from './plan-checks.ts';
-import { words, type Words } from '../../base/words.ts';
-import { Recounter, toRecount, type Recount } from './recount.ts';
+import { type Recount, Recounter, toRecount } from './recount.ts';
 
 /** What a retention plan is made from. */
 export interface Planning {
@@ -44,9 +44,11 @@ export interface CheckedPlan {
 }
 
 /**
- * Plans retention. This is the only place that builds the input of `planRetention`, for `backup` and `prune`. It only reads.
+ * Plans retention. This is the only place that builds the input of `planRetention`, for `backup` and `prune`. It only
+ * reads.
  *
- * A backup is never deleted based on the index alone: if its manifest differs, all manifests are read and the plan is made again.
+ * A backup is never deleted based on the index alone: if its manifest differs, all manifests are read and the plan is
+ * made again.
  */
 export async function planMaintenance(planning: Planning): Promise<CheckedPlan> {
   const { repository, signal } = planning;
@@ -56,7 +58,9 @@ export async function planMaintenance(planning: Planning): Promise<CheckedPlan> 
   return planWithChecks({ ...planning, catalogue: await repository.list(signal) });
 }
 
-/** The plan that {@link planMaintenance} makes if all checks pass. It reads no snapshot, and must not be carried out. */
+/**
+ * The plan that {@link planMaintenance} makes if all checks pass. It reads no snapshot, and must not be carried out.
+ */
 export async function previewPlan(planning: Planning): Promise<RetentionPlan> {
   const recounter = new Recounter(planning.repository, planning.signal);
   await recounter.load(planning.catalogue.backups);
@@ -64,7 +68,10 @@ export async function previewPlan(planning: Planning): Promise<RetentionPlan> {
   return planOnce(planning, manifests, new Map()).plan;
 }
 
-/** Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is made again. */
+/**
+ * Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is
+ * made again.
+ */
 async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   const { repository, catalogue, policy, made, signal } = planning;
   const checks = new PlanChecks(repository, made, signal);
@@ -79,9 +86,7 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
       if (await recounter.count(toRecount(plan, verified, older))) continue;
       if (hasLimit(policy) && !(await checks.pass(plan, verified, older))) continue;
     }
-    const notes = [...failedChecks].map(
-      ([key, problem]) => words`${key}: does not count as a backup: ${problem}`,
-    );
+    const notes = [...failedChecks].map(([key, problem]) => words`${key}: does not count as a backup: ${problem}`);
     const [released, accepted] = [releasedBy(plan, planning), newlyAccepted(catalogue, planning.accepted)];
     return {
       plan,
@@ -126,8 +131,7 @@ function releasedBy(plan: RetentionPlan, { catalogue, made }: Planning): string[
   if (made === undefined) return [];
   const marked = new Set(catalogue.marks.map(({ key }) => key)).difference(new Set(plan.withLostData));
   // A run that has overtaken this one may have marked its backup.
-  const isOlder = ({ origin, started }: BackupManifest): boolean =>
-    origin === made.origin && started < made.started;
+  const isOlder = ({ origin, started }: BackupManifest): boolean => origin === made.origin && started < made.started;
   const open = new Set(plan.breaks?.map(({ lastGood }) => lastGood));
   const orphans = catalogue.marks.filter(
     ({ key, isOrphan }) =>
@@ -153,9 +157,7 @@ function newestOfOrigin(
   const named = backups.filter((backup) => origin === undefined || backup.origin === origin);
   // A damaged backup must not turn retention on another cluster's backups.
   const first = newestOf(named);
-  const own = named.filter(
-    (backup) => backup.origin === first?.origin && backup.cluster.id === first?.cluster.id,
-  );
+  const own = named.filter((backup) => backup.origin === first?.origin && backup.cluster.id === first?.cluster.id);
   return newestOf(own.filter(({ key }) => !failedChecks.has(key)));
 }
 

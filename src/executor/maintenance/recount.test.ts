@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
+import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../archive/keys.ts';
-import { describeArchive, type BackupManifest } from '../../archive/manifest.ts';
+import { type BackupManifest, describeArchive } from '../../archive/manifest.ts';
 import { stateEntry } from '../../archive/testing/entries.ts';
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { readState } from '../../archive/testing/read-state.ts';
 import { DAY_MS } from '../../history/testing/days.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
-import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { backup, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
 import { runMaintenance } from './maintenance.ts';
 
@@ -46,7 +46,9 @@ async function add(
   return manifest;
 }
 
-/** Whether a run after this backup holds retention, whether its report has a doubt, and whether a later restore has one. */
+/**
+ * Whether a run after this backup holds retention, whether its report has a doubt, and whether a later restore has one.
+ */
 async function alarms(store: MemoryStore, made: BackupManifest): Promise<boolean[]> {
   const policy = { abandonedAfter: DAY_MS };
   const { held, verdict } = await runMaintenance({

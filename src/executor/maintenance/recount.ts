@@ -1,10 +1,5 @@
 /** Counts the snapshots of earlier releases again, where their manifests cannot be compared with later ones. */
-import {
-  describeArchive,
-  manifestSchema,
-  requireDescribed,
-  type BackupManifest,
-} from '../../archive/manifest.ts';
+import { type BackupManifest, describeArchive, manifestSchema, requireDescribed } from '../../archive/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { canBeRecounted, isLegacy, lacksLastingCounts } from '../../history/earlier-releases.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
@@ -39,7 +34,10 @@ export function toRecount(
 /** Snapshots that one run reads to count them. Later runs continue with the rest. */
 const MAX_READS = 10;
 
-/** Reads snapshots to count them. The manifests of 0.1.0 list no engines and include cubbyholes, and those up to 0.3.0 include what expires. */
+/**
+ * Reads snapshots to count them. The manifests of 0.1.0 list no engines and include cubbyholes, and those up to 0.3.0
+ * include what expires.
+ */
 export class Recounter {
   /** The counts that were read from snapshots and are not stored yet, by key. */
   readonly fresh = new Map<string, Recount>();

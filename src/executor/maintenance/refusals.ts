@@ -1,11 +1,11 @@
 /** The errors for rules that are valid, and that the stored backups show to be mistaken. */
 import { posix } from 'node:path';
 import { spellingsOf } from '../../api/ages.ts';
+import { isShortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
+import { field, type Words, words } from '../../base/words.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { unmatchedPins } from '../../history/retention-rules.ts';
-import { isShortId } from '../../archive/short-id.ts';
-import { words, field, type Words } from '../../base/words.ts';
 
 const PINS = field('spec.backup.retention.pinned');
 
@@ -43,22 +43,14 @@ export function pinFailure(pinned: readonly string[], keys: readonly string[]): 
   return failureFor(unmatchedPins(pinned, keys), keys.toSorted(), PINS);
 }
 
-function failureFor(
-  [pin, ...others]: readonly string[],
-  keys: readonly string[],
-  setting: Words,
-): Failure | undefined {
+function failureFor([pin, ...others]: readonly string[], keys: readonly string[], setting: Words): Failure | undefined {
   if (pin === undefined) return undefined;
   const next = keys.filter((key) => posix.basename(key) < posix.basename(pin)).length;
   const nearest = isShortId(pin) ? [] : keys.slice(Math.max(0, next - 1), next + 1);
   const more = others.length === 0 ? '' : `, like ${others.length} more`;
   const candidates = nearest.length === 0 ? '' : ` Nearest in time: ${nearest.join(', ')}`;
-  return new Failure(
-    'retention-failed',
-    `the pinned backup ${pin} does not exist${more}, so nothing is deleted`,
-    {
-      reason: PIN_MISSING,
-      hint: words`Correct or remove it in ${setting}.${candidates}`,
-    },
-  );
+  return new Failure('retention-failed', `the pinned backup ${pin} does not exist${more}, so nothing is deleted`, {
+    reason: PIN_MISSING,
+    hint: words`Correct or remove it in ${setting}.${candidates}`,
+  });
 }

@@ -1,20 +1,20 @@
 /** From the seal or the unseal keys of a backup to the keys that the reader takes. */
-import type { VerifiedArchive } from '../../archive/archive.ts';
-import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
 import { keysDoNotOpen, type UnsealKeys } from '../../api/unseal-keys.ts';
+import type { VerifiedArchive } from '../../archive/archive.ts';
+import { type BackupFacts, requireFacts } from '../../archive/facts.ts';
+import { sealKeyId } from '../../archive/seal.ts';
 import { asFailure } from '../../base/failure.ts';
+import { words } from '../../base/words.ts';
 import { openCore, type OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout } from '../../reader/failures.ts';
-import { decryptRootKey, KEYRING, opensKeyring, STORED_ROOT_KEY, type Keys } from '../../reader/keys.ts';
+import { decryptRootKey, KEYRING, type Keys, opensKeyring, STORED_ROOT_KEY } from '../../reader/keys.ts';
 import { storedRootKeyIn } from '../../sandbox/core-entries.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import { staticKeysOf } from '../../sandbox/static-keys.ts';
 import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
-import { sealKeyId } from '../../archive/seal.ts';
-import { words } from '../../base/words.ts';
-import { readFactsAndKeys, type CoreEntries } from '../inspect/snapshot-facts.ts';
+import { type CoreEntries, readFactsAndKeys } from '../inspect/snapshot-facts.ts';
 import type { SnapshotReader } from '../repository/snapshot-reader.ts';
-import { withEitherSeal, type SandboxSettings, type SealSettings } from './open-settings.ts';
+import { type SandboxSettings, type SealSettings, withEitherSeal } from './open-settings.ts';
 
 /** A backup, and where it is read from. */
 export interface BackupToOpen {
@@ -41,7 +41,10 @@ export interface KeyFinderInput {
   readonly signal: AbortSignal;
 }
 
-/** Finds the keys of backups, and remembers the root keys for which it had to ask a seal, and the shares that it has combined. */
+/**
+ * Finds the keys of backups, and remembers the root keys for which it had to ask a seal, and the shares that it has
+ * combined.
+ */
 export class KeyFinder {
   readonly #input: KeyFinderInput;
   readonly #rootKeys: Buffer[] = [];
@@ -53,8 +56,8 @@ export class KeyFinder {
 
   /**
    * @param settings has a seal or unseal keys
-   * @throws {Failure} `config` for wrong unseal keys, and `rehearsal-failed` if a seal does not open the backup; that of the damage if it
-   *   has any; {@link UnknownLayout}
+   * @throws {Failure} `config` for wrong unseal keys, and `rehearsal-failed` if a seal does not open the backup; that
+   * of the damage if it has any; {@link UnknownLayout}
    */
   async find(backup: BackupToOpen, settings: SealSettings): Promise<FoundKeys> {
     const { seal, unsealKeys, disabled } = settings;
@@ -64,8 +67,7 @@ export class KeyFinder {
     const [rootKey, keyring] = [stored.get(STORED_ROOT_KEY), stored.get(KEYRING)];
     if (rootKey === undefined || keyring === undefined)
       throw new UnknownLayout('has no stored root key or no keyring where they are expected');
-    if (unsealKeys !== undefined)
-      return { keys: await this.#combine(backup, unsealKeys, rootKey), used: settings };
+    if (unsealKeys !== undefined) return { keys: await this.#combine(backup, unsealKeys, rootKey), used: settings };
     const known = this.#rootKeys.filter((key) => opensKeyring(keyring, key));
     if (known.length > 0) return { keys: { rootKeys: known }, used: settings };
     return withEitherSeal(settings, signal, async (used) =>
@@ -122,8 +124,7 @@ export class KeyFinder {
     });
     const stored = storedRootKeyIn(entries);
     const rootKey = stored && decryptRootKey(stored, Buffer.from(unsealKey, 'hex'));
-    if (rootKey === undefined)
-      throw new UnknownLayout('has a root key that its server stores in an unknown way');
+    if (rootKey === undefined) throw new UnknownLayout('has a root key that its server stores in an unknown way');
     this.#rootKeys.push(rootKey);
     return { keys: { rootKeys: [rootKey] }, used };
   }

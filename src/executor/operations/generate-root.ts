@@ -1,7 +1,7 @@
 /** The way into a cluster whose logins all fail, for a user who holds its recovery or unseal keys. */
 import { fittingKeys, type KeyUse, type UnsealKeys, type UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure } from '../../base/failure.ts';
-import { flag, words } from '../../base/words.ts';
+import { flag, joinWords, words } from '../../base/words.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { isRefusedFor } from '../../openbao/refusal.ts';
 import { makeRootToken, readRootGeneration } from '../../openbao/root-token.ts';
@@ -62,14 +62,17 @@ async function requireIdle(leader: OpenBaoNode, signal: AbortSignal): Promise<nu
   }
   if (!generation.started) return generation.required;
   throw new Failure('config', `${leader.address}: has already begun to generate a root token`, {
-    hint: 'Unless other key holders are entering their keys, cancel that at this server: bao delete sys/generate-root/attempt',
+    hint:
+      'Unless other key holders are entering their keys, cancel that at this server: ' +
+      'bao delete sys/generate-root/attempt',
   });
 }
 
 function noKeys({ address }: OpenBaoNode): Failure {
   return new Failure('config', `${address}: has no recovery keys, so it cannot generate a root token`, {
     hint:
-      'If the restored backup has some, restart the servers first. Otherwise restore a backup in which a login works into a new ' +
+      'If the restored backup has some, restart the servers first. ' +
+      'Otherwise restore a backup in which a login works into a new ' +
       'server. backup-executor recover reads secrets from a backup without any login.',
   });
 }
@@ -79,13 +82,12 @@ function wrongKeys({ address }: OpenBaoNode, kind: KeyUse['kind'], given: Unseal
   const count = fittingKeys(given).length;
   return isCutShort
     ? new Failure('config', `${address}: refused the first ${MAX_SETS} sets of the ${count} ${kind} keys`, {
-        hint: words`Another set may be right: leave the keys of other clusters and times out of ${flag('unseal-keys-file')}.`,
+        hint: joinWords([
+          'Another set may be right: ',
+          words`leave the keys of other clusters and times out of ${flag('unseal-keys-file')}.`,
+        ]),
       })
-    : new Failure(
-        'config',
-        `${address}: refused the ${kind} keys: one is wrong, or of another cluster or time`,
-        {
-          hint: OTHER_KEYS_HINT,
-        },
-      );
+    : new Failure('config', `${address}: refused the ${kind} keys: one is wrong, or of another cluster or time`, {
+        hint: OTHER_KEYS_HINT,
+      });
 }

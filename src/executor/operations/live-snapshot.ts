@@ -1,5 +1,5 @@
 import { findLeader } from '../../openbao/leader.ts';
-import { login, type Credentials } from '../../openbao/login.ts';
+import { type Credentials, login } from '../../openbao/login.ts';
 import type { ClusterAccess } from '../../openbao/node.ts';
 import { readSnapshot, type SnapshotLimits } from '../../openbao/snapshot.ts';
 
@@ -12,8 +12,8 @@ export interface LiveSnapshotInput {
 }
 
 /**
- * Logs in, and streams a fresh snapshot from the active server. Each chunk is valid only until the next one is requested. Nothing is
- * stored, and a reader that stops early ends the request.
+ * Logs in, and streams a fresh snapshot from the active server. Each chunk is valid only until the next one is
+ * requested. Nothing is stored, and a reader that stops early ends the request.
  */
 export async function* liveSnapshot(
   { cluster, credentials, limits }: LiveSnapshotInput,

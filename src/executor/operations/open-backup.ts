@@ -2,11 +2,11 @@
 import { NeedsUnsealKeys, NO_KEYS } from '../../api/unseal-keys.ts';
 import type { VerifiedArchive } from '../../archive/archive.ts';
 import { about, nameOf, withKey } from '../../archive/backup-names.ts';
-import { requireFacts, type BackupFacts } from '../../archive/facts.ts';
+import { type BackupFacts, requireFacts } from '../../archive/facts.ts';
 import type { OpenedBackup, ReadScope } from '../../archive/opened-backup.ts';
 import { borrow } from '../../base/borrow.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
-import { words, flag, note, warning, type Words } from '../../base/words.ts';
+import { flag, note, warning, type Words, words } from '../../base/words.ts';
 import type { OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout, WrongKey } from '../../reader/failures.ts';
 import type { Keys } from '../../reader/keys.ts';
@@ -16,7 +16,7 @@ import type { Sandbox } from '../../sandbox/sandbox.ts';
 import { isUnloadable } from '../../sandbox/unloadable.ts';
 import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
 import type { BackupToTry } from '../repository/select.ts';
-import { KeyFinder, type BackupToOpen, type FoundKeys, type KeyFinderInput } from './backup-keys.ts';
+import { type BackupToOpen, type FoundKeys, KeyFinder, type KeyFinderInput } from './backup-keys.ts';
 import { openWithEitherSeal, warnOfForm } from './open-sandbox.ts';
 import { disabledSealAdvice, type SealSettings, type SettingsFor } from './open-settings.ts';
 
@@ -29,7 +29,10 @@ export interface SearchedBackup extends Pick<BackupToTry, 'skipped'> {
 
 type Read<T> = (backup: OpenedBackup) => Promise<T>;
 
-/** Opens a backup, and closes it when `read` is done. `read` must stay within the scope, and may be called more than once. */
+/**
+ * Opens a backup, and closes it when `read` is done. `read` must stay within the scope, and may be called more than
+ * once.
+ */
 export type WithBackup = <T>(manifest: BackupFacts, scope: ReadScope, read: Read<T>) => Promise<T>;
 
 /** A backup whose keys the reader has proven. */
@@ -38,7 +41,10 @@ export interface ProvenBackup extends Pick<OpenedCore, 'keyring'> {
   readonly input: SnapshotToRead;
 }
 
-/** What keys that open a backup show of it. If a sandbox has tried them, `proven` is missing, and the audit devices may be. */
+/**
+ * What keys that open a backup show of it. If a sandbox has tried them, `proven` is missing, and the audit devices may
+ * be.
+ */
 export interface TriedKeys {
   readonly proven?: ProvenBackup;
   readonly auditDevices?: OpenedCore['auditDevices'] | undefined;
@@ -75,8 +81,8 @@ const OF_THE_SANDBOX: ReadonlySet<FailureCode> = new Set([
 /**
  * Opens the backups of one run. Nothing is read from a backup before all of it is verified.
  *
- * Its methods fail with `config` for missing keys and wrong unseal keys, with `rehearsal-failed` if a seal does not open a backup, and
- * as `verify` does for a damaged one.
+ * Its methods fail with `config` for missing keys and wrong unseal keys, with `rehearsal-failed` if a seal does not
+ * open a backup, and as `verify` does for a damaged one.
  */
 export class BackupOpener {
   /** Why backups were opened in a sandbox after all, for a report. The log has had the same. */
@@ -106,8 +112,8 @@ export class BackupOpener {
   }
 
   /**
-   * Opens two backups to compare them, and calls `read` for each. It gets the policies and the latest versions of the KV secrets, but
-   * secrets that are alike in both may be left out of both.
+   * Opens two backups to compare them, and calls `read` for each. It gets the policies and the latest versions of the
+   * KV secrets, but secrets that are alike in both may be left out of both.
    */
   async openPair<T>(one: BackupToOpen, other: BackupToOpen, read: Read<T>): Promise<[T, T]> {
     const [first, second] = [await this.#begin(one), await this.#begin(other)];
@@ -120,10 +126,7 @@ export class BackupOpener {
         this.#accept(second, results[1].archive, unlocked[1].used);
         return [await read(results[0].backup), await read(results[1].backup)];
       },
-      async (cause) => [
-        await this.#inSandbox(first, read, cause),
-        await this.#inSandbox(second, read, cause),
-      ],
+      async (cause) => [await this.#inSandbox(first, read, cause), await this.#inSandbox(second, read, cause)],
     );
   }
 
@@ -265,7 +268,9 @@ function sealed({ key, seal }: BackupFacts, { threshold }: SealSettings): Failur
     'config',
     about(key, words`needs the ${seal.type} seal of the cluster, and ${flag('seal-file')} is missing`),
     {
-      hint: 'Name the configuration file of the servers, which has the stanza seal. Unseal and recovery keys do not open such a backup.',
+      hint:
+        'Name the configuration file of the servers, which has the stanza seal. ' +
+        'Unseal and recovery keys do not open such a backup.',
       reason: NO_KEYS,
     },
   );

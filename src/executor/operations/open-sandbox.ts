@@ -1,7 +1,7 @@
 import { toleratedWarning, type VerifiedArchive } from '../../archive/archive.ts';
 import { warning, type Words } from '../../base/words.ts';
 import type { Sandbox, SandboxInput } from '../../sandbox/sandbox.ts';
-import { withEitherSeal, type SandboxSettings } from './open-settings.ts';
+import { type SandboxSettings, withEitherSeal } from './open-settings.ts';
 
 /**
  * Starts a sandbox with the seal of the settings or, failing that, the disabled one.

@@ -19,20 +19,13 @@ export interface SealSettings extends Pick<SandboxInput, 'seal' | 'unsealKeys' |
 }
 
 /** What a temporary server needs of this machine. */
-export type MachineSettings = Pick<
-  SandboxInput,
-  'program' | 'maker' | 'requireFit' | 'folder' | 'containerCommand'
->;
+export type MachineSettings = Pick<SandboxInput, 'program' | 'maker' | 'requireFit' | 'folder' | 'containerCommand'>;
 
 /** The part of a sandbox's input that comes from the settings. */
 export type SandboxSettings = SealSettings & MachineSettings;
 
 /** Gives the settings for one backup. It asks for unseal keys at most once, and only if it may. */
-export type SettingsFor<T> = (
-  manifest: BackupFacts,
-  reader: SnapshotReader,
-  options?: KeyPrompting,
-) => Promise<T>;
+export type SettingsFor<T> = (manifest: BackupFacts, reader: SnapshotReader, options?: KeyPrompting) => Promise<T>;
 
 /**
  * Calls `open` with the seal of the settings or, if that does not open the backup, with the disabled one.
@@ -48,8 +41,7 @@ export async function withEitherSeal<S extends SealSettings, T>(
   } catch (error) {
     const failure = asFailure(error);
     // Data that does not load was unsealed, so that seal is the right one.
-    if (settings.disabled === undefined || failure.code !== 'rehearsal-failed' || isUnloadable(error))
-      throw error;
+    if (settings.disabled === undefined || failure.code !== 'rehearsal-failed' || isUnloadable(error)) throw error;
     return open({ ...settings, ...settings.disabled }).catch((other: unknown) => {
       signal.throwIfAborted();
       if (isUnloadable(other)) throw other;

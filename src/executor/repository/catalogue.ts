@@ -2,28 +2,24 @@
  * Turns the listing of a cluster's folder into a catalogue, by reading the manifests, records and marks. The catalogue
  * is the `History` that the rules in src/history/ work on, plus everything that is not a usable backup.
  */
+import type * as z from 'zod';
+import { about, nameOf } from '../../archive/backup-names.ts';
+import { acceptedBackup, endedKey, manifestKey, restoreTime } from '../../archive/keys.ts';
+import { type BackupManifest, manifestSchema } from '../../archive/manifest.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
-import { manifestKey, acceptedBackup, endedKey, restoreTime } from '../../archive/keys.ts';
-import { manifestSchema, type BackupManifest } from '../../archive/manifest.ts';
+import type { Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import type { Leftover } from '../../history/retention-holds.ts';
+import { addRestoresOfMarks, type Marks, replacedSchema } from '../../history/earlier-releases.ts';
 import {
-  timeOfRestore,
-  type History,
   type Acceptance,
   type BreakMark,
+  type History,
   type Past,
   type Restore,
+  timeOfRestore,
 } from '../../history/history.ts';
-import type { ObjectInfo } from '../../stores/store.ts';
-import { findDamageMark, sidecarKey, RESTORE_MARKS, type DamageMark } from './sidecars.ts';
-import { snapshotKeyOf, type Listing } from './listing.ts';
-import { missingManifest } from './manifest-io.ts';
-import type { Words } from '../../base/words.ts';
-import { about, nameOf } from '../../archive/backup-names.ts';
-import { replacedSchema, addRestoresOfMarks, type Marks } from '../../history/earlier-releases.ts';
 import {
   acceptedSchema,
   endedSchema,
@@ -32,7 +28,11 @@ import {
   startedSchema,
   type StoredRecord,
 } from '../../history/records.ts';
-import type * as z from 'zod';
+import type { Leftover } from '../../history/retention-holds.ts';
+import type { ObjectInfo } from '../../stores/store.ts';
+import { type Listing, snapshotKeyOf } from './listing.ts';
+import { missingManifest } from './manifest-io.ts';
+import { type DamageMark, findDamageMark, RESTORE_MARKS, sidecarKey } from './sidecars.ts';
 
 /** An object that is named like a backup, but cannot be restored as it is. */
 export interface Unusable {
@@ -108,9 +108,7 @@ export async function readCatalogue(listing: Listing, source: CatalogueSource): 
   const counted = await withLastingCounts(read.backups, listing, source.json);
   const { usable: backups, marked } = splitMarked(counted, listing);
   const failed = [...read.failed, ...marked];
-  const unusable = [...failed, ...orphans.map(unusableOrphan), ...withoutObject.map(unusableLeftover)].sort(
-    byKey,
-  );
+  const unusable = [...failed, ...orphans.map(unusableOrphan), ...withoutObject.map(unusableLeftover)].sort(byKey);
   const invalid = failed.toSorted(byKey).map(({ failure }) => failure.words);
   const archivedKeys = new Set(failed.filter(({ reason }) => reason === 'archived').map(({ key }) => key));
   const archived = whole.filter(({ key }) => archivedKeys.has(key));
@@ -135,8 +133,7 @@ async function withLastingCounts(
   const lastingKey = ({ key }: ListedBackup): string => sidecarKey({ key, kind: 'lasting' });
   await forEachConcurrently(
     backups.filter((backup) => sidecars.has(lastingKey(backup))),
-    async (backup) =>
-      void counted.set(backup.key, await json(lastingKey(backup), manifestSchema.shape.contents)),
+    async (backup) => void counted.set(backup.key, await json(lastingKey(backup), manifestSchema.shape.contents)),
   );
   return backups.map((backup) => {
     const contents = counted.get(backup.key);
@@ -254,7 +251,9 @@ function splitMarked(
 
 function markedFailure(key: string): Failure {
   return new Failure('snapshot-unproven', about(key, 'is damaged: it failed a verification'), {
-    hint: `Replace it with a good copy if you have one. The mark ends when it passes: verify ${nameOf(key)}, or back up and rehearse.`,
+    hint:
+      'Replace it with a good copy if you have one. ' +
+      `The mark ends when it passes: verify ${nameOf(key)}, or back up and rehearse.`,
   });
 }
 
@@ -274,12 +273,7 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
     const received = listing.objects.get(key)?.modified;
     return received && { key, received, content: await json(key, schema) };
   };
-  const [recorded, acceptances, earlier, marks]: [Restore[], Acceptance[], Marks[], BreakMark[]] = [
-    [],
-    [],
-    [],
-    [],
-  ];
+  const [recorded, acceptances, earlier, marks]: [Restore[], Acceptance[], Marks[], BreakMark[]] = [[], [], [], []];
   await forEachConcurrently(listing.records, async ({ key }) => {
     recorded.push(...(await readRestore(key, read)));
     acceptances.push(...(await readAcceptance(key, read)));
@@ -288,8 +282,7 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
   await forEachConcurrently(new Set([...listing.sidecars].map(snapshotKeyOf)), async (key) => {
     earlier.push({ ...(await readRestoreMarks(key, listing, read)), backup: listed.get(key) });
     const keep = await read(sidecarKey({ key, kind: 'keep' }), keepSchema);
-    if (keep !== undefined)
-      marks.push({ key, ...keep.content, ...(!listing.objects.has(key) && { isOrphan: true }) });
+    if (keep !== undefined) marks.push({ key, ...keep.content, ...(!listing.objects.has(key) && { isOrphan: true }) });
   });
   const restores = addRestoresOfMarks(recorded, earlier).sort(
     (a, b) => timeOfRestore(a) - timeOfRestore(b) || (a.record < b.record ? -1 : 1),
@@ -300,8 +293,7 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
 async function readRestore(key: string, read: Read): Promise<Restore[]> {
   const time = key.endsWith('.started') ? restoreTime(key) : undefined;
   const started = time && (await read(key, startedSchema));
-  const restore =
-    time && started && restoreFromRecords(time, started, await read(endedKey(key), endedSchema));
+  const restore = time && started && restoreFromRecords(time, started, await read(endedKey(key), endedSchema));
   return restore === undefined ? [] : [restore];
 }
 
@@ -313,9 +305,7 @@ async function readAcceptance(record: string, read: Read): Promise<Acceptance[]>
 }
 
 async function readRestoreMarks(key: string, { objects }: Listing, read: Read): Promise<Marks> {
-  const replaced = await Promise.all(
-    RESTORE_MARKS.map((kind) => read(sidecarKey({ key, kind }), replacedSchema)),
-  );
+  const replaced = await Promise.all(RESTORE_MARKS.map((kind) => read(sidecarKey({ key, kind }), replacedSchema)));
   const restored = objects.get(sidecarKey({ key, kind: 'restored' }));
   return {
     key,

@@ -16,8 +16,7 @@ async function listed(store: MemoryStore) {
   return repository;
 }
 
-const changesIn = async (store: MemoryStore): Promise<FolderChanges> =>
-  (await listed(store)).readChanges(NOW, signal);
+const changesIn = async (store: MemoryStore): Promise<FolderChanges> => (await listed(store)).readChanges(NOW, signal);
 
 test('a backup counts as pruned from the moment that it is gone, over several runs', async () => {
   const store = storeWith(first, second, third);
@@ -39,9 +38,7 @@ test('prune leaves the newest index, a recent probe, and whatever is not ours', 
   for (const name of [...kept, 'check-0000000a', 'manifest-index-0000000001.gz'])
     store.bucket.put(`security/prod/${name}`, Buffer.from('x'), ago(name.endsWith('b') ? 0 : 2 * HOUR));
   await (await listed(store)).deleteLeftovers(ago(HOUR), signal);
-  expect(await Array.fromAsync(store.list(''), ({ key }) => key)).toEqual(
-    kept.map((name) => `security/prod/${name}`),
-  );
+  expect(await Array.fromAsync(store.list(''), ({ key }) => key)).toEqual(kept.map((name) => `security/prod/${name}`));
 });
 
 test('without versions, a snapshot that is newer than its manifest is overwritten, unless both were copied', async () => {

@@ -4,13 +4,13 @@
  */
 import * as z from 'zod';
 import type { Inventory } from '../../api/report.ts';
+import { pruneRecordKey, pruneRecordNumber } from '../../archive/keys.ts';
 import { parseJson } from '../../base/json.ts';
-import type { ObjectStore, ObjectInfo } from '../../stores/store.ts';
-import { MAX_INDEX } from './manifest-index.ts';
+import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
 import type { Listing } from './listing.ts';
 import { fatesIn, overwritesIn, summarizeOverwrites } from './lost-backups.ts';
-import { readSmall, ignoreRefusal } from './small-objects.ts';
-import { pruneRecordKey, pruneRecordNumber } from '../../archive/keys.ts';
+import { MAX_INDEX } from './manifest-index.ts';
+import { ignoreRefusal, readSmall } from './small-objects.ts';
 
 /** A cluster's folder in a store, and what a listing has found in it. */
 export interface ListedFolder {
@@ -38,11 +38,7 @@ export type PruneRecord = z.output<typeof pruneRecordSchema>;
  * Reads what has changed in a folder. It sends no request unless the bucket has versions or `prune` has run, and it
  * never rejects.
  */
-export async function readChanges(
-  folder: ListedFolder,
-  now: Date,
-  signal: AbortSignal,
-): Promise<FolderChanges> {
+export async function readChanges(folder: ListedFolder, now: Date, signal: AbortSignal): Promise<FolderChanges> {
   const { store, prefix, listing } = folder;
   const versions = store.versions?.isSeen === false ? undefined : store.versions;
   const [pruned, histories] = await Promise.all([
@@ -60,10 +56,7 @@ export async function readChanges(
  * Counts the backups that `prune` has ever deleted in a folder. Those of its last run count only once they are gone, so
  * the result is right even while that run is in progress.
  */
-export async function countPruned(
-  { store, prefix, listing }: ListedFolder,
-  signal: AbortSignal,
-): Promise<number> {
+export async function countPruned({ store, prefix, listing }: ListedFolder, signal: AbortSignal): Promise<number> {
   const { key } = listing.pruneRecords.at(-1) ?? {};
   if (key === undefined) return 0;
   const text = (await readSmall(store, key, MAX_INDEX, signal)).toString('utf8');
@@ -94,11 +87,7 @@ export async function writePruneRecord(
  * Deletes all indexes but the newest, and the objects that `check` wrote before a time. Runs whose credentials may not
  * delete leave these objects behind.
  */
-export async function deleteLeftovers(
-  folder: ListedFolder,
-  before: Date,
-  signal: AbortSignal,
-): Promise<void> {
+export async function deleteLeftovers(folder: ListedFolder, before: Date, signal: AbortSignal): Promise<void> {
   const { indexes, probes } = folder.listing;
   const old = probes.filter(({ modified }) => modified < before);
   await deleteAll(folder, [...indexes.slice(0, -1), ...old], signal);
@@ -108,11 +97,7 @@ export async function deleteLeftovers(
  * Deletes objects, oldest first. It stops at a refusal, because a lock that protects one object protects newer ones
  * too.
  */
-async function deleteAll(
-  { store }: ListedFolder,
-  objects: readonly ObjectInfo[],
-  signal: AbortSignal,
-): Promise<void> {
+async function deleteAll({ store }: ListedFolder, objects: readonly ObjectInfo[], signal: AbortSignal): Promise<void> {
   try {
     for (const { key } of objects.toSorted((a, b) => a.modified.getTime() - b.modified.getTime()))
       await store.delete(key, signal);

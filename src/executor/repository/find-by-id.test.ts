@@ -3,7 +3,7 @@ import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { describeOtherClusters } from './foreign-snapshots.ts';
-import { backupsToTry, selectBackup, type ResolvedBackup } from './select.ts';
+import { backupsToTry, type ResolvedBackup, selectBackup } from './select.ts';
 
 const { signal } = new AbortController();
 /** Two backups with the same ID, found by a search. */
@@ -11,8 +11,7 @@ const [newer, older] = [backup(12_752_000), backup(160_255_000)];
 const ID = 'kkwkdwtc';
 const selector = { wanted: ID, now: NOW, withoutManifest: false };
 
-const select = (store: MemoryStore): Promise<ResolvedBackup> =>
-  selectBackup(repositoryIn(store), selector, signal);
+const select = (store: MemoryStore): Promise<ResolvedBackup> => selectBackup(repositoryIn(store), selector, signal);
 
 test('an ID selects its backup, also for a rehearsal', async () => {
   const store = storeWith(older, backup(0));

@@ -1,6 +1,6 @@
-import { Failure } from '../../base/failure.ts';
 import { isOwnKey, parseObjectKey } from '../../archive/keys.ts';
 import { findById, isShortId } from '../../archive/short-id.ts';
+import { Failure } from '../../base/failure.ts';
 import { snapshotKeyOf } from './listing.ts';
 import type { Repository } from './repository.ts';
 
@@ -9,11 +9,7 @@ import type { Repository } from './repository.ts';
  * found too, so that the user sees their own error.
  * @throws {Failure} `object-missing` if no backup has the ID; `config`, with the matching keys, if several have it
  */
-export async function resolveShortId(
-  repository: Repository,
-  keyOrId: string,
-  signal: AbortSignal,
-): Promise<string> {
+export async function resolveShortId(repository: Repository, keyOrId: string, signal: AbortSignal): Promise<string> {
   if (!isShortId(keyOrId)) return keyOrId;
   const { prefix, url } = repository;
   const keys: string[] = [];

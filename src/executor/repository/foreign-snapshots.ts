@@ -2,9 +2,9 @@
  * Searches the bucket for what a user may have expected to see: the snapshots of other tools, and the backups of other
  * clusters.
  */
+import { isForeignKey, parseObjectKey } from '../../archive/keys.ts';
 import { printable } from '../../base/layout.ts';
 import { shellWord } from '../../base/shell.ts';
-import { isForeignKey, parseObjectKey } from '../../archive/keys.ts';
 import type { Repository } from './repository.ts';
 
 /** How many objects a search for snapshots reads: twenty pages of a listing. The bucket may be large and shared. */
@@ -24,11 +24,7 @@ export async function describeForeignSnapshots(
 ): Promise<string[]> {
   const { pathPrefix } = repository.location;
   const wide = isWide ? await search(repository, pathPrefix && `${pathPrefix}/`, signal) : undefined;
-  const {
-    count = 0,
-    newest = '',
-    isComplete,
-  } = wide ?? (await search(repository, repository.prefix, signal)) ?? {};
+  const { count = 0, newest = '', isComplete } = wide ?? (await search(repository, repository.prefix, signal)) ?? {};
   if (count === 0) return [];
   const many = `${isComplete === true ? '' : 'at least '}${count} snapshot${count === 1 ? '' : 's'}`;
   return [
@@ -48,11 +44,7 @@ interface Found {
  * Counts the snapshots of other tools below a prefix. Returns undefined if the listing fails, as it does outside the
  * cluster's own folder under the smallest bucket policy.
  */
-async function search(
-  repository: Repository,
-  prefix: string,
-  signal: AbortSignal,
-): Promise<Found | undefined> {
+async function search(repository: Repository, prefix: string, signal: AbortSignal): Promise<Found | undefined> {
   let newest = { key: '', modified: new Date(0) };
   let [count, seen] = [0, 0];
   try {
@@ -81,8 +73,7 @@ export async function describeOtherClusters(repository: Repository, signal: Abor
   try {
     for await (const { key } of repository.objectsBelow(pathPrefix && `${pathPrefix}/`, signal)) {
       const parts = parseObjectKey(key);
-      if (parts?.pathPrefix === pathPrefix)
-        found.add(`--namespace=${parts.namespace} --cluster=${parts.cluster}`);
+      if (parts?.pathPrefix === pathPrefix) found.add(`--namespace=${parts.namespace} --cluster=${parts.cluster}`);
       if (++count >= MAX_OBJECTS_FOR_CLUSTERS || found.size >= MAX_CLUSTERS) break;
     }
   } catch {

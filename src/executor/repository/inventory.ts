@@ -1,13 +1,13 @@
 /** Summarizes a catalogue for the executor's report: the inventory, the newest backups, and the hold. */
 import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
+import { findPredecessors } from '../../history/identity-breaks.ts';
+import { newestBackup } from '../../history/latest.ts';
+import { findLineage } from '../../history/lineage.ts';
+import { type Hold, holdForBreaks, lossOfPredecessors } from '../../history/retention-holds.ts';
+import { evaluateLatest, type LatestQuery, type LatestVerdict } from '../../history/verdict.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { FolderChanges } from './changes.ts';
-import { newestBackup } from '../../history/latest.ts';
-import { findPredecessors } from '../../history/identity-breaks.ts';
-import { findLineage } from '../../history/lineage.ts';
-import { holdForBreaks, lossOfPredecessors, type Hold } from '../../history/retention-holds.ts';
-import { evaluateLatest, type LatestQuery, type LatestVerdict } from '../../history/verdict.ts';
 import { summarizePredecessors } from './predecessor.ts';
 import { findUnusable } from './unusable.ts';
 
@@ -76,11 +76,7 @@ const RECENT = 5;
  * Returns the newest backups for a report, newest first. To save room, only the first has source, origin and seal keys.
  * @param origin the origin whose newest backup comes first, if it has made any
  */
-export function reportNewestBackups(
-  backups: readonly BackupManifest[],
-  now: Date,
-  origin?: string,
-): ReportedBackup[] {
+export function reportNewestBackups(backups: readonly BackupManifest[], now: Date, origin?: string): ReportedBackup[] {
   const own = backups.filter((backup) => origin !== undefined && backup.origin === origin);
   const newest = newestBackup(own, now) ?? newestBackup(backups, now);
   const others = backups.filter((backup) => backup !== newest).sort((a, b) => (a.key < b.key ? 1 : -1));
@@ -107,9 +103,7 @@ export function toReportedBackup(manifest: BackupManifest): ReportedBackup {
  * Lists the seal keys that these backups need, beginning with the key that was retired first. Backups of a Shamir seal
  * name no key.
  */
-export function neededSealKeys(
-  backups: readonly BackupManifest[],
-): Pick<Inventory, 'sealKeys' | 'sealKeyCount'> {
+export function neededSealKeys(backups: readonly BackupManifest[]): Pick<Inventory, 'sealKeys' | 'sealKeyCount'> {
   const needs = backups.flatMap(({ seal: { keyId, rootKeyId }, finished }) =>
     [...new Set([keyId, rootKeyId])].flatMap((id) => (id ? [{ id, time: finished.getTime() }] : [])),
   );

@@ -29,7 +29,5 @@ test('commands need no other list than that of the folder, which check tests', a
     return list(prefix);
   });
   expect((await repository.list(signal)).backups.map(({ key }) => key)).toEqual([older.key, newer.key]);
-  expect(await repository.isFaultOfObject(new Failure('store-failed', 'bad block'), older.key, signal)).toBe(
-    true,
-  );
+  expect(await repository.isFaultOfObject(new Failure('store-failed', 'bad block'), older.key, signal)).toBe(true);
 });

@@ -1,12 +1,6 @@
 /** Lists a cluster's folder, and groups our objects by their names. No object is read here. */
+import { indexNumber, isProbeKey, isRecordKey, parseObjectKey, pruneRecordNumber } from '../../archive/keys.ts';
 import { byKey, folderOf } from '../../base/paths.ts';
-import {
-  indexNumber,
-  isProbeKey,
-  isRecordKey,
-  parseObjectKey,
-  pruneRecordNumber,
-} from '../../archive/keys.ts';
 import type { ObjectInfo, ObjectStore } from '../../stores/store.ts';
 import { SIDECAR_KINDS } from './sidecars.ts';
 

@@ -4,9 +4,9 @@
  */
 import type { Inventory } from '../../api/report.ts';
 import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
-import { isMarker, type Histories, type ObjectVersion } from '../../stores/store.ts';
-import type { Listing } from './listing.ts';
 import { warning, type Words } from '../../base/words.ts';
+import { type Histories, isMarker, type ObjectVersion } from '../../stores/store.ts';
+import type { Listing } from './listing.ts';
 
 /** How long an overwritten backup is reported. */
 const OVERWRITES_SHOWN_MS = 7 * 24 * 3_600_000;
@@ -75,9 +75,7 @@ export interface Intact {
 export function lastIntact(fates: readonly Fate[]): Intact | undefined {
   const changes = fates.flatMap((fate) => fate.changes);
   const since = latest([...changes, ...fates.map(({ stored }) => stored)]) - OVERWRITES_SHOWN_MS;
-  const firstOverwrite = earliest(
-    fates.flatMap(({ overwrites }) => overwrites).filter((time) => time > since),
-  );
+  const firstOverwrite = earliest(fates.flatMap(({ overwrites }) => overwrites).filter((time) => time > since));
   const newest = fates.findLast(({ stored }) => stored < firstOverwrite);
   if (newest === undefined || (!newest.isLost && firstOverwrite === Infinity)) return undefined;
   const time = earliest(changes.filter((change) => change > newest.stored));
@@ -109,10 +107,7 @@ export function overwritesIn({ snapshots, objects }: Listing): Pick<Fate, 'overw
 }
 
 /** Summarizes the recent overwrites for a report. Returns undefined if there are none. */
-export function summarizeOverwrites(
-  fates: readonly Pick<Fate, 'overwrites'>[],
-  now: Date,
-): Inventory['overwritten'] {
+export function summarizeOverwrites(fates: readonly Pick<Fate, 'overwrites'>[], now: Date): Inventory['overwritten'] {
   const recent = fates
     .map(({ overwrites }) => overwrites.filter((time) => time > now.getTime() - OVERWRITES_SHOWN_MS))
     .filter((times) => times.length > 0);
@@ -127,7 +122,10 @@ export function summarizeOverwrites(
 
 /** Returns the warning for a command that takes the latest backup from a bucket in which backups were overwritten. */
 export function overwrittenMessage({ count, first }: NonNullable<Inventory['overwritten']>): string {
-  return `${count} backup(s) were overwritten from ${first} on, so later ones may be forged. In a versioned S3 bucket, --as-of=${first} excludes them`;
+  return (
+    `${count} backup(s) were overwritten from ${first} on, so later ones may be forged. ` +
+    `In a versioned S3 bucket, --as-of=${first} excludes them`
+  );
 }
 
 /**

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { manifestKey } from '../../archive/keys.ts';
+import { shortId } from '../../archive/short-id.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { LATEST, selectBackup } from './select.ts';
-import { shortId } from '../../archive/short-id.ts';
 
 const { signal } = new AbortController();
 const [kept, latest] = [backup(9), backup(8)];
@@ -17,11 +17,7 @@ test.each([
   const warnings = async (accepted?: string): Promise<string[]> => {
     const found: string[] = [];
     const selector = { wanted: LATEST, withoutManifest: false, now: NOW, accepted };
-    await selectBackup(
-      repositoryIn(store),
-      { ...selector, warn: (each) => found.push(String(each)) },
-      signal,
-    );
+    await selectBackup(repositoryIn(store), { ...selector, warn: (each) => found.push(String(each)) }, signal);
     return found.filter((each) => each.includes('lacks data'));
   };
   expect(await warnings()).toEqual([]);

@@ -1,12 +1,12 @@
-import { forEachConcurrently } from '../../base/concurrently.ts';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import * as z from 'zod';
 import { indexKey, indexNumber } from '../../archive/keys.ts';
+import { forEachConcurrently } from '../../base/concurrently.ts';
+import { parseJson } from '../../base/json.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import type { Listing } from './listing.ts';
 import { isFaultOfObject } from './object-faults.ts';
-import { ignoreRefusal, readSmall, readObjectText } from './small-objects.ts';
-import { gunzipSync, gzipSync } from 'node:zlib';
-import { parseJson } from '../../base/json.ts';
-import * as z from 'zod';
+import { ignoreRefusal, readObjectText, readSmall } from './small-objects.ts';
 
 /** The number of backups from which a folder gets an index. */
 const MIN_BACKUPS = 6;

@@ -1,14 +1,14 @@
 /** Reads and writes manifests, and checks the start of a snapshot against its manifest. */
-import { Failure } from '../../base/failure.ts';
+import * as z from 'zod';
+import { ArchiveVerifier } from '../../archive/archive.ts';
+import { about } from '../../archive/backup-names.ts';
 import { isSameBackup, manifestKey } from '../../archive/keys.ts';
-import { parseManifest, type BackupManifest } from '../../archive/manifest.ts';
+import { type BackupManifest, parseManifest } from '../../archive/manifest.ts';
+import { Failure } from '../../base/failure.ts';
+import { parseJson } from '../../base/json.ts';
+import { words } from '../../base/words.ts';
 import type { ObjectStore } from '../../stores/store.ts';
 import { readObjectText, type TextReader } from './small-objects.ts';
-import { words } from '../../base/words.ts';
-import { about } from '../../archive/backup-names.ts';
-import { parseJson } from '../../base/json.ts';
-import { ArchiveVerifier } from '../../archive/archive.ts';
-import * as z from 'zod';
 
 /** The timeout for writing a manifest. The write ignores a stop signal, since its snapshot is already stored. */
 const WRITE_TIMEOUT_MS = 20_000;
@@ -33,10 +33,7 @@ export async function readManifest(
   }
   const manifest = parseManifest(text, name);
   if (!isSameBackup(manifest.key, key)) {
-    throw new Failure(
-      'not-a-backup',
-      about(name, `describes ${manifest.key} instead of the object next to it`),
-    );
+    throw new Failure('not-a-backup', about(name, `describes ${manifest.key} instead of the object next to it`));
   }
   return { ...manifest, key };
 }
@@ -44,7 +41,9 @@ export async function readManifest(
 /** Returns the error for a snapshot that has no manifest. */
 export function missingManifest(key: string): Failure {
   return new Failure('not-a-backup', about(key, 'has no manifest, so it is not a verified backup'), {
-    hint: 'The run may have been interrupted before writing it. To verify and use it anyway, give its name and add --without-manifest.',
+    hint:
+      'The run may have been interrupted before writing it. ' +
+      'To verify and use it anyway, give its name and add --without-manifest.',
   });
 }
 
@@ -74,8 +73,7 @@ export async function writeManifest(store: ObjectStore, manifest: BackupManifest
 }
 
 function manifestFailure(key: string, cause: unknown): Failure {
-  const failure =
-    cause instanceof Failure ? cause : new Failure('store-unreachable', 'the store does not respond');
+  const failure = cause instanceof Failure ? cause : new Failure('store-unreachable', 'the store does not respond');
   return failure.with({
     message: words`${key} is stored, but its manifest could not be written: ${failure.words}`,
     cause,

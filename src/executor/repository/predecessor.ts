@@ -4,15 +4,15 @@
  */
 import { firstLosses, lossesInOneLine } from '../../api/losses.ts';
 import type { Inventory } from '../../api/report.ts';
+import { nameOf, nameToRestore } from '../../archive/backup-names.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { byPlace, flag, joinWords, sentences, type Words, words } from '../../base/words.ts';
 import { acceptsBackup, backupName } from '../../history/acceptance.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { byFinish, latestBackup, newestBackup } from '../../history/latest.ts';
 import { listLosses } from '../../history/losses.ts';
-import { mayBeAccepted, type LatestQuery, type LatestVerdict } from '../../history/verdict.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
+import { type LatestQuery, type LatestVerdict, mayBeAccepted } from '../../history/verdict.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
-import { byPlace, flag, joinWords, sentences, words, type Words } from '../../base/words.ts';
-import { nameOf, nameToRestore } from '../../archive/backup-names.ts';
 
 /** Summarizes the backups of predecessors for the field `inventory.predecessor` of a report. */
 export function summarizePredecessors(earlier: readonly ListedBackup[], now: Date): Inventory['predecessor'] {
@@ -24,10 +24,7 @@ export function summarizePredecessors(earlier: readonly ListedBackup[], now: Dat
 }
 
 /** Returns the latest backup of each earlier cluster, oldest first. */
-export function latestOfEach(
-  predecessors: readonly ListedBackup[],
-  { now, before }: LatestQuery,
-): ListedBackup[] {
+export function latestOfEach(predecessors: readonly ListedBackup[], { now, before }: LatestQuery): ListedBackup[] {
   return [...Map.groupBy(predecessors, ({ cluster }) => cluster.id).values()]
     .flatMap((backups) => latestBackup(backups, now, { before }) ?? [])
     .sort(byFinish);
@@ -45,10 +42,11 @@ export function ambiguousMessage({ key }: ListedBackup, earlier: readonly Listed
   const named = earlier.slice(0, NAMED_CLUSTERS).map((backup) => nameToRestore(backup.key));
   const more = earlier.length > named.length ? ` and ${earlier.length - named.length} more` : '';
   const [count, others] =
-    earlier.length === 1
-      ? ['two', 'an earlier one, which has']
-      : [earlier.length + 1, 'earlier ones, which have'];
-  return words`latest can mean ${count} backups: ${nameToRestore(key)} of the newest cluster with this name, or ${joinWords(named, ', ')}${more} of ${others} other data`;
+    earlier.length === 1 ? ['two', 'an earlier one, which has'] : [earlier.length + 1, 'earlier ones, which have'];
+  return joinWords([
+    words`latest can mean ${count} backups: ${nameToRestore(key)} of the newest cluster with this name, `,
+    words`or ${joinWords(named, ', ')}${more} of ${others} other data`,
+  ]);
 }
 
 type Known = Pick<Catalogue, 'backups' | 'unusable' | 'acceptances'>;
@@ -87,7 +85,10 @@ export function unusablePredecessorNote(
   const found = unusablePredecessor(history, latest, accepted);
   if (found === undefined) return undefined;
   return sentences(
-    words`backup ${nameOf(latest.key)} may lack the data of an earlier cluster with this name, whose backups cannot be used: ${found.failure.words}.`,
+    joinWords([
+      words`backup ${nameOf(latest.key)} may lack the data of an earlier cluster with this name, `,
+      words`whose backups cannot be used: ${found.failure.words}.`,
+    ]),
     offerToAccept({ latest, doubts: [], breaks }, 'that data'),
   );
 }
@@ -124,8 +125,6 @@ export function offerToAccept(
     latest,
   );
   const also =
-    losses.length === 0
-      ? ''
-      : ` That also gives up: ${lossesInOneLine(firstLosses({ losses }, NAMED_LOSSES))}.`;
+    losses.length === 0 ? '' : ` That also gives up: ${lossesInOneLine(firstLosses({ losses }, NAMED_LOSSES))}.`;
   return words`If ${data} is no longer needed, set ${setting} to ${latest.key}.${also}`;
 }

@@ -4,7 +4,7 @@
  */
 import type { ReportedDoubt, ReportedVerdict } from '../../api/report.ts';
 import { Failure } from '../../base/failure.ts';
-import { toCandidate, findCandidates } from '../../history/candidates.ts';
+import { findCandidates, toCandidate } from '../../history/candidates.ts';
 import { findMisdated } from '../../history/latest.ts';
 import type { LatestQuery, LatestVerdict } from '../../history/verdict.ts';
 import type { Catalogue } from './catalogue.ts';
@@ -30,9 +30,7 @@ export function toReportedVerdict(
   const [doubt] = [...doubts.map(({ reason, alternative }) => ({ reason, alternative })), ...further];
   if (doubt === undefined) return { latest: latest.key };
   // An unusable backup is a candidate only if it is dated in the future, since only that can be restored by its name.
-  const usable = further.filter(({ alternative }) =>
-    catalogue.backups.some(({ key }) => key === alternative),
-  );
+  const usable = further.filter(({ alternative }) => catalogue.backups.some(({ key }) => key === alternative));
   return { latest: latest.key, doubt, candidates: findCandidates(catalogue, { ...verdict, latest }, usable) };
 }
 

@@ -1,29 +1,23 @@
 import type * as z from 'zod';
 import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
+import type { VerifiedArchive } from '../../archive/archive.ts';
+import { type BackupLocation, clusterPrefix, isOwnKey, manifestKey } from '../../archive/keys.ts';
+import { type BackupManifest, requireDescribed } from '../../archive/manifest.ts';
+import { verifyStream } from '../../archive/verify-stream.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import type { VerifiedArchive } from '../../archive/archive.ts';
-import { clusterPrefix, isOwnKey, manifestKey, type BackupLocation } from '../../archive/keys.ts';
-import { requireDescribed, type BackupManifest } from '../../archive/manifest.ts';
-import { verifyStream } from '../../archive/verify-stream.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
-import { readCatalogue, type Catalogue } from './catalogue.ts';
-import {
-  readChanges,
-  deleteLeftovers,
-  writePruneRecord,
-  type FolderChanges,
-  type ListedFolder,
-} from './changes.ts';
-import { requireStart, readManifest, writeManifest } from './manifest-io.ts';
-import { listObjects, objectsBelow, snapshotKeyOf, type Listing } from './listing.ts';
-import { fatesIn, type Fate } from './lost-backups.ts';
+import { type Catalogue, readCatalogue } from './catalogue.ts';
+import { deleteLeftovers, type FolderChanges, type ListedFolder, readChanges, writePruneRecord } from './changes.ts';
+import { type Listing, listObjects, objectsBelow, snapshotKeyOf } from './listing.ts';
+import { type Fate, fatesIn } from './lost-backups.ts';
 import { ManifestIndex } from './manifest-index.ts';
+import { readManifest, requireStart, writeManifest } from './manifest-io.ts';
 import { isFaultOfObject } from './object-faults.ts';
-import { permissionTests, type PermissionTests } from './permissions.ts';
-import { sidecarKey, type Sidecar } from './sidecars.ts';
+import { type PermissionTests, permissionTests } from './permissions.ts';
+import { type Sidecar, sidecarKey } from './sidecars.ts';
 import { ignoreRefusal, readObjectText } from './small-objects.ts';
 import { findObjectShadowingPrefix, listUntilShown, type StoreFolder } from './unlisted.ts';
 
@@ -145,10 +139,7 @@ export class Repository implements AsyncDisposable {
   }
 
   /** Lists the objects below any prefix of the target, for a search that needs no manifests. */
-  objectsBelow(
-    prefix: string,
-    signal: AbortSignal,
-  ): AsyncIterable<{ readonly key: string; readonly modified: Date }> {
+  objectsBelow(prefix: string, signal: AbortSignal): AsyncIterable<{ readonly key: string; readonly modified: Date }> {
     return objectsBelow(this.#store, prefix, signal);
   }
 
@@ -185,11 +176,7 @@ export class Repository implements AsyncDisposable {
    * @returns why the backup failed the check, or undefined if it passed
    * @throws {Failure} if the store itself fails
    */
-  async check(
-    manifest: BackupManifest,
-    depth: CheckDepth,
-    signal: AbortSignal,
-  ): Promise<Failure | undefined> {
+  async check(manifest: BackupManifest, depth: CheckDepth, signal: AbortSignal): Promise<Failure | undefined> {
     const { key, raft } = manifest;
     const position = `${raft.index}/${raft.term}`;
     if (depth === 'start-once' && this.#index.get(key) === position) return undefined;

@@ -1,15 +1,15 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { asFailure, Failure, sentence, type FailureCode } from '../../base/failure.ts';
 import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
-import { backupsToTry, selectBackup, LATEST, type BackupQuery } from './select.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { asFailure, Failure, type FailureCode, sentence } from '../../base/failure.ts';
 import { historyWithMarks, type MarkedBackup } from '../../history/testing/past.ts';
 import { evaluateLatest, type LatestQuery } from '../../history/verdict.ts';
+import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { summarizePredecessors } from './predecessor.ts';
-import { ago, backup, NOW, LOCATION, repositoryIn, storeWith } from '../testing/backups.ts';
+import { type BackupQuery, backupsToTry, LATEST, selectBackup } from './select.ts';
 import { findUnusable } from './unusable.ts';
-import { shortId } from '../../archive/short-id.ts';
 
 test('the latest backup is one of the given origin, if it has made any', async () => {
   const [own, other] = [
@@ -18,8 +18,7 @@ test('the latest backup is one of the given origin, if it has made any', async (
   ];
   const latestFor = async (origin?: string) => {
     const selector = { wanted: LATEST, origin, now: NOW, withoutManifest: false };
-    return (await selectBackup(repositoryIn(storeWith(own, other)), selector, new AbortController().signal))
-      .key;
+    return (await selectBackup(repositoryIn(storeWith(own, other)), selector, new AbortController().signal)).key;
   };
   expect(await latestFor('own')).toBe(own.key);
   expect(await latestFor('one that was rebuilt')).toBe(other.key);
@@ -64,9 +63,7 @@ function outcome(store: MemoryStore, changes: Partial<BackupQuery> = {}): Promis
 function archive(store: MemoryStore, key: string): void {
   const read = store.read.bind(store);
   store.read = (name) =>
-    name.startsWith(key)
-      ? Promise.reject(new Failure('object-archived', `${name}: is archived`))
-      : read(name);
+    name.startsWith(key) ? Promise.reject(new Failure('object-archived', `${name}: is archived`)) : read(name);
 }
 
 const DAMAGES: [string, FailureCode, (store: MemoryStore, manifest: BackupManifest) => unknown][] = [
@@ -79,8 +76,7 @@ const DAMAGES: [string, FailureCode, (store: MemoryStore, manifest: BackupManife
   [
     'is of a newer format',
     'not-a-backup',
-    (store, each) =>
-      store.bucket.put(manifestKey(each.key), Buffer.from(JSON.stringify({ ...each, version: 2 }))),
+    (store, each) => store.bucket.put(manifestKey(each.key), Buffer.from(JSON.stringify({ ...each, version: 2 }))),
   ],
   ['has lost its manifest', 'not-a-backup', (store, { key }) => store.delete(manifestKey(key))],
   ['has lost its snapshot', 'object-missing', (store, { key }) => store.delete(key)],
@@ -127,9 +123,7 @@ test('a young snapshot without a manifest is a warning, unless it is the copy of
   store.bucket.put(young.key, Buffer.from('snap'), ago(1_000));
   const warn = jest.fn();
   expect(await outcome(store, { warn })).toBe(old.key);
-  expect(warn.mock.calls).toEqual([
-    [expect.stringContaining(`${young.key} is newer and has no manifest yet`)],
-  ]);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(`${young.key} is newer and has no manifest yet`)]]);
   store.bucket.put(copied.key, Buffer.from('snap'), ago(1_000));
   expect(await outcome(store)).toContain(`${copied.key} is newer than ${old.key}`);
 });
@@ -141,9 +135,7 @@ test('latest warns if retention keeps an older backup for its data', async () =>
   const warn = jest.fn();
   expect(await outcome(store, { warn })).toBe(latest.key);
   await outcome(store, { warn, accepted: latest.key });
-  expect(warn.mock.calls).toEqual([
-    [expect.stringContaining(`lacks data of the older ${shortId(good.key)}`)],
-  ]);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(`lacks data of the older ${shortId(good.key)}`)]]);
 });
 
 test('archived backups are known by their keys, and selecting one fails as archived', async () => {
@@ -190,8 +182,7 @@ test('latest warns after a restore of an older backup, until the next backup', a
     const store = storeWith(good, bad, last);
     const { key, raft, cluster } = restored ?? last;
     const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses: ['a'], proven: true };
-    if (restored)
-      store.bucket.put(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
+    if (restored) store.bucket.put(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
     const warn = jest.fn();
     await outcome(store, { warn });
     return warn.mock.calls.flat();
@@ -204,30 +195,26 @@ test('latest warns after a restore of an older backup, until the next backup', a
   expect(await warnings(at(3))).toEqual([]);
 });
 
-test.each(['the same', 'a later'])(
-  'latest reports a restore of another backup into %s origin',
-  async (origin) => {
-    const at = (index: number): BackupManifest => ({
-      ...backup((9 - index) * HOUR),
-      raft: { index, term: 1 },
-      origin: 'the same',
-    });
-    const saved = (index: number): BackupManifest => ({ ...at(index), kind: 'pre-restore', origin });
-    const [good, latest, newer, last] = [at(1), at(2), saved(3), saved(4)];
-    const discarded = async ({ key, raft, cluster }: BackupManifest, before?: Date): Promise<unknown> => {
-      const store = storeWith(good, latest, newer, last);
-      const addresses = [latest.source?.address ?? 'a'];
-      const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses, proven: true };
-      store.bucket.put(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
-      return (await selectBackup(repositoryIn(store), { ...selector, before }, signal)).doubts?.[0]
-        ?.alternative;
-    };
-    expect(await discarded(good)).toBe(good.key);
-    expect(await discarded(newer)).toBe(newer.key);
-    expect(await discarded(latest)).toBeUndefined();
-    expect(await discarded(newer, newer.started)).toBeUndefined();
-  },
-);
+test.each(['the same', 'a later'])('latest reports a restore of another backup into %s origin', async (origin) => {
+  const at = (index: number): BackupManifest => ({
+    ...backup((9 - index) * HOUR),
+    raft: { index, term: 1 },
+    origin: 'the same',
+  });
+  const saved = (index: number): BackupManifest => ({ ...at(index), kind: 'pre-restore', origin });
+  const [good, latest, newer, last] = [at(1), at(2), saved(3), saved(4)];
+  const discarded = async ({ key, raft, cluster }: BackupManifest, before?: Date): Promise<unknown> => {
+    const store = storeWith(good, latest, newer, last);
+    const addresses = [latest.source?.address ?? 'a'];
+    const record = { key, raftIndex: raft.index, clusterId: cluster.id, addresses, proven: true };
+    store.bucket.put(`${last.key}.replaced`, Buffer.from(JSON.stringify(record)), last.finished);
+    return (await selectBackup(repositoryIn(store), { ...selector, before }, signal)).doubts?.[0]?.alternative;
+  };
+  expect(await discarded(good)).toBe(good.key);
+  expect(await discarded(newer)).toBe(newer.key);
+  expect(await discarded(latest)).toBeUndefined();
+  expect(await discarded(newer, newer.started)).toBeUndefined();
+});
 
 const findPredecessor = (backups: readonly MarkedBackup[], query: LatestQuery) =>
   summarizePredecessors(evaluateLatest(historyWithMarks(backups), query).predecessors, query.now);
@@ -253,14 +240,11 @@ describe('a cluster that was created again', () => {
   const [older, lost, empty] = [made(9, 'old', 'a'), made(8, 'old', 'a'), made(3, 'new', 'b')];
   const all = [older, lost, empty];
 
-  test.each(['new', 'a third one', undefined])(
-    'makes latest show both candidates (origin %s)',
-    async (origin) => {
-      expect(await outcome(storeWith(...all), { origin })).toMatch(
-        new RegExp(`two backups: ${empty.key} .* ${lost.key} .*\\(config\\)`),
-      );
-    },
-  );
+  test.each(['new', 'a third one', undefined])('makes latest show both candidates (origin %s)', async (origin) => {
+    expect(await outcome(storeWith(...all), { origin })).toMatch(
+      new RegExp(`two backups: ${empty.key} .* ${lost.key} .*\\(config\\)`),
+    );
+  });
 
   test('makes latest show the first cluster too after a second loss', async () => {
     const third = made(1, 'new', 'c');
@@ -294,9 +278,7 @@ describe('a cluster that was created again', () => {
   test('is in doubt with the same origin too, until its data is accepted', async () => {
     const rebuilt = made(3, 'old', 'b');
     const store = storeWith(older, lost, rebuilt);
-    expect(await outcome(store, { origin: 'old' })).toMatch(
-      new RegExp(`two backups: ${rebuilt.key} .* ${lost.key} `),
-    );
+    expect(await outcome(store, { origin: 'old' })).toMatch(new RegExp(`two backups: ${rebuilt.key} .* ${lost.key} `));
     expect(await outcome(store, { origin: 'old', accepted: rebuilt.key })).toBe(rebuilt.key);
     expect(await outcome(store, { origin: 'old', before: ago(4 * HOUR) })).toBe(lost.key);
     // A pre-restore backup shows no restore: the cluster may have been lost before it.
@@ -334,11 +316,7 @@ describe('a cluster that was created again', () => {
 
   test('rehearses only its own backups, with a warning', async () => {
     const warn = jest.fn();
-    const tried = backupsToTry(
-      repositoryIn(storeWith(...all)),
-      { ...selector, ignorePredecessor: true, warn },
-      signal,
-    );
+    const tried = backupsToTry(repositoryIn(storeWith(...all)), { ...selector, ignorePredecessor: true, warn }, signal);
     expect(await Array.fromAsync(tried)).toMatchObject([{ manifest: { key: empty.key } }]);
     expect(warn.mock.calls.map(String)).toEqual([expect.stringContaining(lost.key)]);
   });
@@ -428,20 +406,17 @@ describe('a cluster that was created again', () => {
         from.finished,
       );
 
-    test.each([[[]], [[next]]])(
-      'stays in doubt after both candidates were tried there (%#)',
-      async (later) => {
-        const [fresh, tried] = [saved(5, 'c'), saved(4, 'a')];
-        const store = storeWith(first, rebuilt, fresh, tried, ...later);
-        record(store, fresh, first);
-        record(store, tried, rebuilt);
-        expect(await outcome(store)).toMatch(new RegExp(`two backups: .* or ${first.key} `));
-        // Without a terminal, the record is next to the last backup with the scratch server's ID.
-        const scripted = storeWith(first, rebuilt, ...later);
-        record(scripted, first, rebuilt);
-        expect(await outcome(scripted)).toMatch(new RegExp(`two backups: .* or ${first.key} `));
-      },
-    );
+    test.each([[[]], [[next]]])('stays in doubt after both candidates were tried there (%#)', async (later) => {
+      const [fresh, tried] = [saved(5, 'c'), saved(4, 'a')];
+      const store = storeWith(first, rebuilt, fresh, tried, ...later);
+      record(store, fresh, first);
+      record(store, tried, rebuilt);
+      expect(await outcome(store)).toMatch(new RegExp(`two backups: .* or ${first.key} `));
+      // Without a terminal, the record is next to the last backup with the scratch server's ID.
+      const scripted = storeWith(first, rebuilt, ...later);
+      record(scripted, first, rebuilt);
+      expect(await outcome(scripted)).toMatch(new RegExp(`two backups: .* or ${first.key} `));
+    });
 
     test('stays in doubt if that server has the same address', async () => {
       const fresh = saved(5, 'c');

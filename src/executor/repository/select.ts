@@ -1,32 +1,32 @@
 /** Finds the backup that a command asks for: by its key, by its short ID, or as `latest`. */
 import type { ReportedVerdict } from '../../api/report.ts';
-import { Failure } from '../../base/failure.ts';
+import { about, nameToRestore, objectProblem } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
+import { Failure } from '../../base/failure.ts';
+import { byPlace, joinWords, sentences, type Words, words } from '../../base/words.ts';
 import { canBeLatest, type ListedBackup } from '../../history/backup.ts';
-import type { Catalogue, Unusable } from './catalogue.ts';
+import { type History, isAfter, openRestores } from '../../history/history.ts';
+import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
+import { sharesNoMember } from '../../history/raft-log.ts';
 import {
+  type Doubt,
   doubtsOfRestores,
   evaluateLatest,
-  messagesBesidesPredecessors,
-  type Doubt,
   type LatestQuery,
   type LatestVerdict,
+  messagesBesidesPredecessors,
 } from '../../history/verdict.ts';
-import { isAfter, openRestores, type History } from '../../history/history.ts';
-import { sharesNoMember } from '../../history/raft-log.ts';
+import type { Catalogue, Unusable } from './catalogue.ts';
 import { resolveShortId } from './find-by-id.ts';
-import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { overwrittenMessage } from './lost-backups.ts';
 import { missingManifest } from './manifest-io.ts';
 import { ambiguousMessage, latestOfEach, offerToAccept, unusablePredecessorNote } from './predecessor.ts';
 import { LatestRefused, toReportedVerdict } from './reported-verdict.ts';
 import type { Repository } from './repository.ts';
-import { futureBackups, mayBeRunning, newerUnusable, type BackupHistory } from './unusable.ts';
-import { requireWholeListing } from './unlisted-note.ts';
 import { hintForEmpty } from './unlisted.ts';
-import { byPlace, sentences, words, type Words } from '../../base/words.ts';
-import { about, objectProblem, nameToRestore } from '../../archive/backup-names.ts';
+import { requireWholeListing } from './unlisted-note.ts';
+import { type BackupHistory, futureBackups, mayBeRunning, newerUnusable } from './unusable.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';
@@ -98,7 +98,10 @@ export async function selectBackup(
   const code = newer.reason === 'unreadable' ? 'store-forbidden' : newer.failure.code;
   const failure = new Failure(
     code,
-    words`${newer.key} is newer than ${nameToRestore(manifest.key)}, and cannot be used: ${objectProblem(newer.failure, newer.key)}`,
+    joinWords([
+      words`${newer.key} is newer than ${nameToRestore(manifest.key)}, and cannot be used: `,
+      words`${objectProblem(newer.failure, newer.key)}`,
+    ]),
     {
       hint: olderHint(manifest, newer.failure.hintWords, nameToRestore(manifest.key)),
       cause: newer.failure,
@@ -143,9 +146,7 @@ export function notesOnOffered(history: History, offered: ListedBackup): string[
   const next = history.backups.find(
     (backup) => backup.key > offered.key && canBeLatest(backup) && backup.cluster.id === offered.cluster.id,
   );
-  const restores = openRestores(history, offered).filter(
-    (restore) => next === undefined || !isAfter(restore, next),
-  );
+  const restores = openRestores(history, offered).filter((restore) => next === undefined || !isAfter(restore, next));
   return doubtsOfRestores(history, offered, restores).map(({ message }) => message);
 }
 
@@ -166,8 +167,7 @@ async function selectByKey(
   const manifest = await repository.readManifest(key, signal).catch((error: unknown) => {
     const isInvalid = error instanceof Failure && ['not-a-backup', 'object-archived'].includes(error.code);
     // Without the permission to list, S3 reports a missing manifest as forbidden.
-    const mayBeMissing =
-      selector.withoutManifest && error instanceof Failure && error.code === 'store-forbidden';
+    const mayBeMissing = selector.withoutManifest && error instanceof Failure && error.code === 'store-forbidden';
     if (!isInvalid && !mayBeMissing) throw error;
     if (!selector.withoutManifest) {
       const hint = error.hintWords ?? 'To verify and use the snapshot anyway, add --without-manifest.';
@@ -179,7 +179,10 @@ async function selectByKey(
   if (manifest !== undefined) return { key, manifest };
   if (!(await repository.exists(key, signal))) {
     throw new Failure('object-missing', about(key, `no such object in ${repository.url}`), {
-      hint: words`backup-executor list shows the backups that are there${byPlace({ kubernetes: ', and .status.backup.recent of the OpenBaoCluster the newest ones' })}.`,
+      hint: joinWords([
+        'backup-executor list shows the backups that are ',
+        words`there${byPlace({ kubernetes: ', and .status.backup.recent of the OpenBaoCluster the newest ones' })}.`,
+      ]),
     });
   }
   if (selector.withoutManifest) return { key };
@@ -190,11 +193,7 @@ async function selectByKey(
  * Lists the backups, and makes sure that the manifest of the latest one comes from the store and not just from the
  * index.
  */
-async function listForLatest(
-  repository: Repository,
-  query: LatestQuery,
-  signal: AbortSignal,
-): Promise<Catalogue> {
+async function listForLatest(repository: Repository, query: LatestQuery, signal: AbortSignal): Promise<Catalogue> {
   const catalogue = await repository.list(signal);
   const latest = latestBackup(catalogue.backups, query.now, query);
   const isConfirmed = latest === undefined || (await repository.confirm([latest.key], signal));
@@ -212,9 +211,7 @@ async function withRaftAddress({ backups }: History, selector: BackupQuery): Pro
 function stepBack(history: BackupHistory, query: LatestQuery): BackupToTry | undefined {
   const manifest = latestBackup(history.backups, query.now, query);
   if (manifest === undefined) return undefined;
-  const skipped = newerUnusable(history, manifest, query).filter(
-    (unusable) => !mayBeRunning(unusable, query.now),
-  );
+  const skipped = newerUnusable(history, manifest, query).filter((unusable) => !mayBeRunning(unusable, query.now));
   return { manifest, skipped };
 }
 
@@ -229,8 +226,7 @@ function selectLatest(
   const verdict = toReportedVerdict(history, selector, evaluated);
   if (found === undefined) throw new LatestRefused(noBackupFailure(repository, history, selector), verdict);
   const { doubts } = evaluated;
-  const ambiguous =
-    predecessorFailure(history, evaluated, selector) ?? replacedClusterFailure(evaluated, selector);
+  const ambiguous = predecessorFailure(history, evaluated, selector) ?? replacedClusterFailure(evaluated, selector);
   if (ambiguous !== undefined) throw new LatestRefused(ambiguous, verdict, true);
   if (doubts.length > 0 && selector.refusal) throw new LatestRefused(selector.refusal(doubts), verdict);
   for (const message of messagesBesidesPredecessors(evaluated)) selector.warn?.(message);
@@ -248,12 +244,7 @@ function selectLatest(
  * Warns about backups that do not prevent the selection: of an unusable predecessor, still running, or dated in the
  * future.
  */
-function warnOfOthers(
-  history: Catalogue,
-  found: BackupToTry,
-  { breaks }: LatestVerdict,
-  selector: BackupQuery,
-): void {
+function warnOfOthers(history: Catalogue, found: BackupToTry, { breaks }: LatestVerdict, selector: BackupQuery): void {
   const { now, warn = () => undefined } = selector;
   const note = unusablePredecessorNote(history, found.manifest, selector.accepted, breaks);
   if (note !== undefined) warn(note);
@@ -337,6 +328,9 @@ function warnOfOffered(history: Catalogue, offered: ListedBackup, selector: Back
   );
   if (newer === undefined) return;
   selector.warn?.(
-    words`the earlier cluster has a newer backup than ${nameToRestore(offered.key)}, which cannot be used: ${newer.failure.words}`,
+    joinWords([
+      words`the earlier cluster has a newer backup than ${nameToRestore(offered.key)}, which cannot be used: `,
+      words`${newer.failure.words}`,
+    ]),
   );
 }

@@ -15,16 +15,7 @@ import type { ObjectInfo } from '../../stores/store.ts';
  *   a backup with `counts` for one of 0.1.0, and then keep less.
  * - `damaged`: the backup has failed a verification. Numbered findings may follow: see {@link findDamageMark}.
  */
-const SIDECARS = [
-  'keep',
-  'replaced',
-  'replacing',
-  'revised',
-  'restored',
-  'counts',
-  'lasting',
-  'damaged',
-] as const;
+const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'restored', 'counts', 'lasting', 'damaged'] as const;
 
 /** The source of a regular expression that matches the suffix of any sidecar, without its dot. */
 export const SIDECAR_KINDS = `${SIDECARS.join('|')}|(?:intact|damaged)-\\d+`;
@@ -75,10 +66,7 @@ export function saysDamaged(finding: Sidecar | undefined): finding is Sidecar {
  * nor replace that sidecar, so they add their later findings: `.intact-1`, `.damaged-2` and so on, without gaps. The
  * last finding counts. Without `.damaged`, no numbered finding counts.
  */
-export function findDamageMark(
-  key: string,
-  objects: ReadonlyMap<string, ObjectInfo>,
-): DamageMark | undefined {
+export function findDamageMark(key: string, objects: ReadonlyMap<string, ObjectInfo>): DamageMark | undefined {
   let last: Sidecar | undefined;
   for (let number = 0; ; number += 1) {
     const found = findingsAt(key, number).findLast((finding) => objects.has(sidecarKey(finding)));

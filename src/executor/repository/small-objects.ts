@@ -1,7 +1,7 @@
 /** Reads small objects into memory, and handles the refusal of optional writes. */
+import { about } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import type { ObjectStore } from '../../stores/store.ts';
-import { about } from '../../archive/backup-names.ts';
 
 /**
  * The maximum size of a manifest or sidecar in bytes. A manifest has about 1 kB, so a much larger object is not one.
@@ -27,8 +27,7 @@ export async function readSmall(
   signal: AbortSignal,
 ): Promise<Buffer> {
   const { bytes, chunks } = await store.read(key, signal);
-  if (bytes > maxBytes)
-    throw new Failure('not-a-backup', about(key, `is too large for a manifest (${bytes} bytes)`));
+  if (bytes > maxBytes) throw new Failure('not-a-backup', about(key, `is too large for a manifest (${bytes} bytes)`));
   const parts: Buffer[] = [];
   for await (const chunk of chunks) parts.push(Buffer.from(chunk));
   return Buffer.concat(parts);

@@ -1,20 +1,20 @@
 /** Reads snapshots that other tools or people have saved, from a store or from files on this machine. */
+import { createReadStream } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
-import { borrow } from '../../base/borrow.ts';
-import { asFailure, Failure, messageOf } from '../../base/failure.ts';
+import { about } from '../../archive/backup-names.ts';
 import { foreignFile } from '../../archive/foreign-files.ts';
 import { GZIP_SIGNATURE } from '../../archive/gzip-header.ts';
 import { invalidSnapshot } from '../../archive/invalid-snapshot.ts';
-import { verifyStream } from '../../archive/verify-stream.ts';
-import type { Repository } from './repository.ts';
-import { createReadStream } from 'node:fs';
-import { readFile, stat } from 'node:fs/promises';
 import { manifestKey } from '../../archive/keys.ts';
 import { parseManifest } from '../../archive/manifest.ts';
+import { verifyStream } from '../../archive/verify-stream.ts';
+import { borrow } from '../../base/borrow.ts';
+import { asFailure, Failure, messageOf } from '../../base/failure.ts';
+import { type Words, words } from '../../base/words.ts';
+import type { Repository } from './repository.ts';
 import type { ResolvedBackup } from './select.ts';
-import { words, type Words } from '../../base/words.ts';
-import { about } from '../../archive/backup-names.ts';
 
 /** Reads snapshots by their keys or paths. */
 export interface SnapshotReader extends Pick<Repository, 'url' | 'verify'> {
@@ -107,8 +107,7 @@ async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     // The callback can ignore errors, because they also destroy the last stream, and so end the iteration.
     yield* pipeline(Readable.from(copies(), { objectMode: false }), createGunzip(), () => undefined);
   } catch (error) {
-    if (error instanceof Failure || !String((error as NodeJS.ErrnoException).code).startsWith('Z_'))
-      throw error;
+    if (error instanceof Failure || !String((error as NodeJS.ErrnoException).code).startsWith('Z_')) throw error;
     throw invalidSnapshot(`was gzipped again, and the outer layer is damaged: ${messageOf(error)}`);
   }
 }

@@ -3,9 +3,9 @@
  * with a fixed key, so that `latest` can find it without a listing.
  */
 import * as z from 'zod';
+import { manifestKey, parseObjectKey, unlistedKey } from '../../archive/keys.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { manifestKey, parseObjectKey, unlistedKey } from '../../archive/keys.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Repository } from './repository.ts';
 
@@ -62,8 +62,7 @@ export async function requireWholeListing(
 async function notedKey(repository: Repository, signal: AbortSignal): Promise<string | undefined> {
   const text = await repository.readText(unlistedKey(repository.prefix), signal).catch((error: unknown) => {
     // If a bucket policy allows listing only the folder, S3 reports a missing object as forbidden.
-    if (!['object-missing', 'store-forbidden', 'object-archived'].includes(asFailure(error).code))
-      throw error;
+    if (!['object-missing', 'store-forbidden', 'object-archived'].includes(asFailure(error).code)) throw error;
     return '';
   });
   const key = repository.prefix + (noteSchema.safeParse(parseJson(text)).data?.name ?? '');

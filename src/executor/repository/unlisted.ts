@@ -1,14 +1,14 @@
 /** Waits until the store lists a new object, and finds the cause if it never does. */
+import { about } from '../../archive/backup-names.ts';
+import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
 import { Failure } from '../../base/failure.ts';
 import { folderNames } from '../../base/paths.ts';
 import { sleep } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
-import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
-import type { ObjectStore } from '../../stores/store.ts';
+import { byPlace, field, flag, joinWords, type Words, words } from '../../base/words.ts';
 import { isFuture } from '../../history/latest.ts';
-import { listObjects, type Listing } from './listing.ts';
-import { words, field, flag, byPlace, type Words } from '../../base/words.ts';
-import { about } from '../../archive/backup-names.ts';
+import type { ObjectStore } from '../../stores/store.ts';
+import { type Listing, listObjects } from './listing.ts';
 
 /**
  * The error that the store has accepted an object but does not list it. Whatever relies on a listing would miss
@@ -37,11 +37,7 @@ const PAUSE_MS = { first: 500, longest: 8_000 };
  * Lists a folder until the listing shows a backup, or a test object of `check`, that was just stored.
  * @throws {Unlisted} after `listingWait`, with the cause as far as the store shows it
  */
-export async function listUntilShown(
-  folder: StoreFolder,
-  key: string,
-  signal: AbortSignal,
-): Promise<Listing> {
+export async function listUntilShown(folder: StoreFolder, key: string, signal: AbortSignal): Promise<Listing> {
   const { store, prefix, listingWait } = folder;
   const start = performance.now();
   for (;;) {
@@ -61,12 +57,7 @@ function shows({ objects, probes }: Listing, key: string): boolean {
  * Whether a later run has deleted the backup `key` in favour of its own backup, which is listed. A backup that is dated
  * in the future does not count as such, since it may have been listed long ago.
  */
-async function isReplaced(
-  store: ObjectStore,
-  listing: Listing,
-  key: string,
-  signal: AbortSignal,
-): Promise<boolean> {
+async function isReplaced(store: ObjectStore, listing: Listing, key: string, signal: AbortSignal): Promise<boolean> {
   const isPast = (snapshotKey: string): boolean =>
     !isFuture(parseObjectKey(snapshotKey)?.time ?? new Date(0), new Date());
   const hasLater = listing.snapshots.some(
@@ -87,12 +78,19 @@ async function explain(folder: StoreFolder, key: string, signal: AbortSignal): P
   }
   const waited = ` after ${formatDuration(listingWait)}`;
   if ((await isListedAlone(store, key, signal)) !== true) {
-    const hint = words`If the store lists new objects later than that, raise ${byPlace({ kubernetes: '--listing-wait (BACKUP_LISTING_WAIT)', machine: flag('listing-wait') })}.`;
+    const hint = joinWords([
+      'If the store lists new objects later than that, ',
+      words`raise ${byPlace({ kubernetes: '--listing-wait (BACKUP_LISTING_WAIT)', machine: flag('listing-wait') })}.`,
+    ]);
     return new Unlisted(key, waited, hint);
   }
   const hint =
     store.versions?.isSeen === true
-      ? words`The list of the folder is cached, or ends early after many deletions: SeaweedFS with versions needs 4.39 or later, or a proxy that passes on its header Server. For now, use a new ${field('spec.backup.target.pathPrefix')}.`
+      ? joinWords([
+          'The list of the folder is cached, or ends early after many deletions: ',
+          'SeaweedFS with versions needs 4.39 or later, or a proxy that passes on its header Server. ',
+          words`For now, use a new ${field('spec.backup.target.pathPrefix')}.`,
+        ])
       : 'The list of the folder is out of date: a proxy or CDN before the store must not cache listings.';
   return new Unlisted(key, `${waited}, except by its own name`, hint);
 }
@@ -111,15 +109,17 @@ export async function findObjectShadowingPrefix(
     if (!found) continue;
     // An empty object may be just a folder: SeaweedFS shows each folder as one, but does not list it. So a listing
     // decides, or the kind of store if the bucket policy does not allow that listing.
-    if (found.bytes > 0 || ((await isListedAlone(store, key, signal)) ?? store.showsFolders !== true))
-      return key;
+    if (found.bytes > 0 || ((await isListedAlone(store, key, signal)) ?? store.showsFolders !== true)) return key;
   }
   return undefined;
 }
 
 /** Returns the hint for an object that {@link findObjectShadowingPrefix} has found. */
 export function shadowingObjectHint(key: string): string {
-  return `The object ${key} has the name of a folder, and on MinIO that hides all backups below it: move that one object away.`;
+  return (
+    `The object ${key} has the name of a folder, and on MinIO that hides all backups below it: ` +
+    'move that one object away.'
+  );
 }
 
 /** Returns the hint for a folder in which no backup is listed. */
@@ -143,11 +143,7 @@ function exists(store: ObjectStore, key: string, signal: AbortSignal): Promise<b
  * Whether a listing with the object's own key as its prefix shows the object. No cache has that listing, because it was
  * never requested before. Returns undefined if the request fails.
  */
-async function isListedAlone(
-  store: ObjectStore,
-  key: string,
-  signal: AbortSignal,
-): Promise<boolean | undefined> {
+async function isListedAlone(store: ObjectStore, key: string, signal: AbortSignal): Promise<boolean | undefined> {
   try {
     for await (const object of store.list(key, signal)) if (object.key === key) return true;
     return false;

@@ -1,12 +1,12 @@
 /** Finds the unusable backups that are newer than the selected one, so that no command takes older data silently. */
-import { Failure } from '../../base/failure.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
-import type { ListedBackup } from '../../history/backup.ts';
-import type { Catalogue, Unusable } from './catalogue.ts';
-import type { LatestQuery } from '../../history/verdict.ts';
-import { isFuture, latestBackup, type LatestFilter } from '../../history/latest.ts';
 import { about, nameToRestore } from '../../archive/backup-names.ts';
-import { words } from '../../base/words.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { Failure } from '../../base/failure.ts';
+import { joinWords, words } from '../../base/words.ts';
+import type { ListedBackup } from '../../history/backup.ts';
+import { isFuture, latestBackup, type LatestFilter } from '../../history/latest.ts';
+import type { LatestQuery } from '../../history/verdict.ts';
+import type { Catalogue, Unusable } from './catalogue.ts';
 
 /** The part of a catalogue that this file needs. A snapshot that was adopted after the listing may be in both lists. */
 export type BackupHistory = Pick<Catalogue, 'backups' | 'unusable' | 'shadowingObject'>;
@@ -28,9 +28,7 @@ export function findUnusable(history: BackupHistory, query: LatestQuery): string
 /** Whether a snapshot may lack its manifest only because its run has not ended yet. */
 export function mayBeRunning({ key, reason, stored }: Unusable, now: Date): boolean {
   const age = (time = stored): number => now.getTime() - time.getTime();
-  return (
-    reason === 'no-manifest' && age() < MANIFEST_DUE_MS && age(parseObjectKey(key)?.time) < LONGEST_RUN_MS
-  );
+  return reason === 'no-manifest' && age() < MANIFEST_DUE_MS && age(parseObjectKey(key)?.time) < LONGEST_RUN_MS;
 }
 
 /** Returns the backups that are dated in the future, as unusable ones. They are never `latest`. */
@@ -39,7 +37,10 @@ export function futureBackups(backups: readonly ListedBackup[], now: Date): Unus
     .filter(({ finished }) => isFuture(finished, now))
     .map(({ key, finished, stored = finished }) => {
       const message = about(key, `is dated ${finished.toISOString()}, which is in the future`);
-      const hint = words`Check the clocks of this machine and of the one that made it. To use it, name it: ${nameToRestore(key)}.`;
+      const hint = joinWords([
+        'Check the clocks of this machine and of the one that made it. ',
+        words`To use it, name it: ${nameToRestore(key)}.`,
+      ]);
       return { key, reason: 'future', stored, failure: new Failure('not-a-backup', message, { hint }) };
     });
 }
@@ -85,9 +86,7 @@ function foreignTest(
   if (origin === undefined || selected?.origin !== origin) return () => false;
   const idsOf = (isOwn: boolean): Set<string> =>
     new Set(
-      backups
-        .filter((backup) => (backup.origin === origin) === isOwn)
-        .map(({ cluster }) => cluster.id.slice(0, 8)),
+      backups.filter((backup) => (backup.origin === origin) === isOwn).map(({ cluster }) => cluster.id.slice(0, 8)),
     );
   const [own, others] = [idsOf(true), idsOf(false)];
   return (clusterId, manifest) =>

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { manifestKey, objectKey } from '../../archive/keys.ts';
-import { describeArchive, type BackupManifest } from '../../archive/manifest.ts';
+import { type BackupManifest, describeArchive } from '../../archive/manifest.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import { verifyStream } from '../../archive/verify-stream.ts';

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { Bucket } from '../../../simulation/store/bucket.ts';
 import { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../archive/keys.ts';
-import { describeArchive, type BackupManifest } from '../../archive/manifest.ts';
+import { type BackupManifest, describeArchive } from '../../archive/manifest.ts';
 import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import { verifyStream } from '../../archive/verify-stream.ts';

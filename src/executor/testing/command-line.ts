@@ -2,8 +2,8 @@ import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { Command as Program, CommanderError } from 'commander';
 import { FAILURES } from '../../base/failure.ts';
-import { addCommand, describeProgram } from '../cli/command-line.ts';
 import type { Command } from '../cli/command.ts';
+import { addCommand, describeProgram } from '../cli/command-line.ts';
 import { COMMANDS } from '../cli/commands.ts';
 import { runCommand } from '../cli/run.ts';
 

@@ -2,7 +2,10 @@ import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { startRecord } from '../operations/restore/records.ts';
 import { repositoryIn } from './backups.ts';
 
-/** Leaves the records of a restore that takes over. Without the cluster ID that it has given the servers, it is not confirmed. */
+/**
+ * Leaves the records of a restore that takes over. Without the cluster ID that it has given the servers, it is not
+ * confirmed.
+ */
 export async function recordRestore(
   store: MemoryStore,
   {

@@ -17,12 +17,7 @@ export const TWO_LOSSES = {
   doubt: { reason: 'EntriesLost' as const, alternative: keyOfDay(14) },
   candidates: [
     candidate(18, 'the latest backup', 'a KV engine with 10 secrets', 'a transit engine with 1 key'),
-    candidate(
-      17,
-      'the last backup with the transit engine',
-      'a KV engine with 10 secrets',
-      'one day of writes',
-    ),
+    candidate(17, 'the last backup with the transit engine', 'a KV engine with 10 secrets', 'one day of writes'),
     candidate(14, 'the last backup with the KV engine', 'four days of writes'),
   ],
 };

@@ -1,9 +1,9 @@
 /** Short histories for tests, with one backup a day. A backup is written as its list of engines, such as `a:9 b:90`. */
-import type { BreakMark } from '../history.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
-import { type RetentionPlan } from '../retention.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
-import { type MarkedBackup, type RestoreMark, marksAfter, planWithMarks } from './past.ts';
+import type { BreakMark } from '../history.ts';
+import { type RetentionPlan } from '../retention.ts';
+import { type MarkedBackup, marksAfter, planWithMarks, type RestoreMark } from './past.ts';
 
 /** The length of a day. */
 export const DAY_MS = 24 * 3_600_000;
@@ -71,11 +71,7 @@ export const attempt = (engines: string): Partial<MarkedBackup> => ({
   contents: contentsWith(engines),
 });
 /** Returns a pre-restore backup with the mark by which 0.2.0 records that the backup of `day` was restored after it. */
-export const restore = (
-  engines: string,
-  day: number,
-  more: Partial<RestoreMark> = {},
-): Partial<MarkedBackup> => ({
+export const restore = (engines: string, day: number, more: Partial<RestoreMark> = {}): Partial<MarkedBackup> => ({
   ...attempt(engines),
   replacedBy: {
     key: dayKey(day),

@@ -1,7 +1,7 @@
 /** Builds histories and retention plans for tests, from backups that carry the marks of their restores. */
 import type { ListedBackup } from '../backup.ts';
 import { addRestoresOfMarks, type Replaced } from '../earlier-releases.ts';
-import { EMPTY_PAST, timeOfRestore, type BreakMark, type History, type Past } from '../history.ts';
+import { type BreakMark, EMPTY_PAST, type History, type Past, timeOfRestore } from '../history.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from '../retention.ts';
 
 /** The mark by which 0.2.0 records a restore. */
@@ -17,9 +17,7 @@ export function historyWithMarks(backups: readonly MarkedBackup[], past: Partial
     const received = content?.time === undefined ? stored : new Date(content.time);
     return { key, backup, replaced: content ? [{ key: `${key}.replaced`, received, content }] : [] };
   });
-  const restores = addRestoresOfMarks(past.restores ?? [], marks).sort(
-    (a, b) => timeOfRestore(a) - timeOfRestore(b),
-  );
+  const restores = addRestoresOfMarks(past.restores ?? [], marks).sort((a, b) => timeOfRestore(a) - timeOfRestore(b));
   return { ...EMPTY_PAST, ...past, restores, backups };
 }
 
@@ -31,11 +29,7 @@ export type GivenBackups = Omit<StoredBackups, 'past' | 'manifests'> &
 export function planWithMarks(given: GivenBackups, policy: RetentionPolicy, now: Date): RetentionPlan {
   const { manifests, modified, restores = [], acceptances = [], marks = [] } = given;
   const stored = manifests.map((each) => ({ ...each, stored: modified?.get(each.key) }));
-  return planRetention(
-    { ...given, past: historyWithMarks(stored, { restores, acceptances, marks }) },
-    policy,
-    now,
-  );
+  return planRetention({ ...given, past: historyWithMarks(stored, { restores, acceptances, marks }) }, policy, now);
 }
 
 /** Returns the marks that a store has after a plan was carried out. A mark that exists already is not written again. */

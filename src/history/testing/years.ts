@@ -1,9 +1,9 @@
 /** Generates years of backups for the test of retention over long periods. */
+import { type BackupKind, objectKey } from '../../archive/keys.ts';
+import { aManifest } from '../../archive/testing/manifest.ts';
 import type { Random } from '../../base/testing/oracle.ts';
-import { objectKey, type BackupKind } from '../../archive/keys.ts';
 import { type RetentionPlan, type RetentionPolicy } from '../retention.ts';
 import { contentsWith, DAY_MS } from './days.ts';
-import { aManifest } from '../../archive/testing/manifest.ts';
 import { type MarkedBackup, planWithMarks } from './past.ts';
 
 /** The length of an hour. */
@@ -113,8 +113,7 @@ export class Years {
     this.events.losses += 1;
     this.#entries = Math.floor(good.entries / 3);
     for (let runs = this.#random.int(1, 4); runs > 0; runs -= 1) this.#backUp('scheduled', 'due');
-    if (!this.kept.includes(good))
-      throw new Error(`deleted ${good.manifest.key}, the last one before a loss`);
+    if (!this.kept.includes(good)) throw new Error(`deleted ${good.manifest.key}, the last one before a loss`);
     if (this.#random.chance()) this.#restore(good, 'due');
     else this.accepted = this.all.at(-1)?.manifest.key;
   }

@@ -2,21 +2,15 @@ import type { Command } from 'commander';
 import { readNames } from '../../api/names.ts';
 import type { HelpText } from '../../base/help.ts';
 import { SNAPSHOT_PATH } from '../../openbao/snapshot.ts';
-import { describeBrowsed, placeOf, type Browsed } from '../../recovery/browsed.ts';
+import { type Browsed, describeBrowsed, placeOf } from '../../recovery/browsed.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import { visibleNames } from '../../recovery/live/visible-names.ts';
 import { unreadableResult } from '../jobs/exec-executor.ts';
 import { copyOption } from '../jobs/use-copy.ts';
-import { clusterArgument, newCommand, type Context } from './context.ts';
-import {
-  executorAsOfFlags,
-  asOfOption,
-  executorBackupFlags,
-  sandboxOption,
-  unsealKeysOption,
-} from './flags.ts';
-import { lookInto, fetchReport, type Executor, type LookFlags } from './look-into.ts';
+import { clusterArgument, type Context, newCommand } from './context.ts';
+import { asOfOption, executorAsOfFlags, executorBackupFlags, sandboxOption, unsealKeysOption } from './flags.ts';
+import { type Executor, fetchReport, type LookFlags, lookInto } from './look-into.ts';
 
 /** The flags of `browse`. */
 export interface BrowseOptions extends LookFlags {
@@ -24,7 +18,10 @@ export interface BrowseOptions extends LookFlags {
 }
 
 const HELP: HelpText = {
-  details: `Without PATH, lists the namespaces, secrets engines, auth methods and policies of a backup, and with PATH the names below it. Values are never shown. A token with read on ${SNAPSHOT_PATH} sees all names, and any other those that it may list. Without a token, it logs in as the administrator.`,
+  details:
+    'Without PATH, lists the namespaces, secrets engines, auth methods and policies of a backup, ' +
+    `and with PATH the names below it. Values are never shown. A token with read on ${SNAPSHOT_PATH} sees all names, ` +
+    'and any other those that it may list. Without a token, it logs in as the administrator.',
   examples: [
     { comment: 'What does the latest backup have?', command: 'kubectl openbao browse' },
     {

@@ -1,15 +1,17 @@
 import type { Command } from 'commander';
 import type { HelpText } from '../../base/help.ts';
-import { copyOption, type CopyFlag } from '../jobs/use-copy.ts';
-import { kubernetesStepOf, stepsOf } from '../render/card-steps.ts';
+import { type CopyFlag, copyOption } from '../jobs/use-copy.ts';
 import { describeCard } from '../render/card.ts';
+import { kubernetesStepOf, stepsOf } from '../render/card-steps.ts';
 import { readCard } from '../state/card.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
 
 const HELP: HelpText = {
   details:
-    'One page for the safe, without secrets: where the backups are, which seal key they need, and the commands that restore them in a new Kubernetes cluster, or on a machine with Docker. Print it again after you change the bucket or the seal key.',
+    'One page for the safe, without secrets: where the backups are, which seal key they need, ' +
+    'and the commands that restore them in a new Kubernetes cluster, or on a machine with Docker. ' +
+    'Print it again after you change the bucket or the seal key.',
   examples: [{ comment: 'Save the card for printing', command: 'kubectl openbao card > openbao-card.txt' }],
 };
 

@@ -1,33 +1,27 @@
 import type { Command } from 'commander';
-import { readFollowed, readProgress, type PathChanges, type Followed } from '../../api/changes.ts';
+import { type Followed, type PathChanges, readFollowed, readProgress } from '../../api/changes.ts';
 import { engineOf } from '../../api/kv-engine.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { HelpText } from '../../base/help.ts';
 import {
   describePathChanges,
   describeProgress,
-  withCommands,
   type Recovery,
   type ShownChanges,
+  withCommands,
 } from '../../recovery/changes/describe.ts';
 import { changesFailure, whyUnfollowable } from '../../recovery/changes/failures.ts';
 import { pathToFollow, PERIOD_HELP, periodOf } from '../../recovery/changes/request.ts';
 import { apiPath, folderPath } from '../../recovery/kv-path.ts';
 import { liveLocation, resolvePath } from '../../recovery/live/mounts.ts';
-import { readPermissions, type Permissions } from '../../recovery/live/permissions.ts';
+import { type Permissions, readPermissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import type { Access } from '../connection/access.ts';
 import { unreadableResult } from '../jobs/exec-executor.ts';
 import { copyOption } from '../jobs/use-copy.ts';
-import { clusterArgument, newCommand, type Context } from './context.ts';
-import {
-  executorAsOfFlags,
-  asOfOption,
-  executorBackupFlags,
-  sandboxOption,
-  unsealKeysOption,
-} from './flags.ts';
-import { lookInto, fetchReport, type Executor, type LookIntoContext, type LookFlags } from './look-into.ts';
+import { clusterArgument, type Context, newCommand } from './context.ts';
+import { asOfOption, executorAsOfFlags, executorBackupFlags, sandboxOption, unsealKeysOption } from './flags.ts';
+import { type Executor, fetchReport, type LookFlags, lookInto, type LookIntoContext } from './look-into.ts';
 import { repeatCommand } from './repeat.ts';
 
 /** The flags of `changes`. */
@@ -37,7 +31,9 @@ export interface ChangesOptions extends LookFlags {
 
 const HELP: HelpText = {
   details:
-    'Reads PATH in each backup. For each change, it names the fields that were changed (~), added (+) or removed (-), and prints the command that recovers the new values. Values are never shown. Your token needs read on PATH. Without a token, it logs in as the administrator.',
+    'Reads PATH in each backup. For each change, it names the fields that were changed (~), ' +
+    'added (+) or removed (-), and prints the command that recovers the new values. Values are never shown. ' +
+    'Your token needs read on PATH. Without a token, it logs in as the administrator.',
   examples: [
     {
       comment: 'When has a secret changed in the last week?',
@@ -107,8 +103,10 @@ export function commandToRecover(
 }
 
 /**
- * Lets the executor follow a path. Nothing of the result is shown until the live server confirms that the token may read it.
- * @throws {Failure} `server-forbidden` if it may not, whether or not a backup has the path; `config` if that cannot be followed
+ * Lets the executor follow a path. Nothing of the result is shown until the live server confirms that the token may
+ * read it.
+ * @throws {Failure} `server-forbidden` if it may not, whether or not a backup has the path; `config` if that cannot be
+ * followed
  */
 export async function changesWith(
   live: LiveServer,
@@ -151,9 +149,7 @@ async function requireRead(live: LiveServer, permissions: Permissions, followed:
 /** The API path that `bao kv get` would read now. */
 async function liveReadPath(live: LiveServer, path: string): Promise<string> {
   const { namespace, mount, rest: name } = await resolvePath(live, path);
-  return mount === undefined
-    ? path
-    : apiPath({ namespace, mount: mount.path, engine: engineOf(mount), name }, 'data');
+  return mount === undefined ? path : apiPath({ namespace, mount: mount.path, engine: engineOf(mount), name }, 'data');
 }
 
 /** Only a token that may list a folder learns that it is one. */

@@ -12,26 +12,29 @@ import { describePreview } from '../../recovery/describe-preview.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import { SNAPSHOT_HINT } from '../../recovery/live/unread.ts';
-import { execInSandboxPod, unreadableResult, type ExecOptions } from '../jobs/exec-executor.ts';
-import { copyOption, keyWith, type CopyFlag } from '../jobs/use-copy.ts';
+import { execInSandboxPod, type ExecOptions, unreadableResult } from '../jobs/exec-executor.ts';
+import { type CopyFlag, copyOption, keyWith } from '../jobs/use-copy.ts';
 import { withLiveServer } from '../live/session.ts';
 import { streamLiveSnapshot } from '../live/snapshot.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
+import { clusterArgument, type Context, newCommand } from './context.ts';
 import {
-  executorAsOfFlags,
+  type AsOfFlag,
   asOfOption,
+  executorAsOfFlags,
+  type OpenFlags,
   sandboxOption,
   unsealKeysOption,
-  type AsOfFlag,
-  type OpenFlags,
 } from './flags.ts';
-import { clusterArgument, newCommand, type Context } from './context.ts';
 import { repeatCommand } from './repeat.ts';
 
 type CompareFlags = AsOfFlag & CopyFlag & OpenFlags;
 
 const HELP: HelpText = {
-  details: `Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). With ${LIVE} in place of one backup, it shows what a restore of the other would change in the running OpenBao. Values are never shown. Your token needs read on ${SNAPSHOT_PATH}.`,
+  details:
+    'Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). ' +
+    `With ${LIVE} in place of one backup, it shows what a restore of the other would change in the running OpenBao. ` +
+    `Values are never shown. Your token needs read on ${SNAPSHOT_PATH}.`,
   examples: [
     { comment: 'What has changed since a backup?', command: 'kubectl openbao compare kqzmtbxw latest' },
     { comment: 'What would a restore of it change?', command: 'kubectl openbao compare kqzmtbxw live' },
@@ -54,9 +57,7 @@ export function compareCommand(context: Context): Command {
       const unsealKeys = unsealKeySource(options.unsealKeysFile, context.process, context);
       const access = await context.connect('change');
       const cluster = await findAppliedCluster(access, name, context);
-      const operands = [one, other].map((backup) =>
-        backup === LIVE ? LIVE : keyWith(cluster, options, backup),
-      );
+      const operands = [one, other].map((backup) => (backup === LIVE ? LIVE : keyWith(cluster, options, backup)));
       const commandFor = ({ key, id = key }: Candidate): string => {
         const backups = [one, other].map((backup) => (backup === 'latest' ? id : backup));
         return repeatCommand(this, access, [...backups, cluster.metadata.name]);
@@ -71,9 +72,7 @@ export function compareCommand(context: Context): Command {
       await withLiveServer(access, cluster, { env: process.env, log, signal }, async (live) => {
         await requireAllNames(live);
         if (isLive) {
-          const { preview = unreadableResult(), keys } = await compare((done) =>
-            streamLiveSnapshot(live, done),
-          );
+          const { preview = unreadableResult(), keys } = await compare((done) => streamLiveSnapshot(live, done));
           context.output({ preview, keys }, () => describePreview(preview, nameOf(preview.backup), keys));
         } else {
           const compared = readCompared((await compare()).compared) ?? unreadableResult();

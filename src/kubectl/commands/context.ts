@@ -1,6 +1,6 @@
 import { Argument, Command } from 'commander';
-import type { Words } from '../../base/words.ts';
 import { addHelp, type HelpText } from '../../base/help.ts';
+import type { Words } from '../../base/words.ts';
 import type { Access } from '../connection/access.ts';
 import type { CommandProgress } from '../jobs/wait-for-job.ts';
 import { TOPICS } from './flags.ts';

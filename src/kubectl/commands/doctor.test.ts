@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { Condition } from '../../api/condition.ts';
-import type { KubeClient } from '../../kube/client.ts';
-import type { JobOutcome } from '../../health/job-outcome.ts';
 import type { Words } from '../../base/words.ts';
+import type { JobOutcome } from '../../health/job-outcome.ts';
+import type { KubeClient } from '../../kube/client.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { changedCluster, forbidden, stateOf } from '../testing/states.ts';
@@ -112,10 +112,7 @@ test('keeps advice that has no command', () => {
 async function request(outcome: JobOutcome, respond: () => Promise<unknown> = () => Promise.resolve()) {
   const patches: { metadata: object }[] = [];
   const lines: string[] = [];
-  const patch = (_kind: unknown, _ref: unknown, body: { metadata: object }) => (
-    patches.push(body),
-    respond()
-  );
+  const patch = (_kind: unknown, _ref: unknown, body: { metadata: object }) => (patches.push(body), respond());
   const progress = { log: (line: Words) => lines.push(String(line)), signal: new AbortController().signal };
   await requestListing({ client: { patch } as unknown as KubeClient }, cluster, outcome, progress);
   return { patches, lines };
@@ -142,8 +139,7 @@ test.each([
 });
 
 test('requests no listing if the status is right, and warns if it may not request one', async () => {
-  for (const report of [listing('b', 'a'), {}])
-    expect((await request(outcomeOf(report))).patches).toEqual([]);
+  for (const report of [listing('b', 'a'), {}]) expect((await request(outcomeOf(report))).patches).toEqual([]);
   expect((await request(outcomeOf(listing()), forbidden)).lines).toEqual([
     expect.stringContaining('you may not patch'),
   ]);

@@ -1,32 +1,32 @@
 import type { Command } from 'commander';
+import { onlySuggestsDoctor, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
+import { sealKeyProblem } from '../../advice/on-seal-keys.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import { FAILURES } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
+import { joinWords, warning, type Words } from '../../base/words.ts';
+import { isFailing } from '../../health/copies.ts';
+import { type JobOutcome, problemOf } from '../../health/job-outcome.ts';
+import { LIST_BACKUPS } from '../../health/losses.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
-import { isFailing } from '../../health/copies.ts';
-import { problemOf, type JobOutcome } from '../../health/job-outcome.ts';
-import { LIST_BACKUPS } from '../../health/losses.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import { warning, joinWords, type Words } from '../../base/words.ts';
-import { sealKeyProblem } from '../../advice/on-seal-keys.ts';
-import { onlySuggestsDoctor, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
 import type { Access } from '../connection/access.ts';
 import { adviceOnBucket, contradictsStatus, missingBackup } from '../diagnosis/bucket.ts';
 import { adviceOnNotify } from '../diagnosis/notify.ts';
-import { attentionIn, uncheckedIn, type Unchecked } from '../diagnosis/overview.ts';
-import { checkJob, runForReport, checkCopies, type CopyCheck } from '../jobs/check.ts';
-import { jobFailure, type CommandProgress } from '../jobs/wait-for-job.ts';
+import { attentionIn, type Unchecked, uncheckedIn } from '../diagnosis/overview.ts';
+import { checkCopies, checkJob, type CopyCheck, runForReport } from '../jobs/check.ts';
+import { type CommandProgress, jobFailure } from '../jobs/wait-for-job.ts';
 import { describeAttention, noteUnchecked } from '../render/attention.ts';
 import { describeCheck, describeCopyCheck, describeFailedCheck } from '../render/check.ts';
-import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
+import { type ClusterState, readClusterState } from '../state/cluster-state.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
-import { operatorNamespaceOption, type OperatorFlags } from './flags.ts';
+import { type OperatorFlags, operatorNamespaceOption } from './flags.ts';
 
 /** The JSON output of `doctor`. */
 export interface DoctorResult {
@@ -43,7 +43,9 @@ export interface DoctorResult {
 
 const HELP: HelpText = {
   details:
-    'Runs a temporary Job, which writes a small object to the bucket and deletes it, and one more for each copy. Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the cluster so that the operator lists the bucket again.\nAs in backup-executor, it can also be called check.',
+    'Runs a temporary Job, which writes a small object to the bucket and deletes it, and one more for each copy. ' +
+    'Fails if the latest backup or its seal key is gone. If the bucket differs from the status, it annotates the ' +
+    'cluster so that the operator lists the bucket again.\nAs in backup-executor, it can also be called check.',
   examples: [
     {
       comment: 'Find out why backups of the cluster bao fail',
@@ -54,17 +56,10 @@ const HELP: HelpText = {
 
 /** `kubectl openbao doctor`. */
 export function doctorCommand({ connect, output, process, log, signal }: Context): Command {
-  return clusterCommand(
-    'doctor',
-    'test the login, bucket and seal key of backups, and print the smallest policy',
-    HELP,
-  )
+  return clusterCommand('doctor', 'test the login, bucket and seal key of backups, and print the smallest policy', HELP)
     .alias('check')
     .addOption(operatorNamespaceOption())
-    .option(
-      '--send-test-failure',
-      'report a made-up failure to the failureUrl of spec.backup.notifySecretRef',
-    )
+    .option('--send-test-failure', 'report a made-up failure to the failureUrl of spec.backup.notifySecretRef')
     .action(
       async (
         name: string | undefined,
@@ -133,9 +128,7 @@ function exitCodeOf(state: ClusterState, outcome: JobOutcome | undefined): numbe
   const { report = {} } = outcome;
   if ((report.inventory?.unusable ?? missingBackup(state.cluster, report)) !== undefined)
     return FAILURES['object-missing'].exit;
-  return sealKeyProblem(state) !== undefined || hasReason(state.cluster, 'NotApplied')
-    ? FAILURES.config.exit
-    : 0;
+  return sealKeyProblem(state) !== undefined || hasReason(state.cluster, 'NotApplied') ? FAILURES.config.exit : 0;
 }
 
 /** A copy can fail although its store works, such as for a damaged backup. */

@@ -10,26 +10,22 @@ const COMMANDS = new Map([
     'rehearse',
     'Set spec.backup.rehearsal. To rehearse now: kubectl create job --from=cronjob/CLUSTER-rehearsal rehearse-now',
   ],
-  [
-    'verify',
-    'Each backup is verified as it is made, and again by spec.backup.rehearsal: see kubectl openbao status.',
-  ],
+  ['verify', 'Each backup is verified as it is made, and again by spec.backup.rehearsal: see kubectl openbao status.'],
   ['copy', 'Add the store to spec.backup.copies. kubectl openbao status shows each copy.'],
   ['prune', 'Each backup applies spec.backup.retention. kubectl openbao doctor shows what it would delete.'],
 ]);
 
-const IN_SPEC =
-  'The plugin takes the store and the login from the OpenBaoCluster, which you name as an argument.';
+const IN_SPEC = 'The plugin takes the store and the login from the OpenBaoCluster, which you name as an argument.';
 
 /** The same for the flags of each command. */
 const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   restore: {
     '--dry-run':
-      'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm. kubectl openbao compare BACKUP live names the secrets that would change.',
+      'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm. ' +
+      'kubectl openbao compare BACKUP live names the secrets that would change.',
     '--force': 'Apply an OpenBaoRestore with spec.force: true.',
     '--skip-backup': 'Apply an OpenBaoRestore with spec.preRestoreSnapshot: false.',
-    '--test':
-      'To try a backup, start another cluster from it with spec.initFrom, or set spec.backup.rehearsal.',
+    '--test': 'To try a backup, start another cluster from it with spec.initFrom, or set spec.backup.rehearsal.',
     '--take-over': "Leave it out: an OpenBaoRestore is always for the cluster's own servers.",
     '--token-file': 'Put the token into a Secret, and name that with --token-secret.',
   },

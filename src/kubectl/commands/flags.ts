@@ -1,16 +1,14 @@
-import { Option, type Command } from 'commander';
+import { type Command, Option } from 'commander';
+import { FAILURES } from '../../base/failure.ts';
+import { exitCodesTopic, type HelpTopic, itemsOf } from '../../base/help.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { parseDuration } from '../../base/units.ts';
-import { FAILURES } from '../../base/failure.ts';
-import { exitCodesTopic, itemsOf, type HelpTopic } from '../../base/help.ts';
 import { globalOptions } from '../connection/global-flags.ts';
 
 /** The flags of all commands: the plugin's own, and kubectl's. */
 export function programOptions(): Option[] {
   return [
-    new Option('-o, --output <format>', 'output format: text or json')
-      .choices(['text', 'json'])
-      .default('text'),
+    new Option('-o, --output <format>', 'output format: text or json').choices(['text', 'json']).default('text'),
     new Option('-q, --quiet', 'print no progress; results, warnings and errors remain').conflicts('verbose'),
     new Option('--verbose', 'also log each request, and the causes of an error'),
     ...globalOptions(),
@@ -23,7 +21,8 @@ export const TOPICS: readonly HelpTopic[] = [
     name: 'global-flags',
     summary: 'flags of every command, such as --namespace and --output',
     details:
-      'All other global flags of kubectl apply too, such as --as and --request-timeout: see kubectl options. So, unlike in ' +
+      'All other global flags of kubectl apply too, such as --as and --request-timeout: see kubectl options. ' +
+      'So, unlike in ' +
       "backup-executor, -v is kubectl's log level, and --cluster is an entry of the kubeconfig.",
     items: () => itemsOf(programOptions().filter(({ hidden }) => !hidden)),
     examples: [
@@ -111,7 +110,9 @@ export interface WaitFlag {
 /** No cluster has such a name, since those begin with a letter. */
 const DURATION = /^(\d[\d.]*(ms|[smhdw]))+$/;
 
-/** Adds `--wait`, with an optional duration. An optional value of Commander would also take the cluster in `--wait bao`. */
+/**
+ * Adds `--wait`, with an optional duration. An optional value of Commander would also take the cluster in `--wait bao`.
+ */
 export function addWaitOption(command: Command, description: string): Command {
   const parseOptions = command.parseOptions.bind(command);
   command.parseOptions = (args) =>

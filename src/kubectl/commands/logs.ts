@@ -1,22 +1,14 @@
-import { Option, type Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { HelpText } from '../../base/help.ts';
 import { passToKubectl } from '../connection/kubectl.ts';
 import { findCluster } from '../state/find-cluster.ts';
-import {
-  logCommand,
-  LOG_SOURCES,
-  sourcesOf,
-  type LogSelection,
-  type LogSource,
-} from '../state/log-selection.ts';
+import { LOG_SOURCES, logCommand, type LogSelection, type LogSource, sourcesOf } from '../state/log-selection.ts';
 import { clusterCommand, type Context } from './context.ts';
 import { operatorNamespaceOption } from './flags.ts';
 
 const HELP: HelpText = {
   details: 'Runs kubectl logs for each source, and exits with its highest exit code.',
-  examples: [
-    { comment: 'Follow the logs of backups', command: 'kubectl openbao logs --from backups --follow' },
-  ],
+  examples: [{ comment: 'Follow the logs of backups', command: 'kubectl openbao logs --from backups --follow' }],
 };
 
 /** `kubectl openbao logs`. */
@@ -32,9 +24,7 @@ export function logsCommand({ connect, process, signal }: Context): Command {
       const access = await connect('read');
       const cluster = options.from === 'operator' ? undefined : await findCluster(access, name);
       const sources = options.from === undefined ? sourcesOf(cluster) : [options.from];
-      const commands = sources.map((source) =>
-        logCommand(access, cluster?.metadata.name ?? '', source, options),
-      );
+      const commands = sources.map((source) => logCommand(access, cluster?.metadata.name ?? '', source, options));
       // Followed logs never end, so they run in parallel. Others run in turn, which keeps each in one piece.
       const codes: number[] = [];
       if (options.follow === true) {

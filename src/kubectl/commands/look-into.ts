@@ -1,4 +1,7 @@
-/** What `browse`, `changes` and `recover` share: they let the executor read a path, and ask the live server who may see the result. */
+/**
+ * What `browse`, `changes` and `recover` share: they let the executor read a path, and ask the live server who may see
+ * the result.
+ */
 import type { Command } from 'commander';
 import * as z from 'zod';
 import type { Candidate } from '../../api/candidates.ts';
@@ -9,7 +12,7 @@ import type { Stored } from '../../kube/object.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import type { Access } from '../connection/access.ts';
 import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
-import { keyWith, type CopyFlag } from '../jobs/use-copy.ts';
+import { type CopyFlag, keyWith } from '../jobs/use-copy.ts';
 import type { CommandProgress } from '../jobs/wait-for-job.ts';
 import { withLiveServer } from '../live/session.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';

@@ -1,6 +1,6 @@
+import type { RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { RecoveredItems } from '../../api/recovered-items.ts';
-import type { RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import type { Failure } from '../../base/failure.ts';
 import { doubtAboutSecret, flagsFor } from '../../recovery/doubts.ts';
 import type { ItemsOutcome, ItemsReport } from '../../recovery/items/outcome.ts';
@@ -10,17 +10,17 @@ import { liveLocation } from '../../recovery/live/mounts.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import {
-  isInPlace,
-  recoverFolder,
-  requireFolderFlags,
   type FolderOutcome,
   type FolderRecovery,
   type FolderReport,
+  isInPlace,
+  recoverFolder,
+  requireFolderFlags,
 } from '../../recovery/recover-folder.ts';
-import { writeVersion, type SecretOutcome } from '../../recovery/recover-secret.ts';
+import { type SecretOutcome, writeVersion } from '../../recovery/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/versions.ts';
 import type { CommandProgress } from '../jobs/wait-for-job.ts';
-import { failureFor, search, type ClusterBackups, type RecoverOptions } from './recover-search.ts';
+import { type ClusterBackups, failureFor, type RecoverOptions, search } from './recover-search.ts';
 
 /** The JSON output of `recover` for one secret. It has no values. */
 export interface Recovered
@@ -59,8 +59,8 @@ interface Run extends FolderRecovery {
 }
 
 /**
- * Searches for a path, and hands what it finds to the code for that sort of result. Nothing of a backup is shown until the live server
- * confirms that the token may read it.
+ * Searches for a path, and hands what it finds to the code for that sort of result. Nothing of a backup is shown until
+ * the live server confirms that the token may read it.
  * @throws {Failure} `server-forbidden` if it may not, whether or not a backup has the path
  */
 export async function recoverInto(

@@ -14,11 +14,9 @@ test.each([
     get: ({ kind }: { kind: string }) => Promise.resolve(kind === 'Secret' ? secret : cluster),
   };
   const progress = { log: () => undefined, signal: new AbortController().signal };
-  const result = administratorLogin(
-    { client, typed: ['--namespace=a'] } as never,
-    cluster as never,
-    progress,
-  ).catch((error: unknown) => error);
+  const result = administratorLogin({ client, typed: ['--namespace=a'] } as never, cluster as never, progress).catch(
+    (error: unknown) => error,
+  );
   expect(await result).toMatchObject({
     message: `you have no token for OpenBao, and Secret bao-admin ${problem}`,
     hint: expect.stringContaining('in the shell of `kubectl openbao login bao --namespace=a`'),

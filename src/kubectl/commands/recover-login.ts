@@ -20,9 +20,7 @@ export async function administratorLogin(
   const password = await readPassword(access, cluster, undefined, progress).catch(withOwnHint);
   if (password === undefined) return undefined;
   return (endpoint) => {
-    progress.log(
-      `You have no token: logging in as ${ADMIN.username} with the password in Secret ${password.secret}.`,
-    );
+    progress.log(`You have no token: logging in as ${ADMIN.username} with the password in Secret ${password.secret}.`);
     return logIn(endpoint, password, progress.signal).catch(withOwnHint);
   };
 }

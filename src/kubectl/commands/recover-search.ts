@@ -1,6 +1,6 @@
 /** The plugin's side of the search in backups. */
-import type { Found } from '../../api/recovered-folder.ts';
 import type { Miss } from '../../api/recovered.ts';
+import type { Found } from '../../api/recovered-folder.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { CommandFor } from '../../recovery/doubts.ts';
 import { createOneTimeKey } from '../../recovery/envelope.ts';
@@ -12,13 +12,7 @@ import type { LiveServer } from '../../recovery/live/server.ts';
 import type { FolderFlags } from '../../recovery/recover-folder.ts';
 import type { CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom } from '../jobs/wait-for-job.ts';
-import {
-  executorAsOfFlags,
-  executorBackupFlags,
-  type AsOfFlag,
-  type BackupFlags,
-  type OpenFlags,
-} from './flags.ts';
+import { type AsOfFlag, type BackupFlags, executorAsOfFlags, executorBackupFlags, type OpenFlags } from './flags.ts';
 import type { Executor } from './look-into.ts';
 
 /** The flags of `recover`. */

@@ -9,7 +9,7 @@ import { namespaceIn } from '../../recovery/kv-path.ts';
 import { requireFolderFlags } from '../../recovery/recover-folder.ts';
 import { copyOption, keyWith } from '../jobs/use-copy.ts';
 import { logAttention } from '../render/attention.ts';
-import { clusterArgument, newCommand, type Context } from './context.ts';
+import { clusterArgument, type Context, newCommand } from './context.ts';
 import { asOfOption, sandboxOption, unsealKeysOption } from './flags.ts';
 import { lookInto } from './look-into.ts';
 import { recoverInto } from './recover-into.ts';
@@ -18,7 +18,8 @@ import { repeatCommand } from './repeat.ts';
 
 const HELP: HelpText = {
   details:
-    'Shows what the backup has, without values, and asks before it writes to the running OpenBao. Uses your own token: that of bao login, or BAO_TOKEN. Without one, it logs in as the administrator.',
+    'Shows what the backup has, without values, and asks before it writes to the running OpenBao. ' +
+    'Uses your own token: that of bao login, or BAO_TOKEN. Without one, it logs in as the administrator.',
   examples: [
     {
       comment: 'Recover a folder that was deleted',
@@ -57,10 +58,7 @@ export function recoverCommand(context: Context): Command {
     .option('--secret-version <number>', 'version to recover, also from an older backup; default: the latest')
     .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
     .option('--yes', 'do not ask for confirmation')
-    .option(
-      '--other-cluster',
-      'allow a backup of another cluster: for private keys, and to overwrite with --yes',
-    )
+    .option('--other-cluster', 'allow a backup of another cluster: for private keys, and to overwrite with --yes')
     .action(async (path: string, _name: unknown, options: RecoverOptions, command: Command) => {
       requireFolderFlags(options, mayBeItem(path));
       await lookInto(context, command, async ({ live, access, cluster, backup, runExecutor }) => {
@@ -94,6 +92,7 @@ function notSearched(earlier: BackupStatus['earlierTargets'] = []): string[] {
   if (earlier.length === 0) return [];
   return [
     ...earlier.map((each) => `Not searched: ${describeEarlierTarget(each)}`),
-    'For one in the present bucket, add --backup=NAME. For another bucket, see docs/back-up/backups.md#change-the-bucket.',
+    'For one in the present bucket, add --backup=NAME. ' +
+      'For another bucket, see docs/back-up/backups.md#change-the-bucket.',
   ];
 }

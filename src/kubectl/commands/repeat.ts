@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { shellWord } from '../../base/shell.ts';
-import { kubectlCommand, type Access } from '../connection/access.ts';
+import { type Access, kubectlCommand } from '../connection/access.ts';
 import type { WaitFlag } from './flags.ts';
 
 /** The plugin's own flags of all commands, with their defaults. */
@@ -21,9 +21,7 @@ export function repeatCommand(
     ...command.options.flatMap((option) =>
       flagOf(option.name(), (option.name() === 'wait' && limitIn(given)) || given[option.attributeName()]),
     ),
-    ...Object.entries(OF_PROGRAM).flatMap(([name, usual]) =>
-      given[name] === usual ? [] : flagOf(name, given[name]),
-    ),
+    ...Object.entries(OF_PROGRAM).flatMap(([name, usual]) => (given[name] === usual ? [] : flagOf(name, given[name]))),
   ];
   const words = operands.map(shellWord);
   const start = ['openbao', command.name()];

@@ -3,10 +3,10 @@ import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import { KubeEvent, PersistentVolumeClaim } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
-import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import { collectReport, writeReport } from './report.ts';
 
 const metadata = (name: string, labels = {}) => ({

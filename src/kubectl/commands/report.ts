@@ -1,9 +1,12 @@
 import { writeFile } from 'node:fs/promises';
+import { gzipSync } from 'node:zlib';
 import type { CoreV1Event } from '@kubernetes/client-node';
 import type { Command } from 'commander';
-import { gzipSync } from 'node:zlib';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { TAR_BLOCK, tarFile } from '../../archive/tar-header.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
+import type { HelpText } from '../../base/help.ts';
+import { CoreEvent } from '../../kube/events.ts';
 import {
   CronJob,
   Deployment,
@@ -15,11 +18,9 @@ import {
   Service,
   StatefulSet,
 } from '../../kube/kinds.ts';
-import type { HelpText } from '../../base/help.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
 import { isPartOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { TAR_BLOCK, tarFile } from '../../archive/tar-header.ts';
 import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
@@ -27,15 +28,16 @@ import { Redactor } from '../redaction/redact.ts';
 import { describeCluster } from '../render/status.ts';
 import { readClusterState } from '../state/cluster-state.ts';
 import { findCluster } from '../state/find-cluster.ts';
-import { CoreEvent } from '../../kube/events.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { logCommand, sourcesOf } from '../state/log-selection.ts';
 import { clusterCommand, type Context } from './context.ts';
-import { operatorNamespaceOption, type OperatorFlags } from './flags.ts';
+import { type OperatorFlags, operatorNamespaceOption } from './flags.ts';
 
 const HELP: HelpText = {
   details:
-    'Contains specs, statuses, events and logs. Secrets and ConfigMaps are left out. Free-form fields, such as spec.configuration and annotations, show only values that are known to be harmless. Names and labels stay, and logs may have anything. Review it before you publish it.',
+    'Contains specs, statuses, events and logs. Secrets and ConfigMaps are left out. ' +
+    'Free-form fields, such as spec.configuration and annotations, show only values that are known to be harmless. ' +
+    'Names and labels stay, and logs may have anything. Review it before you publish it.',
   examples: [
     {
       comment: 'Write the archive of the cluster bao',
@@ -113,18 +115,14 @@ export async function collectReport(input: ReportInput): Promise<Record<string, 
   const objects = await Promise.all(
     KINDS.map(
       async (kind) =>
-        [
-          kind.plural,
-          (await listIfAllowed(scope, kind, missing)).filter((object) => concerns(object, name)),
-        ] as const,
+        [kind.plural, (await listIfAllowed(scope, kind, missing)).filter((object) => concerns(object, name))] as const,
     ),
   );
   const operator = await listIfAllowed({ ...scope, namespace: operatorNamespace }, Deployment, missing);
   const known = new Set(objects.flatMap(([, items]) => items.map((item) => item.metadata.name)));
   // Pods that are gone have events too: their names begin with that of the cluster.
   const events = (await listIfAllowed(scope, CoreEvent, missing)).filter(
-    ({ involvedObject: { name: about = '' } }) =>
-      about === name || about.startsWith(`${name}-`) || known.has(about),
+    ({ involvedObject: { name: about = '' } }) => about === name || about.startsWith(`${name}-`) || known.has(about),
   );
   const logs = await Promise.all(
     sourcesOf(cluster).map(async (source) => {
@@ -146,9 +144,7 @@ export async function collectReport(input: ReportInput): Promise<Record<string, 
     ['operator.json', redactor.json(operator.filter(isOperator))],
     ['events.txt', redactor.text(describeEvents(events))],
     ...logs.map(([source, text]) => [`${source}.log`, redactor.text(text)]),
-    ...(missing.length === 0
-      ? []
-      : [['missing.txt', `You may not list: ${[...new Set(missing)].join(', ')}`]]),
+    ...(missing.length === 0 ? [] : [['missing.txt', `You may not list: ${[...new Set(missing)].join(', ')}`]]),
   ];
   return Object.fromEntries(files.map(([file = '', text = '']) => [file, `${text}\n`]));
 }
@@ -174,8 +170,6 @@ function describeEvents(events: readonly Stored<Wire<CoreV1Event>>[]): string {
 
 /** Packs text files into a tar.gz, below one folder. */
 function archiveOf(folder: string, files: Readonly<Record<string, string>>): Buffer {
-  const entries = Object.entries(files).flatMap(([name, text]) =>
-    tarFile(`${folder}/${name}`, Buffer.from(text)),
-  );
+  const entries = Object.entries(files).flatMap(([name, text]) => tarFile(`${folder}/${name}`, Buffer.from(text)));
   return gzipSync(Buffer.concat([...entries, Buffer.alloc(2 * TAR_BLOCK)]));
 }

@@ -1,11 +1,11 @@
 import { expect, jest, test } from '@jest/globals';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { wordOffer } from '../../advice/advice.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { keyOfDay, TWO_LOSSES } from '../../health/testing/verdicts.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
-import { wordOffer } from '../../advice/advice.ts';
 import { reportedFailure } from '../jobs/exec-executor.ts';
 import { addCommands, rootCommand } from '../program.ts';
 import { describeRestore } from '../render/restore.ts';
@@ -30,9 +30,7 @@ async function failureOf(line: string, backup: object, kube = new ApiFixture()):
     connect: () => Promise.resolve({ client: kube.client, namespace: 'team', typed: TYPED }),
     ...{ log: () => undefined, output: () => undefined, signal: new AbortController().signal },
   } as never);
-  return program
-    .parseAsync(line.split(' '), { from: 'user' })
-    .then(() => new Failure('internal', 'none'), asFailure);
+  return program.parseAsync(line.split(' '), { from: 'user' }).then(() => new Failure('internal', 'none'), asFailure);
 }
 
 const commandsIn = ({ hint = '' }: Failure): string[] => hint.match(/(?<=^ {2})kubectl .*/gm) ?? [];
@@ -44,7 +42,8 @@ test("a refusal shows every candidate with time, age, servers and cost, and repe
   expect(commandsIn(failure)).toEqual(
     [LATEST, BETWEEN, OLDEST].map(
       (id) =>
-        `kubectl openbao restore bao --wait=30m --backup=${id} --token-secret='a;b' --yes --output=json --context=east --namespace=team`,
+        `kubectl openbao restore bao --wait=30m --backup=${id} --token-secret='a;b' --yes --output=json ` +
+        '--context=east --namespace=team',
     ),
   );
   expect(failure.hint).toMatch(
@@ -138,17 +137,14 @@ test.each([
 test.each([
   ['True', `kubectl openbao restore bao --backup=${keyOfDay(18)} --copy=offsite`],
   ['False', expect.stringMatching(/"copy":"offsite".* && kubectl annotate .*init-from-1=/)],
-])(
-  'with Initialized %s, list offers the command that takes a candidate from the same store',
-  (status, command) => {
-    const cluster = {
-      metadata: { name: 'bao', uid: '1' },
-      status: { conditions: [{ type: 'Initialized', status }] },
-    };
-    const offer = offerIn({ backups: [], notes: [], ...TWO_LOSSES }, cluster as never, { copy: 'offsite' });
-    expect(wordOffer(offer, []).candidates[0]?.command).toEqual(command);
-  },
-);
+])('with Initialized %s, list offers the command that takes a candidate from the same store', (status, command) => {
+  const cluster = {
+    metadata: { name: 'bao', uid: '1' },
+    status: { conditions: [{ type: 'Initialized', status }] },
+  };
+  const offer = offerIn({ backups: [], notes: [], ...TWO_LOSSES }, cluster as never, { copy: 'offsite' });
+  expect(wordOffer(offer, []).candidates[0]?.command).toEqual(command);
+});
 
 test('with losses that keepLostFor covers, latest is taken, and the question says what it lacks', () => {
   const backup = {

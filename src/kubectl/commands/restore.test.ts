@@ -1,15 +1,15 @@
 import { expect, test } from '@jest/globals';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import type { DoubtReason } from '../../api/report.ts';
 import { shortId } from '../../archive/short-id.ts';
-import type { BackupMade } from '../../health/history.ts';
 import type { Words } from '../../base/words.ts';
+import type { BackupMade } from '../../health/history.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, OpenBaoRestores } from '../../model/restores.ts';
-import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { requireNotDiscarded } from '../state/choose-backup.ts';
 import { choose, FLAGS_ONLY } from '../testing/choices.ts';
-import { describePreviewCommand, describeRestore } from '../render/restore.ts';
-import { readOperands, requireLogin, untilRestored, restoreCommand } from './restore.ts';
+import { readOperands, requireLogin, restoreCommand, untilRestored } from './restore.ts';
 
 const made = (day: number): BackupMade => ({
   key: `prod/bao/${day}.snap`,
@@ -106,12 +106,7 @@ const withStatus = (more: object): { status: typeof status } => ({
 });
 
 test.each([
-  [
-    'a predecessor',
-    { predecessor },
-    /old.snap: made 2026-12-10.*\n.*8 backups of the earlier/,
-    'created again',
-  ],
+  ['a predecessor', { predecessor }, /old.snap: made 2026-12-10.*\n.*8 backups of the earlier/, 'created again'],
   [
     'several predecessors',
     { predecessor: { ...predecessor, clusters: 2 } },
@@ -125,12 +120,7 @@ test.each([
     'may lack data',
   ],
   ['held retention without a last good backup', { retentionHeld }, /--backup=\S+17.snap/, 'may lack data'],
-  [
-    'a damaged backup',
-    { rehearsal: { lastFailure } },
-    /18.snap: .*\n.*damaged\n[^]*--backup=\S+17.snap/,
-    'damaged',
-  ],
+  ['a damaged backup', { rehearsal: { lastFailure } }, /18.snap: .*\n.*damaged\n[^]*--backup=\S+17.snap/, 'damaged'],
 ])('with %s, lists the candidates and lets the user choose', (_what, more, candidates, warning) => {
   const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus(more) };
   expect(() => choose(cluster, {})).toThrow(
@@ -141,9 +131,7 @@ test.each([
     known: older,
   });
   const named = choose(cluster, { backup: newest.key });
-  expect(describeRestore(cluster as never, named, new Date())).toMatch(
-    new RegExp(`^Warning .*${warning}`, 'm'),
-  );
+  expect(describeRestore(cluster as never, named, new Date())).toMatch(new RegExp(`^Warning .*${warning}`, 'm'));
 });
 
 test('a time does not select a damaged backup', () => {
@@ -229,9 +217,7 @@ test.each([
 ])('with %j, warns that the latest backup is missing', (selector, warning) => {
   const unusable = { reason: 'BackupMissing' as const, backup: 'lost.snap' };
   const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ unusable }) };
-  expect(describeRestore(cluster as never, choose(cluster, selector), new Date())).toContain(
-    `Warning   ${warning}`,
-  );
+  expect(describeRestore(cluster as never, choose(cluster, selector), new Date())).toContain(`Warning   ${warning}`);
 });
 
 test('a backup of the data that a restore has discarded is checked again by the Job, and has a warning', () => {
@@ -297,9 +283,7 @@ test('Ctrl-C says that the restore continues, and how to cancel it', async () =>
   });
   stop.abort(new Error('stopped'));
   await expect(waiting).rejects.toThrow();
-  expect(lines.at(-1)).toMatch(
-    /^warning: .* undo continues.*: kubectl delete openbaorestore undo --namespace=prod$/,
-  );
+  expect(lines.at(-1)).toMatch(/^warning: .* undo continues.*: kubectl delete openbaorestore undo --namespace=prod$/);
 });
 
 test('after the limit of --wait, says that the restore continues', async () => {
@@ -320,9 +304,10 @@ test('after the limit of --wait, says that the restore continues', async () => {
 });
 
 test('offers candidates by their IDs, with the time', () => {
-  const [good, latest] = [17, 18].map(
-    (day) => `prod/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`,
-  ) as [string, string];
+  const [good, latest] = [17, 18].map((day) => `prod/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`) as [
+    string,
+    string,
+  ];
   const verdict = { latest, doubt: { reason: 'Restored' as const, alternative: good } };
   expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
     expect.objectContaining({

@@ -1,8 +1,10 @@
 import type { Command } from 'commander';
+import { action, commandOf } from '../../advice/actions.ts';
 import type { ChoiceView } from '../../api/candidates.ts';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { blockingStall } from '../../api/condition.ts';
 import type { OpenBaoRestore, RestoreChoice } from '../../api/restore.ts';
+import { isShortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
@@ -10,26 +12,19 @@ import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
-import { isShortId } from '../../archive/short-id.ts';
-import { action, commandOf } from '../../advice/actions.ts';
-import { kubectlCommand, type Access } from '../connection/access.ts';
+import { type Access, kubectlCommand } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { warnIfInterrupted, type CommandProgress } from '../jobs/wait-for-job.ts';
 import { resolveBackupName, withAllCandidates } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
+import { type CommandProgress, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { describeLoginProofs } from '../render/both-logins.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { refusal } from '../state/candidates.ts';
-import {
-  chooseBackup,
-  requireNotDiscarded,
-  type SelectionFlags,
-  type ChosenBackup,
-} from '../state/choose-backup.ts';
+import { chooseBackup, type ChosenBackup, requireNotDiscarded, type SelectionFlags } from '../state/choose-backup.ts';
 import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
-import { executorAsOfFlags, asOfOption, addWaitOption, type WaitFlag } from './flags.ts';
-import { clusterArgument, newCommand, type Context } from './context.ts';
+import { clusterArgument, type Context, newCommand } from './context.ts';
+import { addWaitOption, asOfOption, executorAsOfFlags, type WaitFlag } from './flags.ts';
 import { repeatCommand } from './repeat.ts';
 
 interface RestoreFlags extends SelectionFlags, RestoreLogin, WaitFlag {
@@ -38,7 +33,8 @@ interface RestoreFlags extends SelectionFlags, RestoreLogin, WaitFlag {
 
 const HELP: HelpText = {
   details:
-    'Shows what will be replaced and asks first. Then it creates an OpenBaoRestore.\nA single argument that is the name of a cluster is CLUSTER, not BACKUP.',
+    'Shows what will be replaced and asks first. Then it creates an OpenBaoRestore.\n' +
+    'A single argument that is the name of a cluster is CLUSTER, not BACKUP.',
   examples: [
     {
       comment: 'Restore the last backup before an accident',
@@ -66,10 +62,7 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
     .option('--backup <ID>', 'ID or name of the backup, in place of BACKUP')
     .option('--before <time>', 'use the latest backup before a time, such as 2026-12-18T09:30:00Z')
     .addOption(asOfOption())
-    .option(
-      '--token-secret <name>',
-      'Secret with an OpenBao token that may restore; needed for external servers',
-    )
+    .option('--token-secret <name>', 'Secret with an OpenBao token that may restore; needed for external servers')
     .addOption(copyOption())
     .option('--yes', 'do not ask for confirmation')
     .action(async (_first: unknown, _second: unknown, flags: RestoreFlags, command: Command) => {
@@ -90,14 +83,11 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
           { log, signal, copy: options.copy },
         ));
       const view = viewOf(command, access, cluster.metadata.name, options);
-      const isOwnLatest = [backup, options.before, options.asOf, options.copy].every(
-        (flag) => flag === undefined,
-      );
+      const isOwnLatest = [backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined);
       // Whoever names a copy may have lost the first store, which would have to be listed.
       const judged = isOwnLatest ? await withAllCandidates(access, cluster, { log, signal }) : cluster;
       const selected = chooseBackup(judged, { ...options, backup }, view);
-      if (isOwnLatest)
-        requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []), view);
+      if (isOwnLatest) requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []), view);
       log(describeRestore(cluster, selected, new Date()));
       if (options.yes !== true) {
         for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
@@ -106,21 +96,14 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       const created = await createRestore(access, cluster, selected, { ...options, signal });
       log(`\nOpenBaoRestore ${created.metadata.name}: created`);
       const restore =
-        options.wait === true
-          ? await untilRestored(access, created, { ...options, log, signal, view })
-          : created;
+        options.wait === true ? await untilRestored(access, created, { ...options, log, signal, view }) : created;
       if (options.wait === true) log(`\n${describeLoginProofs(cluster, access.typed)}`);
       output({ restore: restore.metadata.name, ...restore.status });
     });
 }
 
 /** Each candidate gets the user's own command, with that backup in place of whatever selected one. */
-function viewOf(
-  command: Command,
-  access: Access,
-  cluster: string,
-  { copy, asOf }: SelectionFlags,
-): ChoiceView {
+function viewOf(command: Command, access: Access, cluster: string, { copy, asOf }: SelectionFlags): ChoiceView {
   return {
     now: new Date(),
     commandFor: ({ key, id = key, copy: store = copy }: NonNullable<RestoreChoice['candidates']>[number]) =>
@@ -130,7 +113,8 @@ function viewOf(
 }
 
 /**
- * Distinguishes BACKUP from CLUSTER. An ID and `latest` are valid names too, so a single argument is the backup only if no cluster has that name.
+ * Distinguishes BACKUP from CLUSTER. An ID and `latest` are valid names too, so a single argument is the backup only if
+ * no cluster has that name.
  * @param clusters the names of those in the namespace
  * @returns the cluster's name and the backup, each undefined for the default
  * @throws {Failure} `config` with the command to type, if the arguments could mean something else
@@ -192,20 +176,20 @@ export interface RestoreLogin {
  */
 export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecret }: RestoreLogin): void {
   if (!isExternal(cluster) || tokenSecret !== undefined) return;
-  throw new Failure(
-    'config',
-    '--token-secret: is needed, since the operator has no login to external servers',
-    {
-      hint: 'Name a Secret that has, under the key token, an OpenBao token with the capability update on sys/storage/raft/snapshot.',
-    },
-  );
+  throw new Failure('config', '--token-secret: is needed, since the operator has no login to external servers', {
+    hint:
+      'Name a Secret that has, under the key token, ' +
+      'an OpenBao token with the capability update on sys/storage/raft/snapshot.',
+  });
 }
 
 /** @throws {Failure} `config` if no member has data: the restore would wait for a leader that never comes */
 function requireServer(access: Access, { metadata: { name }, status }: Stored<OpenBaoCluster>): void {
   if (blockingStall(status?.conditions)?.reason !== 'DataMissing') return;
   throw new Failure('config', `the volumes of ${name} are lost, and a restore needs a running OpenBao`, {
-    hint: `Create the cluster again with spec.initFrom, whose source takes key, before, asOf and copy. ${kubectlCommand(access, `openbao status ${name}`)} prints the command.`,
+    hint:
+      'Create the cluster again with spec.initFrom, whose source takes key, before, asOf and copy. ' +
+      `${kubectlCommand(access, `openbao status ${name}`)} prints the command.`,
   });
 }
 
@@ -274,8 +258,7 @@ async function followRestore(
   let logged: string | undefined;
   for (;;) {
     const restore = await client.get(OpenBaoRestores, metadata, signal);
-    if (restore === undefined)
-      throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
+    if (restore === undefined) throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
     requireNoChoice(restore, view);
     const { phase, message, waitingForUser } = restore.status ?? {};
     // Within a phase, only instructions for the user are worth another line.
@@ -291,7 +274,10 @@ async function followRestore(
   }
 }
 
-/** The operator's message has commands too, but without the user's flags. The exit code is that of any restore that has failed. */
+/**
+ * The operator's message has commands too, but without the user's flags. The exit code is that of any restore that has
+ * failed.
+ */
 function requireNoChoice({ status }: OpenBaoRestore, view: ChoiceView): void {
   if (status?.refusal === undefined) return;
   throw refusal(status.refusal.cause, status.refusal, view).with({ code: 'restore-refused' });

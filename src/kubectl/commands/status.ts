@@ -6,7 +6,7 @@ import { describeCluster } from '../render/status.ts';
 import { readClusterStates } from '../state/cluster-state.ts';
 import { findCluster, listClusters, OTHER_NAMESPACES_HINT } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
-import { operatorNamespaceOption, type OperatorFlags } from './flags.ts';
+import { type OperatorFlags, operatorNamespaceOption } from './flags.ts';
 
 interface StatusFlags extends OperatorFlags {
   readonly allNamespaces?: boolean;
@@ -14,7 +14,9 @@ interface StatusFlags extends OperatorFlags {
 
 const HELP: HelpText = {
   details:
-    'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. With --output json and without CLUSTER it prints a list. It cannot see a deleted secret or a leaked seal key: docs/outage/disasters.md has the commands for those.',
+    'Changes nothing. Also checks the Secret of the seal key and whether the operator runs, if you may read them. ' +
+    'With --output json and without CLUSTER it prints a list. ' +
+    'It cannot see a deleted secret or a leaked seal key: docs/outage/disasters.md has the commands for those.',
   examples: [
     { comment: 'Show the cluster of this namespace', command: 'kubectl openbao status' },
     { comment: 'List all clusters as JSON', command: 'kubectl openbao status -A -o json' },
@@ -29,8 +31,7 @@ export function statusCommand({ connect, output, process }: Context): Command {
     .action(async (name: string | undefined, { allNamespaces = false, operatorNamespace }: StatusFlags) => {
       const access = await connect('read');
       const namespace = allNamespaces ? undefined : access.namespace;
-      const clusters =
-        name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
+      const clusters = name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
       const now = new Date();
       const states = await readClusterStates(access, clusters, { namespace, operatorNamespace, now });
       const overviews = states.map(overviewOf);
@@ -45,7 +46,8 @@ export function statusCommand({ connect, output, process }: Context): Command {
 }
 
 const IF_LOST =
-  'If it was lost, apply its manifest with spec.initFrom, and run kubectl openbao seal-key load FILE: see docs/outage/disasters.md.';
+  'If it was lost, apply its manifest with spec.initFrom, and run kubectl openbao seal-key load FILE: ' +
+  'see docs/outage/disasters.md.';
 
 function describeEmpty(namespace: string | undefined): string {
   return namespace === undefined

@@ -1,7 +1,7 @@
 import { KubeClient } from '../../kube/client.ts';
 import { asArguments, asShellWords, flagValue, type GlobalFlags } from './global-flags.ts';
 import { ProxyConnection } from './proxy-connection.ts';
-import { readKubeconfig, selectTarget, type KubeTarget } from './target.ts';
+import { type KubeTarget, readKubeconfig, selectTarget } from './target.ts';
 
 /** The part of a client that cannot write. */
 export type ReadOnlyClient = Pick<KubeClient, 'get' | 'list' | 'read'>;
@@ -10,7 +10,9 @@ export type ReadOnlyClient = Pick<KubeClient, 'get' | 'list' | 'read'>;
 export interface Access<Client extends ReadOnlyClient = KubeClient> {
   readonly client: Client;
   readonly namespace: string;
-  /** Flags for kubectl that lead to the same server, identity and namespace. They may contain a token: never print them. */
+  /**
+   * Flags for kubectl that lead to the same server, identity and namespace. They may contain a token: never print them.
+   */
   readonly flags: readonly string[];
   /** The same for printed commands: quoted, without secrets, and without what the kubeconfig already has. */
   readonly typed: readonly string[];
@@ -28,11 +30,7 @@ export interface OpenAccess extends Access {
  * @param signal ends all reads
  * @throws {Failure} `config` without kubectl, without a kubeconfig, or without the context in it
  */
-export async function openAccess(
-  given: GlobalFlags,
-  env: NodeJS.ProcessEnv,
-  signal: AbortSignal,
-): Promise<OpenAccess> {
+export async function openAccess(given: GlobalFlags, env: NodeJS.ProcessEnv, signal: AbortSignal): Promise<OpenAccess> {
   const target = selectTarget(await readKubeconfig(given, signal), given, env);
   const namespace = flagValue(given, 'namespace') ?? target.defaultNamespace;
   const connection = new ProxyConnection(target, signal);

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../base/failure.ts';
-import { sendOnCue, type CuedInput } from './cued-input.ts';
+import { type CuedInput, sendOnCue } from './cued-input.ts';
 
 function start(rest: CuedInput['rest']) {
   const [stdin, stdout] = [new PassThrough(), new PassThrough()];
@@ -27,14 +27,11 @@ test('the rest follows the cue, even one that arrives in pieces, and the output 
   expect(await output).toBe('{}');
 });
 
-test.each(['{"unsealKeysNeeded":3}', ''])(
-  'without a cue, the rest is never produced: %j',
-  async (printed) => {
-    const { stdin, stdout, output } = start(() => chunks(new Failure('internal', 'produced')));
-    stdout.end(printed);
-    expect([await text(stdin), await output]).toEqual(['keys\n', printed]);
-  },
-);
+test.each(['{"unsealKeysNeeded":3}', ''])('without a cue, the rest is never produced: %j', async (printed) => {
+  const { stdin, stdout, output } = start(() => chunks(new Failure('internal', 'produced')));
+  stdout.end(printed);
+  expect([await text(stdin), await output]).toEqual(['keys\n', printed]);
+});
 
 test('a failure of the rest is thrown in place of what the program makes of its short input', async () => {
   const failure = new Failure('yielded', 'too slow');

@@ -7,7 +7,9 @@ export interface CuedInput {
   readonly first: string;
   /** What the program prints, before anything else, when it is ready for the rest. */
   readonly cue: string;
-  /** Each chunk is done with before the next is requested. The signal is aborted when the program has all that it needs. */
+  /**
+   * Each chunk is done with before the next is requested. The signal is aborted when the program has all that it needs.
+   */
   readonly rest: (signal: AbortSignal) => AsyncIterable<Buffer>;
 }
 
@@ -39,11 +41,7 @@ export async function sendOnCue(
   return output.startsWith(cue) ? output.slice(cue.length) : output;
 }
 
-async function send(
-  stdin: Writable,
-  rest: CuedInput['rest'],
-  done: AbortSignal,
-): Promise<Failure | undefined> {
+async function send(stdin: Writable, rest: CuedInput['rest'], done: AbortSignal): Promise<Failure | undefined> {
   try {
     for await (const chunk of rest(done)) {
       // A program that has stopped reading says why.

@@ -1,17 +1,12 @@
 import { Option } from 'commander';
-import { shellWord } from '../../base/shell.ts';
 import { Failure } from '../../base/failure.ts';
+import { shellWord } from '../../base/shell.ts';
 
 /** Values of kubectl's global flags by their long name, in the order given. */
 export type GlobalFlags = Readonly<Record<string, readonly string[] | undefined>>;
 
 /** Flags that need no value. */
-const SWITCHES = [
-  'disable-compression',
-  'insecure-skip-tls-verify',
-  'match-server-version',
-  'warnings-as-errors',
-];
+const SWITCHES = ['disable-compression', 'insecure-skip-tls-verify', 'match-server-version', 'warnings-as-errors'];
 /** Flags whose value is never printed. */
 const SECRETS = ['token', 'password'];
 /** What `kubectl options` lists. */

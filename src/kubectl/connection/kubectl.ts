@@ -1,11 +1,11 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import process from 'node:process';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { sendOnCue, type CuedInput } from './cued-input.ts';
-import { withoutTakenLines, type TakeLine } from './taken-lines.ts';
+import { type CuedInput, sendOnCue } from './cued-input.ts';
+import { type TakeLine, withoutTakenLines } from './taken-lines.ts';
 
 /** Milliseconds after which a kubectl that has written to stderr and still runs is taken to wait for the user. */
 const PROMPT_DELAY_MS = 2_000;
@@ -61,7 +61,8 @@ export async function runKubectl(
 }
 
 /**
- * Copies the stderr of a kubectl to ours after a delay, so that a sign-in prompt is visible and a final error is not printed twice.
+ * Copies the stderr of a kubectl to ours after a delay, so that a sign-in prompt is visible and a final error is not
+ * printed twice.
  * @returns stops it; call it when kubectl has ended or has connected
  */
 export function showPrompts(stderr: Readable): () => void {

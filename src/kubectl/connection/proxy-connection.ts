@@ -42,7 +42,8 @@ export class ProxyConnection implements KubeConnection {
 
   /**
    * Resolves when the response begins.
-   * @throws {Failure} `config` if kubectl rejects its configuration, `kubernetes-unreachable` if the first request fails
+   * @throws {Failure} `config` if kubectl rejects its configuration, `kubernetes-unreachable` if the first request
+   * fails
    */
   async send(request: HttpRequest): Promise<HttpResponse> {
     const signal = request.signal ?? (request.method === 'GET' ? this.#stop : undefined);

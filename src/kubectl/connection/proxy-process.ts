@@ -1,4 +1,4 @@
-import { spawn, type ChildProcessByStdio } from 'node:child_process';
+import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,9 @@ import type { Readable } from 'node:stream';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { kubectlError, spawnFailure } from './kubectl.ts';
 
-/** Waits until its input closes, which also happens when we are killed. Then it stops the proxy and removes the folder. */
+/**
+ * Waits until its input closes, which also happens when we are killed. Then it stops the proxy and removes the folder.
+ */
 const WATCHDOG = 'read -r _; kill -9 "$1"; command -p rm -rf -- "$2"';
 /** The proxy's log of a failed request. The response has the same text. */
 const REQUEST_LOG = /^[EI]\d{4} [\d:.]+ +\d+ (?:proxy_server|log)\.go:\d+\] .*\n/gm;

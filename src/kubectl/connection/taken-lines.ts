@@ -1,9 +1,12 @@
-import { Transform, type Readable } from 'node:stream';
+import { type Readable, Transform } from 'node:stream';
 
 /** Gets a line that begins like a JSON object, and returns whether it was meant for it. */
 export type TakeLine = (line: string) => boolean;
 
-/** A stream of text without the lines that `take` accepts. Any other text passes at once, since a prompt does not end its line. */
+/**
+ * A stream of text without the lines that `take` accepts. Any other text passes at once, since a prompt does not end
+ * its line.
+ */
 export function withoutTakenLines(stream: Readable, take: TakeLine): Readable {
   let unfinished = '';
   const filter = new Transform({

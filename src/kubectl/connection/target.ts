@@ -24,12 +24,8 @@ const text = z.string().optional();
 const name = z.string();
 const kubeconfigSchema = z.object({
   'current-context': text,
-  contexts: z
-    .array(z.object({ name, context: z.object({ cluster: text, user: text, namespace: text }) }))
-    .nullish(),
-  clusters: z
-    .array(z.object({ name, cluster: z.object({ server: text, 'tls-server-name': text }) }))
-    .nullish(),
+  contexts: z.array(z.object({ name, context: z.object({ cluster: text, user: text, namespace: text }) })).nullish(),
+  clusters: z.array(z.object({ name, cluster: z.object({ server: text, 'tls-server-name': text }) })).nullish(),
   users: z.array(z.object({ name, user: z.object({ exec: z.unknown().optional() }) })).nullish(),
 });
 
@@ -104,11 +100,7 @@ interface Named {
 }
 type Listed<T> = readonly T[] | null | undefined;
 
-function requireEntry<T extends Named>(
-  kind: string,
-  entries: Listed<T>,
-  wanted: string | undefined,
-): T | undefined {
+function requireEntry<T extends Named>(kind: string, entries: Listed<T>, wanted: string | undefined): T | undefined {
   const found = entries?.find((one) => one.name === wanted);
   if (found !== undefined || wanted === undefined) return found;
   throw new Failure('config', `kubeconfig: there is no ${kind} ${wanted}`, {
@@ -125,8 +117,7 @@ function serverFlags(
   const given = flagValue(flags, 'server');
   const server = given ?? (cluster.server || fallback);
   if (!server) return undefined;
-  const tlsName =
-    flagValue(flags, 'tls-server-name') ?? (given === undefined ? cluster['tls-server-name'] : '');
+  const tlsName = flagValue(flags, 'tls-server-name') ?? (given === undefined ? cluster['tls-server-name'] : '');
   return {
     // kubectl proxy needs the scheme that the other commands assume.
     server: [server.includes('://') ? server : `http://${server}`],

@@ -2,8 +2,8 @@ import { action } from '../../advice/actions.ts';
 import { wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
-import type { Stored } from '../../kube/object.ts';
 import { isMissingFrom } from '../../health/losses.ts';
+import type { Stored } from '../../kube/object.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
 type Cluster = Pick<Stored<OpenBaoCluster>, 'metadata' | 'status'>;
@@ -33,6 +33,8 @@ export function adviceOnBucket(
 ): WordedAdvice[] {
   const { lastSuccess, count = 0 } = cluster.status?.backup ?? {};
   if (lastSuccess === undefined || missingBackup(cluster, report) !== lastSuccess.key) return [];
-  const says = `The latest backup, ${lastSuccess.key}, is not in the bucket, which has ${report.inventory?.count ?? 0} of ${count}. Back up now, and find out who deleted it.`;
+  const says =
+    `The latest backup, ${lastSuccess.key}, is not in the bucket, ` +
+    `which has ${report.inventory?.count ?? 0} of ${count}. Back up now, and find out who deleted it.`;
   return [wordAdvice({ says, actions: [action('backUp', { cluster: cluster.metadata.name })] }, typed)];
 }

@@ -4,9 +4,9 @@ import type { Condition } from '../../api/condition.ts';
 import type { ConditionType, Reason } from '../../api/reasons.ts';
 import { Secret } from '../../kube/kinds.ts';
 import { describeCluster } from '../render/status.ts';
-import { readClusterState, type ClusterState } from '../state/cluster-state.ts';
+import { type ClusterState, readClusterState } from '../state/cluster-state.ts';
 import { apiWith, changedCluster, stateOf } from '../testing/states.ts';
-import { overviewOf, type Overview } from './overview.ts';
+import { type Overview, overviewOf } from './overview.ts';
 
 const { now, pods } = stateOf('prod');
 const ago = (minutes: number): string => new Date(now.getTime() - minutes * 60_000).toISOString();
@@ -31,18 +31,13 @@ function day(status: ClusterStatus, more: Partial<ClusterState> = {}, backup: ob
 
 /** The commands without `kubectl` and the namespace, which each has to have. */
 function commandsOf(advice: Overview['attention']): (string | undefined)[] {
-  return advice.flatMap(({ commands }) =>
-    commands.map((one) => /^kubectl (.*) --namespace=prod$/.exec(one)?.[1]),
-  );
+  return advice.flatMap(({ commands }) => commands.map((one) => /^kubectl (.*) --namespace=prod$/.exec(one)?.[1]));
 }
 
 test.each([
   [condition('Stalled', 'True', 'QuorumLost'), ['openbao rescue prod']],
   [condition('BackupHealthy', 'False', 'Late'), ['openbao doctor prod', 'openbao backup prod --wait']],
-  [
-    condition('BackupHealthy', 'False', 'BackupMissing'),
-    ['openbao backup prod --wait', 'openbao doctor prod'],
-  ],
+  [condition('BackupHealthy', 'False', 'BackupMissing'), ['openbao backup prod --wait', 'openbao doctor prod']],
   [condition('BackupHealthy', 'False', 'SealKeyMissing'), ['openbao seal-key load --for=prod']],
 ])('KEYFILE-5: status prints the command for $reason', (cause, commands) => {
   expect(commandsOf(day({ conditions: [cause] }).attention)).toEqual(commands);
@@ -123,9 +118,7 @@ test.each([
       ...condition('BackupReady', 'False', 'PolicyMissing'),
       message: 'refused. Create it:\nbao write x',
     };
-    expect(
-      day({ conditions: [READY, refused], backup: { loginAudience: 'a', loginProblem } }).attention,
-    ).toEqual([
+    expect(day({ conditions: [READY, refused], backup: { loginAudience: 'a', loginProblem } }).attention).toEqual([
       { says: expect.stringMatching(says), commands: [expect.stringContaining('bao policy write backup')] },
     ]);
   },
@@ -161,15 +154,9 @@ test('KEYFILE-5: an emptied bucket is filled again, and no command replaces the 
 test('KEYFILE-5: a store that is gone leads to the copy, and no command replaces the live data', () => {
   const conditions = [READY, condition('BackupReady', 'False', 'TargetNotUsable')];
   const failing = (code: string) =>
-    day(
-      { conditions, backup: { targetFailure: { code, message: 'no' } } },
-      {},
-      { copies: [{ name: 'offsite' }] },
-    ).attention;
-  expect(commandsOf(failing('store-unreachable'))).toEqual([
-    'openbao doctor prod',
-    'openbao list prod --copy=offsite',
-  ]);
+    day({ conditions, backup: { targetFailure: { code, message: 'no' } } }, {}, { copies: [{ name: 'offsite' }] })
+      .attention;
+  expect(commandsOf(failing('store-unreachable'))).toEqual(['openbao doctor prod', 'openbao list prod --copy=offsite']);
   expect(failing('bucket-missing')[0]?.says).toMatch(
     /another bucket\. Only if the data is lost too, use restore --copy=offsite\.$/,
   );
@@ -214,18 +201,12 @@ test.each([
   ['Reencrypting', 20, 'needs attention', ['openbao seal-key rotate prod']],
   ['Failed', 20, 'healthy', ['openbao logs --from=backups prod']],
   ['Completed', 20, 'healthy', []],
-] as const)(
-  'KEYFILE-5: a rotation in the phase %s after %i minutes is %s',
-  (phase, minutes, state, commands) => {
-    const overview = day({
-      sealKeyRotation: { phase, from: 'a', to: 'b', started: ago(minutes), message: 'm' },
-    });
-    expect([overview.state, commandsOf([...overview.attention, ...overview.hints])]).toEqual([
-      state,
-      commands,
-    ]);
-  },
-);
+] as const)('KEYFILE-5: a rotation in the phase %s after %i minutes is %s', (phase, minutes, state, commands) => {
+  const overview = day({
+    sealKeyRotation: { phase, from: 'a', to: 'b', started: ago(minutes), message: 'm' },
+  });
+  expect([overview.state, commandsOf([...overview.attention, ...overview.hints])]).toEqual([state, commands]);
+});
 
 test.each([
   [[], ['openbao seal-key load FILE --for=prod']],
@@ -257,9 +238,7 @@ test('KEYFILE-5: suspended backups and a missing administrator are hints, and no
     ],
   ]);
   const text = String(describeCluster(overview, now));
-  expect(text).toMatch(
-    /\nNote +The Secret prod-admin does not exist[^]*\n +kubectl openbao login --emergency prod/,
-  );
+  expect(text).toMatch(/\nNote +The Secret prod-admin does not exist[^]*\n +kubectl openbao login --emergency prod/);
   expect(text).not.toContain('disasters.md');
   const conditions = [condition('EmergencyLoginReady', 'False', 'SwitchedOff')];
   expect(day({ conditions, awaitsFirstLogin: true }, { lacksAdminSecret: true }).hints).toEqual([]);
@@ -320,9 +299,7 @@ test('a member that is Terminating on a silent node may be deleted once the node
 test('a member that waits for its drained node keeps its volume', () => {
   const message =
     "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node affinity.";
-  const text = withBrokenPod({}, [
-    { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message },
-  ]);
+  const text = withBrokenPod({}, [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }]);
   expect(text).toContain('once that node is uncordoned');
   expect(text).not.toContain('delete pvc');
 });
@@ -395,9 +372,7 @@ function afterInit(
 ): Overview {
   const init = { ...condition('Initialized', 'True', reason), lastTransitionTime: ago(minutes) };
   const cluster = changedCluster({ conditions: [READY, init], initFrom: found });
-  return overviewOf(
-    stateOf('prod', { cluster: { ...cluster, spec: { ...(cluster.spec as object), initFrom } } }),
-  );
+  return overviewOf(stateOf('prod', { cluster: { ...cluster, spec: { ...(cluster.spec as object), initFrom } } }));
 }
 
 test('INIT-6: data that may not be the latest needs attention until its source is removed, and is noted for a month', () => {
@@ -482,9 +457,7 @@ test('a member whose node is gone gives up its audit volume first, whose disk is
     },
   );
   expect(commandsOf(attention).filter((command) => command?.includes('delete pvc'))).toEqual([
-    expect.stringMatching(
-      /^patch pv .*audit-prod-2.*Retain.* && kubectl delete pvc audit-prod-2 --wait=false$/,
-    ),
+    expect.stringMatching(/^patch pv .*audit-prod-2.*Retain.* && kubectl delete pvc audit-prod-2 --wait=false$/),
     'delete pvc data-prod-2 --wait=false',
   ]);
 });

@@ -19,20 +19,15 @@ export async function adviceOnNotify(
   { cluster, typed }: Pick<ClusterState, 'cluster' | 'typed'>,
 ): Promise<WordedAdvice[]> {
   const backup = (shownSpecOf(cluster).backup ?? {}) as Notifying;
-  const refs = [backup, backup.rehearsal, ...(backup.copies ?? [])].flatMap(
-    (one) => one?.notifySecretRef?.name ?? [],
-  );
+  const refs = [backup, backup.rehearsal, ...(backup.copies ?? [])].flatMap((one) => one?.notifySecretRef?.name ?? []);
   const advice: WordedAdvice[] = [];
   for (const name of new Set(refs)) {
     const secret = await readSecretIfAllowed(client, { namespace: cluster.metadata.namespace, name });
     if (secret === undefined) continue;
-    if (secret !== null && Object.values(NOTIFY_KEYS).some((key) => textIn(secret, key) !== undefined))
-      continue;
+    if (secret !== null && Object.values(NOTIFY_KEYS).some((key) => textIn(secret, key) !== undefined)) continue;
     const problem = secret === null ? 'does not exist' : 'has neither successUrl nor failureUrl';
     const fix =
-      secret === null
-        ? action('createSecret', { name, purpose: 'notify' })
-        : action('edit', { kind: 'secret', name });
+      secret === null ? action('createSecret', { name, purpose: 'notify' }) : action('edit', { kind: 'secret', name });
     const says = `Runs are not reported: the Secret ${name} in notifySecretRef ${problem}.`;
     advice.push(wordAdvice({ says, actions: [fix] }, typed));
   }

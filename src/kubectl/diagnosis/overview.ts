@@ -1,16 +1,16 @@
-import { wordAdvice, type Advice, type WordedAdvice } from '../../advice/advice.ts';
+import { type Advice, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
 import { attentionFor, hintsFor } from '../../advice/attention.ts';
 import { recentRestores } from '../../advice/on-restores.ts';
 import { adviceSubject } from '../../advice/subject.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
+import { failedRuns } from '../../health/history.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Stored } from '../../kube/object.ts';
-import { failedRuns } from '../../health/history.ts';
 import type { Member } from '../../model/members.ts';
+import { type ShownSpec, shownSpecOf } from '../../model/shown-spec.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { shownSpecOf, type ShownSpec } from '../../model/shown-spec.ts';
-import { adviceOnStaleness, stalenessOf, type Staleness } from './staleness.ts';
+import { adviceOnStaleness, type Staleness, stalenessOf } from './staleness.ts';
 
 /** The summary of a cluster that `status` prints, also as JSON. Times are as in the API. */
 export interface Overview {
@@ -136,10 +136,7 @@ export function attentionIn(state: ClusterState): Advice[] {
 }
 
 /** The pods show a restart before the condition `Ready` does. */
-function lacksLeader(
-  { leader, servers }: Pick<Overview, 'leader' | 'servers'>,
-  unseen: readonly string[],
-): boolean {
+function lacksLeader({ leader, servers }: Pick<Overview, 'leader' | 'servers'>, unseen: readonly string[]): boolean {
   return leader === undefined && servers === undefined && !unseen.includes('pods');
 }
 

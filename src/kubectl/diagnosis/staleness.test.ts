@@ -23,10 +23,7 @@ test.each([
 ])('the operator is %s (case %#)', async (state, deployments, onlyReadable) => {
   const list = (_kind: unknown, { namespace }: { readonly namespace?: string }) =>
     onlyReadable === undefined || namespace === onlyReadable ? Promise.resolve(deployments) : forbidden();
-  const operatorFor = await readOperatorStates({ list } as unknown as ReadOnlyClient, [
-    'openbao-system',
-    'prod',
-  ]);
+  const operatorFor = await readOperatorStates({ list } as unknown as ReadOnlyClient, ['openbao-system', 'prod']);
   expect(operatorFor('prod').state).toBe(state);
 });
 

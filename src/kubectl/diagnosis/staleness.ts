@@ -9,7 +9,9 @@ import type { ClusterState } from '../state/cluster-state.ts';
 /** Why the status of a cluster may not describe the present. */
 export type Staleness = 'OperatorDown' | 'OperatorAbsent' | 'GenerationNotObserved' | 'NotUpdated';
 
-/** Milliseconds after a scheduled backup by which a running operator has moved `nextRun`: it resyncs every ten minutes. */
+/**
+ * Milliseconds after a scheduled backup by which a running operator has moved `nextRun`: it resyncs every ten minutes.
+ */
 const UPDATE_TIMEOUT_MS = 15 * 60_000;
 
 /** Why the status is stale; undefined if nothing shows that it is. */
@@ -32,7 +34,9 @@ export function adviceOnStaleness(state: ClusterState): Advice[] {
     const { namespace, name } = operator;
     return [
       {
-        says: `The operator is down: the Deployment ${name} in the namespace ${namespace} has no available pod. ${effect}`,
+        says:
+          `The operator is down: the Deployment ${name} in the namespace ${namespace} has ` +
+          `no available pod. ${effect}`,
         actions: [
           action('describeOperator', { deployment: name, namespace }),
           action('showOperatorLog', { namespace }),
@@ -42,7 +46,9 @@ export function adviceOnStaleness(state: ClusterState): Advice[] {
   }
   const staleness = stalenessOf(state);
   if (staleness === 'OperatorAbsent') {
-    const says = `No operator is installed for this namespace. ${effect} Install its Helm chart, or add the namespace to watchNamespaces.`;
+    const says =
+      'No operator is installed for this namespace. ' +
+      `${effect} Install its Helm chart, or add the namespace to watchNamespaces.`;
     return [{ says, actions: [] }];
   }
   if (staleness === 'NotUpdated') {
@@ -50,8 +56,7 @@ export function adviceOnStaleness(state: ClusterState): Advice[] {
     return [{ says, actions: logs }];
   }
   if (staleness === undefined || now.getTime() - lastChange(cluster) < GRACE_PERIOD_MS) return [];
-  const says =
-    'The operator has not processed the current spec: it does not run, or serves other namespaces.';
+  const says = 'The operator has not processed the current spec: it does not run, or serves other namespaces.';
   return [{ says, actions: logs }];
 }
 
@@ -60,8 +65,5 @@ function lastChange({ metadata }: Stored<OpenBaoCluster>): number {
   const { creationTimestamp } = metadata;
   const { managedFields = [] } = metadata as Wire<V1ObjectMeta>;
   const writes = managedFields.filter(({ fieldsV1 = {} }) => 'f:spec' in fieldsV1);
-  return Math.max(
-    Date.parse(creationTimestamp),
-    ...writes.map(({ time = creationTimestamp }) => Date.parse(time)),
-  );
+  return Math.max(Date.parse(creationTimestamp), ...writes.map(({ time = creationTimestamp }) => Date.parse(time)));
 }

@@ -27,9 +27,7 @@ test('a sealed member is offered an empty volume only if the seal key opens the 
     .map(({ metadata }) => metadata.name);
   expect(commandsFor({ pods: withSealed(first) })).toEqual([
     `kubectl get secret prod-unseal-key && kubectl delete pod ${first}`,
-    expect.stringMatching(
-      new RegExp(`^kubectl patch pv .*Retain.* && kubectl delete pvc/data-${first} pod/${first}$`),
-    ),
+    expect.stringMatching(new RegExp(`^kubectl patch pv .*Retain.* && kubectl delete pvc/data-${first} pod/${first}$`)),
   ]);
   const [two] = overviewOf(stateOf('prod', { pods: withSealed(first, second) })).attention;
   expect(two?.says).toContain('Only if their data is the right one');
@@ -56,8 +54,6 @@ test('disks that no seal key opens can be left for a backup, but not while a mem
       pods: members,
       sealKeys: undefined,
     }).filter((command) => command.includes('delete'));
-  expect(offers(2, [])).toEqual([
-    expect.stringMatching(/^kubectl patch pv .*Retain.*delete openbaocluster prod/),
-  ]);
+  expect(offers(2, [])).toEqual([expect.stringMatching(/^kubectl patch pv .*Retain.*delete openbaocluster prod/)]);
   expect([offers(2, pods), offers(0, [])]).toEqual([[], []]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { Job } from '../../kube/kinds.ts';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import { Job } from '../../kube/kinds.ts';
 import { withJob } from './ad-hoc-job.ts';
 
 const TAKEN = 'bao-recover-1218093000';

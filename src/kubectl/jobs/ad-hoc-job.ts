@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { isRefusal } from '../../kube/failure.ts';
-import { Job, type CronJob } from '../../kube/kinds.ts';
-import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
+import { isRefusal } from '../../kube/failure.ts';
+import { type CronJob, Job } from '../../kube/kinds.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import type { Access } from '../connection/access.ts';
 
@@ -18,7 +18,10 @@ export function stampOf(time: Date): string {
   return time.toISOString().slice(5, 19).replace(/\D/g, '');
 }
 
-/** Creates an object whose name ends in a {@link stampOf}. If another command has taken that name, it gets a random suffix instead. */
+/**
+ * Creates an object whose name ends in a {@link stampOf}. If another command has taken that name, it gets a random
+ * suffix instead.
+ */
 export function createStamped<M extends { readonly metadata: { readonly name: string } }, T>(
   manifest: M,
   create: (manifest: M) => Promise<T>,
@@ -68,7 +71,9 @@ export function withCommand(
   };
 }
 
-/** Creates a Job whose name ends in a {@link stampOf}, and deletes it when `work` ends, even after `signal` was aborted. */
+/**
+ * Creates a Job whose name ends in a {@link stampOf}, and deletes it when `work` ends, even after `signal` was aborted.
+ */
 export async function withJob<T>(
   { client }: Pick<Access, 'client'>,
   manifest: KubeManifest<Job>,

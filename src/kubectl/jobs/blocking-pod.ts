@@ -1,7 +1,7 @@
 import { hasPodEnded, lossOf } from '../../health/job-failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { kubectlCommand, type Access, type ReadOnlyClient } from '../connection/access.ts';
+import { type Access, kubectlCommand, type ReadOnlyClient } from '../connection/access.ts';
 import { AD_HOC } from './ad-hoc-job.ts';
 
 const COMPONENT = 'app.kubernetes.io/component';
@@ -27,8 +27,7 @@ export async function findBlocker(
   const selector = `${INSTANCE}=${labels[INSTANCE] ?? ''},${COMPONENT}=rehearsal`;
   const pods = await access.client.list(Pod, { namespace, labels: selector });
   const other = pods.find(
-    (pod) =>
-      pod.metadata.labels?.[JOB_NAME] !== name && pod.spec?.nodeName !== undefined && !hasPodEnded(pod),
+    (pod) => pod.metadata.labels?.[JOB_NAME] !== name && pod.spec?.nodeName !== undefined && !hasPodEnded(pod),
   );
   return other && describeBlocker(access, other, now);
 }
@@ -54,9 +53,6 @@ async function describeBlocker(
   if (job === undefined) return blocker(`the pod ${name} is running. To remove it`, `delete pod ${name}`);
   const remove = `delete job ${job.metadata.name}`;
   return job.metadata.labels?.[COMPONENT] === AD_HOC
-    ? blocker(
-        `the Job ${jobName} of another recover or compare is running. If it is no longer in use`,
-        remove,
-      )
+    ? blocker(`the Job ${jobName} of another recover or compare is running. If it is no longer in use`, remove)
     : blocker(`the rehearsal ${jobName} is running. To go first`, remove, true);
 }

@@ -1,16 +1,16 @@
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { readReport, type ReportedResult } from '../../api/report.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
+import { type JobOutcome, problemOf } from '../../health/job-outcome.ts';
 import type { CronJob, Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { EXECUTOR } from '../../health/job-failure.ts';
-import { problemOf, type JobOutcome } from '../../health/job-outcome.ts';
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import type { Access } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';
-import { untilEnded, jobFailure, type CommandProgress } from './wait-for-job.ts';
 import { withCopy } from './use-copy.ts';
+import { type CommandProgress, jobFailure, untilEnded } from './wait-for-job.ts';
 
 /** Milliseconds to wait for the pod to start. */
 const START_TIMEOUT_MS = 60_000;
@@ -18,11 +18,7 @@ const START_TIMEOUT_MS = 60_000;
 const DEADLINE_SECONDS = 300;
 
 /** A Job that runs `backup-executor check` with the settings of backups. */
-export function checkJob(
-  cronJob: Stored<CronJob>,
-  cluster: string,
-  flags: readonly string[] = [],
-): KubeManifest<Job> {
+export function checkJob(cronJob: Stored<CronJob>, cluster: string, flags: readonly string[] = []): KubeManifest<Job> {
   const name = `${cluster}-doctor-${stampOf(new Date())}`;
   return adHocJob(cronJob, name, DEADLINE_SECONDS, { args: ['check', '--output=json', ...flags] });
 }

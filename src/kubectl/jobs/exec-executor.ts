@@ -6,9 +6,9 @@ import { SETTINGS } from '../../api/settings.ts';
 import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import { note } from '../../base/words.ts';
+import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Access } from '../connection/access.ts';
 import type { CuedInput } from '../connection/cued-input.ts';
 import { runKubectl } from '../connection/kubectl.ts';
@@ -16,8 +16,8 @@ import type { TakeLine } from '../connection/taken-lines.ts';
 import { choiceHint } from '../state/candidates.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
 import { adHocJob, stampOf, withCommand, withJob } from './ad-hoc-job.ts';
-import { withCopy, type CopyFlag } from './use-copy.ts';
-import { failureFrom, untilRuns, untilTurnOf, type CommandProgress } from './wait-for-job.ts';
+import { type CopyFlag, withCopy } from './use-copy.ts';
+import { type CommandProgress, failureFrom, untilRuns, untilTurnOf } from './wait-for-job.ts';
 
 /** Milliseconds to wait for the pod to start. */
 const START_TIMEOUT_MS = 120_000;
@@ -27,11 +27,7 @@ const DEADLINE_SECONDS = 1_800;
 /** The entrypoint of the image. */
 const PROGRAM = ['/app/node', '--no-use-env-proxy', '/app/backup-executor.mjs'];
 /** Idles until SIGTERM. */
-const IDLE = [
-  '/app/node',
-  '--eval',
-  "process.once('SIGTERM', () => process.exit()); setInterval(Date, 60_000)",
-];
+const IDLE = ['/app/node', '--eval', "process.once('SIGTERM', () => process.exit()); setInterval(Date, 60_000)"];
 
 /** How a command runs in the pod. */
 export interface ExecOptions extends CommandProgress, CopyFlag {
@@ -49,8 +45,8 @@ export interface ExecOptions extends CommandProgress, CopyFlag {
 /**
  * Runs a command of the executor in a pod from the rehearsal template, which can open a backup.
  *
- * The pod idles and the command runs through `kubectl exec`, so that its output does not end up in the pod's log. Unseal keys are sent only if
- * the backup needs them, and through standard input: Kubernetes audits the command line.
+ * The pod idles and the command runs through `kubectl exec`, so that its output does not end up in the pod's log.
+ * Unseal keys are sent only if the backup needs them, and through standard input: Kubernetes audits the command line.
  * @returns the report of the command
  * @throws {Failure} that of the command, or `config` for external servers without `spec.backup.rehearsal`
  */
@@ -127,9 +123,12 @@ export function unreadableResult(): never {
 const HINTS: Readonly<Record<number, string>> = {
   // An executor exits with this code, and without a report, for an unknown command or flag.
   [FAILURES.config.exit]:
-    'The backup executor of the cluster is older than this plugin: upgrade the operator and spec.backup.executorImage, or use the plugin of that version.',
+    'The backup executor of the cluster is older than this plugin: ' +
+    'upgrade the operator and spec.backup.executorImage, or use the plugin of that version.',
   // SIGKILL
-  137: 'The executor was killed: its pod was deleted, reached its deadline of 30 minutes, or ran out of memory. Continue a long search with --before, or raise the limits in spec.backup.rehearsal.resources.',
+  137:
+    'The executor was killed: its pod was deleted, reached its deadline of 30 minutes, or ran out of memory. ' +
+    'Continue a long search with --before, or raise the limits in spec.backup.rehearsal.resources.',
 };
 
 /** Explains a `kubectl exec` that ended without a report. */

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { backupListing } from '../../api/backup-rows.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
 import type { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { EXECUTOR } from '../../health/job-failure.ts';
 import { reportInLog } from './check.ts';
 import { listJob, readList, withMissingLatest } from './list.ts';
 
@@ -13,9 +13,7 @@ const listIn = (report: object): ReturnType<typeof readList> =>
 
 test('the Job has the settings of backups, and no flag that an older executor refuses', () => {
   const env = [{ name: 'BACKUP_BUCKET', value: 'b' }];
-  const containers = [
-    { name: EXECUTOR, args: ['backup'], env: [...env, { name: 'BACKUP_QUIET', value: 'false' }] },
-  ];
+  const containers = [{ name: EXECUTOR, args: ['backup'], env: [...env, { name: 'BACKUP_QUIET', value: 'false' }] }];
   const cronJob = {
     metadata: { name: 'bao-backup' },
     spec: { jobTemplate: { spec: { template: { spec: { containers } } } } },

@@ -1,25 +1,25 @@
 import * as z from 'zod';
-import { backupRowSchema, type BackupRow } from '../../api/backup-rows.ts';
+import { type BackupRow, backupRowSchema } from '../../api/backup-rows.ts';
 import type { Choice } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import { SETTINGS } from '../../api/settings.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { findById, isShortId, shortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
 import { warning } from '../../base/words.ts';
-import { Job, type CronJob } from '../../kube/kinds.ts';
-import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { executorIn } from '../../health/job-failure.ts';
+import { type CronJob, Job } from '../../kube/kinds.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
-import { findById, isShortId, shortId } from '../../archive/short-id.ts';
 import { namesOf } from '../../model/names.ts';
 import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { stampOf, withCommand } from './ad-hoc-job.ts';
 import { runForReport } from './check.ts';
-import { withCopy, type CopyFlag } from './use-copy.ts';
-import { jobFailure, type CommandProgress } from './wait-for-job.ts';
+import { type CopyFlag, withCopy } from './use-copy.ts';
+import { type CommandProgress, jobFailure } from './wait-for-job.ts';
 
 /** The listing's deadline. */
 const DEADLINE_SECONDS = 300;
@@ -32,11 +32,7 @@ export interface BackupList extends Choice {
 }
 
 /** A Job that runs `backup-executor list` with the settings of backups. */
-export function listJob(
-  cronJob: Stored<CronJob>,
-  cluster: string,
-  flags: readonly string[] = [],
-): KubeManifest<Job> {
+export function listJob(cronJob: Stored<CronJob>, cluster: string, flags: readonly string[] = []): KubeManifest<Job> {
   return asListing(jobFromCronJob(cronJob, cluster), cluster, flags);
 }
 
@@ -89,7 +85,10 @@ export async function runListing(
   return outcome.report;
 }
 
-/** The cluster with all candidates of its verdict, of which the status may have room for only some. Unchanged if a listing fails. */
+/**
+ * The cluster with all candidates of its verdict, of which the status may have room for only some. Unchanged if a
+ * listing fails.
+ */
 export async function withAllCandidates(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
@@ -107,11 +106,16 @@ export async function withAllCandidates(
   return { ...cluster, status: { ...cluster.status, backup: { ...backup, verdict } } };
 }
 
-/** The list of the present bucket, with a note if it lacks the latest backup of the status. Retention deletes only older ones. */
+/**
+ * The list of the present bucket, with a note if it lacks the latest backup of the status. Retention deletes only older
+ * ones.
+ */
 export function withMissingLatest(list: BackupList, { status }: Pick<OpenBaoCluster, 'status'>): BackupList {
   const latest = status?.backup?.lastSuccess?.key;
   if (latest === undefined || list.backups.some(({ key }) => key >= latest)) return list;
-  const note = `${latest} is the latest backup in the status, but is not in the bucket. Run kubectl openbao doctor, which corrects the status`;
+  const note =
+    `${latest} is the latest backup in the status, but is not in the bucket. ` +
+    'Run kubectl openbao doctor, which corrects the status';
   return { ...list, notes: [...list.notes, note] };
 }
 
@@ -135,7 +139,9 @@ export function readList(report: ReportedResult | undefined): BackupList {
   if (list?.rows !== undefined) return { backups: list.rows, notes: list.notes };
   if (list?.backups === undefined) {
     throw new Failure('config', 'the list of backups could not be read from the log of its Job', {
-      hint: 'Check that you may get pods/log in this namespace, and that the backup executor is not older than this plugin.',
+      hint:
+        'Check that you may get pods/log in this namespace, ' +
+        'and that the backup executor is not older than this plugin.',
     });
   }
   const usable = list.backups.map(({ raft, ...backup }) => ({ ...backup, raftIndex: raft.index, marks: [] }));
@@ -148,7 +154,8 @@ export function readList(report: ReportedResult | undefined): BackupList {
 }
 
 /**
- * The name that a short ID stands for; any other text as it is. The status has too few backups to show that an ID is unique.
+ * The name that a short ID stands for; any other text as it is. The status has too few backups to show that an ID is
+ * unique.
  * @throws {Failure} `object-missing`; `config` with the candidates if several have the ID
  */
 export async function resolveBackupName(
@@ -178,15 +185,16 @@ interface SourceJob {
   readonly flags: readonly string[];
 }
 
-/** While a cluster waits for `spec.initFrom` it has no CronJob, and only the operator's search knows how to read the backups. */
+/**
+ * While a cluster waits for `spec.initFrom` it has no CronJob, and only the operator's search knows how to read the
+ * backups.
+ */
 async function readSourceJob(
   { client }: Pick<Access<ReadOnlyClient>, 'client'>,
   cluster: Stored<OpenBaoCluster>,
 ): Promise<SourceJob | undefined> {
   const { namespace, search: name } = namesOf(cluster);
-  const waits = cluster.status?.conditions?.some(
-    ({ type, status }) => type === 'Initialized' && status === 'False',
-  );
+  const waits = cluster.status?.conditions?.some(({ type, status }) => type === 'Initialized' && status === 'False');
   const { metadata, spec } = (waits && (await client.get(Job, { namespace, name }))) || {};
   if (spec === undefined) return undefined;
   const own = (labels: Readonly<Record<string, string>> = {}): Record<string, string> =>

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
+import type { JobOutcome } from '../../health/job-outcome.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import type { JobOutcome } from '../../health/job-outcome.ts';
 import { describeDoctorResult, doctorResult } from '../commands/doctor.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { Redactor } from '../redaction/redact.ts';
@@ -60,18 +60,14 @@ test('without --copy the first store is read, even if rehearsals use a copy', ()
 test('a restore from a copy needs no backup in the first store, but refuses an unknown copy and a suspected loss', () => {
   const emptied = { ...cluster, status: { backup: { count: 0 } } };
   expect(choose(emptied, { copy: 'offsite' }).source).toEqual({ copy: 'offsite' });
-  expect(() => choose(emptied, { copy: 'ofsite' })).toThrow(
-    expect.objectContaining({ hint: 'It has offsite.' }),
-  );
+  expect(() => choose(emptied, { copy: 'ofsite' })).toThrow(expect.objectContaining({ hint: 'It has offsite.' }));
   const retentionHeld = { reason: 'EntriesLost' as const, message: 'half is gone', backup: KEY };
   const held = { ...cluster, status: { backup: { retentionHeld } } };
   expect(() => choose(held, { copy: 'offsite' })).toThrow('half is gone');
 });
 
 test('status and doctor report a failing copy with its fix', () => {
-  const copies = [
-    { name: 'offsite', target: 'gcs://far', reason: 'CopyFailed' as const, message: 'no response' },
-  ];
+  const copies = [{ name: 'offsite', target: 'gcs://far', reason: 'CopyFailed' as const, message: 'no response' }];
   const state = stateOf('prod', { cluster: changedCluster({ backup: { copies } } satisfies ClusterStatus) });
   const text = String(describeCluster(overviewOf(state), state.now));
   expect(text).toMatch(

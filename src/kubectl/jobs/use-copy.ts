@@ -1,15 +1,15 @@
 import { Option } from 'commander';
 import type { BackupSpec } from '../../api/cluster/backup.ts';
-import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import { AWS_TOKEN_FILE } from '../../api/cluster/variables.ts';
 import { RETENTION_SETTINGS, retentionSettings } from '../../api/retention-settings.ts';
-import { SETTINGS, type SettingName } from '../../api/settings.ts';
+import { type SettingName, SETTINGS } from '../../api/settings.ts';
 import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
+import { findCopy, keyInCopy } from '../../health/copies.ts';
+import { EXECUTOR } from '../../health/job-failure.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { findCopy, keyInCopy } from '../../health/copies.ts';
 import { copyCredentials } from '../../model/copy-volumes.ts';
-import { EXECUTOR } from '../../health/job-failure.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 
 /** The flag `--copy`. */
@@ -25,8 +25,7 @@ export function copyOption(): Option {
 
 type Cluster = Pick<OpenBaoCluster, 'spec' | 'status'>;
 
-const backupOf = (cluster: Cluster): BackupSpec | undefined =>
-  specOf(cluster, cluster.status?.version).backup;
+const backupOf = (cluster: Cluster): BackupSpec | undefined => specOf(cluster, cluster.status?.version).backup;
 
 /** The key that a backup has in the selected copy; unchanged without one. */
 export function keyWith(cluster: Cluster, { copy }: CopyFlag, key: string): string {
@@ -52,8 +51,7 @@ const STORE_VARIABLES: ReadonlySet<string> = new Set([
 ]);
 
 /** A missing Secret of the other store would keep the pod from starting. */
-const isOfOtherStore = ({ name }: { readonly name: string }): boolean =>
-  name === 'credentials' || name === 'aws';
+const isOfOtherStore = ({ name }: { readonly name: string }): boolean => name === 'credentials' || name === 'aws';
 
 function withStore(
   job: KubeManifest<Job>,

@@ -1,8 +1,8 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { Job, Pod } from '../../kube/kinds.ts';
 import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
 import type { Given } from '../../../simulation/kubernetes/api-server.ts';
 import type { Words } from '../../base/words.ts';
+import { Job, Pod } from '../../kube/kinds.ts';
 import { untilRuns, untilTurnOf } from './wait-for-job.ts';
 
 afterEach(() => void jest.restoreAllMocks());
@@ -57,9 +57,7 @@ test('names the Job that another recover left behind, and the command that delet
 });
 
 test('keeps waiting behind a running rehearsal', async () => {
-  expect(await waitBehind('rehearsal')).toMatch(
-    /^Job own: waits: .*rehearsal other .*: kubectl delete job other /,
-  );
+  expect(await waitBehind('rehearsal')).toMatch(/^Job own: waits: .*rehearsal other .*: kubectl delete job other /);
 });
 
 test('names the pod on a lost node, which deleting its Job would not remove', async () => {

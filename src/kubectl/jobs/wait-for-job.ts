@@ -1,14 +1,14 @@
 import type { ReportedFailure } from '../../api/report.ts';
-import { Failure, FAILURES, type FailureCode } from '../../base/failure.ts';
+import { Failure, type FailureCode, FAILURES } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
+import { formatDuration } from '../../base/units.ts';
+import { warning, type Words } from '../../base/words.ts';
+import { type JobOutcome, outcomeOf, podOf, problemOf } from '../../health/job-outcome.ts';
+import { CoreEvent } from '../../kube/events.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { KubeManifest, Ref, Stored } from '../../kube/object.ts';
-import { outcomeOf, podOf, problemOf, type JobOutcome } from '../../health/job-outcome.ts';
 import { startProblemOf } from '../../model/members.ts';
-import { warning, type Words } from '../../base/words.ts';
-import { formatDuration } from '../../base/units.ts';
 import type { Access } from '../connection/access.ts';
-import { CoreEvent } from '../../kube/events.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { findBlocker } from './blocking-pod.ts';
 
@@ -104,11 +104,7 @@ async function poll<T>(
     if (job?.metadata.uid !== uid) {
       throw new Failure('interrupted', `the Job ${name} was deleted before it ended`);
     }
-    const pods = await client.list(
-      Pod,
-      { namespace, labels: `batch.kubernetes.io/job-name=${name}` },
-      signal,
-    );
+    const pods = await client.list(Pod, { namespace, labels: `batch.kubernetes.io/job-name=${name}` }, signal);
     const found = find(job, pods);
     if (found !== undefined) return found;
     const pod = podOf(job, pods);
@@ -135,8 +131,7 @@ async function obstacleOf(
 
 function stateOf({ spec }: Stored<Job>, pod: Stored<Pod> | undefined, problem: string | undefined): string {
   if (problem !== undefined) return `waits: ${problem}`;
-  if (spec?.suspend === true)
-    return 'waits for a leader, a change of members, a restore or a rotation of the seal key';
+  if (spec?.suspend === true) return 'waits for a leader, a change of members, a restore or a rotation of the seal key';
   return pod?.status?.phase === 'Running' ? 'runs' : 'starts';
 }
 
@@ -153,9 +148,7 @@ async function whyNotStarted(
 
 async function lastWarning({ client }: Pick<Access, 'client'>, { namespace, name }: Ref): Promise<string> {
   const events = await listIfAllowed({ client, namespace }, CoreEvent, []);
-  const warnings = events.filter(
-    ({ type, involvedObject }) => type === 'Warning' && involvedObject.name === name,
-  );
+  const warnings = events.filter(({ type, involvedObject }) => type === 'Warning' && involvedObject.name === name);
   return warnings.at(-1)?.message ?? 'Kubernetes reports no cause';
 }
 
@@ -185,8 +178,7 @@ export async function warnIfInterrupted<T>(
   what: string,
   wait: (progress: CommandProgress) => Promise<T>,
 ): Promise<T> {
-  const limits =
-    waitLimit === undefined ? [] : [AbortSignal.timeout(Math.min(Math.ceil(waitLimit), LONGEST_TIMER_MS))];
+  const limits = waitLimit === undefined ? [] : [AbortSignal.timeout(Math.min(Math.ceil(waitLimit), LONGEST_TIMER_MS))];
   const signal = AbortSignal.any([stop, ...limits]);
   try {
     return await wait({ log, signal });

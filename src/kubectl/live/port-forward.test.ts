@@ -2,8 +2,7 @@ import { expect, test } from '@jest/globals';
 import { forwardFailure } from './port-forward.ts';
 
 const access = { typed: ['--namespace=team'] };
-const FORBIDDEN =
-  'error: error upgrading connection: pods "bao-0" is forbidden: User "a" cannot create resource';
+const FORBIDDEN = 'error: error upgrading connection: pods "bao-0" is forbidden: User "a" cannot create resource';
 
 test.each([true, false])('a Service without a pod is a cluster without a leader (%s)', (ignoresAddress) => {
   const errors = 'error: timed out waiting for the condition';

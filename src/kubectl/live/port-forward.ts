@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { API_PORT, servedCaSecretOf } from '../../model/names.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
-import { kubectlCommand, type Access } from '../connection/access.ts';
+import { API_PORT, servedCaSecretOf } from '../../model/names.ts';
+import { type Access, kubectlCommand } from '../connection/access.ts';
 import { showPrompts } from '../connection/kubectl.ts';
 
 /** An address at which OpenBao can be reached until `close` is called. */
@@ -95,13 +95,9 @@ async function readAuthority(
     return secret && textIn(secret, 'ca.crt');
   } catch (error) {
     if (!isRefusal(error, 'Forbidden')) throw error;
-    throw new Failure(
-      'kubernetes-refused',
-      `Secret ${name}: you may not read the CA certificate of OpenBao`,
-      {
-        hint: 'Set BAO_ADDR and BAO_CACERT, as you do for bao.',
-        cause: error,
-      },
-    );
+    throw new Failure('kubernetes-refused', `Secret ${name}: you may not read the CA certificate of OpenBao`, {
+      hint: 'Set BAO_ADDR and BAO_CACERT, as you do for bao.',
+      cause: error,
+    });
   }
 }

@@ -1,19 +1,19 @@
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { namespaceIn } from '../../recovery/kv-path.ts';
-import { ignoreForbidden } from '../../recovery/live/permissions.ts';
-import type { LiveServer } from '../../recovery/live/server.ts';
 import { Failure } from '../../base/failure.ts';
+import { warning, type Words } from '../../base/words.ts';
 import type { Stored } from '../../kube/object.ts';
 import { DEFAULT_ADDRESS, serverAddress } from '../../openbao/environment/address.ts';
 import { clientOptionsIn, type Warn } from '../../openbao/environment/client-options.ts';
 import { tokenIn } from '../../openbao/environment/saved-token.ts';
-import { unobeyedIn, variableIn, type Variable } from '../../openbao/environment/variables.ts';
+import { unobeyedIn, type Variable, variableIn } from '../../openbao/environment/variables.ts';
+import { OpenBaoNode } from '../../openbao/node.ts';
 import type { ClientOptions } from '../../openbao/route.ts';
 import { verifyToken } from '../../openbao/token.ts';
-import { OpenBaoNode } from '../../openbao/node.ts';
-import { warning, type Words } from '../../base/words.ts';
-import { kubectlCommand, type Access } from '../connection/access.ts';
-import { forwardTo, type Endpoint } from './port-forward.ts';
+import { namespaceIn } from '../../recovery/kv-path.ts';
+import { ignoreForbidden } from '../../recovery/live/permissions.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
+import { type Access, kubectlCommand } from '../connection/access.ts';
+import { type Endpoint, forwardTo } from './port-forward.ts';
 
 /** Milliseconds for each request. */
 const TIMEOUT_MS = 30_000;
@@ -25,7 +25,10 @@ export type SessionLogin = (endpoint: Endpoint) => Promise<string>;
 /** The live OpenBao, as the plugin has connected to it. */
 export interface PluginSession extends LiveServer {
   readonly node: OpenBaoNode;
-  /** The same server over a port-forward of its own, if `node` uses one. A large response delays all others of its port-forward. */
+  /**
+   * The same server over a port-forward of its own, if `node` uses one. A large response delays all others of its
+   * port-forward.
+   */
   readonly connectAgain: () => Promise<OpenBaoNode>;
 }
 
@@ -56,16 +59,13 @@ export async function withLiveServer<T>(
   await using resources = new AsyncDisposableStack();
   const connect = ({ address, close, ...options }: Endpoint & ClientOptions): OpenBaoNode => {
     resources.defer(close);
-    return resources.adopt(new OpenBaoNode({ ...options, timeout: TIMEOUT_MS }, address), (node) =>
-      node.close(),
-    );
+    return resources.adopt(new OpenBaoNode({ ...options, timeout: TIMEOUT_MS }, address), (node) => node.close());
   };
   const forward = async (): Promise<OpenBaoNode> => connect(await forwardTo(access, cluster, signal));
   if (given !== undefined || token !== '') {
     const node = given === undefined ? await forward() : connect(endpointAt(given, env, warn));
     const connectAgain = given === undefined ? forward : () => Promise.resolve(node);
-    if (given === undefined)
-      await requireAccepted(node, { token, source, hint: loginHint(access, cluster) }, signal);
+    if (given === undefined) await requireAccepted(node, { token, source, hint: loginHint(access, cluster) }, signal);
     if (token !== '' || (await addsToken(node, signal)))
       return await work({ node, connectAgain, token, namespace, signal });
   }

@@ -37,8 +37,7 @@ test.each(KINDS.filter(({ kind }) => kind !== 'OpenBaoTenant'))(
   },
 );
 
-const shownOf = (spec: object): unknown =>
-  (JSON.parse(new Redactor().json({ spec })) as { spec: unknown }).spec;
+const shownOf = (spec: object): unknown => (JSON.parse(new Redactor().json({ spec })) as { spec: unknown }).spec;
 
 describe('spec.configuration', () => {
   const audit = (options: object) => [{ http: { siem: { options } } }];
@@ -79,9 +78,7 @@ describe('spec.configuration', () => {
     };
     expect(shownOf(harmless)).toEqual(harmless);
     const headers = '{"A":["env://A"],"B":["planted"]}';
-    expect(JSON.stringify(shownOf({ configuration: { audit: audit({ headers }) } }))).not.toContain(
-      'planted',
-    );
+    expect(JSON.stringify(shownOf({ configuration: { audit: audit({ headers }) } }))).not.toContain('planted');
   });
 
   test('gives away no variable or argument of a plugin on the recovery card', () => {
@@ -92,9 +89,7 @@ describe('spec.configuration', () => {
 test('containers and volumes keep their names and places, and lose what a program or driver reads', () => {
   const container = { name: 'shipper', image: 'shipper:1', ports: [{ containerPort: 9_000 }] };
   const httpGet = { path: '/planted', httpHeaders: [{ name: 'X-Key', value: 'planted' }] };
-  const sidecars = [
-    { ...container, livenessProbe: { httpGet }, readinessProbe: { httpGet: { path: '/healthz' } } },
-  ];
+  const sidecars = [{ ...container, livenessProbe: { httpGet }, readinessProbe: { httpGet: { path: '/healthz' } } }];
   const volumes = [
     { name: 'share', csi: { driver: 'smb', volumeAttributes: { key: 'planted' } } },
     { name: 'code', gitRepo: { repository: 'https://planted@example.com/a.git' } },

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { parseJson } from '../../base/json.ts';
 import {
+  HARMLESS_SERVER_SETTINGS,
   harmlessPartOf,
   isHarmlessAnnotation,
   isHarmlessSealOption,
@@ -12,7 +13,6 @@ import {
   KUBERNETES_FIELDS,
   KUBERNETES_MAPS,
   OWN_PROBE_PATH,
-  HARMLESS_SERVER_SETTINGS,
   SET_UP_FIELDS,
 } from './harmless.ts';
 
@@ -43,7 +43,10 @@ interface Hidden {
 /** Undefined for a value that is known to be harmless. */
 export type RedactionRule = (leaf: Leaf) => Hidden | undefined;
 
-/** Shorter unknown values are hidden where they are set, but not looked for in logs, where they would match ordinary words. */
+/**
+ * Shorter unknown values are hidden where they are set, but not looked for in logs, where they would match ordinary
+ * words.
+ */
 const MIN_UNKNOWN_LENGTH = 12;
 const LONG_WORD = new RegExp(`[\\w+~-]{${MIN_UNKNOWN_LENGTH},}`, 'g');
 
@@ -61,8 +64,7 @@ const unknownWithParts = (text: string): Hidden => ({
 const referringHeaders = z.record(z.string(), z.array(z.string().refine(isReference)));
 
 const serverSetting: RedactionRule = ({ name, text }) => {
-  if (HARMLESS_SERVER_SETTINGS.has(name) || isReference(text) || /^(true|false)$/.test(text))
-    return undefined;
+  if (HARMLESS_SERVER_SETTINGS.has(name) || isReference(text) || /^(true|false)$/.test(text)) return undefined;
   if (name === 'headers' && referringHeaders.safeParse(parseJson(text)).success) return undefined;
   return unknownWithParts(text);
 };
@@ -127,14 +129,7 @@ const RULES: ReadonlyMap<string, RedactionRule> = new Map([
   ...each(request, 'selfInit'),
   ...each(annotation, 'annotations', 'podAnnotations', 'serviceAccountAnnotations'),
   ...each(() => ({}), 'tags'),
-  ...each(
-    kubernetesField,
-    'containers',
-    'initContainers',
-    'ephemeralContainers',
-    'sidecars',
-    'prePromotionHook',
-  ),
+  ...each(kubernetesField, 'containers', 'initContainers', 'ephemeralContainers', 'sidecars', 'prePromotionHook'),
   ...each(kubernetesField, 'env', 'args', 'volumes', 'volumeMounts', 'claims'),
   ...each(kubernetesField, 'affinity', 'topologySpreadConstraints', 'allow'),
 ]);

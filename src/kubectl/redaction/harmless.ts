@@ -25,7 +25,10 @@ export function isHarmlessSealOption(name: string, value: unknown): boolean {
   return SEAL_OPTIONS.has(name) || isReference(value);
 }
 
-/** Settings of the server, its audit devices, plugins and telemetry. An audit device's `prefix` and `uri` may carry a token. */
+/**
+ * Settings of the server, its audit devices, plugins and telemetry. An audit device's `prefix` and `uri` may carry a
+ * token.
+ */
 export const HARMLESS_SERVER_SETTINGS: ReadonlySet<string> = new Set([
   ...['log_level', 'log_format', 'log_requests_level', 'log_file', 'cluster_name', 'cache_size'],
   ...['default_lease_ttl', 'max_lease_ttl', 'default_max_request_duration', 'detect_deadlocks'],
@@ -97,9 +100,7 @@ const VARIABLES: ReadonlySet<string> = new Set([
 
 /** Whether a variable is a setting of the executor, the operator or the runtime. */
 export function isHarmlessVariable(name: string): boolean {
-  return (
-    VARIABLES.has(name) || /^OPENBAO_[A-Z_]*(AUDIENCE|IMAGE|VERSION|NAMESPACES?|REGISTRY|TENANCY)$/.test(name)
-  );
+  return VARIABLES.has(name) || /^OPENBAO_[A-Z_]*(AUDIENCE|IMAGE|VERSION|NAMESPACES?|REGISTRY|TENANCY)$/.test(name);
 }
 
 /** The commands of our own containers. */

@@ -148,8 +148,7 @@ describe('fields in which users write anything', () => {
   });
 
   test('are hidden in logs too', () => {
-    const log =
-      'planted-previous planted-pin planted-option pin-1234 pass-1234 planted-variable planted-flag';
+    const log = 'planted-previous planted-pin planted-option pin-1234 pass-1234 planted-variable planted-flag';
     expect(redactor.text(`${log} debug 3d137fef`)).toBe(`${`${REDACTED} `.repeat(7)}debug 3d137fef`);
   });
 });

@@ -1,5 +1,5 @@
 import { isRecord } from '../../base/json.ts';
-import { ruleFor, secret, type ObjectField, type RedactionRule } from './free-form.ts';
+import { type ObjectField, type RedactionRule, ruleFor, secret } from './free-form.ts';
 import { isHarmlessSealOption, isSecretName } from './harmless.ts';
 
 /** Replaces a secret. */
@@ -31,10 +31,7 @@ const FORMS: readonly RegExp[] = [
 ];
 
 /** Fields that repeat the whole manifest, or its structure. */
-const LEFT_OUT: ReadonlySet<string> = new Set([
-  'kubectl.kubernetes.io/last-applied-configuration',
-  'managedFields',
-]);
+const LEFT_OUT: ReadonlySet<string> = new Set(['kubectl.kubernetes.io/last-applied-configuration', 'managedFields']);
 
 /** Shorter secrets are words, which logs are full of. */
 const MIN_SECRET_LENGTH = 6;
@@ -42,10 +39,7 @@ const MIN_SECRET_LENGTH = 6;
 /** The options of a seal, without those that may open it. */
 export function redactSealOptions(options: object): Record<string, unknown> {
   return Object.fromEntries(
-    Object.entries(options).map(([name, value]) => [
-      name,
-      isHarmlessSealOption(name, value) ? value : REDACTED,
-    ]),
+    Object.entries(options).map(([name, value]) => [name, isHarmlessSealOption(name, value) ? value : REDACTED]),
   );
 }
 
@@ -95,8 +89,7 @@ interface Place {
 
 /** A copy of a value without secret fields, and with only the harmless parts of free-form ones. */
 function mask(value: unknown, place: Place): unknown {
-  if (Array.isArray(value))
-    return value.map((item: unknown, at) => mask(item, { ...place, previous: value[at - 1] }));
+  if (Array.isArray(value)) return value.map((item: unknown, at) => mask(item, { ...place, previous: value[at - 1] }));
   if (isRecord(value)) return maskFields(value, place);
   return typeof value === 'string' || typeof value === 'number' ? maskLeaf(value, place) : value;
 }
@@ -106,8 +99,7 @@ function maskFields(owner: ObjectField['owner'], { fields, rule, found }: Place)
   return Object.fromEntries(
     kept.map(([name, value]) => {
       const inner = { fields: [{ name, owner }, ...fields], found };
-      if (!isSecretField(name, value, owner))
-        return [name, mask(value, { ...inner, rule: rule ?? ruleFor(name) })];
+      if (!isSecretField(name, value, owner)) return [name, mask(value, { ...inner, rule: rule ?? ruleFor(name) })];
       // The body of a request that sets something up has names too, which logs should keep.
       mask(value, { ...inner, rule: (name === 'data' ? rule : undefined) ?? secret });
       return [name, REDACTED];

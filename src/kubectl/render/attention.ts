@@ -1,22 +1,12 @@
-import { joinWords, words, toned, paragraph, type Words } from '../../base/words.ts';
-import {
-  describeOffer,
-  GIVES_UP,
-  lossItems,
-  wordAdvice,
-  type Advice,
-  type WordedAdvice,
-} from '../../advice/advice.ts';
+import { type Advice, describeOffer, GIVES_UP, lossItems, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
 import { breakCommand, printable, wrap } from '../../base/layout.ts';
+import { joinWords, paragraph, toned, type Words, words } from '../../base/words.ts';
 import type { Access } from '../connection/access.ts';
 import type { Unchecked } from '../diagnosis/overview.ts';
 
 /** The section "What needs attention": numbered problems, each with commands to copy. Empty without any. */
 export function describeAttention(attention: readonly WordedAdvice[], now: Date): Words[] {
-  const items = attention.flatMap((advice, index) => [
-    '',
-    ...describeAdvice(advice, 3, `${index + 1}.`, now),
-  ]);
+  const items = attention.flatMap((advice, index) => ['', ...describeAdvice(advice, 3, `${index + 1}.`, now)]);
   return items.length === 0 ? [] : ['', toned('bad', 'What needs attention'), ...items];
 }
 
@@ -46,10 +36,7 @@ function describeAdvice(
     wrap(printable(says), indent, label),
     ...(choice ? ['', describeOffer(choice, now)] : []),
     ...(givenUp
-      ? [
-          wrap(GIVES_UP, indent),
-          ...lossItems(givenUp).map((item) => wrap(item, indent + 2, '-'.padStart(indent + 1))),
-        ]
+      ? [wrap(GIVES_UP, indent), ...lossItems(givenUp).map((item) => wrap(item, indent + 2, '-'.padStart(indent + 1)))]
       : []),
     ...others.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
   ];
@@ -64,7 +51,8 @@ export function noteUnchecked(what: Unchecked): Words {
 export function describeUnchecked(what: Unchecked): string {
   return {
     operator:
-      'whether the operator runs, and so whether the status is current: you may not list its Deployment, or it is not in --operator-namespace',
+      'whether the operator runs, and so whether the status is current: you may not list its Deployment, ' +
+      'or it is not in --operator-namespace',
     sealKey: 'the seal key: you may not read its Secret',
   }[what];
 }

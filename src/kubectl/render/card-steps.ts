@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import { RETIRED_PREFIX } from '../../api/cluster/unseal-rotation.ts';
-import { shellWord } from '../../base/shell.ts';
 import { breakCommand, WIDTH, wrap } from '../../base/layout.ts';
+import { shellWord } from '../../base/shell.ts';
 import type { Card, CardSeal } from '../state/card.ts';
 
 /** One step of a restore without Kubernetes. */
@@ -18,7 +18,9 @@ export function kubernetesStepOf({ namespace, cluster, copy, seal, isExternal }:
   const source = copy === undefined ? '{}' : `{ copy: ${copy} }`;
   const load = `kubectl openbao seal-key load … --namespace=${namespace} --for=${cluster}`;
   return {
-    title: `Apply namespace, credentials and manifest with spec.initFrom: { source: ${source} }. For an earlier backup, add before: TIME to source, confirm as status shows, and remove it later. Then log in, and back up.`,
+    title:
+      `Apply namespace, credentials and manifest with spec.initFrom: { source: ${source} }. For an earlier backup, ` +
+      'add before: TIME to source, confirm as status shows, and remove it later. Then log in, and back up.',
     commands: [
       'helm install openbao-operator ./chart -n openbao-system --create-namespace -f …',
       ...linesOf(`kubectl apply --namespace=${namespace} --filename=…`),
@@ -28,8 +30,8 @@ export function kubernetesStepOf({ namespace, cluster, copy, seal, isExternal }:
 }
 
 /**
- * Whether an image of the executor has the name that a clone builds. Docker would look for it in an account on Docker Hub that is not
- * ours, and run what it finds beside the seal key.
+ * Whether an image of the executor has the name that a clone builds. Docker would look for it in an account on Docker
+ * Hub that is not ours, and run what it finds beside the seal key.
  */
 export function isLocalBuild(executorImage: string): boolean {
   return /^((index\.)?docker\.io\/)?openbao\//.test(executorImage);
@@ -103,7 +105,10 @@ function keysFor({ credentials: { keys }, seal }: Card): string[] {
   ];
 }
 
-/** Takes the keys from the key file. One that was saved after a rotation has them under the names of retired keys, which sort last. */
+/**
+ * Takes the keys from the key file. One that was saved after a rotation has them under the names of retired keys, which
+ * sort last.
+ */
 function staticKeysFor({ keyId, previousKeyId }: CardSeal): string[] {
   const extract = (entry: string, id: string, file: string): string[] => {
     const names = /^[0-9a-f]{8}$/.test(id) ? `(${entry}|${RETIRED_PREFIX}${id})` : entry;
@@ -129,15 +134,15 @@ function startOf({ seal, images }: Card, shares: 'key' | 'recovery'): string[] {
     `export BAO_ADDR=${ADDRESS}`,
     'run() { docker run -u 0 -v "$PWD:/w" -w /w -e BAO_ADDR -e BAO_TOKEN "$@"; }',
     ...linesOf(
-      `run -d --name bao -p 127.0.0.1:8200:8200 ${variables}--entrypoint bao ${shellWord(images.openbao)} server -config server.json`,
+      `run -d --name bao -p 127.0.0.1:8200:8200 ${variables}--entrypoint bao ${shellWord(images.openbao)} ` +
+        'server -config server.json',
     ),
     // It does not respond at once, and never if it has exited.
     ...linesOf(
-      `until docker exec bao bao operator init -${shares}-shares=1 -${shares}-threshold=1 > new.txt; do sleep 1; docker top bao > /dev/null || break; done`,
+      `until docker exec bao bao operator init -${shares}-shares=1 -${shares}-threshold=1 > new.txt; do sleep 1; ` +
+        'docker top bao > /dev/null || break; done',
     ),
-    ...(shares === 'key'
-      ? ["docker exec bao bao operator unseal $(sed -n 's/^Unseal Key 1: //p' new.txt)"]
-      : []),
+    ...(shares === 'key' ? ["docker exec bao bao operator unseal $(sed -n 's/^Unseal Key 1: //p' new.txt)"] : []),
     "export BAO_TOKEN=$(sed -n 's/^Initial Root Token: //p' new.txt)",
   ];
 }

@@ -1,15 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { dataOfKeys, formatSealKeyFile } from '../../seal-keys/key-file.ts';
+import { WIDTH } from '../../base/layout.ts';
 import { CronJob, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { WIDTH } from '../../base/layout.ts';
+import { dataOfKeys, formatSealKeyFile } from '../../seal-keys/key-file.ts';
 import type { Access, ReadOnlyClient } from '../connection/access.ts';
-import { readCard, type Card } from '../state/card.ts';
+import { type Card, readCard } from '../state/card.ts';
 import { apiWith, stateOf } from '../testing/states.ts';
-import { stepsOf } from './card-steps.ts';
 import { describeCard } from './card.ts';
+import { stepsOf } from './card-steps.ts';
 
 const { cluster: recorded, pods } = stateOf('prod');
 
@@ -220,9 +220,7 @@ test('keeps the backup that was accepted, which decides what latest means', asyn
 test('OLD-3: the card names the other seal keys that older backups need', async () => {
   const sealKeys = ['0ddba115', KEY_ID].map((id) => ({ id, count: 12, until: '2026-03-01T03:00:00Z' }));
   const { text } = await cardOf(changed({}, { sealKeys }));
-  expect(text.replace(/\s+/g, ' ')).toContain(
-    'Keep these too: 0ddba115 (12 backups, latest 2026-03-01) Images',
-  );
+  expect(text.replace(/\s+/g, ' ')).toContain('Keep these too: 0ddba115 (12 backups, latest 2026-03-01) Images');
   expectOnePage(text);
   expect((await cardOf(changed({}, { sealKeys: sealKeys.slice(1) }))).text).not.toContain('Older backups');
 });
@@ -238,11 +236,7 @@ test('a card names the copies, and each has a card of its own once it has a rece
   expect((await cardOf(changed(spec))).text).toMatch(/Copies +gcs:\/\/far\/p\. Its card: --copy offsite/);
   await expect(readCard(accessTo(), changed(spec), 'offsite')).rejects.toThrow('none of the recent backups');
   const key = `p/${cluster.status?.backup?.lastSuccess?.key ?? ''}`;
-  const card = await readCard(
-    accessTo(),
-    changed(spec, { copies: [{ name: 'offsite', latest: { key } }] }),
-    'offsite',
-  );
+  const card = await readCard(accessTo(), changed(spec, { copies: [{ name: 'offsite', latest: { key } }] }), 'offsite');
   expect(card).toMatchObject({
     settings: { provider: 'gcs', bucket: 'far' },
     backup: { key },

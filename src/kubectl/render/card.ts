@@ -1,8 +1,8 @@
+import { breakCommand, WIDTH, wrap } from '../../base/layout.ts';
 import { formatDuration } from '../../base/units.ts';
-import { describeSealKeys } from '../../seal-keys/needed.ts';
 import { describeDoubt } from '../../health/doubts.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
-import { breakCommand, WIDTH, wrap } from '../../base/layout.ts';
+import { describeSealKeys } from '../../seal-keys/needed.ts';
 import type { Card, CardSeal } from '../state/card.ts';
 import { isLocalBuild, kubernetesStepOf, stepsOf } from './card-steps.ts';
 
@@ -79,10 +79,12 @@ function isInside({ namespace, settings: { endpoint = '' } }: Card): boolean {
 }
 
 const INSIDE =
-  'WARNING: this store seems to run in the same Kubernetes cluster, and would be gone with it. Copy the backups elsewhere.';
+  'WARNING: this store seems to run in the same Kubernetes cluster, and would be gone with it. ' +
+  'Copy the backups elsewhere.';
 
 const MAY_BE_EMPTY =
-  'WARNING: this may be of a cluster that was recreated empty. Keep the old card and seal key, and see kubectl openbao status.';
+  'WARNING: this may be of a cluster that was recreated empty. ' +
+  'Keep the old card and seal key, and see kubectl openbao status.';
 
 function minuteOf(time: string): string {
   return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
@@ -93,9 +95,7 @@ function sealIn({ seal, namespace, cluster }: Card): Line[] {
   if (type === 'shamir') return ['Shamir. Keep enough unseal keys elsewhere: a restore needs them.'];
   const id = keyId === undefined ? '' : `, key ID ${keyId}`;
   if (type === undefined) {
-    return [
-      `external${id}. Keep a copy of the stanza "seal" of the servers' configuration, and access to its key.`,
-    ];
+    return [`external${id}. Keep a copy of the stanza "seal" of the servers' configuration, and access to its key.`];
   }
   if (type !== 'static') {
     return [
@@ -105,7 +105,8 @@ function sealIn({ seal, namespace, cluster }: Card): Line[] {
   }
   if (seal.keyMissing === true) {
     return [
-      `static${id}. WARNING: the Secret ${secret ?? ''} does not have this key, and nothing else opens the backup. Restart no member: it may have the only copy. Run kubectl openbao seal-key load, and keep a copy elsewhere.`,
+      `static${id}. WARNING: the Secret ${secret ?? ''} does not have this key, and nothing else opens the backup. ` +
+        'Restart no member: it may have the only copy. Run kubectl openbao seal-key load, and keep a copy elsewhere.',
     ];
   }
   return [
@@ -126,17 +127,10 @@ function olderKeysIn({ seal, needed = {} }: Card): string | undefined {
   return keys === '' ? undefined : `Older backups need other keys. Keep these too: ${keys}`;
 }
 
-const LEVELS = [
-  '',
-  'the backup is complete',
-  'a server accepted it',
-  'it was opened',
-  'a known secret was read',
-];
+const LEVELS = ['', 'the backup is complete', 'a server accepted it', 'it was opened', 'a known secret was read'];
 
 function rehearsalIn({ time = '', level = 0, recoverySeconds }: Partial<RehearsalStatus> = {}): string {
   if (time === '') return 'never: this restore was not tried yet';
-  const took =
-    recoverySeconds === undefined ? '' : `, recovery time ${formatDuration(recoverySeconds * 1_000)}`;
+  const took = recoverySeconds === undefined ? '' : `, recovery time ${formatDuration(recoverySeconds * 1_000)}`;
   return `${minuteOf(time)}: ${LEVELS[level] ?? ''}${took}`;
 }

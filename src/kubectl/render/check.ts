@@ -3,8 +3,8 @@ import { describePolicies, describeProtection } from '../../api/describe-protect
 import type { Inventory, ReportedResult } from '../../api/report.ts';
 import { describeWouldDelete } from '../../api/would-delete.ts';
 import { sentence } from '../../base/failure.ts';
-import { words, toned, type Words } from '../../base/words.ts';
 import { printable } from '../../base/layout.ts';
+import { toned, type Words, words } from '../../base/words.ts';
 import type { CopyCheck } from '../jobs/check.ts';
 
 /** The line of `doctor` about a Job that has failed without findings. */
@@ -12,7 +12,9 @@ export function describeFailedCheck(failure: NonNullable<CopyCheck['failure']>):
   return words`${VERDICTS.failed}${sentence(failure)}`;
 }
 
-/** Formats the report of `backup-executor check`: its findings, the backups in the bucket, its protection, and policies. */
+/**
+ * Formats the report of `backup-executor check`: its findings, the backups in the bucket, its protection, and policies.
+ */
 export function describeCheck(report: ReportedResult): Words[] {
   return [
     ...findingsIn(report),
@@ -44,13 +46,14 @@ function inventoryIn(inventory: Inventory | undefined): string[] {
     ...(unusable === undefined ? [] : [`${unusable} cannot be used.`]),
     ...(predecessor === undefined
       ? []
-      : [
-          `${predecessor.count} are of an earlier cluster with this name, the newest is ${predecessor.newest}.`,
-        ]),
+      : [`${predecessor.count} are of an earlier cluster with this name, the newest is ${predecessor.newest}.`]),
   ];
 }
 
-/** The lines of `doctor` about one copy. Those about OpenBao would repeat the check of the first store, and a copy may be archived. */
+/**
+ * The lines of `doctor` about one copy. Those about OpenBao would repeat the check of the first store, and a copy may
+ * be archived.
+ */
 export function describeCopyCheck({ name, check, failure }: CopyCheck): Words[] {
   const findings = check?.findings?.filter(
     ({ side, check: what, code }) => side !== 'server' && what !== 'class' && code !== 'object-archived',

@@ -17,8 +17,7 @@ function shown(status: ClusterStatus, more: Partial<ClusterState> = {}): string 
   return render(describeCluster(overviewOf(state), now), { ...KUBERNETES, fit: fitParagraph });
 }
 
-const commandsIn = (text: string): string[] =>
-  text.replace(/ \\\n +/g, ' ').match(/(?<=^ +)kubectl .*/gm) ?? [];
+const commandsIn = (text: string): string[] => text.replace(/ \\\n +/g, ' ').match(/(?<=^ +)kubectl .*/gm) ?? [];
 
 test('a cluster that waits for a choice has a whole command for each candidate, and the note on kept disks last', () => {
   const init = {
@@ -36,9 +35,7 @@ test('a cluster that waits for a choice has a whole command for each candidate, 
   };
   const text = shown({ conditions: [init], initFrom }, { pods: [] });
   expect(commandsIn(text)).toEqual([
-    ...[18, 17, 14].map((day) =>
-      expect.stringMatching(`^kubectl annotate .*=${keyOfDay(day)} --context=east$`),
-    ),
+    ...[18, 17, 14].map((day) => expect.stringMatching(`^kubectl annotate .*=${keyOfDay(day)} --context=east$`)),
     'kubectl openbao seal-key load FILE --for=prod --context=east',
     expect.stringContaining('"initFrom":null'),
   ]);

@@ -1,20 +1,13 @@
+import { ageOf } from '../../base/age.ts';
 import { listing, table, WIDTH, wrap } from '../../base/layout.ts';
 import { joinWords, toned, type Words } from '../../base/words.ts';
 import { flagsTo } from '../connection/access.ts';
 import type { Overview } from '../diagnosis/overview.ts';
 import { noteUnchecked } from './attention.ts';
-import { ageOf } from '../../base/age.ts';
 
 const HEADING = ['NAMESPACE', 'NAME', 'READY', 'VERSION', 'BACKUP', 'STATE'];
 
-type Row = readonly [
-  namespace: string,
-  name: string,
-  ready: string,
-  version: string,
-  backup: string,
-  state: string,
-];
+type Row = readonly [namespace: string, name: string, ready: string, version: string, backup: string, state: string];
 
 /**
  * Formats clusters as a table. On a terminal, names that are too long for it get lines of their own.
@@ -34,9 +27,7 @@ export function describeClusters(
   const notes = [
     ...[...new Set(overviews.flatMap(({ unchecked }) => unchecked))].map(noteUnchecked),
     ...(unhealthy
-      ? [
-          `What to do: kubectl openbao status ${unhealthy.name} ${flagsTo(unhealthy.namespace, typed).join(' ')}`,
-        ]
+      ? [`What to do: kubectl openbao status ${unhealthy.name} ${flagsTo(unhealthy.namespace, typed).join(' ')}`]
       : []),
   ];
   const lines = isTerminal && isTooWide ? rows.flatMap(linesOf) : [listing([HEADING, ...rows], isTerminal)];

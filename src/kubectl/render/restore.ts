@@ -1,35 +1,36 @@
+import { action, commandOf } from '../../advice/actions.ts';
+import { pendingInit } from '../../advice/on-init.ts';
 import { choiceAnnotation } from '../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { LIVE } from '../../api/preview.ts';
-import { action, commandOf } from '../../advice/actions.ts';
 import { nameOf } from '../../archive/backup-names.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { ageOf } from '../../base/age.ts';
+import { wrap } from '../../base/layout.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
-import { pendingInit } from '../../advice/on-init.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import { shortId } from '../../archive/short-id.ts';
-import { wrap } from '../../base/layout.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
 import { warningsAbout } from '../state/candidates.ts';
-import { isOfOtherCluster, type ChosenBackup } from '../state/choose-backup.ts';
-import { ageOf } from '../../base/age.ts';
+import { type ChosenBackup, isOfOtherCluster } from '../state/choose-backup.ts';
 
-/** Only the restore itself reads the keys of both sides. It is never forced, so the servers refuse a backup with other unseal keys. */
+/**
+ * Only the restore itself reads the keys of both sides. It is never forced, so the servers refuse a backup with other
+ * unseal keys.
+ */
 const KEYS =
-  'if recovery keys, the root key or the encryption key were changed after the backup, the earlier ones come back. The result names them';
+  'if recovery keys, the root key or the encryption key were changed after the backup, the earlier ones come back. ' +
+  'The result names them';
 
 /** Describes what a restore will do, before the user confirms it. */
-export function describeRestore(
-  cluster: Stored<OpenBaoCluster>,
-  { source, known }: ChosenBackup,
-  now: Date,
-): string {
+export function describeRestore(cluster: Stored<OpenBaoCluster>, { source, known }: ChosenBackup, now: Date): string {
   const { name, namespace } = cluster.metadata;
   const hasBackups = shownSpecOf(cluster).backup !== undefined;
   const since = source.key === undefined ? undefined : known?.time;
   return [
     wrap(
-      `This replaces ALL data of the cluster ${name} in the namespace ${namespace}: secrets, policies, auth methods, tokens.`,
+      `This replaces ALL data of the cluster ${name} in the namespace ${namespace}: secrets, policies, ` +
+        'auth methods, tokens.',
       0,
     ),
     '',
@@ -71,11 +72,7 @@ export function describePreviewCommand(
     copy,
   });
   const which = backup === undefined ? ', with the ID of that backup from list' : '';
-  return [
-    '',
-    `To see which secrets, policies and keys would change${which}:`,
-    `  ${commandOf(compare, flags)}`,
-  ];
+  return ['', `To see which secrets, policies and keys would change${which}:`, `  ${commandOf(compare, flags)}`];
 }
 
 /** Undefined if only the executor can find the backup: `compare` takes no time. */
@@ -91,8 +88,7 @@ function describeId(key = ''): string[] {
 }
 
 function describeBackup({ source, known }: ChosenBackup, now: Date): string[] {
-  const latest =
-    source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`;
+  const latest = source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`;
   const which = wrap(source.key ?? latest, 10, 'Backup');
   if (known === undefined) return [which];
   const details = `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
@@ -103,16 +99,17 @@ function describeBackup({ source, known }: ChosenBackup, now: Date): string[] {
 function describeWait(cluster: Stored<OpenBaoCluster>): string[] {
   if (pendingInit({ cluster }) === undefined) return [];
   const warning =
-    'the cluster waits for spec.initFrom, and this restore does not end that wait: it replaces the data only afterwards, if that is ' +
-    `within an hour. To choose the first data, annotate the OpenBaoCluster with ${choiceAnnotation(cluster.metadata)}=KEY instead`;
+    'the cluster waits for spec.initFrom, and this restore does not end that wait: ' +
+    'it replaces the data only afterwards, if that is ' +
+    'within an hour. To choose the first data, ' +
+    `annotate the OpenBaoCluster with ${choiceAnnotation(cluster.metadata)}=KEY instead`;
   return [wrap(warning, 10, 'Warning')];
 }
 
 function describeCopy({ status }: Stored<OpenBaoCluster>, name: string | undefined): string[] {
   if (name === undefined) return [];
   const { latest } = status?.backup?.copies?.find((copy) => copy.name === name) ?? {};
-  const age =
-    latest === undefined ? 'which may lack the latest backups' : `whose latest backup is from ${latest.time}`;
+  const age = latest === undefined ? 'which may lack the latest backups' : `whose latest backup is from ${latest.time}`;
   return [wrap(`the copy ${name}, ${age}. The present data is backed up there too`, 10, 'From')];
 }
 

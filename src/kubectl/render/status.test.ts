@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { breakCommand, WIDTH } from '../../base/layout.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { breakCommand, WIDTH } from '../../base/layout.ts';
-import { overviewOf, type Overview } from '../diagnosis/overview.ts';
-import { readClusterStates, type ClusterState } from '../state/cluster-state.ts';
+import { type Overview, overviewOf } from '../diagnosis/overview.ts';
+import { type ClusterState, readClusterStates } from '../state/cluster-state.ts';
 import { apiWith, changedCluster, RECORDED, stateOf } from '../testing/states.ts';
 import { describeClusters } from './cluster-table.ts';
 import { describeCluster } from './status.ts';
@@ -36,12 +36,7 @@ test('a healthy cluster', () => {
 });
 
 describe.each([
-  [
-    'stuck',
-    'stuck-0: not ready, ImagePullBackOff',
-    'stuck-0: ImagePullBackOff',
-    'kubectl describe pod stuck-0',
-  ],
+  ['stuck', 'stuck-0: not ready, ImagePullBackOff', 'stuck-0: ImagePullBackOff', 'kubectl describe pod stuck-0'],
   [
     'secretless',
     'Backups   no verified backup yet',
@@ -55,12 +50,7 @@ describe.each([
     'kubectl get secret sealed-unseal-key && kubectl delete pod sealed-0',
   ],
   ['late', 'one is due since 9 h', 'a backup was due at', 'kubectl openbao backup late --wait'],
-  [
-    'upgrade',
-    'to 2.4.2: 0 of 3 members run it',
-    'upgrade-1 does not get ready',
-    'kubectl describe pod upgrade-1',
-  ],
+  ['upgrade', 'to 2.4.2: 0 of 3 members run it', 'upgrade-1 does not get ready', 'kubectl describe pod upgrade-1'],
 ])('%s', (name, state, problem, command) => {
   test('is shown with what is wrong, and the command for it', () => {
     const text = shown(name);
@@ -91,11 +81,7 @@ test('a first backup is not suggested while there is no leader', () => {
 });
 
 /** The healthy cluster with rehearsals, other conditions, and the result of its last rehearsal. */
-function withConditions(
-  conditions: readonly object[],
-  rehearsal?: object,
-  more: object = {},
-): Partial<ClusterState> {
+function withConditions(conditions: readonly object[], rehearsal?: object, more: object = {}): Partial<ClusterState> {
   const { cluster } = stateOf('prod');
   const { backup, ...spec } = cluster.spec as { readonly backup: object };
   const status = {
@@ -117,9 +103,7 @@ test('a first backup is not suggested while Kubernetes creates no member', () =>
     { type: 'Ready', status: 'False', reason: 'MembersMissing', message: 'exceeded quota' },
     { type: 'BackupHealthy', status: 'Unknown', reason: 'NoBackupYet', message: 'no backup' },
   ]);
-  expect(overviewOf(stateOf('prod', { ...given, pods: [] })).attention).toMatchObject([
-    { says: 'exceeded quota' },
-  ]);
+  expect(overviewOf(stateOf('prod', { ...given, pods: [] })).attention).toMatchObject([{ says: 'exceeded quota' }]);
 });
 
 const UNHEALTHY = { type: 'BackupHealthy', status: 'False', message: 'why' };
@@ -156,7 +140,8 @@ test('the backups of a predecessor need a decision', () => {
   const found = { type: 'PredecessorBackups', status: 'True', reason: 'Undecided', message: 'found' };
   expect(commandsIn('prod', withConditions([found], undefined, { predecessor: { backup: 'old' } }))).toEqual([
     'kubectl openbao restore prod --backup=old',
-    'kubectl annotate --overwrite openbaocluster prod openbao.org/accepted-backup=prod/prod/20261220T181218.290Z-manual-84fa2b11.snap',
+    'kubectl annotate --overwrite openbaocluster prod ' +
+      'openbao.org/accepted-backup=prod/prod/20261220T181218.290Z-manual-84fa2b11.snap',
   ]);
 });
 
@@ -266,11 +251,7 @@ test('nothing is restarted or deleted without the seal key, or without a quorum'
   const noQuorum = { ...cluster, status: { ...cluster.status, conditions: [lost] } } as typeof cluster;
   const conditions = [{ ...lost, reason: 'NeedsAttention' }];
   const stalled = { ...cluster, status: { ...cluster.status, conditions } } as typeof cluster;
-  for (const more of [
-    { cluster: noQuorum },
-    { cluster: stalled },
-    { sealKeys: { state: 'missing' } },
-  ] as const) {
+  for (const more of [{ cluster: noQuorum }, { cluster: stalled }, { sealKeys: { state: 'missing' } }] as const) {
     expect(commandsIn('sealed', more)).not.toHaveLength(0);
     expect(commandsIn('sealed', more).join()).not.toContain('delete');
   }
@@ -281,9 +262,7 @@ test.each([
   [['prod-1', 'prod-2'], 'Keep its volume'],
 ])('with a corrupt database in %j the advice is: %s', (corrupt, advice) => {
   const lastState = { terminated: { message: 'Error: failed to open bolt file: invalid database' } };
-  const containerStatuses = [
-    { name: 'openbao', state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState },
-  ];
+  const containerStatuses = [{ name: 'openbao', state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState }];
   const pods = stateOf('prod').pods.map((pod) =>
     corrupt.includes(pod.metadata.name) ? { ...pod, status: { containerStatuses } } : pod,
   ) as ClusterState['pods'];
@@ -291,10 +270,7 @@ test.each([
 });
 
 test('the expiry of certificates and what a rehearsal did not try are shown', () => {
-  const { cluster } = stateOf(
-    'prod',
-    withConditions([], { time: '2026-12-20T18:00:00Z', notTried: ['plugins'] }),
-  );
+  const { cluster } = stateOf('prod', withConditions([], { time: '2026-12-20T18:00:00Z', notTried: ['plugins'] }));
   const status = { ...cluster.status, certificateExpiry: '2027-01-20T00:00:00Z' };
   expect(shown('prod', { cluster: { ...cluster, status } })).toMatch(
     /expire in 30 d \(2027-01-20\)[^]*not tried: plugins/,
@@ -337,9 +313,7 @@ test('on a terminal, clusters with long names fit 80 columns; in a pipe they sta
   expect(shownOn(true, short, short)).toBe(shownOn(false, short, short));
   expect(shownOn(false, short, long)).toMatch(/^n{63} +c{40} +3\/3 +2\.4\.0 +\d+ min +healthy$/m);
   const text = shownOn(true, short, long);
-  expect(text).toMatch(
-    /c{40} in the namespace\nn{63}\n {2}healthy; ready: 3\/3, version: 2\.4\.0, backup: \d+ min/,
-  );
+  expect(text).toMatch(/c{40} in the namespace\nn{63}\n {2}healthy; ready: 3\/3, version: 2\.4\.0, backup: \d+ min/);
   expect(text.split('\n').filter(({ length }) => length > 80)).toEqual([]);
 });
 
@@ -353,9 +327,7 @@ test('commands lead to the namespace of each cluster where those of all are show
   };
   const scope = { namespace: undefined, operatorNamespace, now: stateOf('stuck').now };
   const states = await readClusterStates(access, [cluster], scope);
-  const [command] = states.flatMap((given) =>
-    overviewOf(given).attention.flatMap(({ commands }) => commands),
-  );
+  const [command] = states.flatMap((given) => overviewOf(given).attention.flatMap(({ commands }) => commands));
   expect(command).toBe('kubectl describe pod stuck-0 --context=east --namespace=prod');
   const overviews = ['prod', 'stuck'].map((name) => overviewOf(stateOf(name)));
   expect(String(describeClusters(overviews, stateOf('prod').now, access.typed))).toContain(
@@ -381,9 +353,9 @@ test.each([
     name: 'bucket',
     ...one,
   }));
-  expect(
-    commandsIn('secretless', { cluster: { ...cluster, status: { ...cluster.status, unusableSecrets } } }),
-  ).toEqual([command]);
+  expect(commandsIn('secretless', { cluster: { ...cluster, status: { ...cluster.status, unusableSecrets } } })).toEqual(
+    [command],
+  );
 });
 
 test('kinds that may not be listed are named, and not treated as missing', () => {
@@ -422,7 +394,8 @@ test('external servers are shown with their state, and with the commands for a r
   } as Stored<OpenBaoCluster>;
   const text = shown('prod', { cluster: external });
   expect(text.replace(/\s+/g, ' ')).toContain(
-    'Servers 3/3 unsealed, version 2.6.2, leader http://openbao-internal:8200 (10.0.0.7) run by others at http://openbao-internal:8200',
+    'Servers 3/3 unsealed, version 2.6.2, ' +
+      'leader http://openbao-internal:8200 (10.0.0.7) run by others at http://openbao-internal:8200',
   );
   for (const command of commands) expect(text).toContain(`\n${breakCommand(command, '     ')}`);
   expect(text).not.toContain('echo quoted');
@@ -442,7 +415,5 @@ test('with another key in the Secret, the key is loaded from a member or from a 
 test('OLD-3: the status shows the seal keys that the backups need', () => {
   const sealKeys = [{ id: '0ddba115', count: 1, until: '2026-03-01T03:00:00Z' }];
   const cluster = changedCluster({ backup: { sealKeys, moreSealKeys: 2 } });
-  expect(shown('prod', { cluster })).toContain(
-    'seal keys needed: 0ddba115 (1 backup, latest 2026-03-01), 2 more',
-  );
+  expect(shown('prod', { cluster })).toContain('seal keys needed: 0ddba115 (1 backup, latest 2026-03-01), 2 more');
 });

@@ -1,16 +1,16 @@
 import { lossItems } from '../../advice/advice.ts';
 import { firstLosses } from '../../api/losses.ts';
-import { formatBytes } from '../../base/units.ts';
-import { describeEarlierTarget } from '../../health/earlier-targets.ts';
-import { describeSealKeys } from '../../seal-keys/needed.ts';
-import { absenceOf } from '../../model/members.ts';
-import { isFailing, type CopyStatus } from '../../health/copies.ts';
 import { shortId } from '../../archive/short-id.ts';
-import { joinWords, type Words } from '../../base/words.ts';
+import { ageOf } from '../../base/age.ts';
 import { printable, wrap } from '../../base/layout.ts';
+import { formatBytes } from '../../base/units.ts';
+import { joinWords, type Words } from '../../base/words.ts';
+import { type CopyStatus, isFailing } from '../../health/copies.ts';
+import { describeEarlierTarget } from '../../health/earlier-targets.ts';
+import { absenceOf } from '../../model/members.ts';
+import { describeSealKeys } from '../../seal-keys/needed.ts';
 import type { Backups, Overview, ShownMember } from '../diagnosis/overview.ts';
 import { describeAttention, describeHints, describeUnchecked } from './attention.ts';
-import { ageOf } from '../../base/age.ts';
 
 /** Width of the label column. */
 const LABEL = 10;
@@ -58,10 +58,7 @@ export function describeCluster(overview: Overview, now: Date): Words {
   );
 }
 
-function serversIn(
-  { version, leader }: Overview,
-  { addresses, unsealed }: NonNullable<Overview['servers']>,
-): string[] {
+function serversIn({ version, leader }: Overview, { addresses, unsealed }: NonNullable<Overview['servers']>): string[] {
   const state = [
     unsealed === undefined ? 'not reached by the operator' : `${unsealed} unsealed`,
     version && `version ${version}`,
@@ -80,19 +77,15 @@ function membersIn({ members, wanted, version, leader, unseen }: Overview): stri
     leader === undefined ? 'no leader' : `leader ${leader}`,
   ];
   const isPlain = ready === all && members.every((member) => member.version === version && !member.leaving);
-  return [
-    summary.filter(Boolean).join(', '),
-    ...(isPlain ? [] : members.map((member) => memberLine(member, version))),
-  ];
+  return [summary.filter(Boolean).join(', '), ...(isPlain ? [] : members.map((member) => memberLine(member, version)))];
 }
 
-/** OpenBao gives the same labels to a member without data and to one that has not unsealed its data since it started. */
+/**
+ * OpenBao gives the same labels to a member without data and to one that has not unsealed its data since it started.
+ */
 const UNOPENED = 'empty or cannot unseal';
 
-function sealStateOf({
-  initialized,
-  sealed,
-}: ShownMember): typeof UNOPENED | 'sealed' | 'unsealed' | 'not known yet' {
+function sealStateOf({ initialized, sealed }: ShownMember): typeof UNOPENED | 'sealed' | 'unsealed' | 'not known yet' {
   if (sealed === undefined) return 'not known yet';
   if (!sealed) return 'unsealed';
   return initialized === false ? UNOPENED : 'sealed';
@@ -157,7 +150,8 @@ function backupsIn(backups: Backups | undefined, now: Date): string[] {
     ...(latest === undefined
       ? [withoutLatest(backups)]
       : [
-          `latest ${ageOf(latest.time, now)} ago: verified, ${latest.kind}, ${formatBytes(latest.bytes)}, ID ${shortId(latest.key)}`,
+          `latest ${ageOf(latest.time, now)} ago: verified, ${latest.kind}, ${formatBytes(latest.bytes)}, ` +
+            `ID ${shortId(latest.key)}`,
           latest.key,
         ]),
     scheduleIn(backups, now),
@@ -184,9 +178,7 @@ function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {
   if (rehearsal === undefined) return [];
   const { time, level = 0, message = '', lastFailure, notTried = [], older } = rehearsal;
   return [
-    ...(lastFailure === undefined
-      ? []
-      : [`last run failed ${ageOf(lastFailure.time, now)} ago (${lastFailure.code})`]),
+    ...(lastFailure === undefined ? [] : [`last run failed ${ageOf(lastFailure.time, now)} ago (${lastFailure.code})`]),
     time === undefined
       ? 'no restore has been rehearsed yet'
       : `level ${level} of 4, ${ageOf(time, now)} ago: ${message}`,
@@ -208,8 +200,7 @@ function upgradeIn({ upgrade }: Overview, now: Date): string[] {
   if (upgrade === undefined || upgrade.phase === 'Complete') return [];
   const { phase, from, to, members = [], failure, started } = upgrade;
   const versions = `${from === undefined ? '' : `from ${from} `}to ${to}`;
-  if (phase === 'RolledBack')
-    return [`${versions} was rolled back: ${failure?.message ?? 'new members failed'}`];
+  if (phase === 'RolledBack') return [`${versions} was rolled back: ${failure?.message ?? 'new members failed'}`];
   const done = members.filter(({ version, ready }) => ready && version === to).length;
   const state = {
     Waiting: 'waits',

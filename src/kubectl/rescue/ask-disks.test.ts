@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { RESCUED } from '../../model/old-volumes.ts';
-import { Scene, type MemberState } from './testing/scene.ts';
+import { type MemberState, Scene } from './testing/scene.ts';
 
 const EMPTY: MemberState = { role: 'empty', unreadyFor: 5 };
 const DEAD: MemberState = { role: 'unreachable', unreadyFor: 600, container: { ready: true } };
@@ -73,9 +73,7 @@ test.each([
   scene.startsAs = () => undefined;
   await scene.rescue({ lost });
   expect(scene.peers.size).toBe(1);
-  expect(scene.logged).toContain(
-    `warning: ${lost.join(' and ')}: not started, so the volume was not checked`,
-  );
+  expect(scene.logged).toContain(`warning: ${lost.join(' and ')}: not started, so the volume was not checked`);
 });
 
 test('--assume-empty does not wait', async () => {

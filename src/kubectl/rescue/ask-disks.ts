@@ -1,6 +1,7 @@
 /**
- * A new claim need not get an empty volume: some storage classes name its folder after the claim. So the other members show their disks
- * before the survivors leave them. Until then, one that starts with its old data is only a member that has returned.
+ * A new claim need not get an empty volume: some storage classes name its folder after the claim. So the other members
+ * show their disks before the survivors leave them. Until then, one that starts with its old data is only a member that
+ * has returned.
  */
 import { Failure } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
@@ -24,8 +25,8 @@ const namesOf = (members: readonly SurveyedMember[]): string => members.map(({ n
 const hasData = (member: SurveyedMember): boolean => isSurvivor(member) || member.probe.role === 'sealed';
 
 /**
- * Waits until all members but the survivors have started empty. Those that do not start are passed if they are too few to elect a
- * leader: the operator stops such a member if it has data later.
+ * Waits until all members but the survivors have started empty. Those that do not start are passed if they are too few
+ * to elect a leader: the operator stops such a member if it has data later.
  * @param look surveys the cluster again
  * @returns the last survey
  * @throws {Failure} `config` if a member has data, or a majority has not shown its disks
@@ -44,9 +45,7 @@ export async function requireEmptyDisks(
   const isSettled = (): boolean => notEmpty().some(hasData) || notEmpty().every(({ crashes }) => crashes);
   if (!assumeEmpty && !isSettled()) {
     const limit = formatDuration(START_TIMEOUT_MS);
-    ctx.log(
-      `waiting up to ${limit} for ${namesOf(notEmpty())} to start, to see that nothing is on the volume`,
-    );
+    ctx.log(`waiting up to ${limit} for ${namesOf(notEmpty())} to start, to see that nothing is on the volume`);
     await waitUntil(ctx, START_TIMEOUT_MS, async () => {
       survey = await look();
       return isSettled();
@@ -66,7 +65,8 @@ const MANUAL = 'See the manual under "A new volume has old data".';
 function returnedFailure(members: readonly SurveyedMember[]): Failure {
   return new Failure('config', `${namesOf(members)}: started with data, so the volume is not a new one`, {
     hint:
-      'The survivors were not restarted. Delete no claim and no PersistentVolume: the old and the new one may be the same folder. If ' +
+      'The survivors were not restarted. ' +
+      'Delete no claim and no PersistentVolume: the old and the new one may be the same folder. If ' +
       `that data is intact, the cluster may recover by itself: see kubectl openbao status. ${MANUAL}`,
   });
 }
@@ -77,7 +77,8 @@ function unseenFailure(members: readonly SurveyedMember[], commands: Commands): 
     `${statesOf(members)}: these members may still start with their old data, and elect a leader of their own`,
     {
       hint:
-        `The survivors were not restarted. Let the members start, and run this command again. ${MANUAL} Only if your storage class ` +
+        'The survivors were not restarted. Let the members start, and run this command again. ' +
+        `${MANUAL} Only if your storage class ` +
         `gives every new claim an empty volume:\n  ${commands.rescueWith('assumeEmpty')}`,
     },
   );

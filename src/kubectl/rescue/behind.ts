@@ -6,7 +6,7 @@ import { formatTime } from '../../base/units.ts';
 import { warning, type Words } from '../../base/words.ts';
 import { memberNodeIds } from '../../history/candidates.ts';
 import type { KnownBackup } from './bucket.ts';
-import type { DiskComparison, Difference } from './compare.ts';
+import type { Difference, DiskComparison } from './compare.ts';
 import type { RescuePlan } from './plan.ts';
 import { retainedVolumesOf, type Survey } from './survey.ts';
 
@@ -35,10 +35,7 @@ function describeBackup(backup: KnownBackup): string {
 }
 
 /** All that has data which the survivors may lack, as a clause; undefined if there is nothing. */
-function describeNewer(
-  { survivors, newer }: RescuePlan,
-  { backup, difference }: DiskComparison,
-): string | undefined {
+function describeNewer({ survivors, newer }: RescuePlan, { backup, difference }: DiskComparison): string | undefined {
   const all = [
     ...newer.map(({ name, index }) => `${name} has index ${index}`),
     ...(backup && difference ? [describeBackup(backup) + DIFFERENCES[difference]] : []),
@@ -85,10 +82,7 @@ function choicesOf({ cluster, volumes, members }: Survey, backup: KnownBackup, r
     'See the manual under "The survivors are behind".';
   return [
     ...(disks.length > 0 ? [[kept]] : []),
-    [
-      'Continue from the backup, and lose what only the survivors have. A restore needs a leader first:',
-      restore,
-    ],
+    ['Continue from the backup, and lose what only the survivors have. A restore needs a leader first:', restore],
   ];
 }
 
@@ -107,7 +101,10 @@ export function describeComparison(plan: RescuePlan, comparison: DiskComparison)
   ];
 }
 
-/** How to restore a backup whose data the survivors may lack; empty without one. It has to be named: the next backup becomes the latest. */
+/**
+ * How to restore a backup whose data the survivors may lack; empty without one. It has to be named: the next backup
+ * becomes the latest.
+ */
 export function describeNewerBackup({ backup, difference }: DiskComparison, commands: Commands): Words {
   if (backup === undefined || difference === undefined) return '';
   return warning(

@@ -1,6 +1,6 @@
 import type { BackupRow } from '../../api/backup-rows.ts';
 import type { ReportedResult } from '../../api/report.ts';
-import { manifestSchema, type BackupManifest } from '../../archive/manifest.ts';
+import { type BackupManifest, manifestSchema } from '../../archive/manifest.ts';
 import { Failure, withoutStop } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
 import { readList } from '../jobs/list.ts';
@@ -37,8 +37,7 @@ export async function readBucket(list: ListBucket, signal: AbortSignal): Promise
     return bucketIn(await list(AbortSignal.any([signal, late])));
   } catch (error) {
     if (signal.aborted) throw error;
-    if (late.aborted)
-      return { backups: [], unknown: `it was not listed within ${formatDuration(LISTING_TIMEOUT_MS)}` };
+    if (late.aborted) return { backups: [], unknown: `it was not listed within ${formatDuration(LISTING_TIMEOUT_MS)}` };
     if (!(error instanceof Failure)) throw error;
     return { backups: [], unknown: withoutStop(error.message) };
   }
@@ -53,9 +52,7 @@ function bucketIn(report: ReportedResult = {}): BucketContents {
   const backups = [latest, isDateInDoubt ? doubt.alternative : undefined]
     .flatMap((wanted) => rows.find(({ key }) => key === wanted) ?? [])
     .flatMap(({ key, finished, raftIndex }) =>
-      raftIndex === undefined
-        ? []
-        : { key, finished, raftIndex, manifest: key === latest ? manifest : undefined },
+      raftIndex === undefined ? [] : { key, finished, raftIndex, manifest: key === latest ? manifest : undefined },
     );
   return { backups, unknown: unknownBesides(backups, report.inventory?.unusable) };
 }

@@ -7,7 +7,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { comparisonData } from './behind.ts';
 import { readBucket } from './bucket.ts';
 import { PersistentVolume } from './survey.ts';
-import { CLUSTER_ID, raftFile, Scene, type MemberState } from './testing/scene.ts';
+import { CLUSTER_ID, type MemberState, raftFile, Scene } from './testing/scene.ts';
 
 const EMPTY: MemberState = { role: 'empty', unreadyFor: 5 };
 const KEY = 'team/bao/20261218T030000.000Z-scheduled-56153d23.snap';
@@ -64,7 +64,8 @@ describe('RESCUE-7: a cluster without a backup in its status', () => {
     scene.put(PersistentVolume, 'green', { spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' } });
     const [cause, disks, ...commands] = (await refusal(scene)).split('\n\n');
     expect(cause).toContain(
-      `the survivors are behind: their data ends at index 100, and the backup ${nameOf(KEY)}, made 2026-12-18 03:00:01 UTC by bao-green-0, has index 222`,
+      `the survivors are behind: their data ends at index 100, and the backup ${nameOf(KEY)}, ` +
+        'made 2026-12-18 03:00:01 UTC by bao-green-0, has index 222',
     );
     expect(disks).toMatch(/green\sof\sbao-green-0/);
     expect(commands.map((block) => block.split('\n  ').at(-1))).toEqual([
@@ -75,23 +76,11 @@ describe('RESCUE-7: a cluster without a backup in its status', () => {
 
   test.each([
     ['that is ahead', listing(raftFile(5, 101, BLUE)), /has index 101 \(config\)/],
-    [
-      'of other members with a lower index',
-      listing(raftFile(5, 15, GREEN, 10)),
-      /by bao-green-0.*other servers/,
-    ],
+    ['of other members with a lower index', listing(raftFile(5, 15, GREEN, 10)), /by bao-green-0.*other servers/],
     ['of members that were built again', listing(raftFile(2, 90, BLUE, 80)), /other servers/],
     ['from a later term', listing(raftFile(7, 90, BLUE)), /other servers/],
-    [
-      'of another cluster',
-      listing(raftFile(5, 90, BLUE), { cluster: { id: 'x', name: '' } }),
-      /another cluster/,
-    ],
-    [
-      'that an older executor lists',
-      { rows: [rowOf(KEY, 101), rowOf(OTHER_KEY, 7, 'pre-restore')] },
-      /index 101/,
-    ],
+    ['of another cluster', listing(raftFile(5, 90, BLUE), { cluster: { id: 'x', name: '' } }), /another cluster/],
+    ['that an older executor lists', { rows: [rowOf(KEY, 101), rowOf(OTHER_KEY, 7, 'pre-restore')] }, /index 101/],
     [
       'that a wrong clock has dated before the latest',
       {
@@ -112,9 +101,7 @@ describe('RESCUE-7: a cluster without a backup in its status', () => {
 
   test('names the backup that it has compared with', async () => {
     const { text, data } = await question(sceneWith(listing(raftFile(5, 100, BLUE))));
-    expect(text).toContain(
-      `(index and members): the backup ${nameOf(KEY)}, made 2026-12-18 03:00:01 UTC by bao-0,`,
-    );
+    expect(text).toContain(`(index and members): the backup ${nameOf(KEY)}, made 2026-12-18 03:00:01 UTC by bao-0,`);
     expect(text).not.toContain('warning');
     expect(data).toEqual({ compared: true, backup: { key: KEY, time: TIME, raftIndex: 100, members: BLUE } });
   });
@@ -186,9 +173,7 @@ test('it says so if only the index could be compared', async () => {
 test('a refusal names both a sealed member and a backup', async () => {
   const scene = sceneWith(listing(raftFile(5, 110, BLUE)));
   scene.putMember('bao-2', { role: 'sealed', unreadyFor: 600, file: raftFile(5, 120, BLUE) });
-  await expect(scene.rescue({ lost: ['bao-2'] })).rejects.toThrow(
-    /bao-2 has index 120, and the backup .* 110/,
-  );
+  await expect(scene.rescue({ lost: ['bao-2'] })).rejects.toThrow(/bao-2 has index 120, and the backup .* 110/);
 });
 
 test('it changes nothing if a newer backup is made during the question', async () => {

@@ -1,6 +1,6 @@
 import { parseObjectKey } from '../../archive/keys.ts';
-import { isOtherLog, sharesNoMember } from '../../history/raft-log.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
+import { isOtherLog, sharesNoMember } from '../../history/raft-log.ts';
 import type { BucketContents, KnownBackup } from './bucket.ts';
 import type { Survivor } from './plan.ts';
 import type { RaftFile } from './raft-file.ts';
@@ -25,7 +25,8 @@ export interface DiskComparison {
 const RECOVERED_MEMBERS_INDEX = 1;
 
 /**
- * Compares the survivors with the newest backups of the bucket, and with that of the status, which may be all that is known.
+ * Compares the survivors with the newest backups of the bucket, and with that of the status, which may be all that is
+ * known.
  * @param survivors the one with the newest data first
  */
 export function compareWithBackups(
@@ -44,14 +45,13 @@ export function compareWithBackups(
       hasMembers: manifest?.raft.members !== undefined && probe?.file !== undefined,
     };
   });
-  const found =
-    compared.find(({ difference }) => difference !== undefined) ?? openFinding(survey) ?? compared[0];
+  const found = compared.find(({ difference }) => difference !== undefined) ?? openFinding(survey) ?? compared[0];
   return { backup: undefined, difference: undefined, hasMembers: false, ...found, unknown: bucket.unknown };
 }
 
 /**
- * The backup that the operator has found ahead of kept disks. It takes a rescue as the decision for the disks, so that backup counts even
- * if it cannot be listed now, or the disks have caught up with its index.
+ * The backup that the operator has found ahead of kept disks. It takes a rescue as the decision for the disks, so that
+ * backup counts even if it cannot be listed now, or the disks have caught up with its index.
  */
 function openFinding({ cluster }: Survey): Pick<DiskComparison, 'backup' | 'difference'> | undefined {
   const { result, backup } = cluster.status?.diskCheck ?? {};
@@ -62,9 +62,7 @@ function openFinding({ cluster }: Survey): Pick<DiskComparison, 'backup' | 'diff
 
 function backupInStatus({ cluster }: Survey): KnownBackup[] {
   const { key, time, raftIndex } = cluster.status?.backup?.lastSuccess ?? {};
-  return key === undefined || time === undefined || raftIndex === undefined
-    ? []
-    : [{ key, finished: time, raftIndex }];
+  return key === undefined || time === undefined || raftIndex === undefined ? [] : [{ key, finished: time, raftIndex }];
 }
 
 /** Whether a backup is of other servers than a disk. Their indexes then do not show which is newer. */
@@ -85,21 +83,19 @@ function otherOrigin(
 function wasRebuiltFrom({ status }: Survey['cluster'], { key }: BackupManifest): boolean {
   const { conditions = [], initFrom } = status ?? {};
   return (
-    initFrom?.backup === key &&
-    conditions.some(({ type, reason }) => type === 'Initialized' && reason === 'Restored')
+    initFrom?.backup === key && conditions.some(({ type, reason }) => type === 'Initialized' && reason === 'Restored')
   );
 }
 
 function hasOtherMembers(file: RaftFile, backup: BackupManifest, mayBeReplaced: boolean): boolean {
   const disk = { raft: file };
-  return (
-    isOtherLog(backup, disk) ||
-    hasMissedMembers(file, backup) ||
-    (!mayBeReplaced && sharesNoMember(backup, disk))
-  );
+  return isOtherLog(backup, disk) || hasMissedMembers(file, backup) || (!mayBeReplaced && sharesNoMember(backup, disk));
 }
 
-/** A log that is ahead of a backup has that backup's last change of members. This shows an earlier cluster with the same names. */
+/**
+ * A log that is ahead of a backup has that backup's last change of members. This shows an earlier cluster with the same
+ * names.
+ */
 function hasMissedMembers({ index, membersIndex }: RaftFile, { raft }: BackupManifest): boolean {
   if (index < raft.index || membersIndex === RECOVERED_MEMBERS_INDEX) return false;
   return raft.membersIndex !== undefined && membersIndex < raft.membersIndex;

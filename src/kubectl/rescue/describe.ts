@@ -1,8 +1,8 @@
 import { specOf } from '../../api/cluster/resource.ts';
 import { listing, printable, wrap } from '../../base/layout.ts';
+import { warning, type Words } from '../../base/words.ts';
 import { volumeOf } from '../../model/names.ts';
 import { PATHS, SERVER } from '../../model/server-pod.ts';
-import { warning, type Words } from '../../base/words.ts';
 import { briefState, isSurvivor } from './lost-members.ts';
 import type { RescuePlan } from './plan.ts';
 import type { Survey } from './survey.ts';
@@ -17,13 +17,16 @@ export function describeMembers({ members }: Survey, isTerminal: boolean): Words
   return listing([['MEMBER', 'INDEX', 'TERM', 'NODE', 'STATE'], ...rows], isTerminal);
 }
 
-/** One warning for each survivor whose disk exists only for as long as its pod. A refusal may advise deleting that pod. */
+/**
+ * One warning for each survivor whose disk exists only for as long as its pod. A refusal may advise deleting that pod.
+ */
 export function warningsOnClaims({ members }: Survey): Words[] {
   return members
     .filter((member) => isSurvivor(member) && member.claim?.metadata.deletionTimestamp !== undefined)
     .map(({ name }) =>
       warning(
-        `the claim ${volumeOf(name)} is being deleted. Do not delete the pod ${name}: its data would go with it. Once the ` +
+        `the claim ${volumeOf(name)} is being deleted. ` +
+          `Do not delete the pod ${name}: its data would go with it. Once the ` +
           'other members have the data, the operator replaces that volume, and any copy on it is gone.',
       ),
     );
@@ -60,30 +63,18 @@ export function describeRescuePlan(
     !mayListVolumes &&
       'You may not list PersistentVolumes: an earlier disk of an empty member may still exist, with newer data.',
     restores.length > 0 && 'A restore has begun, and continues afterwards.',
-    specOf(cluster, cluster.status?.version).unseal.type !== 'static' &&
-      'The restart needs the service of the seal.',
+    specOf(cluster, cluster.status?.version).unseal.type !== 'static' && 'The restart needs the service of the seal.',
   ].filter(Boolean);
-  return [
-    '',
-    'This will:',
-    ...steps.map((step) => wrap(step, 4, '  - ')),
-    '',
-    wrap(warnings.join(' '), 0),
-  ].join('\n');
+  return ['', 'This will:', ...steps.map((step) => wrap(step, 4, '  - ')), '', wrap(warnings.join(' '), 0)].join('\n');
 }
 
 /**
  * What was kept, and how to remove it.
  * @param kubectl completes a command with the user's flags
  */
-export function describeResult(
-  { survivors, lost }: RescuePlan,
-  kubectl: (command: string) => string,
-): string {
+export function describeResult({ survivors, lost }: RescuePlan, kubectl: (command: string) => string): string {
   const copies = survivors.flatMap(({ name, copy }) =>
-    copy === undefined
-      ? []
-      : `${kubectl(`exec ${name} --container=${SERVER}`)} -- rm -r ${PATHS.data}/${copy}`,
+    copy === undefined ? [] : `${kubectl(`exec ${name} --container=${SERVER}`)} -- rm -r ${PATHS.data}/${copy}`,
   );
   const disks = lost.flatMap(({ volume }) => volume ?? []);
   const lines = [
@@ -93,9 +84,7 @@ export function describeResult(
           wrap('To go back to the copy, see the manual under "Undo a rescue". To remove it:', 0),
           ...copies.map((command) => `  ${command}`),
         ]),
-    ...(disks.length === 0
-      ? []
-      : [wrap(`The old disks may have newer writes, and are kept: ${disks.join(', ')}.`, 0)]),
+    ...(disks.length === 0 ? [] : [wrap(`The old disks may have newer writes, and are kept: ${disks.join(', ')}.`, 0)]),
   ];
   return lines.join('\n');
 }

@@ -24,9 +24,7 @@ export function mayHaveData({ probe, claim, node }: SurveyedMember): boolean {
 /** The state of a member, as a phrase after its name. For one that cannot be reached, it ends with the error. */
 export function describeState(member: SurveyedMember): string {
   const { role, error = '' } = member.probe;
-  return role === 'unreachable' && mayHaveData(member)
-    ? `${briefState(member)} (${error})`
-    : briefState(member);
+  return role === 'unreachable' && mayHaveData(member) ? `${briefState(member)} (${error})` : briefState(member);
 }
 
 /** {@link describeState} without the error. */
@@ -41,9 +39,7 @@ export function briefState(member: SurveyedMember): string {
   if (probe.role === 'unreachable') return member.runsUnready ? SILENT : 'is down';
   // An invalid file keeps an intact member sealed.
   if (probe.role === 'sealed' && probe.hasPeersFile) return 'is sealed, and has a raft/peers.json';
-  return (
-    { leader: 'is the leader', standby: 'has data', sealed: 'is sealed' }[probe.role as string] ?? SILENT
-  );
+  return { leader: 'is the leader', standby: 'has data', sealed: 'is sealed' }[probe.role as string] ?? SILENT;
 }
 
 /**
@@ -58,19 +54,16 @@ export function requireNoSurvivorNamed({ members }: Survey, lost: readonly strin
       throw new Failure('config', `--lost: ${JSON.stringify(name)} is not a member`, { hint });
     }
     if (isSurvivor(member)) {
-      throw new Failure(
-        'config',
-        `--lost: ${name} responds, and has data up to index ${member.probe.index}`,
-        {
-          hint: 'Leave it out: all survivors are kept, and the one with the newest data leads.',
-        },
-      );
+      throw new Failure('config', `--lost: ${name} responds, and has data up to index ${member.probe.index}`, {
+        hint: 'Leave it out: all survivors are kept, and the one with the newest data leads.',
+      });
     }
   }
 }
 
 /**
- * Verifies that all members but the survivors are gone: they have no data, or the user has named them and nothing contradicts that.
+ * Verifies that all members but the survivors are gone: they have no data, or the user has named them and nothing
+ * contradicts that.
  * @returns those whose pod and claim have to be replaced
  * @throws {Failure} `config` if one of them may come back
  */
@@ -79,15 +72,12 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
   const withData = others.filter(mayHaveData);
   const alive = withData.filter((member) => mayBeAlive(member, survey.now));
   if (alive.length > 0) {
-    throw new Failure(
-      'config',
-      `${statesOf(alive)}: that may be a restart, a slow member or a network fault`,
-      {
-        hint:
-          'Wait, and run this command again. A member counts as lost only after it has not been ready for a minute, or for five ' +
-          'minutes if its container runs without responding.',
-      },
-    );
+    throw new Failure('config', `${statesOf(alive)}: that may be a restart, a slow member or a network fault`, {
+      hint:
+        'Wait, and run this command again. ' +
+        'A member counts as lost only after it has not been ready for a minute, or for five ' +
+        'minutes if its container runs without responding.',
+    });
   }
   const doubtful = others.filter((member) => mayHaveData(member) || member.earlierVolumes.length > 0);
   const unnamed = doubtful.filter(({ name }) => !lost.includes(name));
@@ -95,7 +85,8 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
     throw new Failure('config', `${statesOf(unnamed)}: that data may come back, and may be newer`, {
       hint:
         adviceOnPeersFiles(unnamed) +
-        'Bring it back if you can: the cluster then recovers by itself. If it is permanently lost, make sure that failed nodes are ' +
+        'Bring it back if you can: the cluster then recovers by itself. ' +
+        'If it is permanently lost, make sure that failed nodes are ' +
         `off, and add --lost=${doubtful.map(({ name }) => name).join(',')}. The disks are kept.`,
     });
   }
@@ -104,7 +95,9 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
       'kubernetes-refused',
       'you may not list PersistentVolumes, so the disks of lost members cannot be kept',
       {
-        hint: 'Ask for list, get and patch of persistentvolumes, or let an administrator of Kubernetes run this command.',
+        hint:
+          'Ask for list, get and patch of persistentvolumes, ' +
+          'or let an administrator of Kubernetes run this command.',
       },
     );
   }
@@ -116,7 +109,10 @@ function adviceOnPeersFiles(members: readonly SurveyedMember[]): string {
   const blocked = members.filter(({ probe }) => probe.role === 'sealed' && probe.hasPeersFile);
   if (blocked.length === 0) return '';
   const names = blocked.map(({ name }) => name).join(' and ');
-  return `An invalid peers.json keeps a member sealed: first remove ${PATHS.data}/raft/peers.json from ${names}, and see the manual under "When it refuses". `;
+  return (
+    `An invalid peers.json keeps a member sealed: first remove ${PATHS.data}/raft/peers.json from ${names}, ` +
+    'and see the manual under "When it refuses". '
+  );
 }
 
 function mayBeAlive({ pod, probe, crashes, runsUnready }: SurveyedMember, now: Date): boolean {

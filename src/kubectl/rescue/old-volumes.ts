@@ -1,6 +1,6 @@
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import { volumeOf } from '../../model/names.ts';
-import { isBound, RESCUED, rescueRecordOf, type RescueRecord } from '../../model/old-volumes.ts';
+import { isBound, RESCUED, type RescueRecord, rescueRecordOf } from '../../model/old-volumes.ts';
 import type { RescuePlan } from './plan.ts';
 import type { Replacing } from './replace-lost.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
@@ -8,8 +8,8 @@ import type { Survey, SurveyedMember } from './survey.ts';
 const claimsOf = (members: readonly SurveyedMember[]) => members.flatMap(({ claim }) => claim ?? []);
 
 /**
- * Records on a survivor's claim which volumes stay behind, so that the operator stops a member that gets one. Call it after the lost
- * members were replaced: until then they may still return. A rerun finds their disks as earlier volumes.
+ * Records on a survivor's claim which volumes stay behind, so that the operator stops a member that gets one. Call it
+ * after the lost members were replaced: until then they may still return. A rerun finds their disks as earlier volumes.
  */
 export async function recordOldVolumes(
   { client, namespace, signal }: Replacing,

@@ -102,7 +102,10 @@ function newestFirst(a: SurveyedMember, b: SurveyedMember): number {
   return terms || b.probe.index - a.probe.index || Number(hasVote(b)) - Number(hasVote(a));
 }
 
-/** A volume from before an earlier rescue must neither lead nor be brought back, whatever its index. `--lost` may replace it. */
+/**
+ * A volume from before an earlier rescue must neither lead nor be brought back, whatever its index. `--lost` may
+ * replace it.
+ */
 function requireNoOldVolume({ members }: Survey, lost: readonly string[]): void {
   const record = rescueRecordOf(members.flatMap(({ claim }) => claim ?? []));
   const old = members
@@ -116,9 +119,7 @@ function requireNoOldVolume({ members }: Survey, lost: readonly string[]): void 
 }
 
 function votersOf({ members }: Survey, [newest]: readonly SurveyedMember[]): readonly string[] {
-  return (
-    newest?.probe.file?.voters ?? members.filter(({ isInActiveSet }) => isInActiveSet).map(({ name }) => name)
-  );
+  return newest?.probe.file?.voters ?? members.filter(({ isInActiveSet }) => isInActiveSet).map(({ name }) => name);
 }
 
 function requireNoQuorum(survey: Survey, survivors: readonly SurveyedMember[]): void {
@@ -164,13 +165,9 @@ function findNewer({ members }: Survey, survivors: readonly SurveyedMember[]): R
 function requireNoRestore({ restores }: Survey): void {
   const name = restores.find((restore) => !hasBegun(restore))?.metadata.name;
   if (name === undefined) return;
-  throw new Failure(
-    'config',
-    `the OpenBaoRestore ${name} waits for a leader, and would replace the rescued data`,
-    {
-      hint: `Cancel it first: kubectl delete openbaorestore ${name}`,
-    },
-  );
+  throw new Failure('config', `the OpenBaoRestore ${name} waits for a leader, and would replace the rescued data`, {
+    hint: `Cancel it first: kubectl delete openbaorestore ${name}`,
+  });
 }
 
 function requireSpace(member: SurveyedMember, survivors: number): void {
@@ -180,15 +177,17 @@ function requireSpace(member: SurveyedMember, survivors: number): void {
   const needed = times * dataBytes + HEADROOM;
   if (freeBytes >= needed) return;
   const earlier = copies.map((copy) => ` remove ${PATHS.data}/${copy},`).join('');
-  const message = `${member.name} needs ${formatBytes(needed)} to keep a copy of its data, and has ${formatBytes(freeBytes)} free`;
+  const message =
+    `${member.name} needs ${formatBytes(needed)} to keep a copy of its data, ` +
+    `and has ${formatBytes(freeBytes)} free`;
   throw new Failure('config', message, {
     hint: `Raise spec.storage.size,${earlier} or take a snapshot of the volume and add --skip-copy.`,
   });
 }
 
 /**
- * At most two survivors vote, so that none is elected without the newest one. Raft decides between these two, since only it knows
- * the terms of entries that are not applied yet. Autopilot promotes the others.
+ * At most two survivors vote, so that none is elected without the newest one. Raft decides between these two, since
+ * only it knows the terms of entries that are not applied yet. Autopilot promotes the others.
  */
 function peersOf({ cluster }: Survey, survivors: readonly SurveyedMember[]): RaftPeer[] {
   return survivors.map((member, rank) => ({

@@ -32,8 +32,7 @@ export async function readRaftFile(read: ReadBlock): Promise<RaftFile | undefine
     const config = await readConfigBucket(read);
     return parseState(valueIn(config, 'latest_indexes'), valueIn(config, 'latest_config'));
   } catch (error) {
-    if (error instanceof RangeError || (error as NodeJS.ErrnoException).code?.includes('OUT_OF'))
-      return undefined;
+    if (error instanceof RangeError || (error as NodeJS.ErrnoException).code?.includes('OUT_OF')) return undefined;
     throw error;
   }
 }
@@ -57,8 +56,7 @@ function valueIn(page: Buffer, key: string): Buffer {
     const keyStart = element + page.readUInt32LE(element + 4);
     const start = keyStart + page.readUInt32LE(element + 8);
     const end = start + page.readUInt32LE(element + 12);
-    if (end <= page.length && page.toString('latin1', keyStart, start) === key)
-      return page.subarray(start, end);
+    if (end <= page.length && page.toString('latin1', keyStart, start) === key) return page.subarray(start, end);
   }
   throw new RangeError(`no key ${key}`);
 }

@@ -1,13 +1,13 @@
 import { Failure } from '../../base/failure.ts';
+import type { Words } from '../../base/words.ts';
 import type { KubeClient } from '../../kube/client.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../kube/object.ts';
 import { auditVolumeOf } from '../../model/audit-volume.ts';
 import { volumeOf } from '../../model/names.ts';
-import type { Words } from '../../base/words.ts';
 import type { LostMember } from './plan.ts';
 import { PersistentVolume } from './survey.ts';
-import { waitUntil, type Waiting } from './wait.ts';
+import { type Waiting, waitUntil } from './wait.ts';
 
 /** Milliseconds for Kubernetes to remove a claim that no pod uses. */
 const DELETE_TIMEOUT_MS = 120_000;
@@ -26,8 +26,8 @@ interface OldObject {
 }
 
 /**
- * Detaches lost members from their disks, which are kept. A node that returns then has no pod that could start with the old data, and
- * the StatefulSet creates empty members. Resolves when the old pods and claims are gone.
+ * Detaches lost members from their disks, which are kept. A node that returns then has no pod that could start with the
+ * old data, and the StatefulSet creates empty members. Resolves when the old pods and claims are gone.
  * @throws {Failure} `kubernetes-refused` if a disk cannot be kept; nothing is deleted then
  */
 export async function replaceLost(ctx: Replacing, lost: readonly LostMember[]): Promise<void> {
@@ -71,13 +71,9 @@ async function keepDisk(
   const kept = await client.patch(PersistentVolume, { name: volume }, { spec }, signal);
   // An admission policy may undo the patch.
   if (kept.spec?.persistentVolumeReclaimPolicy !== 'Retain') {
-    throw new Failure(
-      'kubernetes-refused',
-      `PersistentVolume ${volume} of ${name} does not accept the policy Retain`,
-      {
-        hint: 'Its disk would be deleted with its claim. Allow that policy, and run this command again.',
-      },
-    );
+    throw new Failure('kubernetes-refused', `PersistentVolume ${volume} of ${name} does not accept the policy Retain`, {
+      hint: 'Its disk would be deleted with its claim. Allow that policy, and run this command again.',
+    });
   }
   log(`${name}: its ${what} is kept as PersistentVolume ${volume}`);
 }

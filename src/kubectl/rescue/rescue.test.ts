@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { sentence, type Failure } from '../../base/failure.ts';
+import { type Failure, sentence } from '../../base/failure.ts';
 import { isAlarming } from '../../base/words.ts';
 import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -10,7 +10,7 @@ import { describeNewerBackup } from './behind.ts';
 import type { RescueFlags } from './plan.ts';
 import { untilRescued } from './rescue.ts';
 import { PersistentVolume } from './survey.ts';
-import { raftFile, Scene, type MemberState } from './testing/scene.ts';
+import { type MemberState, raftFile, Scene } from './testing/scene.ts';
 
 const EMPTY: MemberState = { role: 'empty', unreadyFor: 5 };
 const DEAD: MemberState = { role: 'unreachable', unreadyFor: 600, container: { ready: true } };
@@ -40,8 +40,7 @@ async function refusal(scene: Scene, flags?: RescueFlags): Promise<string> {
 const recordedVolumes = (scene: Scene) =>
   rescueRecordOf([scene.get(PersistentVolumeClaim, 'data-bao-1') ?? []].flat())?.volumes;
 
-const votesOf = (scene: Scene, pod: string) =>
-  scene.peers.get(pod)?.map((peer) => [peer.id, !peer.non_voter]);
+const votesOf = (scene: Scene, pod: string) => scene.peers.get(pod)?.map((peer) => [peer.id, !peer.non_voter]);
 
 test('it shows each member, copies the survivor, and restarts it as the only peer', async () => {
   const scene = new Scene([EMPTY, {}, EMPTY]);
@@ -127,18 +126,8 @@ describe('RESCUE-1: it changes nothing', () => {
     ],
     ['while only we cannot reach a member', [EMPTY, {}, { role: 'unreachable' }], BOTH, /network fault/],
     ['while volumes may come back', [DEAD, {}, DEAD], {}, /may come back.*--lost=bao-0,bao-2\./],
-    [
-      'if only one of two is named',
-      [DEAD, {}, DEAD],
-      { lost: ['bao-0'] },
-      /^bao-2 is down.*--lost=bao-0,bao-2\./,
-    ],
-    [
-      'for a wrong name',
-      [DEAD, {}, DEAD],
-      { lost: ['bao-7'] },
-      /"bao-7" is not a member.*bao-0, bao-1, bao-2/,
-    ],
+    ['if only one of two is named', [DEAD, {}, DEAD], { lost: ['bao-0'] }, /^bao-2 is down.*--lost=bao-0,bao-2\./],
+    ['for a wrong name', [DEAD, {}, DEAD], { lost: ['bao-7'] }, /"bao-7" is not a member.*bao-0, bao-1, bao-2/],
     [
       'if the newer survivor is named as lost',
       [{}, { index: 120 }, EMPTY, EMPTY, EMPTY],
@@ -151,12 +140,7 @@ describe('RESCUE-1: it changes nothing', () => {
       BOTH,
       /ends at index 100, and bao-2 has index 120.*\n\nUnseal the member/,
     ],
-    [
-      'without room for the copy',
-      [EMPTY, { freeBytes: 1.2e8 }, EMPTY],
-      {},
-      /bao-1 needs 167.* has 120.*--skip-copy/,
-    ],
+    ['without room for the copy', [EMPTY, { freeBytes: 1.2e8 }, EMPTY], {}, /bao-1 needs 167.* has 120.*--skip-copy/],
     [
       'if the pod has another key than the Secret',
       [EMPTY, { keys: { key: 'other' } }, EMPTY],
@@ -190,9 +174,7 @@ describe('RESCUE-1: it changes nothing', () => {
     const scene = new Scene([EMPTY, {}, EMPTY]);
     const claimRef = { namespace: 'team', name: 'data-bao-0', uid: 'earlier' };
     scene.put(PersistentVolume, 'old', { spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' } });
-    expect(await refusal(scene)).toMatch(
-      /bao-0 is empty, but its earlier volume old still exists.*--lost=bao-0\./,
-    );
+    expect(await refusal(scene)).toMatch(/bao-0 is empty, but its earlier volume old still exists.*--lost=bao-0\./);
     await scene.rescue({ lost: ['bao-0'] });
     expect(scene.writes).toEqual(['copy bao-1 before-rescue-100', 'patch data-bao-1', 'restart bao-1']);
   });
@@ -272,10 +254,7 @@ test.each([
   const scene = new Scene([EMPTY, {}, EMPTY], {
     status: { backup: { lastSuccess: { key: 'ahead.snap', time: '2026-12-18T03:00:00Z', raftIndex } } },
   });
-  const text = describeNewerBackup(
-    (await scene.rescue({ allowBehind: true })).comparison,
-    scene.context().commands,
-  );
+  const text = describeNewerBackup((await scene.rescue({ allowBehind: true })).comparison, scene.context().commands);
   expect(String(text).split('\n  ').at(-1)).toBe(command);
   expect(isAlarming(text)).toBe(command !== '');
 });
@@ -285,12 +264,7 @@ describe('a second rescue', () => {
     const scene = new Scene(members);
     const { annotations } = scene.get(PersistentVolumeClaim, 'data-bao-1')?.metadata ?? {};
     const record = JSON.stringify({ volumes: [volume], newestClaim: '2026-12-18T09:00:00Z' });
-    scene.put(
-      PersistentVolumeClaim,
-      'data-bao-1',
-      {},
-      { annotations: { ...annotations, [RESCUED]: record } },
-    );
+    scene.put(PersistentVolumeClaim, 'data-bao-1', {}, { annotations: { ...annotations, [RESCUED]: record } });
     return scene;
   }
 
@@ -343,15 +317,12 @@ describe('lost members with a volume', () => {
     },
   );
 
-  test.each(['list', 'patch'])(
-    'nothing is deleted without the right to %s PersistentVolumes',
-    async (verb) => {
-      const scene = new Scene([DEAD, {}, DEAD]);
-      scene.forbidden = [`${verb} PersistentVolume`];
-      await expect(scene.rescue(BOTH)).rejects.toMatchObject({ code: 'kubernetes-refused' });
-      expect(scene.writes.filter((write) => !write.startsWith('copy'))).toEqual([]);
-    },
-  );
+  test.each(['list', 'patch'])('nothing is deleted without the right to %s PersistentVolumes', async (verb) => {
+    const scene = new Scene([DEAD, {}, DEAD]);
+    scene.forbidden = [`${verb} PersistentVolume`];
+    await expect(scene.rescue(BOTH)).rejects.toMatchObject({ code: 'kubernetes-refused' });
+    expect(scene.writes.filter((write) => !write.startsWith('copy'))).toEqual([]);
+  });
 
   test('nothing is deleted if a disk does not stay retained', async () => {
     const scene = new Scene([DEAD, {}, DEAD]);
@@ -384,9 +355,7 @@ describe('lost members with a volume', () => {
       for (const name of BOTH.lost) {
         const objects = [scene.get(Pod, name), scene.get(PersistentVolumeClaim, `data-${name}`)];
         expect(objects.map((object) => object?.metadata.uid)).toEqual([`new-${name}`, `new-data-${name}`]);
-        expect(scene.get(PersistentVolume, `disk-${name}`)?.spec?.persistentVolumeReclaimPolicy).toBe(
-          'Retain',
-        );
+        expect(scene.get(PersistentVolume, `disk-${name}`)?.spec?.persistentVolumeReclaimPolicy).toBe('Retain');
       }
     },
   );
@@ -492,9 +461,7 @@ test('a lost member gets a new audit volume too, and its log is kept', async () 
     scene.put(PersistentVolume, `disk-${name}`, { spec: { persistentVolumeReclaimPolicy: 'Delete' } });
   }
   await scene.rescue(BOTH);
-  expect(scene.logged[1]?.replaceAll(/\s+/g, ' ')).toContain(
-    'keep its log as PersistentVolume disk-audit-bao-0',
-  );
+  expect(scene.logged[1]?.replaceAll(/\s+/g, ' ')).toContain('keep its log as PersistentVolume disk-audit-bao-0');
   expect(scene.writes.filter((write) => write.includes('audit'))).toEqual([
     'patch disk-audit-bao-0',
     'delete audit-bao-0',

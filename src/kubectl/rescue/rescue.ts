@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
+import { warning } from '../../base/words.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { isReady } from '../../model/members.ts';
 import { PATHS } from '../../model/server-pod.ts';
-import { warning } from '../../base/words.ts';
-import { requireEmptyDisks, type AskDisksInput } from './ask-disks.ts';
+import { type AskDisksInput, requireEmptyDisks } from './ask-disks.ts';
 import { describeComparison, requireNotBehind } from './behind.ts';
-import { readBucket, type ListBucket } from './bucket.ts';
+import { type ListBucket, readBucket } from './bucket.ts';
 import { compareWithBackups, type DiskComparison } from './compare.ts';
 import { describeMembers, describeRescuePlan, warningsOnClaims } from './describe.ts';
 import { isSurvivor } from './lost-members.ts';
@@ -19,7 +19,7 @@ import { planRescue, type RescueFlags, type RescuePlan } from './plan.ts';
 import { replaceLost } from './replace-lost.ts';
 import { requireSurvivorsUnseal } from './seal-key.ts';
 import type { RescuedServers } from './servers.ts';
-import { surveyCluster, type Sources, type Survey } from './survey.ts';
+import { type Sources, type Survey, surveyCluster } from './survey.ts';
 import { waitUntil } from './wait.ts';
 
 /** Milliseconds for the survivors to elect a leader, and again for the others to join. */
@@ -42,8 +42,9 @@ export interface Rescued extends RescuePlan {
 }
 
 /**
- * Makes the survivors of a lost quorum a cluster again. It stores no progress and pauses nothing: after an interruption, a rerun finds
- * what is left to do. The restart comes last, when no other member can return with its data.
+ * Makes the survivors of a lost quorum a cluster again. It stores no progress and pauses nothing: after an
+ * interruption, a rerun finds what is left to do. The restart comes last, when no other member can return with its
+ * data.
  * @returns what was done, once the survivors are restarting
  * @throws {Failure} `config` if it refuses
  */
@@ -88,14 +89,14 @@ export async function rescue(
   // That may have taken minutes too.
   requireSurvivorsUnseal(asked, asked.members.filter(isSurvivor));
   await recordOldVolumes(ctx, last, plan);
-  await Promise.all(
-    plan.survivors.map(({ name, index }) => servers.restartWithPeers(name, index, plan.peers)),
-  );
+  await Promise.all(plan.survivors.map(({ name, index }) => servers.restartWithPeers(name, index, plan.peers)));
   log(`restarting ${plan.survivors.map(({ name }) => name).join(' and ')}`);
   return { ...plan, comparison };
 }
 
-/** A peers.json from a manual attempt would split off its member at the next restart, even if this rescue is refused. */
+/**
+ * A peers.json from a manual attempt would split off its member at the next restart, even if this rescue is refused.
+ */
 async function disableStalePeers({ servers, log }: RescueContext, { members }: Survey): Promise<void> {
   for (const { name } of members.filter((member) => isSurvivor(member) && member.probe.hasPeersFile)) {
     await servers.disablePeers(name);
@@ -122,7 +123,9 @@ export async function untilRescued(
   };
   if (!(await waitUntil(ctx, RECOVERY_TIMEOUT_MS, hasLeader))) {
     throw new Failure('no-leader', `${voters.join(' and ')}: no leader after the restart`, {
-      hint: `Keep all volumes, and see kubectl logs ${voters[0] ?? ''}. Run this command again when the cause is fixed.`,
+      hint:
+        `Keep all volumes, and see kubectl logs ${voters[0] ?? ''}. ` +
+        'Run this command again when the cause is fixed.',
     });
   }
   log(`${leader} is the leader, and serves. Waiting for the other members`);

@@ -10,7 +10,10 @@ const STATUS =
   'env -i PATH="$PATH" HOME=/tmp BAO_CLIENT_TIMEOUT=10 BAO_MAX_RETRIES=0 ' +
   'bao status -address=https://127.0.0.1:8200 -tls-skip-verify -format=json';
 
-/** Prints lines of `name value…`, an empty line, and the status of the server if it responds. `$2` is the folder of the seal key. */
+/**
+ * Prints lines of `name value…`, an empty line, and the status of the server if it responds. `$2` is the folder of the
+ * seal key.
+ */
 export const PROBE = `
 for tool in base64 cp dd env mkdir mv rm sha256sum stat sync tr; do
   command -v "$tool" >/dev/null || echo "lacks $tool"
@@ -29,8 +32,8 @@ printf %s "$status"`;
 export const READ_BLOCK = 'dd if="$1/vault.db" bs="$2" skip="$3" count=1 2>/dev/null | base64';
 
 /**
- * Copies both databases into the folder `$2`, unless it exists. A server without a leader writes nothing, which the checksums confirm.
- * The folder gets its name only when it is complete.
+ * Copies both databases into the folder `$2`, unless it exists. A server without a leader writes nothing, which the
+ * checksums confirm. The folder gets its name only when it is complete.
  */
 export const COPY = `
 set -e
@@ -49,9 +52,9 @@ sync
 mv "$partial" "$2"`;
 
 /**
- * Writes `$3` as peers.json and stops the server, if its last Raft index is still `$2`: a new leader would have raised it.
- * Both happen in one script that outlives the connection, so no running server is left with the file.
- * Kubernetes restarts the container in the same pod, which keeps its node and its volume.
+ * Writes `$3` as peers.json and stops the server, if its last Raft index is still `$2`: a new leader would have raised
+ * it. Both happen in one script that outlives the connection, so no running server is left with the file. Kubernetes
+ * restarts the container in the same pod, which keeps its node and its volume.
  */
 export const RESTART_WITH_PEERS = `
 set -e

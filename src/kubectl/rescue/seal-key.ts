@@ -13,10 +13,7 @@ const KEY_HINT =
  * Verifies that survivors with a static seal can unseal after their restart, and empty members after joining.
  * @throws {Failure} `config` if they would lack a key
  */
-export function requireSurvivorsUnseal(
-  { cluster, sealKey }: Survey,
-  survivors: readonly SurveyedMember[],
-): void {
+export function requireSurvivorsUnseal({ cluster, sealKey }: Survey, survivors: readonly SurveyedMember[]): void {
   const spec = specOf(cluster, cluster.status?.version);
   if (spec.unseal.type !== 'static') return;
   const secret = `Secret ${namesOf(cluster).unsealKey}`;

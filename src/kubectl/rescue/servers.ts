@@ -5,7 +5,7 @@ import { PATHS } from '../../model/server-pod.ts';
 import { ServerFailure } from '../../openbao/refusal.ts';
 import type { Exec } from '../connection/exec.ts';
 import { kubectlError } from '../connection/kubectl.ts';
-import { readRaftFile, type RaftFile } from './raft-file.ts';
+import { type RaftFile, readRaftFile } from './raft-file.ts';
 import { COPY, DISABLE_PEERS, PROBE, READ_BLOCK, RESTART_WITH_PEERS } from './scripts.ts';
 
 /** What a member's container reports. */
@@ -38,7 +38,9 @@ export interface RaftPeer {
 
 /** Reads the servers of a cluster, by pod name. */
 export interface ServerReader {
-  /** @throws {Failure} `config` for an image without the needed programs, `kubernetes-refused` without the right to exec */
+  /**
+   * @throws {Failure} `config` for an image without the needed programs, `kubernetes-refused` without the right to exec
+   */
   probe(pod: string): Promise<MemberProbe>;
 }
 
@@ -127,8 +129,7 @@ function imageFailure(pod: string, lacking: string): Failure {
 function parseProbe(pod: string, output: string): MemberProbe {
   const [head = '', ...rest] = output.split('\n\n');
   const lines = head.split('\n').map((line) => line.split(' '));
-  const all = (name: string): string[][] =>
-    lines.filter(([first]) => first === name).map((line) => line.slice(1));
+  const all = (name: string): string[][] => lines.filter(([first]) => first === name).map((line) => line.slice(1));
   if (all('lacks').length > 0) throw imageFailure(pod, all('lacks').flat().join(', '));
   const { data: status } = statusSchema.safeParse(parseJson(rest.join('\n')));
   const [blocks, blockSize] = all('free').flat();

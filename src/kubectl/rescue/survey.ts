@@ -6,14 +6,14 @@ import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kind
 import type { Kind, Stored, Wire } from '../../kube/object.ts';
 import { auditVolumeOf } from '../../model/audit-volume.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { observeMembers, serverContainerStatus, type Member } from '../../model/members.ts';
+import { type Member, observeMembers, serverContainerStatus } from '../../model/members.ts';
 import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
 import { rescueRecordOf } from '../../model/old-volumes.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { turnOf } from '../../model/server-pod.ts';
 import type { ReadOnlyClient } from '../connection/access.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
-import { unreachable, type MemberProbe, type ServerReader } from './servers.ts';
+import { type MemberProbe, type ServerReader, unreachable } from './servers.ts';
 
 export type PersistentVolume = Wire<V1PersistentVolume>;
 export const PersistentVolume: Kind<PersistentVolume> = {

@@ -1,16 +1,11 @@
 /** What the status of a cluster says for and against each of its backups. */
-import { describeChoice, type Candidate, type Choice, type ChoiceView } from '../../api/candidates.ts';
-import { nameOf } from '../../archive/backup-names.ts';
+import { type Candidate, type Choice, type ChoiceView, describeChoice } from '../../api/candidates.ts';
 import { firstLosses, lossesInOneLine } from '../../api/losses.ts';
+import { nameOf } from '../../archive/backup-names.ts';
 import { Failure, withoutStop } from '../../base/failure.ts';
-import { words, type Words } from '../../base/words.ts';
-import { namedCandidate, choiceIn, hasCandidates, mergeCandidates } from '../../health/candidates.ts';
-import {
-  hasSeveralPredecessors,
-  regularBackups,
-  type BackupMade,
-  type BackupStatus,
-} from '../../health/history.ts';
+import { type Words, words } from '../../base/words.ts';
+import { choiceIn, hasCandidates, mergeCandidates, namedCandidate } from '../../health/candidates.ts';
+import { type BackupMade, type BackupStatus, hasSeveralPredecessors, regularBackups } from '../../health/history.ts';
 
 /** The hint of a refusal: every candidate, with the command that chooses it. */
 export function choiceHint(choice: Choice, view: ChoiceView): Words {
@@ -22,7 +17,9 @@ export function refusal(reason: string, choice: Choice, view: ChoiceView): Failu
   return new Failure('config', `nothing was restored, because ${reason}`, { hint: choiceHint(choice, view) });
 }
 
-/** The candidates of the executor's doubt. Those of an older executor are incomplete, so the status adds what it knows. */
+/**
+ * The candidates of the executor's doubt. Those of an older executor are incomplete, so the status adds what it knows.
+ */
 export function candidatesOfDoubt(status: BackupStatus): Choice {
   const { verdict } = status;
   if (verdict === undefined || !hasCandidates(verdict)) return candidatesInStatus(status);
@@ -99,8 +96,7 @@ function damageOf(key: string, status: BackupStatus): string[] {
 export function warningsAbout(key: string, status: BackupStatus = {}): string[] {
   const { predecessor } = status;
   const made = Date.parse(madeIn(key, status)?.time ?? '');
-  const isOfSuccessor =
-    predecessor !== undefined && key !== predecessor.backup && made > Date.parse(predecessor.time);
+  const isOfSuccessor = predecessor !== undefined && key !== predecessor.backup && made > Date.parse(predecessor.time);
   return [
     ...damageOf(key, status),
     ...(key === lossIn(status)?.backup ? ['it may lack data that earlier backups have'] : []),

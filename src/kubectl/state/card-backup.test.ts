@@ -22,8 +22,7 @@ test('after a restore, the card has the restored backup, or the latest with a wa
     spec: { cluster: 'bao' },
     status: { key: restored.key, startTime: '2026-12-13T04:00:00Z' },
   };
-  const byOperator = (...recent: BackupMade[]) =>
-    choose({ backup: { lastSuccess, recent } }, CREATED, restore);
+  const byOperator = (...recent: BackupMade[]) => choose({ backup: { lastSuccess, recent } }, CREATED, restore);
   const byVerdict = (...recent: BackupMade[]) =>
     choose({ backup: { lastSuccess, recent, verdict: { latest: empty.key, doubt } } });
   for (const among of [byOperator, byVerdict]) {
@@ -33,10 +32,7 @@ test('after a restore, the card has the restored backup, or the latest with a wa
 });
 
 test('after a start from the backup before an empty cluster, the card has that backup and its seal key', () => {
-  const [empty, restored] = [
-    { ...made(12, 'manual', 'bbbbbbbb'), sealKeyId: 'k2' },
-    made(11, 'manual', 'aaaaaaaa'),
-  ];
+  const [empty, restored] = [{ ...made(12, 'manual', 'bbbbbbbb'), sealKeyId: 'k2' }, made(11, 'manual', 'aaaaaaaa')];
   const initFrom = { backup: restored.key, sealKeyIds: ['k1'] };
   const status = { clusterId: 'aaaaaaaa-0000', initFrom, backup: { recent: [empty, restored] } };
   expect(backupForCard(status)).toEqual({ ...restored, sealKeyId: 'k1' });

@@ -2,16 +2,11 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { ReportedDoubt } from '../../api/report.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { type BackupMade, type BackupStatus, hasSeveralPredecessors, isOfCluster } from '../../health/history.ts';
 import { backupName } from '../../history/acceptance.ts';
 import type { Stored } from '../../kube/object.ts';
-import {
-  hasSeveralPredecessors,
-  isOfCluster,
-  type BackupMade,
-  type BackupStatus,
-} from '../../health/history.ts';
 import { restoreAfter } from '../../model/restores.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
 import { isOfOtherCluster } from './choose-backup.ts';
 
 /** The backup on a card, and what speaks against it. */
@@ -20,7 +15,9 @@ export interface CardBackup {
   readonly doubt?: ReportedDoubt | undefined;
 }
 
-/** The latest backup by the executor's verdict, or the one that was restored after it if the status describes that one. */
+/**
+ * The latest backup by the executor's verdict, or the one that was restored after it if the status describes that one.
+ */
 export function backupForCard(
   cluster: Stored<OpenBaoCluster>,
   restores: readonly Stored<OpenBaoRestore>[],
@@ -34,19 +31,19 @@ export function backupForCard(
     doubt?.reason === 'Restored'
       ? known.find(({ key }) => backupName(key) === backupName(doubt.alternative ?? ''))
       : undefined;
-  return restored
-    ? { made: withSealKeys(restored, initFrom) }
-    : { made: withSealKeys(latest, initFrom), doubt };
+  return restored ? { made: withSealKeys(restored, initFrom) } : { made: withSealKeys(latest, initFrom), doubt };
 }
 
-/** The operator's own restores count at once: the verdict has them only from the next listing on, and never one from a copy. */
+/**
+ * The operator's own restores count at once: the verdict has them only from the next listing on, and never one from a
+ * copy.
+ */
 function restoredSince(
   latest: BackupMade,
   { metadata, status }: Stored<OpenBaoCluster>,
   restores: readonly Stored<OpenBaoRestore>[],
 ): ReportedDoubt | undefined {
-  const first =
-    Date.parse(latest.time) < Date.parse(metadata.creationTimestamp) ? status?.initFrom?.backup : undefined;
+  const first = Date.parse(latest.time) < Date.parse(metadata.creationTimestamp) ? status?.initFrom?.backup : undefined;
   const alternative =
     restoreAfter(latest.key, restores, { cluster: metadata.name })?.status?.key ?? first ?? latest.key;
   return backupName(alternative) === backupName(latest.key) ? undefined : { reason: 'Restored', alternative };
@@ -59,7 +56,10 @@ function withSealKeys(made: BackupMade, initFrom: ClusterStatus['initFrom']): Ba
   return { ...made, sealKeyId, rootSealKeyId };
 }
 
-/** Whether a backup may be of a cluster that was recreated empty. Until a person has decided, only a single predecessor is not. */
+/**
+ * Whether a backup may be of a cluster that was recreated empty. Until a person has decided, only a single predecessor
+ * is not.
+ */
 export function mayBeOfEmptyCluster(status: BackupStatus, key: string): boolean {
   const { predecessor } = status;
   if (predecessor === undefined) return false;

@@ -1,33 +1,33 @@
 import { createHash } from 'node:crypto';
+import { action, commandOf } from '../../advice/actions.ts';
 import type { BackupSpec } from '../../api/cluster/backup.ts';
-import { specOf, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { PROVIDER_KEYS } from '../../api/credentials.ts';
+import type { ReportedDoubt } from '../../api/report.ts';
 import { SETTINGS } from '../../api/settings.ts';
-import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Target } from '../../api/target.ts';
+import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { pluginSettings } from '../../model/seal-plugin.ts';
-import { backupName } from '../../history/acceptance.ts';
 import { findCopy, usingCopy } from '../../health/copies.ts';
 import { ACCEPTED, type BackupMade, type BackupStatus } from '../../health/history.ts';
-import { targetUrl } from '../../health/target.ts';
 import { executorIn } from '../../health/job-failure.ts';
-import { isPartOf, namesOf } from '../../model/names.ts';
-import type { ReportedDoubt } from '../../api/report.ts';
-import { OpenBaoRestores } from '../../model/restores.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
-import { digestOf, sealKeyIn, retiredKeysIn } from '../../seal-keys/keys.ts';
-import { imageIn } from '../../model/server-pod.ts';
+import { targetUrl } from '../../health/target.ts';
+import { backupName } from '../../history/acceptance.ts';
 import { Pod, type Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { action, commandOf } from '../../advice/actions.ts';
+import { isPartOf, namesOf } from '../../model/names.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
+import { pluginSettings } from '../../model/seal-plugin.ts';
+import { imageIn } from '../../model/server-pod.ts';
+import { digestOf, retiredKeysIn, sealKeyIn } from '../../seal-keys/keys.ts';
 import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { Redactor, redactSealOptions } from '../redaction/redact.ts';
+import { backupForCard, type CardBackup, mayBeOfEmptyCluster, wasPassedOver } from './card-backup.ts';
 import { MEMBER_PODS } from './cluster-state.ts';
-import { backupForCard, mayBeOfEmptyCluster, wasPassedOver, type CardBackup } from './card-backup.ts';
 import { findBackupCronJob } from './cron-jobs.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 
@@ -70,7 +70,10 @@ export interface CardSeal {
   readonly keyId: string | undefined;
   /** An earlier key that the backup needs too, since it encrypts the root key. */
   readonly previousKeyId?: string | undefined;
-  /** SHA-256 of the static key `keyId`; undefined for other seals, and where its Secret cannot be read or has another key. */
+  /**
+   * SHA-256 of the static key `keyId`; undefined for other seals, and where its Secret cannot be read or has another
+   * key.
+   */
   readonly sha256?: string | undefined;
   /** Set if the Secret does not have the static key `keyId`. */
   readonly keyMissing?: true;
@@ -136,10 +139,7 @@ function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string
   return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
 }
 
-async function latestIn(
-  resource: Stored<OpenBaoCluster>,
-  access: Access<ReadOnlyClient>,
-): Promise<CardBackup> {
+async function latestIn(resource: Stored<OpenBaoCluster>, access: Access<ReadOnlyClient>): Promise<CardBackup> {
   const cluster = resource.metadata.name;
   const latest = backupForCard(resource, await listIfAllowed(access, OpenBaoRestores, []));
   if (latest !== undefined) return latest;
@@ -153,11 +153,7 @@ async function latestIn(
 }
 
 /** The latest backup in a copy. Its size and seal keys are known while the status has it among the recent ones. */
-function latestInCopy(
-  spec: ClusterSpec,
-  history: NonNullable<ClusterStatus['backup']>,
-  name: string,
-): BackupMade {
+function latestInCopy(spec: ClusterSpec, history: NonNullable<ClusterStatus['backup']>, name: string): BackupMade {
   findCopy(spec.backup, name, '--copy');
   const { lastSuccess, recent = [], copies } = history;
   const { key = '' } = copies?.find((copy) => copy.name === name)?.latest ?? {};
@@ -176,10 +172,7 @@ function latestInCopy(
  * The image that makes the backups.
  * @throws {Failure} `config` for a cluster without `spec.backup`
  */
-async function executorImage(
-  access: Access<ReadOnlyClient>,
-  cluster: Stored<OpenBaoCluster>,
-): Promise<string> {
+async function executorImage(access: Access<ReadOnlyClient>, cluster: Stored<OpenBaoCluster>): Promise<string> {
   const { jobTemplate } = (await findBackupCronJob(access, cluster)).spec;
   return executorIn(jobTemplate)?.image ?? '';
 }
@@ -212,8 +205,7 @@ const ONLY_HERE: ReadonlySet<string> = new Set<keyof typeof TARGET_SETTINGS>([
 function settingsFor(target: Target): Record<string, string> {
   const settings = Object.entries(settingsFrom(target)).flatMap(([name, value]) => {
     const { flag, ...setting } = TARGET_SETTINGS[name as keyof typeof TARGET_SETTINGS];
-    const isDefault =
-      value === undefined || value === '' || ('default' in setting && setting.default === value);
+    const isDefault = value === undefined || value === '' || ('default' in setting && setting.default === value);
     return isDefault || ONLY_HERE.has(name) ? [] : [[flag, value] as const];
   });
   return Object.fromEntries(settings);
@@ -257,10 +249,7 @@ async function sealOf(access: Access<ReadOnlyClient>, sealed: Sealed): Promise<C
   return { type, ...ids, secret: credentialsSecretRef?.name, configuration: shown };
 }
 
-async function staticSealOf(
-  access: Access<ReadOnlyClient>,
-  { cluster, spec, backup }: Sealed,
-): Promise<CardSeal> {
+async function staticSealOf(access: Access<ReadOnlyClient>, { cluster, spec, backup }: Sealed): Promise<CardSeal> {
   const { namespace, unsealKey: secret } = namesOf(cluster);
   const found = await readSecretIfAllowed(access.client, { namespace, name: secret });
   const key = keyWithId(found, spec, backup.sealKeyId);
@@ -288,11 +277,7 @@ function keyWithId(
   return retired ?? currentKeyWithId(secret ? sealKeyIn(secret) : undefined, spec, id);
 }
 
-function currentKeyWithId(
-  key: Buffer | undefined,
-  spec: ClusterSpec,
-  id: string | undefined,
-): Buffer | undefined {
+function currentKeyWithId(key: Buffer | undefined, spec: ClusterSpec, id: string | undefined): Buffer | undefined {
   const { current_key: other, current_key_id: given } = spec.unseal.config ?? {};
   if (key === undefined || other !== undefined) return undefined;
   return id === undefined || id === (given ?? digestOf(key)) ? key : undefined;

@@ -1,25 +1,25 @@
 import type { ChoiceView } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
+import { nameOf } from '../../archive/backup-names.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
-import type { Stored } from '../../kube/object.ts';
-import { namedCandidate, mergeCandidates, restoredCandidate } from '../../health/candidates.ts';
+import { mergeCandidates, namedCandidate, restoredCandidate } from '../../health/candidates.ts';
 import { findCopy } from '../../health/copies.ts';
+import { describeDoubt } from '../../health/doubts.ts';
 import {
-  failedRuns,
-  hasSeveralPredecessors,
-  regularBackups,
-  isOfCluster,
   type BackupMade,
   type BackupStatus,
+  failedRuns,
+  hasSeveralPredecessors,
+  isOfCluster,
+  regularBackups,
 } from '../../health/history.ts';
-import { describeDoubt } from '../../health/doubts.ts';
 import { REPORT_LOST } from '../../health/job-outcome.ts';
+import type { Stored } from '../../kube/object.ts';
 import { restoreAfter } from '../../model/restores.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import { nameOf } from '../../archive/backup-names.ts';
 import { candidatesInStatus, candidatesOfDoubt, isDamaged, lossIn, madeIn, refusal } from './candidates.ts';
 
 /** The flags that select a backup. */
@@ -46,11 +46,12 @@ export interface ChosenBackup {
 }
 
 /**
- * The backup to restore. The latest gets its full name, so a backup made while the user reads the question does not replace it. A time
- * is left to the executor, since `recent` may have gaps. A pre-restore backup is never the latest: it has the data that was replaced.
+ * The backup to restore. The latest gets its full name, so a backup made while the user reads the question does not
+ * replace it. A time is left to the executor, since `recent` may have gaps. A pre-restore backup is never the latest:
+ * it has the data that was replaced.
  * @param view words the candidates of a refusal
- * @throws {Failure} `config` for an invalid time, for a time with `--backup`, if the bucket is empty, and with the candidates if the latest
- * backup is in doubt
+ * @throws {Failure} `config` for an invalid time, for a time with `--backup`, if the bucket is empty, and with the
+ * candidates if the latest backup is in doubt
  */
 export function chooseBackup(
   cluster: Pick<OpenBaoCluster, 'status' | 'spec'>,
@@ -61,8 +62,7 @@ export function chooseBackup(
   const status = cluster.status?.backup ?? {};
   const { backup, before, asOf } = selector;
   if (asOf !== undefined && (backup === undefined || before === undefined)) return inPast(selector, asOf);
-  if (backup === undefined)
-    return before === undefined ? latest(status, view) : latestBefore(before, status, view);
+  if (backup === undefined) return before === undefined ? latest(status, view) : latestBefore(before, status, view);
   if (before === undefined) return byKey(backup, status);
   throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
     hint: 'Remove one of them.',
@@ -70,7 +70,8 @@ export function chooseBackup(
 }
 
 /**
- * Refuses the latest backup if another was restored after it. Operators before 0.3.0 check that only for an OpenBaoRestore without a key.
+ * Refuses the latest backup if another was restored after it. Operators before 0.3.0 check that only for an
+ * OpenBaoRestore without a key.
  * @throws {Failure} `config`, with both backups
  */
 export function requireNotDiscarded(
@@ -83,10 +84,7 @@ export function requireNotDiscarded(
   const later = restoreAfter(key, restores, { cluster: metadata.name });
   if (later === undefined) return;
   const cause = `OpenBaoRestore ${later.metadata.name} has restored another one since`;
-  const candidates = mergeCandidates(
-    [],
-    [namedCandidate(key, 'the latest backup'), restoredCandidate(later)],
-  );
+  const candidates = mergeCandidates([], [namedCandidate(key, 'the latest backup'), restoredCandidate(later)]);
   throw refusal(`the latest backup may have data that was discarded: ${cause}`, { candidates }, view);
 }
 
@@ -153,11 +151,7 @@ function requireNoDoubt(status: BackupStatus, view: ChoiceView): void {
   const outdated = whyOutdated(status);
   const reason = doubtAboutLatest(status) ?? outdated;
   if (reason === undefined) return;
-  throw refusal(
-    reason,
-    outdated === undefined ? candidatesOfDoubt(status) : candidatesInStatus(status),
-    view,
-  );
+  throw refusal(reason, outdated === undefined ? candidatesOfDoubt(status) : candidatesInStatus(status), view);
 }
 
 /** What the executor has found against the latest backup. Only without a verdict does a hold stand for a doubt. */
@@ -207,7 +201,8 @@ function requireBackups(status: BackupStatus): void {
   throw new Failure('config', `nothing was restored, because the bucket had no backup to restore${listed}`, {
     hint:
       lastLoss?.asOf === undefined
-        ? 'If backups were put there since, name one with --backup, or run kubectl openbao doctor to have the bucket listed again.'
+        ? 'If backups were put there since, name one with --backup, ' +
+          'or run kubectl openbao doctor to have the bucket listed again.'
         : `It has versions of the deleted ones: run this command again with --as-of=${lastLoss.asOf}`,
   });
 }
@@ -219,7 +214,5 @@ function requireUndamaged(key: string, status: BackupStatus, view: ChoiceView): 
 
 /** Whether a backup is known to be of another OpenBao, as those from before a restore may be. */
 export function isOfOtherCluster(key: string, clusterId: string | undefined): boolean {
-  return (
-    clusterId !== undefined && parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId)
-  );
+  return clusterId !== undefined && parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId);
 }

@@ -1,15 +1,15 @@
+import type { ObservedCluster } from '../../advice/subject.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { Pod } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { sealKeysOf } from '../../seal-keys/keys.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import type { ObservedCluster } from '../../advice/subject.ts';
-import { flagsTo, type Access, type ReadOnlyClient } from '../connection/access.ts';
+import { sealKeysOf } from '../../seal-keys/keys.ts';
+import { type Access, flagsTo, type ReadOnlyClient } from '../connection/access.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
-import { readOperatorStates, type OperatorState } from './operator.ts';
+import { type OperatorState, readOperatorStates } from './operator.ts';
 
 /** A cluster and its related objects, with the state of its operator. */
 export interface ClusterState extends ObservedCluster {

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { CronJob } from '../../kube/kinds.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
+import { CronJob } from '../../kube/kinds.ts';
 import { apiWith, stateOf } from '../testing/states.ts';
 import { findAppliedCronJob } from './cron-jobs.ts';
 
@@ -26,11 +26,7 @@ test.each([{ maxCount: 3, pinned }, { maxCount: 30 }, { maxCount: 3, keepLostFor
 
 test.each<[string, object, Record<string, string>]>([
   ['has the same limit', { maxCount: 3 }, LIMIT],
-  [
-    'has the same rules',
-    { maxCount: 3, pinned },
-    { BACKUP_RETENTION: JSON.stringify({ pinned, maxCount: 3 }) },
-  ],
+  ['has the same rules', { maxCount: 3, pinned }, { BACKUP_RETENTION: JSON.stringify({ pinned, maxCount: 3 }) }],
   ['has only keepLostFor', { maxCount: 3, keepLostFor: '30d' }, { BACKUP_KEEP_LOST_FOR: '30d' }],
   ['deletes nothing', { maxCount: 3 }, {}],
 ])('a backup starts if the CronJob %s', async (_what, retention, variables) => {

@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
+import { action, commandOf } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Condition } from '../../api/condition.ts';
 import type { ConditionType } from '../../api/reasons.ts';
+import { retentionSchema } from '../../api/retention.ts';
+import { RETENTION_SETTINGS, retentionSettings } from '../../api/retention-settings.ts';
 import { Failure } from '../../base/failure.ts';
+import { parseJson } from '../../base/json.ts';
+import { executorIn } from '../../health/job-failure.ts';
 import { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
-import { RETENTION_SETTINGS, retentionSettings } from '../../api/retention-settings.ts';
-import { retentionSchema } from '../../api/retention.ts';
-import { parseJson } from '../../base/json.ts';
-import { executorIn } from '../../health/job-failure.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import { action, commandOf } from '../../advice/actions.ts';
-import { kubectlCommand, type Access, type ReadOnlyClient } from '../connection/access.ts';
+import { type Access, kubectlCommand, type ReadOnlyClient } from '../connection/access.ts';
 
 /**
  * The CronJob that makes the backups of a cluster.
@@ -86,9 +86,12 @@ function staleRetention(access: Access<ReadOnlyClient>, cronJob: string): Failur
   const command = commandOf(action('startJob', { cronJob, prefix: 'now' }), access.typed);
   return new Failure(
     'config',
-    `no backup was made: the CronJob ${cronJob} has another retention than spec.backup, and might delete backups that you want to keep`,
+    `no backup was made: the CronJob ${cronJob} has another retention than spec.backup, ` +
+      'and might delete backups that you want to keep',
     {
-      hint: `It is not updated while the cluster is paused or stalled, or the operator is down. To back up with the old retention: ${command}`,
+      hint:
+        'It is not updated while the cluster is paused or stalled, or the operator is down. ' +
+        `To back up with the old retention: ${command}`,
     },
   );
 }
@@ -100,9 +103,7 @@ function hasStaleRetention({ spec }: Stored<CronJob>, cluster: Stored<OpenBaoClu
   const { data = {} } = retentionSchema.safeParse(retention);
   const settings = retentionSettings(data, executorImage);
   const names = ['keepLostFor', 'maxCount', 'maxAge', 'retention'] as const;
-  const applied = names.map(
-    (setting) => env.find(({ name }) => name === RETENTION_SETTINGS[setting].env)?.value,
-  );
+  const applied = names.map((setting) => env.find(({ name }) => name === RETENTION_SETTINGS[setting].env)?.value);
   const wanted = names.map((setting) => settings[setting]?.toString());
   const [, ...limits] = applied;
   return limits.some(Boolean) && !isDeepStrictEqual(applied.map(valueOf), wanted.map(valueOf));

@@ -1,10 +1,10 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
+import { sleep } from '../../base/time.ts';
+import { warning, type Words } from '../../base/words.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { sleep } from '../../base/time.ts';
-import { warning, type Words } from '../../base/words.ts';
 import type { Access, ReadOnlyClient } from '../connection/access.ts';
 
 /**
@@ -65,8 +65,8 @@ export const OTHER_NAMESPACES_HINT =
 const APPLY_SECONDS = 15;
 
 /**
- * Like {@link findCluster}, but waits until the operator has seen the latest spec. Jobs are made from the CronJob, which right after
- * `kubectl apply` still has the old target and credentials.
+ * Like {@link findCluster}, but waits until the operator has seen the latest spec. Jobs are made from the CronJob,
+ * which right after `kubectl apply` still has the old target and credentials.
  */
 export async function findAppliedCluster(
   access: Pick<Access<ReadOnlyClient>, 'client' | 'namespace'>,
@@ -81,9 +81,7 @@ export async function findAppliedCluster(
   }
   if (!isObserved(cluster)) {
     const change = `the last change of ${cluster.metadata.name}`;
-    log(
-      warning(`the operator has not applied ${change}, so this may use the earlier target and credentials.`),
-    );
+    log(warning(`the operator has not applied ${change}, so this may use the earlier target and credentials.`));
   }
   return cluster;
 }

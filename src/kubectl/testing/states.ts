@@ -1,20 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
+import type { Given } from '../../../simulation/kubernetes/api-server.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import { merge } from '../../api/testing/examples.ts';
 import { KubeFailure } from '../../kube/failure.ts';
 import { Deployment, Pod } from '../../kube/kinds.ts';
 import { labelsOf } from '../../model/names.ts';
-import { ApiFixture } from '../../../simulation/kubernetes/api-fixture.ts';
-import type { Given } from '../../../simulation/kubernetes/api-server.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
 type Recorded = Pick<ClusterState, 'cluster' | 'pods'> & { readonly now: string };
 
 /** Clusters that were recorded under a real operator, by name. */
-export const RECORDED = JSON.parse(
-  readFileSync(join(import.meta.dirname, 'clusters.json'), 'utf8'),
-) as Record<string, Recorded>;
+export const RECORDED = JSON.parse(readFileSync(join(import.meta.dirname, 'clusters.json'), 'utf8')) as Record<
+  string,
+  Recorded
+>;
 
 /** The state of a recorded cluster, with a running operator. */
 export function stateOf(name: string, more: Partial<ClusterState> = {}): ClusterState {
@@ -42,11 +43,7 @@ export function changedCluster(status: ClusterStatus, metadata: object = {}): Cl
 }
 
 /** A Deployment of the operator. */
-export function operatorDeployment(
-  availableReplicas: number,
-  namespace = 'openbao-system',
-  watched?: string,
-): object {
+export function operatorDeployment(availableReplicas: number, namespace = 'openbao-system', watched?: string): object {
   const env = [
     { name: 'OPERATOR_EXECUTOR_IMAGE', value: 'localhost/executor' },
     ...(watched === undefined ? [] : [{ name: 'WATCH_NAMESPACES', value: watched }]),
@@ -70,9 +67,6 @@ export function apiWith(pods: ClusterState['pods']): ApiFixture {
   kube.put(Deployment, merge(operatorDeployment(1), { metadata: { labels } }) as Given);
   // The recording has only the labels that differ.
   for (const pod of pods)
-    kube.put(
-      Pod,
-      merge(pod, { metadata: { labels: { ...labelsOf('', 'server'), ...pod.metadata.labels } } }),
-    );
+    kube.put(Pod, merge(pod, { metadata: { labels: { ...labelsOf('', 'server'), ...pod.metadata.labels } } }));
   return kube;
 }

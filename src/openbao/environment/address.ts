@@ -1,6 +1,6 @@
 import { Failure } from '../../base/failure.ts';
 import { urlProblem, withoutPassword, withPlainScheme } from '../../base/urls.ts';
-import { words, type Words } from '../../base/words.ts';
+import { type Words, words } from '../../base/words.ts';
 import { socketPathOf } from '../route.ts';
 
 /** The address that `bao` uses when none is given. */

@@ -8,10 +8,10 @@ import { readNamedFile } from '../../base/named-file.ts';
 import { trustAlso } from '../../base/network.ts';
 import { filesBelow, readOrSkip, systemCertificates } from '../../base/system-certificates.ts';
 import { urlProblem } from '../../base/urls.ts';
-import { byPlace, flag, words, type Words } from '../../base/words.ts';
+import { byPlace, flag, joinWords, type Words, words } from '../../base/words.ts';
 import type { ClientCertificate, ClientOptions } from '../route.ts';
 import { tlsProblemOf } from '../tls.ts';
-import { isOn, variableIn, type Variable } from './variables.ts';
+import { isOn, type Variable, variableIn } from './variables.ts';
 
 /** The value of a setting or a variable, with its name for messages. */
 interface Given {
@@ -71,11 +71,7 @@ const CA_SOURCES: Readonly<Record<string, (variable: Variable) => string[]>> = {
   },
 };
 
-function trustIn(
-  env: NodeJS.ProcessEnv,
-  { caFile, extraCas: given = [] }: GivenOptions,
-  warn: Warn,
-): ClientOptions {
+function trustIn(env: NodeJS.ProcessEnv, { caFile, extraCas: given = [] }: GivenOptions, warn: Warn): ClientOptions {
   const added = Object.entries(CA_SOURCES).flatMap(([name, read]) => {
     const variable = variableIn(env, name);
     if (variable === undefined || (name === 'CACERT' && caFile !== undefined)) return [];
@@ -87,8 +83,7 @@ function trustIn(
       return [];
     }
   });
-  if (caFile !== undefined)
-    return { ca: [...authoritiesIn(caFile), ...added].join(''), caSource: caFile.name };
+  if (caFile !== undefined) return { ca: [...authoritiesIn(caFile), ...added].join(''), caSource: caFile.name };
   const extraCas = [...given, ...added, ...systemCertificates(env)];
   return extraCas.length === 0 ? {} : { extraCas };
 }
@@ -100,7 +95,10 @@ function clientCertificateIn(env: NodeJS.ProcessEnv, given: GivenOptions): Clien
     const half = cert ?? key;
     if (half === undefined) return undefined;
     throw new Failure('config', words`${half.name} is set without ${cert ? 'its key' : 'its certificate'}`, {
-      hint: words`Set both ${byPlace({ kubernetes: 'BAO_CLIENT_CERT and BAO_CLIENT_KEY', machine: words`${flag('client-cert')} and ${flag('client-key')}` })}, or neither.`,
+      hint: joinWords([
+        'Set both ',
+        words`${byPlace({ kubernetes: 'BAO_CLIENT_CERT and BAO_CLIENT_KEY', machine: words`${flag('client-cert')} and ${flag('client-key')}` })}, or neither.`,
+      ]),
     });
   }
   const pair = { cert: cert.value, key: key.value };

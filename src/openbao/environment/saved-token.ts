@@ -5,14 +5,15 @@ import { Failure } from '../../base/failure.ts';
 import { readText } from '../../base/given-text.ts';
 import { parseJson } from '../../base/json.ts';
 import { readNamedFile } from '../../base/named-file.ts';
-import { words, type Words } from '../../base/words.ts';
-import { variableIn, type Variable } from './variables.ts';
+import { type Words, words } from '../../base/words.ts';
+import { type Variable, variableIn } from './variables.ts';
 
 /** Milliseconds for a token helper, which may ask for a passphrase. */
 const HELPER_TIMEOUT_MS = 120_000;
 
 /**
- * The token that `bao` or `vault` would use, and where it is from: a variable, the token helper, or the file of the last login.
+ * The token that `bao` or `vault` would use, and where it is from: a variable, the token helper, or the file of the
+ * last login.
  * @param address of the server, for a helper that has tokens of several
  * @throws {Failure} `config` if the helper fails, or the text is no token
  */

@@ -64,9 +64,7 @@ export function unobeyedIn(env: NodeJS.ProcessEnv): string[] {
     return [`VAULT_${name} is not obeyed: BAO_${name} ${why}, and takes precedence as it does for bao`];
   });
   const unsupported = Object.entries(NOT_OBEYED).flatMap(([name, instead]) =>
-    [`BAO_${name}`, `VAULT_${name}`]
-      .filter((each) => env[each])
-      .map((each) => `${each} is not obeyed: ${instead}`),
+    [`BAO_${name}`, `VAULT_${name}`].filter((each) => env[each]).map((each) => `${each} is not obeyed: ${instead}`),
   );
   return [...overridden, ...unsupported];
 }

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ReplayServer, type CannedResponse } from './replay-server.ts';
+import { type CannedResponse, ReplayServer } from './replay-server.ts';
 
 /** Responses of one server in one state, or to one kind of bad request, by method and path. */
 export type Responses = Readonly<Record<string, CannedResponse>>;
@@ -36,7 +36,8 @@ export function withoutIds(text: string): string {
 
 /**
  * A server that responds as a recorded one did.
- * @param situations later ones take precedence: `active`, `unknown role` is an active server that gets a login for an unknown role
+ * @param situations later ones take precedence: `active`, `unknown role` is an active server that gets a login for an
+ * unknown role
  */
 export function replay({ responses, version }: Recording, ...situations: string[]): Promise<ReplayServer> {
   const known: Responses = Object.fromEntries(

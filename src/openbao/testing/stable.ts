@@ -2,7 +2,8 @@ import { withoutIds } from './recordings.ts';
 
 /** A real one, since readers compare keys and not texts. */
 const PUBLIC_KEY =
-  '-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAFIuqjAGpq2kKpH0r8ysAsc71Gu9/piF6o8O7qKtce30=\n-----END PUBLIC KEY-----\n';
+  '-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAFIuqjAGpq2kKpH0r8ysAsc71Gu9/piF6o8O7qKtce30=\n' +
+  '-----END PUBLIC KEY-----\n';
 
 /** Values that differ in every recording, and their replacements. */
 const CHANGING: readonly [RegExp, string][] = [

@@ -19,8 +19,9 @@ const PREFIX = '1:';
 const archiveSchema = z.object({ keys: z.tuple([z.unknown(), z.object({ key: aesKeySchema })]) });
 
 /**
- * The names of secrets, as they stand in the keys of KV version 2. Each segment is encrypted under a key that is derived from its folder,
- * with a nonce that is derived from its text. So a name always gives the same key, and one secret is found without decrypting the others.
+ * The names of secrets, as they stand in the keys of KV version 2. Each segment is encrypted under a key that is
+ * derived from its folder, with a nonce that is derived from its text. So a name always gives the same key, and one
+ * secret is found without decrypting the others.
  */
 export class EncryptedNames {
   readonly #key: Buffer;

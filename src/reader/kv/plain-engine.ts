@@ -1,9 +1,12 @@
 import type { Values } from '../../archive/opened-backup.ts';
-import { encodeKeyPart, decodeKeyPart } from '../namespace-storage.ts';
-import { valuesIn, type EngineInput } from './engine.ts';
+import { decodeKeyPart, encodeKeyPart } from '../namespace-storage.ts';
+import { type EngineInput, valuesIn } from './engine.ts';
 import { isBelowAny } from './selection.ts';
 
-/** What a scope needs of a KV engine of version 1. The key of an entry is the name of a secret, and its value is the JSON. */
+/**
+ * What a scope needs of a KV engine of version 1. The key of an entry is the name of a secret, and its value is the
+ * JSON.
+ */
 export class PlainEngine {
   readonly input: EngineInput;
   /** The encrypted values by the secrets' names; undefined where only the name is needed. */

@@ -13,8 +13,8 @@ export class KvSelection {
 
   /**
    * @param mount the path of the engine in its namespace
-   * @param isInChild whether that is not the root namespace. Its path may be stored only later in the snapshot, so any beginning of
-   *   the scope's path is taken for it.
+   * @param isInChild whether that is not the root namespace. Its path may be stored only later in the snapshot, so any
+   * beginning of the scope's path is taken for it.
    */
   constructor(scope: ReadScope | LatestScope, mount: string, isInChild: boolean) {
     this.kind = scope.kind;
@@ -47,7 +47,6 @@ function mayBeBelow(scope: ReadScope, mount: string, isInChild: boolean): boolea
 /** Whether a path is one of some others, or below one. All are below the empty path. */
 export function isBelowAny(path: string, roots: readonly string[]): boolean {
   return roots.some(
-    (root) =>
-      root === '' || (path.startsWith(root) && (path.length === root.length || path[root.length] === '/')),
+    (root) => root === '' || (path.startsWith(root) && (path.length === root.length || path[root.length] === '/')),
   );
 }

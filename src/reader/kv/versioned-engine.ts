@@ -1,20 +1,25 @@
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
-import { wasDeleted, type Metadata, type Values } from '../../archive/opened-backup.ts';
+import { type Metadata, type Values, wasDeleted } from '../../archive/opened-backup.ts';
 import { malformedSnapshot, UnknownLayout } from '../failures.ts';
 import { keyAfter } from '../folders.ts';
 import { EncryptedNames } from './encrypted-names.ts';
-import { valuesIn, type EngineInput } from './engine.ts';
+import { type EngineInput, valuesIn } from './engine.ts';
 import { dataOfVersion, parseConfig, StoredMetadata } from './messages.ts';
 import { isBelowAny } from './selection.ts';
 
-/** The entries of an engine, in the order in which a snapshot has them. Each comes before those that it helps to find. */
+/**
+ * The entries of an engine, in the order in which a snapshot has them. Each comes before those that it helps to find.
+ */
 const NAME_KEY = 'archive/metadata';
 const CONFIG = 'config';
 const METADATA = 'metadata/';
 const SALT = 'salt';
 const VERSIONS = 'versions/';
-/** A copy of the key of the names, and the state of the upgrade. An upgrade that is under way shows in entries of version 1. */
+/**
+ * A copy of the key of the names, and the state of the upgrade. An upgrade that is under way shows in entries of
+ * version 1.
+ */
 const UNUSED = ['policy/metadata', 'upgrading'];
 
 /** What a scope needs of a KV engine of version 2. */
@@ -26,7 +31,9 @@ export class VersionedEngine {
   readonly #folder: string;
   readonly #folderEnd: string;
   readonly #settings = new Map<string, Buffer>();
-  /** The encrypted values of the versions that are needed, by their paths in `versions/`; undefined until they are met. */
+  /**
+   * The encrypted values of the versions that are needed, by their paths in `versions/`; undefined until they are met.
+   */
   readonly #versions = new Map<string, Buffer | undefined>();
   /** In a comparison: the paths of the other versions of its secrets. */
   readonly #olderVersions = new Set<string>();
@@ -49,8 +56,7 @@ export class VersionedEngine {
     if (path.startsWith(VERSIONS)) this.#addVersion(path.slice(VERSIONS.length), value);
     else if (path.startsWith(METADATA)) this.#addMetadata(path.slice(METADATA.length), key, value);
     else if ([NAME_KEY, CONFIG, SALT].includes(path)) this.#addSetting(path, key, value);
-    else if (!UNUSED.includes(path))
-      throw new UnknownLayout('has a KV engine of version 2 with unknown entries');
+    else if (!UNUSED.includes(path)) throw new UnknownLayout('has a KV engine of version 2 with unknown entries');
   }
 
   /** Whether an entry is the metadata of a secret that is deleted at both times, or at neither. */
@@ -99,8 +105,7 @@ export class VersionedEngine {
 
   #addSetting(path: string, key: string, value: Buffer): void {
     const plaintext = this.input.keyring.decrypt(key, value);
-    if (plaintext === undefined)
-      throw malformedSnapshot('has a KV engine whose settings its keyring does not decrypt');
+    if (plaintext === undefined) throw malformedSnapshot('has a KV engine whose settings its keyring does not decrypt');
     this.#settings.set(path, plaintext);
     if (path === SALT) this.#expectVersions();
   }
@@ -111,12 +116,14 @@ export class VersionedEngine {
     const plaintext = this.input.keyring.decrypt(key, value);
     const name = plaintext === undefined ? this.#names.cipher.decrypt(path) : listedName(plaintext);
     // The metadata repeats the name in its key, which is quicker to read.
-    if (name === undefined || this.secrets.has(name) || !this.input.selection.covers(name))
-      throw unknownNames();
+    if (name === undefined || this.secrets.has(name) || !this.input.selection.covers(name)) throw unknownNames();
     this.secrets.set(name, plaintext && this.input.hold(plaintext));
   }
 
-  /** The first name shows that names are encrypted as the reader expects. Otherwise it would look for a secret in the wrong place. */
+  /**
+   * The first name shows that names are encrypted as the reader expects. Otherwise it would look for a secret in the
+   * wrong place.
+   */
   #learnNames(first: string): { readonly cipher: EncryptedNames; readonly roots: readonly string[] } {
     const { mount, selection } = this.input;
     const archive = this.#settings.get(NAME_KEY);
@@ -145,8 +152,7 @@ export class VersionedEngine {
   }
 
   #addVersion(path: string, value: Buffer): void {
-    if (!this.#settings.has(SALT))
-      throw new UnknownLayout('has a KV engine with versions, but without their salt');
+    if (!this.#settings.has(SALT)) throw new UnknownLayout('has a KV engine with versions, but without their salt');
     if (this.#versions.has(path)) this.#versions.set(path, this.input.hold(value));
   }
 
@@ -156,7 +162,9 @@ export class VersionedEngine {
   }
 }
 
-/** A request may spell a name with further slashes. That finds the same metadata, but gives its version another path. */
+/**
+ * A request may spell a name with further slashes. That finds the same metadata, but gives its version another path.
+ */
 function spellingsOf(name: string, metadata: StoredMetadata): Set<string> {
   return new Set([name, metadata.name]);
 }

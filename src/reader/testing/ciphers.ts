@@ -1,5 +1,7 @@
-/** OpenBao's encryption, written from its source. None of it is shared with the reader, so that one checks the other. */
-import { createCipheriv, createDecipheriv, createHash, type CipherKey, type KeyObject } from 'node:crypto';
+/**
+ * OpenBao's encryption, written from its source. None of it is shared with the reader, so that one checks the other.
+ */
+import { type CipherKey, createCipheriv, createDecipheriv, createHash, type KeyObject } from 'node:crypto';
 import { bytesField } from '../../archive/protobuf.ts';
 import { field } from '../../archive/testing/entries.ts';
 
@@ -77,10 +79,5 @@ export function openBarrierValue(keys: readonly TermKey[], path: string, value: 
   const under = keys.find(({ term }) => term === value.readUInt32BE());
   if (under === undefined) throw new Error(`The keyring lacks the term of ${path}`);
   const nonceEnd = 5 + NONCE_BYTES;
-  return decrypt(
-    under.key,
-    value.subarray(5, nonceEnd),
-    value.subarray(nonceEnd),
-    value[4] === 1 ? '' : path,
-  );
+  return decrypt(under.key, value.subarray(5, nonceEnd), value.subarray(nonceEnd), value[4] === 1 ? '' : path);
 }

@@ -3,7 +3,7 @@ import { createHash, createHmac, createSecretKey, hkdfSync, type KeyObject } fro
 import { posix } from 'node:path';
 import { field, varint } from '../../archive/testing/entries.ts';
 import { encrypt, NONCE_BYTES, uuidFrom } from './ciphers.ts';
-import { WRITTEN_AT, type Storage } from './storage.ts';
+import { type Storage, WRITTEN_AT } from './storage.ts';
 
 /** The values of a secret, or the text of their JSON. */
 export type Data = Readonly<Record<string, unknown>> | string;
@@ -65,7 +65,10 @@ export class Kv2 {
   readonly #nameKey: Buffer;
   readonly #folders = new Map<string, Folder>();
 
-  /** Opens an engine. A server makes its salt and its key only at the first write, so they are made here if they are missing. */
+  /**
+   * Opens an engine. A server makes its salt and its key only at the first write, so they are made here if they are
+   * missing.
+   */
   constructor(storage: Storage, prefix: string) {
     this.#storage = storage;
     this.prefix = prefix;
@@ -81,19 +84,12 @@ export class Kv2 {
 
   /** Records whether the upgrade from version 1 has ended. Every new engine goes through it. */
   setUpgraded(done: boolean): void {
-    this.#storage.put(
-      `${this.prefix}upgrading`,
-      Buffer.concat([timeField(1, WRITTEN_AT), numberField(2, done)]),
-    );
+    this.#storage.put(`${this.prefix}upgrading`, Buffer.concat([timeField(1, WRITTEN_AT), numberField(2, done)]));
   }
 
   /** Stores the engine's `config`. */
   configure({ maxVersions, casRequired, deleteAfterSeconds }: Settings): void {
-    const fields = [
-      numberField(1, maxVersions),
-      numberField(2, casRequired),
-      durationField(3, deleteAfterSeconds),
-    ];
+    const fields = [numberField(1, maxVersions), numberField(2, casRequired), durationField(3, deleteAfterSeconds)];
     this.#storage.put(`${this.prefix}config`, Buffer.concat(fields));
   }
 
@@ -182,9 +178,7 @@ function keyMetadata(name: string, versions: readonly Version[], settings: Secre
     numberField(7, settings.maxVersions),
     numberField(8, settings.casRequired),
     durationField(9, settings.deleteAfterSeconds),
-    ...Object.entries(customMetadata).map(([key, value]) =>
-      field(10, Buffer.concat([field(1, key), field(2, value)])),
-    ),
+    ...Object.entries(customMetadata).map(([key, value]) => field(10, Buffer.concat([field(1, key), field(2, value)]))),
   ]);
 }
 
@@ -221,8 +215,7 @@ function base62(bytes: Buffer): string {
   const text: string[] = [];
   for (let rest = BigInt(`0x${bytes.toString('hex')}`); rest > 0n; rest /= EIGHT_DIGITS) {
     let group = Number(rest % EIGHT_DIGITS);
-    for (let place = 0; place < 8; place += 1, group = Math.floor(group / 62))
-      text.push(digits.charAt(group % 62));
+    for (let place = 0; place < 8; place += 1, group = Math.floor(group / 62)) text.push(digits.charAt(group % 62));
   }
   return text.reverse().join('').replace(/^0+/, '');
 }

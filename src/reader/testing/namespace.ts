@@ -1,7 +1,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { uuidFrom } from './ciphers.ts';
 import { Kv1, Kv2 } from './kv.ts';
-import { WRITTEN_AT, type Storage } from './storage.ts';
+import { type Storage, WRITTEN_AT } from './storage.ts';
 
 /** `openbao` has an entry for each engine and auth method; `vault` one compressed table for all. */
 export type TableForm = 'openbao' | 'vault';
@@ -42,11 +42,7 @@ export class Namespace {
   }
 
   /** Writes what a server has after `bao operator init`, and returns the root namespace. */
-  static initialize(
-    storage: Storage,
-    form: TableForm = 'openbao',
-    clusterId = uuidFrom(storage.bytes),
-  ): Namespace {
+  static initialize(storage: Storage, form: TableForm = 'openbao', clusterId = uuidFrom(storage.bytes)): Namespace {
     storage.put('core/cluster/local/info', JSON.stringify({ name: 'vault-cluster-test', id: clusterId }));
     for (const path of ['core/audit', 'core/local-audit']) {
       storage.put(path, compressed('{"type":"audit","entries":null}\n'));
@@ -118,8 +114,7 @@ export class Namespace {
 
   /** The same for version 2. */
   kv2(path: string, fields: Partial<MountEntry> = {}): Kv2 {
-    const entry =
-      this.#engine(path) ?? this.mount('mounts', path, 'kv', { options: { version: '2' }, ...fields });
+    const entry = this.#engine(path) ?? this.mount('mounts', path, 'kv', { options: { version: '2' }, ...fields });
     return new Kv2(this.storage, `${this.prefix}logical/${entry.uuid}/${entry.backend_aware_uuid}/`);
   }
 
@@ -159,9 +154,7 @@ export class Namespace {
       .map((table) => `${this.prefix}core/${table}`)
       .flatMap((table) => [
         ...this.#wholeTable(table),
-        ...this.storage
-          .paths(`${table}/`)
-          .map((each) => JSON.parse(this.storage.get(each).toString()) as MountEntry),
+        ...this.storage.paths(`${table}/`).map((each) => JSON.parse(this.storage.get(each).toString()) as MountEntry),
       ])
       .find((entry) => entry.path === path);
   }

@@ -13,7 +13,9 @@ export interface WrittenSecret {
   readonly entries: readonly string[];
 }
 
-/** Some are the beginnings of others, sort otherwise as UTF-16 than as UTF-8, or are names that KV or JavaScript use. */
+/**
+ * Some are the beginnings of others, sort otherwise as UTF-16 than as UTF-8, or are names that KV or JavaScript use.
+ */
 const SEGMENTS = ['a', 'ab', 'a-', 'a b', 'a|1', 'ä', 'ﬁ', '🔑', 'metadata', 'salt', 'kv', '__proto__'];
 /** Before the backups of tests, between the two of a pair, and after both. */
 const DELETION_TIMES = ['2026-02-01T00:00:00.5Z', '2026-06-15T00:00:00Z', '2027-01-01T00:00:00Z'];
@@ -65,10 +67,7 @@ export class RandomCluster {
     this.secrets.set(pathOf(location), {
       location,
       history: Object.fromEntries(versions.map(({ data }, at) => [firstVersion + at, data ?? null])),
-      entries: [
-        writer.metadataPath(name),
-        ...versions.map((_, at) => writer.versionPath(name, firstVersion + at)),
-      ],
+      entries: [writer.metadataPath(name), ...versions.map((_, at) => writer.versionPath(name, firstVersion + at))],
     });
   }
 
@@ -86,8 +85,7 @@ export class RandomCluster {
     for (const mount of new Set(random.list(1, 2, () => random.pick(['kv/', 'kv-b/', 'a/kv/'])))) {
       const [engine, fields] = [random.pick([1, 2, 2] as const), { local: random.chance(0.2) }];
       const writer = engine === 1 ? namespace.kv1(mount, fields) : namespace.kv2(mount, fields);
-      if (!(writer instanceof Kv1) && random.chance())
-        writer.configure({ maxVersions: 5, deleteAfterSeconds: 60 });
+      if (!(writer instanceof Kv1) && random.chance()) writer.configure({ maxVersions: 5, deleteAfterSeconds: 60 });
       this.#engines.push({ top: { namespace: path, mount, engine, name: '' }, writer });
     }
     for (const name of ['team', 'team-b']) {

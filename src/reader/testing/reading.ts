@@ -4,7 +4,7 @@ import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
 import type { OpenedBackup, ReadScope } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
-import { readBackup, type SnapshotToRead, type ReadBackup } from '../read-backup.ts';
+import { type ReadBackup, readBackup, type SnapshotToRead } from '../read-backup.ts';
 import type { Storage } from './storage.ts';
 
 /** When the backups of tests were made, unless they say otherwise. */
@@ -55,11 +55,7 @@ export async function outcomeOf<T>(promise: Promise<T>): Promise<T | Failure> {
 /** Throws if a failure, with all its fields and causes, shows a confidential value or a key of the storage. */
 export function requireDiscreet(failure: Failure, { sealKey, rootKey }: Storage): void {
   const text = inspect(failure, { depth: 8 });
-  const keys = [sealKey, rootKey].flatMap((key) => [
-    key.toString('hex'),
-    key.toString('base64'),
-    inspect(key),
-  ]);
+  const keys = [sealKey, rootKey].flatMap((key) => [key.toString('hex'), key.toString('base64'), inspect(key)]);
   if ([CONFIDENTIAL, ...keys].some((secret) => text.includes(secret)))
     throw new Error(`A failure shows a value or a key: ${text}`);
 }
@@ -88,10 +84,7 @@ export async function historyOf(
   return history;
 }
 
-async function hasEngine(
-  backup: OpenedBackup,
-  { namespace, mount, engine }: SecretLocation,
-): Promise<boolean> {
+async function hasEngine(backup: OpenedBackup, { namespace, mount, engine }: SecretLocation): Promise<boolean> {
   if (!(await namespacesIn(backup)).includes(namespace)) return false;
   const entry = new Map(await backup.mounts(namespace, 'mounts')).get(mount);
   return entry !== undefined && isKv(entry) && engineOf(entry) === engine;
@@ -118,10 +111,7 @@ export async function enginesIn(backup: OpenedBackup): Promise<SecretLocation[]>
 }
 
 /** All secrets that are listed below some folders, or else in all engines. */
-export async function secretsIn(
-  backup: OpenedBackup,
-  folders?: readonly SecretLocation[],
-): Promise<SecretLocation[]> {
+export async function secretsIn(backup: OpenedBackup, folders?: readonly SecretLocation[]): Promise<SecretLocation[]> {
   const found: SecretLocation[] = [];
   for (const folder of folders ?? (await enginesIn(backup))) {
     for (const { name } of await backup.list(folder)) {

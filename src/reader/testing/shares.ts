@@ -29,7 +29,6 @@ export function shamirSeal(random: Random, threshold: number, count: number): Sh
 /** Multiplies in the field of AES. */
 function times(one: number, other: number): number {
   let product = 0;
-  for (let bit = 7; bit >= 0; bit--)
-    product = (product << 1) ^ ((product >> 7) * 0x11b) ^ (((other >> bit) & 1) * one);
+  for (let bit = 7; bit >= 0; bit--) product = (product << 1) ^ ((product >> 7) * 0x11b) ^ (((other >> bit) & 1) * one);
   return product;
 }

@@ -14,7 +14,9 @@ export const TOKENS = [
 const JSON_VALUES = [null, true, -1, 1e300, 0.5, '', '/', '__proto__', [], [null], {}];
 const FIELD_VALUES = [0, 1, 1e9, 2 ** 40, 2 ** 62, ...['', 'a', '/', '..'].map((text) => Buffer.from(text))];
 
-/** The plaintext of an entry, changed. It often stays valid gzip, JSON or protobuf, so that the change gets past those. */
+/**
+ * The plaintext of an entry, changed. It often stays valid gzip, JSON or protobuf, so that the change gets past those.
+ */
 export function spoil(random: Random, plain: Buffer): Buffer {
   if (plain.toString('latin1', 0, 2) === 'G\x1f' && random.chance(0.8))
     return compressed(spoil(random, gunzipSync(plain.subarray(1))));
@@ -40,16 +42,12 @@ function withOtherField(random: Random, message: Buffer): Buffer {
   if (fields.length === 0) return random.mutate(message, TOKENS);
   const chosen = random.pick(fields);
   const value =
-    typeof chosen.value !== 'number' && random.chance(0.7)
-      ? spoil(random, chosen.value)
-      : random.pick(FIELD_VALUES);
+    typeof chosen.value !== 'number' && random.chance(0.7) ? spoil(random, chosen.value) : random.pick(FIELD_VALUES);
   const other = { number: chosen.number, value };
   const replacement = random.pick([[other], [other], [chosen, other], []]);
   return Buffer.concat(fields.flatMap((each) => (each === chosen ? replacement : each)).map(encode));
 }
 
 function encode({ number, value }: ProtobufField): Buffer {
-  return typeof value === 'number'
-    ? Buffer.concat([varint(number * 8), varint(value)])
-    : field(number, value);
+  return typeof value === 'number' ? Buffer.concat([varint(number * 8), varint(value)]) : field(number, value);
 }

@@ -6,13 +6,13 @@ import { pack, snapshotFiles, sumsOf } from '../../archive/testing/generate.ts';
 import { readState } from '../../archive/testing/read-state.ts';
 import {
   barrierValue,
+  type ByteSource,
   NONCE_BYTES,
   openBarrierValue,
   openBlob,
+  type Seal,
   sealBlob,
   seededBytes,
-  type ByteSource,
-  type Seal,
   type TermKey,
 } from './ciphers.ts';
 

@@ -1,9 +1,9 @@
 /** How both programs show the result of `changes`. */
-import type { PathChange, PathChanges, ChangesProgress, Ending } from '../../api/changes.ts';
+import type { ChangesProgress, Ending, PathChange, PathChanges } from '../../api/changes.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { printable } from '../../base/layout.ts';
 import { formatTime } from '../../base/units.ts';
-import { joinWords, note, toned, words, type Words } from '../../base/words.ts';
+import { joinWords, note, toned, type Words, words } from '../../base/words.ts';
 import { printableName } from '../versions.ts';
 import { isFound } from './failures.ts';
 
@@ -68,9 +68,7 @@ function describeChange(change: ShownChanges['changes'][number]): Words[] {
   const { command, recoverFrom } = change;
   return [
     words`${toned('heading', describeWhen(change))}: ${describeWhat(change)}`,
-    ...(recoverFrom?.isDiscarded === true
-      ? ['  Only backups that a restore has discarded have these values:']
-      : []),
+    ...(recoverFrom?.isDiscarded === true ? ['  Only backups that a restore has discarded have these values:'] : []),
     ...(command === undefined ? [] : [`  ${command}`]),
   ];
 }
@@ -98,8 +96,7 @@ function describeWhat({ change, version, lastVersion, fields, restored = '' }: P
 
 function describeFields(fields: PathChange['fields']): string {
   if (fields === undefined) return 'no backup that was read has the values';
-  const signed = (sign: string, names: readonly string[]): string[] =>
-    names.map((name) => sign + printableName(name));
+  const signed = (sign: string, names: readonly string[]): string[] => names.map((name) => sign + printableName(name));
   const all = [...signed('~', fields.changed), ...signed('+', fields.added), ...signed('-', fields.removed)];
   return all.join(', ') || 'no field differs from the last known values';
 }

@@ -1,8 +1,8 @@
 /** Why `changes` has no result, or an incomplete one. */
-import type { PathChanges, Followed } from '../../api/changes.ts';
+import type { Followed, PathChanges } from '../../api/changes.ts';
 import type { Miss } from '../../api/recovered.ts';
 import { nameOf } from '../../archive/backup-names.ts';
-import { Failure, FAILURES, type FailureCode } from '../../base/failure.ts';
+import { Failure, type FailureCode, FAILURES } from '../../base/failure.ts';
 import { firstNames } from '../../base/first-names.ts';
 
 /** Backups that a failure names. The result has all. */
@@ -41,13 +41,17 @@ export function changesFailure(result: PathChanges): Failure | undefined {
       code,
       `${path}: changes may be missing: ${share} could not be read: ${firstNames(names, NAMED)}`,
       {
-        hint: 'A copy in another store, or the keys of that time, may open them. To leave them out, add --since or --before.',
+        hint:
+          'A copy in another store, or the keys of that time, may open them. ' +
+          'To leave them out, add --since or --before.',
       },
     );
   }
   if (isFound(result)) return undefined;
   const where = backups.length === 1 ? 'the only backup' : `any of the ${backups.length} backups`;
   return new Failure('object-missing', `${path}: is not in ${where} of this period`, {
-    hint: 'Check the path: write it as for bao kv get, without v1/ and data/. The command browse lists what a backup has.',
+    hint:
+      'Check the path: write it as for bao kv get, without v1/ and data/. ' +
+      'The command browse lists what a backup has.',
   });
 }

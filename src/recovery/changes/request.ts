@@ -33,14 +33,10 @@ export function pathToFollow(namespace: string, given: string): string {
  * Parses `--since` and `--before`.
  * @throws {Failure} `config`, also if they leave no time
  */
-export function periodOf(
-  flags: { readonly since?: unknown; readonly before?: unknown },
-  now: Date,
-): TimeRange {
+export function periodOf(flags: { readonly since?: unknown; readonly before?: unknown }, now: Date): TimeRange {
   const before = typeof flags.before === 'string' ? parseTime(flags.before, '--before') : undefined;
   const since = typeof flags.since === 'string' ? parseSince(flags.since, now) : undefined;
-  if (since === undefined || (since <= now && (before === undefined || since < before)))
-    return { since, before };
+  if (since === undefined || (since <= now && (before === undefined || since < before))) return { since, before };
   const problem = since > now ? 'is in the future' : 'is not earlier than --before';
   throw new Failure('config', `--since: ${since.toISOString()} ${problem}`, {
     hint: 'Give an earlier time, and check its zone.',

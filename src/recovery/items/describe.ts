@@ -68,17 +68,12 @@ export function describeFound(
 }
 
 /** The lines of a plan: what the live server has, and what would be written. */
-export function describeItemPlan(
-  plan: readonly PlannedItem[],
-  destination: ItemDestination,
-  maySee: MaySee,
-): string[] {
+export function describeItemPlan(plan: readonly PlannedItem[], destination: ItemDestination, maySee: MaySee): string[] {
   const { namespace, mount, action, type, to } = destination;
   const isEnabled = action === 'enable' && plan.some(({ willWrite }) => willWrite);
   const rows = Object.entries(STATES).flatMap(([state, label]) => {
     const items = plan.filter((item) => item.state === state);
-    const effect =
-      items[0]?.willWrite === true ? `, to be ${state === 'changed' ? 'overwritten' : 'written'}` : '';
+    const effect = items[0]?.willWrite === true ? `, to be ${state === 'changed' ? 'overwritten' : 'written'}` : '';
     return nameItems(items, ` ${label}${effect}`, maySee).map((row) => `  ${row}`);
   });
   return [
@@ -107,11 +102,15 @@ function describeDetails(plan: readonly PlannedItem[]): string[] {
 export function warningsAboutItems(found: RecoveredItems, maySee: MaySee): string[] {
   const older = found.older.map(({ backup, names, rolledBackTo }) => {
     const which = rolledBackTo === undefined ? 'an older backup' : 'a backup that a restore has discarded';
-    return `${which} has ${names.length} more${leadingNames(names, maySee)}. To recover from it, use --backup=${shellWord(backup)}`;
+    return (
+      `${which} has ${names.length} more${leadingNames(names, maySee)}. ` +
+      `To recover from it, use --backup=${shellWord(backup)}`
+    );
   });
   const recreated = found.recreated.map(
     ({ backup, names }) =>
-      `${names.length} made again since an older backup${leadingNames(names, maySee)}. For what had that name before, use --backup=${shellWord(backup)} and --to`,
+      `${names.length} made again since an older backup${leadingNames(names, maySee)}. ` +
+      `For what had that name before, use --backup=${shellWord(backup)} and --to`,
   );
   const unread = found.unread.length === 0 ? [] : [describeUnread(found.unread)];
   return [...warningsAboutBackup(found), ...older, ...recreated, ...unread];

@@ -7,7 +7,7 @@ import type { ItemKind, Place } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import { baoCommand } from '../kv-commands.ts';
 import { secretPath } from '../kv-path.ts';
-import { liveEngines, resolvePath, type LiveEngine } from '../live/mounts.ts';
+import { type LiveEngine, liveEngines, resolvePath } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import type { LiveServer } from '../live/server.ts';
 import { itemKindOf } from './kind-of.ts';
@@ -30,7 +30,8 @@ const ONE_SEGMENT = /^[^/]+$/;
 /**
  * Finds the mount for some items. Changes nothing.
  * @param typed the value of `--to`; the default is the path of the backup
- * @throws {Failure} `config` if the mount has another type, was moved, or cannot be enabled; `server-forbidden` if the token may not
+ * @throws {Failure} `config` if the mount has another type, was moved, or cannot be enabled; `server-forbidden` if the
+ * token may not
  */
 export async function findDestination(
   session: LiveSession,
@@ -42,11 +43,7 @@ export async function findDestination(
   const { mountPath, to, name } = wantedPlace(found, typed && secretPath(live.namespace, typed));
   const { namespace, mount: there, rest } = await resolvePath(live, mountPath.slice(0, -1));
   // The name of a namespace that is gone must not become part of the path of an engine.
-  if (
-    there === undefined &&
-    mountPath.startsWith(found.namespace) &&
-    namespace.length < found.namespace.length
-  )
+  if (there === undefined && mountPath.startsWith(found.namespace) && namespace.length < found.namespace.length)
     throw namespaceGone(found);
   if (to === undefined) await requireAsInBackup(live, found, namespace);
   if (there === undefined) {
@@ -108,16 +105,10 @@ async function requireAsInBackup(live: LiveServer, found: RecoveredItems, namesp
   const engines = await liveEngines(live, namespace);
   const moved = engines?.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
   if (moved === undefined) return;
-  const to = (namespace + moved.path + found.path.slice((namespace + mount).length)).slice(
-    live.namespace.length,
-  );
-  throw new Failure(
-    'config',
-    `${namespace}${mount}: was moved to ${namespace}${moved.path} since the backup`,
-    {
-      hint: `To write it there, add --to=${shellWord(to)}`,
-    },
-  );
+  const to = (namespace + moved.path + found.path.slice((namespace + mount).length)).slice(live.namespace.length);
+  throw new Failure('config', `${namespace}${mount}: was moved to ${namespace}${moved.path} since the backup`, {
+    hint: `To write it there, add --to=${shellWord(to)}`,
+  });
 }
 
 function namespaceGone({ namespace }: RecoveredItems): Failure {
@@ -150,13 +141,11 @@ async function requireCanEnable(
   const where = `${namespace}${mount}: does not exist, or your token may not use it`;
   if (enable === undefined || mount.startsWith('auth/')) {
     const isAuth = type.startsWith('auth/') && mount.startsWith('auth/');
-    const command = baoCommand('auth enable', namespace, [
-      `-path=${plainType(mount).slice(0, -1)}`,
-      plainType(type),
-    ]);
+    const command = baoCommand('auth enable', namespace, [`-path=${plainType(mount).slice(0, -1)}`, plainType(type)]);
     throw new Failure('config', where, {
       hint: isAuth
-        ? `An auth method does not come back from a backup. Enable it with ${command}, configure it, and run the command again.`
+        ? 'An auth method does not come back from a backup. ' +
+          `Enable it with ${command}, configure it, and run the command again.`
         : 'Check the path and the policies of your token.',
     });
   }
@@ -172,10 +161,7 @@ function enablePath({ namespace, mount }: Place): string {
 }
 
 /** Enables the secrets engine, if that was planned. OpenBao refuses a path that is in use. */
-export async function enableEngine(
-  { node, token, signal }: LiveServer,
-  destination: ItemDestination,
-): Promise<void> {
+export async function enableEngine({ node, token, signal }: LiveServer, destination: ItemDestination): Promise<void> {
   if (destination.action !== 'enable') return;
   await node.request('POST', enablePath(destination), { token, signal, body: destination.enable });
 }

@@ -106,9 +106,7 @@ export function reportOfPlan(
     left: plan.filter(({ willWrite }) => willWrite).length - written.size,
     ...(destination.to !== undefined && { to: destination.to }),
     engineAction: destination.action,
-    limits: [
-      ...new Set([...written].flatMap((item) => item.kind.limitsOf?.(item) ?? item.kind.limits ?? [])),
-    ],
+    limits: [...new Set([...written].flatMap((item) => item.kind.limitsOf?.(item) ?? item.kind.limits ?? []))],
     items: [...items, ...unreadable],
   };
 }
@@ -129,10 +127,7 @@ export function failureAfter(planned: Planned, writes: ItemWrites): Failure | un
   );
 }
 
-function writeFailure(
-  { found, plan }: Planned,
-  { written, failed, stopped }: ItemWrites,
-): Failure | undefined {
+function writeFailure({ found, plan }: Planned, { written, failed, stopped }: ItemWrites): Failure | undefined {
   const cause = stopped ?? failed.values().next().value;
   if (cause === undefined) return undefined;
   const left = countItems(plan.filter((item) => item.willWrite && !written.has(item)));
@@ -149,13 +144,9 @@ export function forbiddenItemsFailure(
   if (items.length === 0) return undefined;
   const [capability, where] = items.find((item) => maySee(pathInMount(item)))?.lacks[0] ?? [];
   const needs = where === undefined ? '' : `It lacks ${capability} on ${printableName(where)}. `;
-  return new Failure(
-    'server-forbidden',
-    `${path}: ${countItems(items)} not recovered: your token is not permitted`,
-    {
-      hint: `${needs}Run the command again with a token that may read and write each of them.`,
-    },
-  );
+  return new Failure('server-forbidden', `${path}: ${countItems(items)} not recovered: your token is not permitted`, {
+    hint: `${needs}Run the command again with a token that may read and write each of them.`,
+  });
 }
 
 function takenFailure({ found, destination, plan, maySee, userNamespace }: Planned): Failure | undefined {
@@ -175,10 +166,7 @@ function takenFailure({ found, destination, plan, maySee, userNamespace }: Plann
 }
 
 /** Fails if the backup has items that cannot come back. */
-export function unreadableItemsFailure(
-  { path, unreadable }: RecoveredItems,
-  maySee: MaySee,
-): Failure | undefined {
+export function unreadableItemsFailure({ path, unreadable }: RecoveredItems, maySee: MaySee): Failure | undefined {
   if (unreadable.length === 0) return undefined;
   const paths = unreadable.map((item) => item.path);
   const shown = unreadable.find((item) => maySee(item.path));
@@ -194,13 +182,9 @@ export function unreadableItemsFailure(
 /** A run that wrote nothing must not pass for a recovery if the user's item, or another backup, differs. */
 function nothingWritten({ found: { path, older, recreated }, plan }: Planned): Failure | undefined {
   if (!path.endsWith('/') && plan[0]?.state === 'changed') {
-    return new Failure(
-      'object-exists',
-      `${path}: nothing was written, since it has changed since the backup`,
-      {
-        hint: 'To replace it, add --overwrite. To keep both, add --to with another name.',
-      },
-    );
+    return new Failure('object-exists', `${path}: nothing was written, since it has changed since the backup`, {
+      hint: 'To replace it, add --overwrite. To keep both, add --to with another name.',
+    });
   }
   const [other] = [...older, ...recreated];
   if (other === undefined) return undefined;

@@ -1,10 +1,10 @@
 /** Holds the items of a backup against the live server and the token's rights. Changes nothing. */
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import type { ItemComparison, Item, ItemKind, LiveState, Place, Right, ItemTarget } from '../kinds/kind.ts';
+import type { Item, ItemComparison, ItemKind, ItemTarget, LiveState, Place, Right } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import type { RecoveringUser } from '../live/folder-session.ts';
-import { ignoreForbidden, type Capability, type Permissions } from '../live/permissions.ts';
+import { type Capability, ignoreForbidden, type Permissions } from '../live/permissions.ts';
 import type { ItemDestination } from './destination.ts';
 import { itemKindOf, pathsToRead } from './kind-of.ts';
 
@@ -28,7 +28,10 @@ export interface PlannedItem extends KnownItem {
 /** The states in which an item is written without `--overwrite`. */
 export const ABSENT: ReadonlySet<string> = new Set<LiveState>(['missing', 'incomplete']);
 
-/** Splits the items of a search into those that this program knows, in the order of writing, and all that cannot come back. */
+/**
+ * Splits the items of a search into those that this program knows, in the order of writing, and all that cannot come
+ * back.
+ */
 export function knownItems(found: RecoveredItems): {
   items: KnownItem[];
   unreadable: RecoveredItems['unreadable'];
@@ -47,10 +50,7 @@ export function knownItems(found: RecoveredItems): {
 }
 
 /** The API path of an item from the root namespace. */
-export function pathIn(
-  { namespace, mount }: Place,
-  { kind, name }: Pick<KnownItem, 'kind' | 'name'>,
-): string {
+export function pathIn({ namespace, mount }: Place, { kind, name }: Pick<KnownItem, 'kind' | 'name'>): string {
   return namespace + mount + kind.folder + name;
 }
 

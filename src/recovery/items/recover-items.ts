@@ -4,17 +4,17 @@ import { Failure } from '../../base/failure.ts';
 import { confirm } from '../../base/prompt.ts';
 import { note, warning } from '../../base/words.ts';
 import type { MaySee } from '../describe-folder.ts';
-import { doubtAboutItems, type CommandFor } from '../doubts.ts';
+import { type CommandFor, doubtAboutItems } from '../doubts.ts';
 import type { RecoveringUser } from '../live/folder-session.ts';
 import { identifyServer, requireConsentToOverwrite, type ServerIdentity } from '../live/identity.ts';
 import type { FolderFlags, FolderTerminal } from '../recover-folder.ts';
 import { countItems, describeFound, describeItemPlan, nameItems, warningsAboutItems } from './describe.ts';
 import { findDestination } from './destination.ts';
-import { failureAfter, reportOfPlan, type ItemsOutcome, type Planned } from './outcome.ts';
+import { failureAfter, type ItemsOutcome, type Planned, reportOfPlan } from './outcome.ts';
 import { knownItems, planItems, type PlannedItem } from './plan.ts';
 import { saveItems } from './save.ts';
 import { readItemAccess } from './visible.ts';
-import { writeItems, type ItemWrites } from './write.ts';
+import { type ItemWrites, writeItems } from './write.ts';
 
 /** What the recovery of items works with. */
 export interface ItemRecovery extends RecoveringUser {
@@ -35,8 +35,7 @@ export async function recoverItems(
   const { items, unreadable } = knownItems(given);
   const found = { ...given, unreadable };
   const access = await readItemAccess(session, found);
-  if (flags.file !== undefined)
-    return saveItems(given, flags.file, { ...access, commandFor: session.commandFor }, log);
+  if (flags.file !== undefined) return saveItems(given, flags.file, { ...access, commandFor: session.commandFor }, log);
   log(`\n${describeFound(found, { items, unreadable }, access.maySee)}`);
   const destination = await findDestination(session, found, flags.to);
   const maySee: MaySee = (path) => destination.name !== undefined || access.maySee(path);
@@ -89,7 +88,8 @@ function describeResult({ plan }: Planned, { written }: ItemWrites): string {
   const isSame = plan.length > 0 && plan.every(({ state }) => state === 'same');
   // A backup that was made after a mistake has the wrong policy too.
   const earlier =
-    '. OpenBao has all of this backup already. For an earlier state, add --before or --backup: the command changes shows which backup has it.';
+    '. OpenBao has all of this backup already. ' +
+    'For an earlier state, add --before or --backup: the command changes shows which backup has it.';
   return `nothing was written${isSame ? earlier : ''}`;
 }
 

@@ -2,22 +2,18 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { writePrivateFile } from '../../base/new-file.ts';
 import { warning } from '../../base/words.ts';
-import { doubtAboutItems, type CommandFor } from '../doubts.ts';
+import { type CommandFor, doubtAboutItems } from '../doubts.ts';
 import { pathInMount } from '../kinds/kinds.ts';
 import type { FolderTerminal } from '../recover-folder.ts';
 import { countItems, describeFound, warningsAboutItems } from './describe.ts';
 import { itemKindOf, pathsToRead } from './kind-of.ts';
-import {
-  forbiddenItemsFailure,
-  reportOfSearch,
-  unreadableItemsFailure,
-  type ItemsOutcome,
-} from './outcome.ts';
+import { forbiddenItemsFailure, type ItemsOutcome, reportOfSearch, unreadableItemsFailure } from './outcome.ts';
 import { knownItems, type Lack } from './plan.ts';
 import type { ItemAccess } from './visible.ts';
 
 /**
- * Writes items to a new file: one as the body of its request, a folder as an object with the paths in the mount as keys.
+ * Writes items to a new file: one as the body of its request, a folder as an object with the paths in the mount as
+ * keys.
  * @throws {Failure} `config` for private keys, and if the file cannot be written
  */
 export function saveItems(

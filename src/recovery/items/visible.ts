@@ -26,8 +26,7 @@ export async function readItemAccess(
   if (hasKeys === true) return ALL_ITEMS;
   const prefix = found.namespace + found.mount;
   const paths = [...found.items, ...found.unreadable].map(({ path }) => path);
-  if (!found.path.endsWith('/'))
-    await permissions.requireRead(prefix + addressable(paths[0] ?? ''), found.path);
+  if (!found.path.endsWith('/')) await permissions.requireRead(prefix + addressable(paths[0] ?? ''), found.path);
   const folders = kindsOf(found.type).map(({ folder }) => folder);
   const older = found.older.flatMap(({ names }) => names);
   const parts = found.items.flatMap((item) => pathsToRead(itemKindOf(found, item), item.path));

@@ -1,6 +1,7 @@
 /**
- * What `browse`, `changes`, `compare` and `recover` need to know about one kind of item that is no KV secret, such as a policy or a
- * transit key. `list` and `read` run in the executor, on a backup. `compare` and `write` run where the user's token is.
+ * What `browse`, `changes`, `compare` and `recover` need to know about one kind of item that is no KV secret, such as a
+ * policy or a transit key. `list` and `read` run in the executor, on a backup. `compare` and `write` run where the
+ * user's token is.
  */
 import type * as z from 'zod';
 import type { MountStorage, OpenedBackup, Values } from '../../archive/opened-backup.ts';
@@ -55,7 +56,10 @@ export interface ItemComparison {
   readonly details?: readonly string[] | undefined;
   /** With `changed`: what the live server has. The write is refused if that is no longer so. */
   readonly found?: unknown;
-  /** Rights that the token turned out to lack for the comparison. The item then counts as not permitted, whatever the state. */
+  /**
+   * Rights that the token turned out to lack for the comparison. The item then counts as not permitted, whatever the
+   * state.
+   */
   readonly lacks?: readonly Right[];
 }
 
@@ -76,7 +80,10 @@ export interface ItemKind<Content = unknown> {
   readonly names?: RegExp;
   /** Whether a server turns a name into lower case. */
   readonly isLowerCase?: boolean;
-  /** Endings of an item's path at which the API has the rest of its content. A token has to be allowed to read those too. */
+  /**
+   * Endings of an item's path at which the API has the rest of its content. A token has to be allowed to read those
+   * too.
+   */
   readonly parts?: readonly string[];
   /** Checks the content that an executor has sent to the plugin. */
   readonly schema: z.ZodType<Content>;
@@ -94,13 +101,15 @@ export interface ItemKind<Content = unknown> {
   readonly limits?: string;
 
   /**
-   * The items of a mount by their names, each with the fields that show a change. No sandbox is needed. The fields have the names of
-   * the API. Their values are compared and never shown, and a recovered item has the same as its original.
+   * The items of a mount by their names, each with the fields that show a change. No sandbox is needed. The fields have
+   * the names of the API. Their values are compared and never shown, and a recovered item has the same as its original.
    */
   list(source: ItemSource): Promise<Map<string, Values>>;
   /** @throws {UnreadableEntry} with the reason if this item cannot come back */
   read(source: ItemSource, name: string): Promise<Content>;
-  /** When an item was created, in milliseconds since 1970, if a new one of the same name would hide it in later backups. */
+  /**
+   * When an item was created, in milliseconds since 1970, if a new one of the same name would hide it in later backups.
+   */
   createdAt?(content: Content): number | undefined;
   /** As {@link limits}, for what holds only for some items. */
   limitsOf?(item: Item<Content>): string | undefined;

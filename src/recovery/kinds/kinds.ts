@@ -24,9 +24,7 @@ export function kindsOf(type: string): ItemKind[] {
 
 /** Whether a path may be that of one item. Only a backup shows whether it is: a KV engine can have the same path. */
 export function mayBeItem(path: string): boolean {
-  return [...ITEM_KINDS.map(({ folder }) => folder), 'sys/policy/'].some((folder) =>
-    `/${path}`.includes(`/${folder}`),
-  );
+  return [...ITEM_KINDS.map(({ folder }) => folder), 'sys/policy/'].some((folder) => `/${path}`.includes(`/${folder}`));
 }
 
 /** The API path of an item, relative to its mount. */

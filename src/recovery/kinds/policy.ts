@@ -29,10 +29,7 @@ function policyKind(type: 'acl' | 'password', noun: ItemKind['noun']): ItemKind<
     },
     rights: ({ name }) => [['update', folder + name]],
     compare: async (target, { name, content }) =>
-      comparePolicy(
-        liveSchema.parse(await requestLive(target, 'GET', folder + name).catch(ifMissing)),
-        content,
-      ),
+      comparePolicy(liveSchema.parse(await requestLive(target, 'GET', folder + name).catch(ifMissing)), content),
     write: async (target, { name, content }, { found }) => {
       const live = liveSchema.parse(found);
       // With -1, OpenBao writes only a policy that does not exist. Vault ignores both fields.
@@ -45,10 +42,7 @@ function policyKind(type: 'acl' | 'password', noun: ItemKind['noun']): ItemKind<
   };
 }
 
-async function readPolicies(
-  { backup, namespace }: ItemSource,
-  type: 'acl' | 'password',
-): Promise<Map<string, Policy>> {
+async function readPolicies({ backup, namespace }: ItemSource, type: 'acl' | 'password'): Promise<Map<string, Policy>> {
   const policies = new Map<string, Policy>();
   for (const [name, policy] of await backup.policies(namespace, type))
     policies.set(name, { policy, ...(type === 'acl' && (await backup.policySettings(namespace, name))) });

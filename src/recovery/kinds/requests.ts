@@ -5,7 +5,10 @@ import { Failure } from '../../base/failure.ts';
 import { Refused, ServerFailure } from '../../openbao/refusal.ts';
 import type { ItemTarget } from './kind.ts';
 
-/** The names that a server accepts for a key or a role. Below one are other endpoints, which a name with a slash would reach. */
+/**
+ * The names that a server accepts for a key or a role. Below one are other endpoints, which a name with a slash would
+ * reach.
+ */
 export const PLAIN_NAME = /^\w([\w.-]*\w)?$/;
 
 const responseSchema = z.object({ data: valuesSchema });
@@ -28,13 +31,19 @@ export async function requestLive(
   return responseSchema.safeParse(response).data?.data;
 }
 
-/** For `catch`: a server responds with an error for a password policy that it does not have, and for an endpoint that it lacks. */
+/**
+ * For `catch`: a server responds with an error for a password policy that it does not have, and for an endpoint that it
+ * lacks.
+ */
 export function ifMissing(error: unknown): undefined {
   if (error instanceof Failure && error.httpStatus === 404) return undefined;
   throw error;
 }
 
-/** For `catch` after sending a private key. A server quotes the part that it cannot parse, and a proxy may quote the whole request. */
+/**
+ * For `catch` after sending a private key. A server quotes the part that it cannot parse, and a proxy may quote the
+ * whole request.
+ */
 export function hideServerText(error: unknown, instead?: readonly [problem: string, hint: string]): never {
   if (!(error instanceof Refused)) throw error;
   const { code, server, request, httpStatus, reason } = error;

@@ -1,4 +1,7 @@
-/** What the roles of all mounts share. Their stored form is not the API's, so only a sandbox gives a body that can be written. */
+/**
+ * What the roles of all mounts share. Their stored form is not the API's, so only a sandbox gives a body that can be
+ * written.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { ROLES } from '../../archive/lasting-entries.ts';
 import { UnreadableEntry, type Values } from '../../archive/opened-backup.ts';
@@ -29,10 +32,7 @@ export async function listRoles(
   const roles = new Map<string, Values>();
   for (const key of storage.keys.filter((each) => each.startsWith(folder))) {
     const stored = parseExactJson(await textOf(storage, key));
-    roles.set(
-      key.slice(folder.length),
-      isRecord(stored) ? withoutEmpty(fieldsOf(stored)) : { damaged: true },
-    );
+    roles.set(key.slice(folder.length), isRecord(stored) ? withoutEmpty(fieldsOf(stored)) : { damaged: true });
   }
   return roles;
 }
@@ -48,8 +48,7 @@ export async function readRole({ backup, namespace, mount }: ItemSource, path: s
     if (error instanceof Failure && ['server-failed', 'config'].includes(error.code)) return undefined;
     throw error;
   });
-  if (body === undefined)
-    throw new UnreadableEntry('the backup lists it, but the sandbox does not return it');
+  if (body === undefined) throw new UnreadableEntry('the backup lists it, but the sandbox does not return it');
   return body;
 }
 
@@ -72,8 +71,7 @@ export function compareFields(
   secret: readonly string[] = [],
 ): ItemComparison {
   if (live === undefined) return { state: 'missing' };
-  const show = (value: unknown): string =>
-    value === undefined || value === null ? 'not set' : JSON.stringify(value);
+  const show = (value: unknown): string => (value === undefined || value === null ? 'not set' : JSON.stringify(value));
   const details = differingFields(live, backup).map((field) =>
     secret.includes(field)
       ? `${field}: differs (not shown)`
@@ -89,11 +87,7 @@ export function compareFields(
 export function requireWritten(live: Values | undefined, written: Values): void {
   const fields = differingFields(live ?? {}, written);
   if (fields.length === 0) return;
-  throw new Failure(
-    'server-failed',
-    `the server has stored other values than the backup's for ${fields.join(', ')}`,
-    {
-      hint: 'The server may be another product or version than that of the backup. Check the role before it is used.',
-    },
-  );
+  throw new Failure('server-failed', `the server has stored other values than the backup's for ${fields.join(', ')}`, {
+    hint: 'The server may be another product or version than that of the backup. Check the role before it is used.',
+  });
 }

@@ -1,4 +1,4 @@
-import { UnreadableEntry, type MountStorage } from '../../archive/opened-backup.ts';
+import { type MountStorage, UnreadableEntry } from '../../archive/opened-backup.ts';
 
 /** An entry of a mount; empty if it is missing or damaged. */
 export async function textOf(storage: MountStorage, key: string): Promise<string> {

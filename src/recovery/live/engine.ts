@@ -1,14 +1,14 @@
 import * as z from 'zod';
+import { engineOf, isKv } from '../../api/kv-engine.ts';
+import { type SecretLocation, valuesSchema } from '../../api/recovered.ts';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
-import { valuesSchema, type SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { isRefusedFor } from '../../openbao/refusal.ts';
 import { baoCommand, ELSEWHERE, toFlag } from '../kv-commands.ts';
-import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { asFolder, folderPath, keysIn } from '../kv-path.ts';
 import { changedSettings, hasSettings, isSameJson } from '../kv-settings.ts';
-import { engineAt, liveEngines, requireSameNamespace, type LiveEngine } from './mounts.ts';
+import { engineAt, type LiveEngine, liveEngines, requireSameNamespace } from './mounts.ts';
 import { ignoreForbidden, type Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 
@@ -29,8 +29,8 @@ type WantedEngine = SecretLocation & Pick<RecoveredFolder, 'settings'>;
 
 /**
  * Compares the secrets engine of a folder with the live one. Changes nothing.
- * @throws {Failure} `config` if it was moved, has another version, another engine is in its place, or its namespace is gone;
- *   `server-forbidden` if it is gone and the token may not enable it
+ * @throws {Failure} `config` if it was moved, has another version, another engine is in its place, or its namespace is
+ * gone; `server-forbidden` if it is gone and the token may not enable it
  */
 export async function planEngine(
   live: LiveServer,
@@ -95,7 +95,9 @@ function requireSameKind(live: LiveServer, folder: WantedEngine, found: LiveEngi
 function requireNamespace({ namespace }: WantedEngine, engines: LiveEngine[] | undefined): void {
   if (namespace === '' || engines !== undefined) return;
   throw new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
-    hint: `Create it with bao namespace create, and run the command again. Its policies and auth methods do not come back. ${ELSEWHERE}`,
+    hint:
+      'Create it with bao namespace create, and run the command again. ' +
+      `Its policies and auth methods do not come back. ${ELSEWHERE}`,
   });
 }
 
@@ -118,11 +120,7 @@ async function requireRightToEnable(permissions: Permissions, folder: WantedEngi
 
 const configSchema = z.object({ data: valuesSchema });
 
-async function planConfig(
-  live: LiveServer,
-  permissions: Permissions,
-  folder: WantedEngine,
-): Promise<EngineAction> {
+async function planConfig(live: LiveServer, permissions: Permissions, folder: WantedEngine): Promise<EngineAction> {
   const { node, token, signal } = live;
   const wanted = folder.settings.config;
   const stored = await readConfig(live, folder);
@@ -144,9 +142,7 @@ async function readConfig(live: LiveServer, folder: WantedEngine): Promise<objec
   const { node, token, signal } = live;
   for (let poll = 1; ; poll += 1) {
     try {
-      const response = await node
-        .request('GET', configPath(folder), { token, signal })
-        .catch(ignoreForbidden);
+      const response = await node.request('GET', configPath(folder), { token, signal }).catch(ignoreForbidden);
       return response === undefined ? undefined : changedSettings(configSchema.parse(response).data);
     } catch (error) {
       if (!isRefusedFor(error, 'engine-upgrading') || poll === POLLS) throw error;
@@ -156,7 +152,8 @@ async function readConfig(live: LiveServer, folder: WantedEngine): Promise<objec
 }
 
 /**
- * Does what {@link planEngine} has planned, if that still applies. OpenBao refuses to enable an engine at a path that is in use.
+ * Does what {@link planEngine} has planned, if that still applies. OpenBao refuses to enable an engine at a path that
+ * is in use.
  * @throws {Failure} `config` if the engine has changed since the plan
  */
 export async function applyEngine(

@@ -33,7 +33,10 @@ function namesIn(folder: RecoveredFolder): string[] {
   ];
 }
 
-/** Asks the live server for the token's capabilities on everything that a backup has in a folder, as if that were at `location`. */
+/**
+ * Asks the live server for the token's capabilities on everything that a backup has in a folder, as if that were at
+ * `location`.
+ */
 export async function readFolderAccess(
   permissions: Permissions,
   folder: RecoveredFolder,
@@ -68,7 +71,10 @@ export async function requireFolderAccess(
   throw hiddenFolderFailure(folder.path);
 }
 
-/** What a token may do at a destination with the secrets of an original. A copy gives it no value that it may not read there. */
+/**
+ * What a token may do at a destination with the secrets of an original. A copy gives it no value that it may not read
+ * there.
+ */
 export function copyAccess(original: FolderAccess, destination: FolderAccess): FolderAccess {
   return {
     may: (capability, name) => original.may('read', name) && destination.may(capability, name),
@@ -83,7 +89,9 @@ export function hiddenFolderFailure(path: string): Failure {
     'server-forbidden',
     `${path}: your token may not list it, and the backups have no secret there that it may read`,
     {
-      hint: 'Check the path. The token needs read, create and update on the secrets, and list on the folder to see their names.',
+      hint:
+        'Check the path. The token needs read, create and update on the secrets, ' +
+        'and list on the folder to see their names.',
     },
   );
 }

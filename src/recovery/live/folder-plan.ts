@@ -1,14 +1,14 @@
-import type { FolderSecret, RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { OlderBackup } from '../../api/recovered.ts';
+import type { FolderSecret, RecoveredFolder } from '../../api/recovered-folder.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Destination } from '../destination.ts';
 import { apiPath, inFolder, keysIn } from '../kv-path.ts';
 import { hasSettings, isSameTime, isSameValues } from '../kv-settings.ts';
-import { planEngine, type EngineAction } from './engine.ts';
-import { foldersAbove, type FolderAccess } from './folder-access.ts';
-import { readValues, type CurrentSecret } from './kv.ts';
-import { readMetadataGap, type MetadataGap, type MetadataTarget } from './metadata.ts';
+import { type EngineAction, planEngine } from './engine.ts';
+import { type FolderAccess, foldersAbove } from './folder-access.ts';
+import { type CurrentSecret, readValues } from './kv.ts';
+import { type MetadataGap, type MetadataTarget, readMetadataGap } from './metadata.ts';
 import { ignoreForbidden, type LiveSession } from './permissions.ts';
 
 /**
@@ -18,7 +18,8 @@ import { ignoreForbidden, type LiveSession } from './permissions.ts';
  * - `expired`: that version has expired since, by `delete_version_after`.
  * - `withoutMetadata`, `otherMetadata`: it has the same values, but see {@link MetadataGap}.
  * - `changed`: it has other values.
- * - `changedThenDeleted`: another version, or one of an unrelated secret, was deleted or destroyed. A write could push later values out of `max_versions`.
+ * - `changedThenDeleted`: another version, or one of an unrelated secret, was deleted or destroyed. A write could push
+ *   later values out of `max_versions`.
  * - `damaged`: the live server fails to read it.
  * - `forbidden`: the token may not read it, or may not make the write that it needs.
  */
@@ -33,12 +34,7 @@ export type SecretState =
   | 'damaged'
   | 'forbidden';
 
-const WRITTEN: ReadonlySet<string> = new Set<SecretState>([
-  'missing',
-  'deleted',
-  'expired',
-  'withoutMetadata',
-]);
+const WRITTEN: ReadonlySet<string> = new Set<SecretState>(['missing', 'deleted', 'expired', 'withoutMetadata']);
 /** The states that are written only with `--overwrite`. */
 export const OVERWRITTEN: ReadonlySet<string> = new Set<SecretState>([
   'otherMetadata',
@@ -104,16 +100,11 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
     ...(folder.shortLived ?? []),
   ];
   const readable = new Set(names.filter((name) => access.may('read', name)));
-  const present =
-    engine === 'enable' ? new Map<string, CurrentSecret>() : await readPresent(session, readable);
+  const present = engine === 'enable' ? new Map<string, CurrentSecret>() : await readPresent(session, readable);
   const absent: CurrentSecret = { data: undefined, ...(destination.engine === 2 && { version: 0 }) };
   const gaps = await readMetadataGaps(session, present);
   const secrets = folder.secrets.map((secret) =>
-    planSecret(
-      { secret, current: present.get(secret.name) ?? absent, gap: gaps.get(secret.name) },
-      session,
-      overwrite,
-    ),
+    planSecret({ secret, current: present.get(secret.name) ?? absent, gap: gaps.get(secret.name) }, session, overwrite),
   );
   // A secret that the token may not read is not known to be back.
   const isLost = (name: string): boolean => present.get(name)?.data === undefined;
@@ -128,8 +119,7 @@ function planSecret(
 ): PlannedSecret {
   const { secret, current, gap } = found;
   const { name } = secret;
-  const isWanted = (state: SecretState): boolean =>
-    WRITTEN.has(state) || (overwrite && OVERWRITTEN.has(state));
+  const isWanted = (state: SecretState): boolean => WRITTEN.has(state) || (overwrite && OVERWRITTEN.has(state));
   const unwritten = { ...found, willWrite: false, losesMetadata: false };
   if (!may('read', name)) return { ...unwritten, state: 'forbidden' };
   if (gap !== undefined)
@@ -142,8 +132,7 @@ function planSecret(
   if (!isWanted(state)) return { ...unwritten, state };
   if (!may(state === 'missing' ? 'create' : 'update', name)) return { ...unwritten, state: 'forbidden' };
   const mayCreate = (['read', 'create'] as const).every((capability) => mayOnMetadata(capability, name));
-  const losesMetadata =
-    destination.engine === 1 ? hasSettings(secret.metadata) : needsMetadata(found) && !mayCreate;
+  const losesMetadata = destination.engine === 1 ? hasSettings(secret.metadata) : needsMetadata(found) && !mayCreate;
   return { ...found, state, willWrite: true, losesMetadata };
 }
 
@@ -164,16 +153,11 @@ export function secretNames(secrets: readonly PlannedSecret[]): string[] {
 
 /** The secrets that have the values of the backup once a plan is carried out. */
 export function namesFromBackup({ secrets }: Pick<FolderPlan, 'secrets'>): string[] {
-  return secretNames(
-    secrets.filter(({ state, gap, willWrite }) => willWrite || state === 'same' || gap !== undefined),
-  );
+  return secretNames(secrets.filter(({ state, gap, willWrite }) => willWrite || state === 'same' || gap !== undefined));
 }
 
 /** Where a secret of a folder goes, with what the backup has of it. */
-export function secretDestination(
-  folder: Destination,
-  { name, created, metadata }: FolderSecret,
-): MetadataTarget {
+export function secretDestination(folder: Destination, { name, created, metadata }: FolderSecret): MetadataTarget {
   return { ...folder, ...inFolder(folder, name), path: folder.path + name, created, metadata };
 }
 
@@ -187,11 +171,9 @@ async function readMetadataGaps(
   );
   const gaps = new Map<string, MetadataGap | undefined>();
   const read = async (secret: FolderSecret): Promise<void> => {
-    const gap = await readMetadataGap(live, secretDestination(destination, secret)).catch(
-      (error: unknown) => {
-        throw withoutHiddenName(access, secret.name, error);
-      },
-    );
+    const gap = await readMetadataGap(live, secretDestination(destination, secret)).catch((error: unknown) => {
+      throw withoutHiddenName(access, secret.name, error);
+    });
     gaps.set(secret.name, gap);
   };
   await forEachConcurrently(same, read, LIVE_CONCURRENCY);
@@ -200,10 +182,7 @@ async function readMetadataGaps(
 
 /** The secrets among these that the live server lacks, or that the token may not read. */
 export async function findLost(session: FolderSession, names: readonly string[]): Promise<string[]> {
-  const present = await readPresent(
-    session,
-    new Set(names.filter((name) => session.access.may('read', name))),
-  );
+  const present = await readPresent(session, new Set(names.filter((name) => session.access.may('read', name))));
   return names.filter((name) => present.get(name)?.data === undefined);
 }
 
@@ -241,11 +220,7 @@ function olderWith(older: readonly OlderBackup[], isWanted: (name: string) => bo
 
 const IF_UNREADABLE = { damaged: 'damaged', 'error-key': 'changed' } as const;
 
-function stateOf(
-  { engine, isUnrelated }: Destination,
-  secret: FolderSecret,
-  current: CurrentSecret,
-): SecretState {
+function stateOf({ engine, isUnrelated }: Destination, secret: FolderSecret, current: CurrentSecret): SecretState {
   if (current.data !== undefined) return isSameValues(engine, current.data, secret.data) ? 'same' : 'changed';
   if (current.unreadable !== undefined) return IF_UNREADABLE[current.unreadable];
   if (!current.version) return 'missing';
@@ -260,10 +235,7 @@ function stateOfDeleted({ version, time, expires }: FolderSecret, current: Curre
 }
 
 /** Reads the live secrets with these names. A listing saves one request for each that is missing. */
-async function readPresent(
-  session: FolderSession,
-  names: ReadonlySet<string>,
-): Promise<Map<string, CurrentSecret>> {
+async function readPresent(session: FolderSession, names: ReadonlySet<string>): Promise<Map<string, CurrentSecret>> {
   const { live, access, destination } = session;
   const listed = await listFolders(session, names);
   const present = new Map<string, CurrentSecret>();

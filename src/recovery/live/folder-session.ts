@@ -17,7 +17,8 @@ export interface RecoveringUser extends LiveSession {
 /**
  * Finds out where a folder goes, and what the token may do with it. Changes nothing.
  * @param to as the user wrote it
- * @throws {Failure} `server-forbidden` if the token may see nothing of the folder, `config` if the destination cannot take it
+ * @throws {Failure} `server-forbidden` if the token may see nothing of the folder, `config` if the destination cannot
+ * take it
  */
 export async function openFolderSession(
   { live, permissions, hasKeys }: RecoveringUser,
@@ -26,11 +27,8 @@ export async function openFolderSession(
 ): Promise<FolderSession> {
   const original = await liveLocation(live, found);
   const ofOriginal =
-    to !== undefined && hasKeys === true
-      ? FULL_ACCESS
-      : await requireFolderAccess(permissions, found, original);
-  if (to === undefined)
-    return { live, permissions, access: ofOriginal, folder: found, destination: inPlace(found) };
+    to !== undefined && hasKeys === true ? FULL_ACCESS : await requireFolderAccess(permissions, found, original);
+  if (to === undefined) return { live, permissions, access: ofOriginal, folder: found, destination: inPlace(found) };
   const destination = destinationAt(found, await resolvePath(live, secretPath(live.namespace, to)));
   const folder = fitTo(found, destination.engine);
   const collisions = findCollisions(folder, original, destination);

@@ -2,13 +2,13 @@ import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { applyEngine } from './engine.ts';
 import {
-  LIVE_CONCURRENCY,
-  needsMetadata,
-  secretDestination,
-  withoutHiddenName,
   type FolderPlan,
   type FolderSession,
+  LIVE_CONCURRENCY,
+  needsMetadata,
   type PlannedSecret,
+  secretDestination,
+  withoutHiddenName,
 } from './folder-plan.ts';
 import { requireUnchanged, writeMetadata, writeValues } from './kv.ts';
 import { closeMetadataGap } from './metadata.ts';
@@ -17,14 +17,20 @@ import { isOfOneWrite, progressOf } from './writes.ts';
 /** What became of the writes of a plan, by relative names. */
 export interface FolderWrites {
   readonly written: string[];
-  /** Written secrets whose metadata did not come back: the token may not write it, or the live server has other metadata. */
+  /**
+   * Written secrets whose metadata did not come back: the token may not write it, or the live server has other
+   * metadata.
+   */
   readonly withoutMetadata: string[];
   readonly failed: Map<string, Failure>;
   /** Why the remaining writes were not tried. */
   stopped?: Failure;
 }
 
-/** Carries out a plan as far as it can. Each write is made only if the secret is still as the plan found it. Never rejects. */
+/**
+ * Carries out a plan as far as it can. Each write is made only if the secret is still as the plan found it. Never
+ * rejects.
+ */
 export async function writeFolder(
   session: FolderSession,
   plan: FolderPlan,
@@ -66,8 +72,7 @@ async function writeSecret(
     await closeMetadataGap(live, target, gap);
     return true;
   }
-  const hasMetadata =
-    !needsMetadata({ secret, current }) || (await writeMetadata(live, target)) === 'written';
+  const hasMetadata = !needsMetadata({ secret, current }) || (await writeMetadata(live, target)) === 'written';
   await writeValues(live, target, secret.data, current);
   return hasMetadata;
 }

@@ -26,10 +26,7 @@ export function readHealth({ node, signal }: LiveServer): Promise<unknown> {
 }
 
 /** Finds out whether a server is the cluster that a backup was made of. */
-export async function identifyServer(
-  live: LiveServer,
-  backupId: string | undefined,
-): Promise<ServerIdentity> {
+export async function identifyServer(live: LiveServer, backupId: string | undefined): Promise<ServerIdentity> {
   const liveId = healthSchema.safeParse(await readHealth(live)).data?.cluster_id;
   const isOther = backupId !== undefined && liveId !== undefined && liveId !== backupId;
   const remark = isOther ? ', which is NOT the cluster that this backup was made of' : '';
@@ -46,7 +43,10 @@ export function describeServer(
   { isNamed, path, namespace, engine }: Destination,
 ): string {
   if (!isNamed) return description;
-  return `${description}\nDestination: ${path}, in KV version ${engine}${namespace && `, in the namespace ${namespace}`}`;
+  return (
+    `${description}\nDestination: ${path}, ` +
+    `in KV version ${engine}${namespace && `, in the namespace ${namespace}`}`
+  );
 }
 
 /**
@@ -55,11 +55,7 @@ export function describeServer(
  */
 export function requireConsentToOverwrite({ isOther }: ServerIdentity, { yes, otherCluster }: Consent): void {
   if (!isOther || yes !== true || otherCluster === true) return;
-  throw new Failure(
-    'config',
-    'nothing was written: this would overwrite secrets with those of another cluster',
-    {
-      hint: 'Check the address and the backup. If both are right, add --other-cluster, or leave out --yes to be asked.',
-    },
-  );
+  throw new Failure('config', 'nothing was written: this would overwrite secrets with those of another cluster', {
+    hint: 'Check the address and the backup. If both are right, add --other-cluster, or leave out --yes to be asked.',
+  });
 }

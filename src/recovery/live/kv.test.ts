@@ -4,8 +4,8 @@ import { Failure } from '../../base/failure.ts';
 import { refused } from '../../openbao/refusal.ts';
 import { readCurrent, writeBack } from './kv.ts';
 import { liveLocation } from './mounts.ts';
-import type { LiveServer } from './server.ts';
 import { readPermissions } from './permissions.ts';
+import type { LiveServer } from './server.ts';
 
 const SECRET: RecoveredSecret = {
   path: 'team/secret/app/db',
@@ -22,9 +22,7 @@ const SECRET: RecoveredSecret = {
 const [VERSION] = SECRET.versions as [RecoveredSecret['versions'][number]];
 
 /** An OpenBao with fixed responses, which records writes. A Failure is thrown. */
-function serverWith(
-  responses: Readonly<Record<string, unknown>>,
-): LiveServer & { readonly writes: unknown[] } {
+function serverWith(responses: Readonly<Record<string, unknown>>): LiveServer & { readonly writes: unknown[] } {
   const writes: unknown[] = [];
   const request: LiveServer['node']['request'] = (method, path, options) => {
     const response = responses[`${method} ${path}`];
@@ -83,9 +81,7 @@ test('a version is written only over the one that was shown', async () => {
     status: 400,
     body: '{"errors":["check-and-set parameter did not match the current version"]}',
   });
-  await expect(
-    writeBack(serverWith({ [`POST ${path}`]: refusal }), SECRET, VERSION, shown),
-  ).rejects.toMatchObject({
+  await expect(writeBack(serverWith({ [`POST ${path}`]: refusal }), SECRET, VERSION, shown)).rejects.toMatchObject({
     message: `${SECRET.path}: was changed in the meantime, and nothing was written`,
   });
 });
@@ -114,9 +110,7 @@ test('an engine that is gone, or has another version, is reported with the fix',
   const path = 'GET team/sys/internal/ui/mounts/secret/app/db';
   await expect(readCurrent(serverWith({ [path]: forbidden }), SECRET)).rejects.toMatchObject({
     message: expect.stringContaining('team/secret/: the secrets engine was deleted') as unknown,
-    hint: expect.stringContaining(
-      'bao secrets enable -namespace=team -path=secret/ -version=2 kv',
-    ) as unknown,
+    hint: expect.stringContaining('bao secrets enable -namespace=team -path=secret/ -version=2 kv') as unknown,
   });
   const other = { [path]: { data: { path: 'secret/', options: { version: '1' } } } };
   await expect(readCurrent(serverWith(other), SECRET)).rejects.toThrow('another version of the KV engine');
@@ -133,10 +127,7 @@ test.each([
   ['replaced', ENGINE, { mount: 'secret/', engine: 2 }],
   ['deleted', {}, { mount: 'secret/', engine: 1 }],
   ['sealed', { [LIST_MOUNTS]: new Failure('server-sealed', 'sealed') }, { mount: 'secret/', engine: 1 }],
-])(
-  'the live location of a secret whose engine was %s since the backup',
-  async (_what, responses, location) => {
-    const found = await liveLocation(serverWith(responses), { ...SECRET, engine: 1, mountId: 'id' });
-    expect(found).toMatchObject({ namespace: 'team/', name: 'app/db', ...location });
-  },
-);
+])('the live location of a secret whose engine was %s since the backup', async (_what, responses, location) => {
+  const found = await liveLocation(serverWith(responses), { ...SECRET, engine: 1, mountId: 'id' });
+  expect(found).toMatchObject({ namespace: 'team/', name: 'app/db', ...location });
+});

@@ -1,18 +1,21 @@
 import * as z from 'zod';
-import { baoCommand, ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
+import { type RecoveredSecret, type RecoveredVersion, valuesSchema } from '../../api/recovered.ts';
+import { Failure } from '../../base/failure.ts';
+import { isRefusedFor } from '../../openbao/refusal.ts';
+import { baoCommand, ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { apiPath, type KvPath } from '../kv-path.ts';
 import { changedSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, engineById, requireSameNamespace } from './mounts.ts';
-import { valuesSchema, type RecoveredSecret, type RecoveredVersion } from '../../api/recovered.ts';
-import { Failure } from '../../base/failure.ts';
-import { isRefusedFor } from '../../openbao/refusal.ts';
-import type { LiveServer } from './server.ts';
 import { ignoreForbidden } from './permissions.ts';
+import type { LiveServer } from './server.ts';
 
 /** What the live server has at the path of a secret. */
 export interface CurrentSecret {
-  /** The latest version, also of a deleted secret; 0 if there was none, and undefined in an engine of version 1 or if it is unknown. */
+  /**
+   * The latest version, also of a deleted secret; 0 if there was none, and undefined in an engine of version 1 or if it
+   * is unknown.
+   */
   readonly version?: number;
   /** When that version was written. */
   readonly time?: string | undefined;
@@ -103,13 +106,9 @@ async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise
     });
   }
   if (engineOf(found) === engine) return;
-  throw new Failure(
-    'config',
-    `${namespace}${mount}: has another version of the KV engine now than in the backup`,
-    {
-      hint: `To write the secret there, use ${toFlag(live.namespace, secret)}`,
-    },
-  );
+  throw new Failure('config', `${namespace}${mount}: has another version of the KV engine now than in the backup`, {
+    hint: `To write the secret there, use ${toFlag(live.namespace, secret)}`,
+  });
 }
 
 async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise<Failure> {
@@ -129,7 +128,9 @@ async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise
     'config',
     `${namespace}${mount}: the secrets engine was deleted since the backup, or your token may not use it`,
     {
-      hint: `To get the whole engine back, recover ${mount} with --recursive. For this secret alone, enable the engine: ${enable}. ${ELSEWHERE}`,
+      hint:
+        `To get the whole engine back, recover ${mount} with --recursive. ` +
+        `For this secret alone, enable the engine: ${enable}. ${ELSEWHERE}`,
     },
   );
 }
@@ -149,8 +150,7 @@ export async function writeMetadata(
   try {
     const stored = plainSchema.safeParse(await node.request('GET', path, { token, signal })).data?.data;
     // An interrupted run may have written it.
-    if (stored !== undefined)
-      return isSameJson(changedSettings(stored), secret.metadata) ? 'written' : 'exists';
+    if (stored !== undefined) return isSameJson(changedSettings(stored), secret.metadata) ? 'written' : 'exists';
     await node.request('POST', path, { token, signal, body: { ...secret.metadata, metadata_cas: 0 } });
     return 'written';
   } catch (error) {
@@ -183,11 +183,7 @@ export async function writeBack(
  * Reads a secret again. KV version 1 has no check-and-set, so there a change between this and the write is not noticed.
  * @throws {Failure} `config` if it is not what was shown
  */
-export async function requireUnchanged(
-  live: LiveServer,
-  secret: Target,
-  shown: CurrentSecret,
-): Promise<void> {
+export async function requireUnchanged(live: LiveServer, secret: Target, shown: CurrentSecret): Promise<void> {
   const now = await readValues(live, secret);
   if (now.time !== shown.time || now.unreadable !== shown.unreadable || !isSameJson(now.data, shown.data))
     throw changed(secret);
@@ -210,13 +206,11 @@ export async function writeValues(
     return undefined;
   }
   if (shown.version === undefined) {
-    throw new Failure(
-      'server-failed',
-      `${secret.path}: the running OpenBao returns neither it nor its metadata`,
-      {
-        hint: 'To overwrite it, your token needs read on its metadata. If that is damaged too, remove it with bao kv metadata delete.',
-      },
-    );
+    throw new Failure('server-failed', `${secret.path}: the running OpenBao returns neither it nor its metadata`, {
+      hint:
+        'To overwrite it, your token needs read on its metadata. ' +
+        'If that is damaged too, remove it with bao kv metadata delete.',
+    });
   }
   const body = { options: { cas: shown.version }, data };
   try {

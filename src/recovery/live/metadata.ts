@@ -13,7 +13,9 @@ export type MetadataTarget = Destination & Pick<RecoveredSecret, 'created' | 'me
 
 /** How the live metadata falls short of that in a backup. */
 export interface MetadataGap {
-  /** `withoutMetadata`: it was created again and has only defaults, as after a recovery that could not write metadata. */
+  /**
+   * `withoutMetadata`: it was created again and has only defaults, as after a recovery that could not write metadata.
+   */
   readonly state: 'withoutMetadata' | 'otherMetadata';
   readonly settings: Readonly<Record<string, unknown>>;
   /** For check-and-set, where the server has that for metadata. */
@@ -34,14 +36,11 @@ export async function readMetadataGap(
   secret: MetadataTarget,
 ): Promise<MetadataGap | undefined> {
   if (secret.engine === 1 || !hasSettings(secret.metadata)) return undefined;
-  const response = await node
-    .request('GET', apiPath(secret, 'metadata'), { token, signal })
-    .catch(ignoreForbidden);
+  const response = await node.request('GET', apiPath(secret, 'metadata'), { token, signal }).catch(ignoreForbidden);
   const stored = storedSchema.safeParse(response).data?.data;
   if (stored === undefined) return undefined;
   const settings = changedSettings(stored);
-  if (Object.entries(secret.metadata).every(([name, value]) => isSameJson(settings[name], value)))
-    return undefined;
+  if (Object.entries(secret.metadata).every(([name, value]) => isSameJson(settings[name], value))) return undefined;
   // A recovery leaves one version. An unrelated secret with more could lose them to max_versions.
   const isNew = secret.isUnrelated
     ? stored.current_version === 1
@@ -54,11 +53,7 @@ export async function readMetadataGap(
  * Writes the settings of the backup.
  * @throws {Failure} `config` if the live ones are no longer those that were shown
  */
-export async function closeMetadataGap(
-  live: LiveServer,
-  secret: MetadataTarget,
-  shown: MetadataGap,
-): Promise<void> {
+export async function closeMetadataGap(live: LiveServer, secret: MetadataTarget, shown: MetadataGap): Promise<void> {
   const { node, token, signal } = live;
   if (!isSameJson(await readMetadataGap(live, secret), shown)) throw changed(secret);
   const body = { ...secret.metadata, metadata_cas: shown.version };

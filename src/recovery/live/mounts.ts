@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { engineOf } from '../../api/kv-engine.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { folderNames } from '../../base/paths.ts';
-import { engineOf } from '../../api/kv-engine.ts';
 import { ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { type KvPath } from '../kv-path.ts';
 import { ignoreForbidden } from './permissions.ts';
@@ -22,22 +22,18 @@ export type LiveEngine = z.output<typeof mountAtSchema>['data'];
 
 /** Reads the mounts that the token may use. A missing mount gives a 403 too. */
 function readUiMounts({ node, token, signal }: LiveServer, namespace: string, below = ''): Promise<unknown> {
-  return node
-    .request('GET', `${namespace}sys/internal/ui/mounts${below}`, { token, signal })
-    .catch(ignoreForbidden);
+  return node.request('GET', `${namespace}sys/internal/ui/mounts${below}`, { token, signal }).catch(ignoreForbidden);
 }
 
 /** The engine that serves a path now. */
-export async function engineAt(
-  live: LiveServer,
-  { namespace, mount, name }: KvPath,
-): Promise<LiveEngine | undefined> {
+export async function engineAt(live: LiveServer, { namespace, mount, name }: KvPath): Promise<LiveEngine | undefined> {
   return mountAtSchema.safeParse(await readUiMounts(live, namespace, `/${mount}${name}`)).data?.data;
 }
 
 /**
  * The secrets engines and auth methods of a namespace that the token may use.
- * @returns undefined if it does not reach the namespace. Requests to one that is gone go to a secrets engine with its name, if there is one.
+ * @returns undefined if it does not reach the namespace. Requests to one that is gone go to a secrets engine with its
+ * name, if there is one.
  */
 export async function liveEngines(live: LiveServer, namespace: string): Promise<LiveEngine[] | undefined> {
   const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data;
@@ -93,9 +89,7 @@ export async function usableMounts(live: LiveServer, namespace: string): Promise
 
 /** A namespace that is deleted, sealed or locked shows no mounts. */
 function isOfClosed(error: unknown, namespace: string): boolean {
-  return (
-    namespace !== '' && error instanceof Failure && ['server-sealed', 'server-failed'].includes(error.code)
-  );
+  return namespace !== '' && error instanceof Failure && ['server-sealed', 'server-failed'].includes(error.code);
 }
 
 /**
@@ -124,8 +118,8 @@ export async function engineById(
 }
 
 /**
- * The location that the live server's policies apply to: an engine can have been upgraded, moved or replaced since the backup.
- * It is that of the backup if the token sees no such engine.
+ * The location that the live server's policies apply to: an engine can have been upgraded, moved or replaced since the
+ * backup. It is that of the backup if the token sees no such engine.
  */
 export async function liveLocation(live: LiveServer, location: SecretLocation): Promise<KvPath> {
   const { namespace, mount, name } = location;

@@ -3,7 +3,7 @@ import type { NameList, Names, TreeEntry } from '../../api/names.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { SNAPSHOT_PATH } from '../../openbao/snapshot.ts';
-import { browsedOf, type Browsed, type BrowsedPlace } from '../browsed.ts';
+import { type Browsed, browsedOf, type BrowsedPlace } from '../browsed.ts';
 import { apiPath, type KvPath } from '../kv-path.ts';
 import { liveLocation, usableMounts } from './mounts.ts';
 import type { Capability, Permissions } from './permissions.ts';
@@ -18,7 +18,8 @@ interface Sight {
 
 /**
  * The result of `browse` for a token. One that may read snapshots sees all.
- * @throws {Failure} `server-forbidden` if it sees nothing, whether or not the backup has something there; or as {@link browsedOf}
+ * @throws {Failure} `server-forbidden` if it sees nothing, whether or not the backup has something there; or as
+ * {@link browsedOf}
  */
 export async function visibleNames(
   live: LiveServer,
@@ -38,10 +39,7 @@ export async function visibleNames(
   return browsedOf(names, place, (entry) => visible.has(entry));
 }
 
-function lookWith(
-  live: LiveServer,
-  permissions: Permissions,
-): (lists: readonly NameList[]) => Promise<Sight> {
+function lookWith(live: LiveServer, permissions: Permissions): (lists: readonly NameList[]) => Promise<Sight> {
   const engines = new Map<string, KvPath>();
   const livePathOf = async (folder: SecretLocation): Promise<string> => {
     const key = folder.namespace + folder.mount;
@@ -64,7 +62,10 @@ function lookWith(
   };
 }
 
-/** The mounts that the live server shows a token which may not read their table. One that is gone needs `list` on its top. */
+/**
+ * The mounts that the live server shows a token which may not read their table. One that is gone needs `list` on its
+ * top.
+ */
 async function ownMounts(
   live: LiveServer,
   permissions: Permissions,
@@ -79,11 +80,9 @@ async function ownMounts(
 }
 
 function nothingVisible({ path }: BrowsedPlace): Failure {
-  return new Failure(
-    'server-forbidden',
-    `${path || '/'}: the backup has nothing there that your token may list`,
-    {
-      hint: `Check the path, or name a folder that the token may list. With read on ${SNAPSHOT_PATH}, a token sees all names.`,
-    },
-  );
+  return new Failure('server-forbidden', `${path || '/'}: the backup has nothing there that your token may list`, {
+    hint:
+      'Check the path, or name a folder that the token may list. ' +
+      `With read on ${SNAPSHOT_PATH}, a token sees all names.`,
+  });
 }

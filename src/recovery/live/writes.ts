@@ -6,7 +6,9 @@ const OF_ONE_WRITE: ReadonlySet<FailureCode> = new Set(['server-failed', 'server
 /** Progress is reported for each tenth, but for no fewer writes than this. */
 const MIN_PROGRESS_STEP = 50;
 
-/** Whether it is a refused request, or a change since the plan. After any other failure the next write would fail too. */
+/**
+ * Whether it is a refused request, or a change since the plan. After any other failure the next write would fail too.
+ */
 export function isOfOneWrite({ code }: Failure): boolean {
   return OF_ONE_WRITE.has(code);
 }

@@ -1,4 +1,7 @@
-/** Ways to write an attribute `v` in HCL 1, with the value that a server reads. `integration/sandbox` compares them with a real one. */
+/**
+ * Ways to write an attribute `v` in HCL 1, with the value that a server reads. `integration/sandbox` compares them with
+ * a real one.
+ */
 export const SPELLINGS: readonly (readonly [name: string, text: string, value: unknown])[] = [
   ['a plain string', 'v = "a"', 'a'],
   ['a quoted name', '"v" = "a"', 'a'],

@@ -1,12 +1,12 @@
-import { AnonymousCredential, StorageSharedKeyCredential } from '@azure/storage-blob';
 import type { Agent } from 'node:http';
 import { isIP } from 'node:net';
+import { AnonymousCredential, StorageSharedKeyCredential } from '@azure/storage-blob';
 import type { StoreCredentials } from '../../api/credentials.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { withTimeout, untilAborted } from '../../base/time.ts';
+import { untilAborted, withTimeout } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
-import { field, words, type Words } from '../../base/words.ts';
+import { field, type Words, words } from '../../base/words.ts';
 import { directAgent } from '../common/connection.ts';
 import type { StoreContext, StoreTransport } from '../common/transport.ts';
 import { CREDENTIALS, IDENTITY_HOLDER } from '../common/wording.ts';
@@ -21,8 +21,9 @@ export interface Account {
 }
 
 /**
- * The storage account of a target, with the first login that there is: `accountKey` or `connectionString` in the credentials
- * Secret, its `sasToken`, the service principal with its `tenantId`, `clientId` and `clientSecret`, the identity of the pod.
+ * The storage account of a target, with the first login that there is: `accountKey` or `connectionString` in the
+ * credentials Secret, its `sasToken`, the service principal with its `tenantId`, `clientId` and `clientSecret`, the
+ * identity of the pod.
  * @throws {Failure} `config` for credentials that are malformed, or for another account
  */
 export function accountFor({ azure, endpoint }: Target, context: StoreContext): Account {
@@ -79,10 +80,7 @@ function fromConnectionString(text: string, name: string, endpoint: string | und
   }
   const protocol = fields.get('defaultendpointsprotocol') ?? 'https';
   const suffix = fields.get('endpointsuffix') ?? 'core.windows.net';
-  const service = blobService(
-    endpoint ?? fields.get('blobendpoint') ?? `${protocol}://${name}.blob.${suffix}`,
-    name,
-  );
+  const service = blobService(endpoint ?? fields.get('blobendpoint') ?? `${protocol}://${name}.blob.${suffix}`, name);
   const key = fields.get('accountkey');
   if (key !== undefined) return { service, credential: sharedKey(name, key, 'connectionString: AccountKey') };
   const signature = fields.get('sharedaccesssignature');
@@ -115,9 +113,9 @@ function sharedKey(account: string, key: string, field: string): StorageSharedKe
 /**
  * The address of an account's blob service, without a trailing slash.
  *
- * Azure has the account in the host name (`account.blob.core.windows.net`). Emulators, whose host is an IP address or a name
- * without dots, expect it as the first part of the path. Any other host is a custom domain for that very account, unless the
- * endpoint has a path.
+ * Azure has the account in the host name (`account.blob.core.windows.net`). Emulators, whose host is an IP address or a
+ * name without dots, expect it as the first part of the path. Any other host is a custom domain for that very account,
+ * unless the endpoint has a path.
  */
 export function blobService(endpoint: string | undefined, account: string): string {
   if (endpoint === undefined) return `https://${account}.blob.core.windows.net`;
@@ -154,13 +152,12 @@ const AUTHORITIES: readonly (readonly [string, string])[] = [
 ];
 
 /**
- * The identity of the pod: workload identity where AZURE_FEDERATED_TOKEN_FILE names its token, else the managed identity
- * of the node.
+ * The identity of the pod: workload identity where AZURE_FEDERATED_TOKEN_FILE names its token, else the managed
+ * identity of the node.
  */
 function podIdentity({ timeout, transport }: StoreContext, environment = process.env): TokenSource {
   return lazyTokenSource(() => findIdentity(environment, transport), timeout, {
-    silence:
-      'Give accountKey, or allow egress to login.microsoftonline.com or to the metadata server 169.254.169.254.',
+    silence: 'Give accountKey, or allow egress to login.microsoftonline.com or to the metadata server 169.254.169.254.',
     refusal: words`Put accountKey in ${CREDENTIALS}, or give ${IDENTITY_HOLDER} an identity.`,
   });
 }
@@ -175,8 +172,7 @@ function servicePrincipal(
   { timeout, transport }: StoreContext,
 ): TokenSource {
   const { hostname } = new URL(service);
-  const authorityHost =
-    process.env['AZURE_AUTHORITY_HOST'] ?? AUTHORITIES.find(([end]) => hostname.endsWith(end))?.[1];
+  const authorityHost = process.env['AZURE_AUTHORITY_HOST'] ?? AUTHORITIES.find(([end]) => hostname.endsWith(end))?.[1];
   const login = async (): Promise<TokenSource> => {
     const { ClientSecretCredential } = await import('@azure/identity');
     return new ClientSecretCredential(tenantId, clientId, clientSecret, {

@@ -22,11 +22,7 @@ const explain = (error: RestError): Failure => storeFailure(error, AZURE, about,
 test.each([
   [restError(404, 'ContainerNotFound'), 'bucket-missing', 'azure://b/a/one.snap: there is no such container'],
   [restError(404, 'BlobNotFound'), 'object-missing', 'azure://b/a/one.snap: there is no such object'],
-  [
-    restError(409, 'BlobArchived'),
-    'object-archived',
-    'azure://b/a/one.snap: the object is in the archive tier',
-  ],
+  [restError(409, 'BlobArchived'), 'object-archived', 'azure://b/a/one.snap: the object is in the archive tier'],
   [
     restError(409, 'BlobAlreadyExists'),
     'object-exists',

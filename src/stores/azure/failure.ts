@@ -1,7 +1,7 @@
 import { RestError } from '@azure/storage-blob';
 import { Failure } from '../../base/failure.ts';
-import { field, words } from '../../base/words.ts';
-import { MEANINGS, type ErrorResponse, type Dialect, type Meaning } from '../common/failure.ts';
+import { field, joinWords, words } from '../../base/words.ts';
+import { type Dialect, type ErrorResponse, type Meaning, MEANINGS } from '../common/failure.ts';
 import { CREDENTIALS, IDENTITY_HOLDER } from '../common/wording.ts';
 import { ObjectProtected, UploadLost } from '../failures.ts';
 
@@ -23,7 +23,10 @@ export const AZURE: Dialect = {
     AuthenticationFailed: {
       code: 'store-login',
       description: 'credentials refused',
-      hint: words`Check that the accountKey belongs to ${field('target.azure.storageAccount')} and was not rotated, and that a sasToken has not expired.`,
+      hint: joinWords([
+        words`Check that the accountKey belongs to ${field('target.azure.storageAccount')} and was not rotated, `,
+        'and that a sasToken has not expired.',
+      ]),
     },
     InvalidAuthenticationInfo: {
       code: 'store-login',
@@ -38,7 +41,9 @@ export const AZURE: Dialect = {
     AuthorizationPermissionMismatch: {
       code: 'store-forbidden',
       description: 'the credentials are valid but lack a permission',
-      hint: 'Assign the role that check --policy prints for this folder, or Storage Blob Data Contributor for the whole container.',
+      hint:
+        'Assign the role that check --policy prints for this folder, ' +
+        'or Storage Blob Data Contributor for the whole container.',
     },
     AuthorizationFailure: {
       code: 'store-forbidden',

@@ -1,14 +1,14 @@
-import {
-  BlobServiceClient,
-  ContainerClient,
-  newPipeline,
-  type BlobDownloadResponseParsed,
-  type ContainerListBlobFlatSegmentResponse as Page,
-  type ContainerListBlobsOptions,
-  type StoragePipelineOptions,
-} from '@azure/storage-blob';
 import type { Agent } from 'node:http';
 import { buffer } from 'node:stream/consumers';
+import {
+  type BlobDownloadResponseParsed,
+  BlobServiceClient,
+  ContainerClient,
+  type ContainerListBlobFlatSegmentResponse as Page,
+  type ContainerListBlobsOptions,
+  newPipeline,
+  type StoragePipelineOptions,
+} from '@azure/storage-blob';
 import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
@@ -20,7 +20,7 @@ import { PartUpload } from '../common/upload.ts';
 import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
 import { accountFor } from './credentials.ts';
 import { AZURE, isBlobExisting, isRefused, lacksPermission } from './failure.ts';
-import { AzureUpload, crc64, type BlobMarks } from './upload.ts';
+import { AzureUpload, type BlobMarks, crc64 } from './upload.ts';
 
 /** The most blocks that Azure accepts in one blob. */
 const MAX_BLOCKS = 50_000;
@@ -62,8 +62,8 @@ export class AzureStore implements ObjectStore {
     this.#marks = { ...(tags && { tags }), ...(encryptionScope !== undefined && { encryptionScope }) };
     this.#sending = { partSize, concurrency, timeout };
     this.#requests = new Requests({ uri, location: this.location, dialect: AZURE, transport });
-    // We retry ourselves: the client waits 4 s before its first retry, and repeats what cannot succeed. Its types do not show
-    // that it accepts an agent.
+    // We retry ourselves: the client waits 4 s before its first retry, and repeats what cannot succeed. Its types do
+    // not show that it accepts an agent.
     const options: StoragePipelineOptions & { agent: Agent } = {
       agent: transport.agentFor(new URL(service)),
       retryOptions: { maxTries: 1 },
@@ -104,8 +104,7 @@ export class AzureStore implements ObjectStore {
         await blob.upload(body, body.length, options);
       } catch (error) {
         // The object may be ours, if the response to an earlier attempt was lost.
-        if (attempt === 1 || !isBlobExisting(error) || !(await this.#hasContent(key, body, signal)))
-          throw error;
+        if (attempt === 1 || !isBlobExisting(error) || !(await this.#hasContent(key, body, signal))) throw error;
       }
     });
   }
@@ -152,20 +151,15 @@ export class AzureStore implements ObjectStore {
   }
 
   /**
-   * Deletes blobs that have blocks but were never committed. The list shows them as empty objects, and only a request for
-   * one shows that it does not exist. If the service does not allow that, it deletes them a week after their last block.
+   * Deletes blobs that have blocks but were never committed. The list shows them as empty objects, and only a request
+   * for one shows that it does not exist. If the service does not allow that, it deletes them a week after their last
+   * block.
    */
-  async abortStaleUploads(
-    prefix: string,
-    before: Date,
-    signal: AbortSignal,
-    only: KeyFilter,
-  ): Promise<StaleUploads> {
+  async abortStaleUploads(prefix: string, before: Date, signal: AbortSignal, only: KeyFilter): Promise<StaleUploads> {
     const ended: string[] = [];
     for await (const found of this.#list({ prefix, includeUncommitedBlobs: true }, signal)) {
       const { key, bytes, modified } = found;
-      if (!only(key) || bytes > 0 || !(modified < before) || (await this.head(key, signal)) !== undefined)
-        continue;
+      if (!only(key) || bytes > 0 || !(modified < before) || (await this.head(key, signal)) !== undefined) continue;
       const blob = this.#client.getBlobClient(key);
       // If it is committed at this moment, it is no longer that old.
       const old = { abortSignal: signal, conditions: { ifUnmodifiedSince: before } };
@@ -174,7 +168,9 @@ export class AzureStore implements ObjectStore {
     return { ended, finished: [] };
   }
 
-  /** The Blob service reports neither the period of an immutability policy, nor whether it is locked, nor versioning. */
+  /**
+   * The Blob service reports neither the period of an immutability policy, nor whether it is locked, nor versioning.
+   */
   async protection(signal: AbortSignal): Promise<Protection> {
     const options = { abortSignal: signal };
     try {
@@ -230,9 +226,7 @@ export class AzureStore implements ObjectStore {
       if (!isRefused(error)) throw error;
       // The response to HEAD has no room for the reason of a refusal. Another request gets it.
       const blob = this.#client.getBlockBlobClient(key);
-      await this.#requests.run({ signal, key }, () =>
-        blob.getBlockList('committed', { abortSignal: signal }),
-      );
+      await this.#requests.run({ signal, key }, () => blob.getBlockList('committed', { abortSignal: signal }));
       throw error;
     }
   }
@@ -248,7 +242,10 @@ export class AzureStore implements ObjectStore {
   }
 }
 
-/** Azure would refuse them only after the whole upload. Reading needs no tags, so this is not checked when the store opens. */
+/**
+ * Azure would refuse them only after the whole upload. Reading needs no tags, so this is not checked when the store
+ * opens.
+ */
 function refuseInvalidTags({ tags = {} }: BlobMarks): void {
   const [name] = Object.entries(tags).find((pair) => pair.join().includes('@')) ?? [];
   if (name === undefined) return;
@@ -276,7 +273,9 @@ function tierOf(storageClass: string | undefined): string | undefined {
     'config',
     words`${field('target.storageClass')}: "${storageClass}" is not one of ${TIERS.join(', ')}`,
     {
-      hint: 'Backups are compared after the upload, which the tier Archive does not allow. A lifecycle rule can move them there.',
+      hint:
+        'Backups are compared after the upload, which the tier Archive does not allow. ' +
+        'A lifecycle rule can move them there.',
     },
   );
 }

@@ -1,6 +1,6 @@
+import { randomBytes } from 'node:crypto';
 import { StorageCRC64Calculator } from '@azure/storage-common';
 import { expect, test } from '@jest/globals';
-import { randomBytes } from 'node:crypto';
 import { crc64 } from './upload.ts';
 
 test('gives the published check value, lowest byte first', async () => {

@@ -1,6 +1,6 @@
+import { randomBytes } from 'node:crypto';
 import type { BlockBlobClient } from '@azure/storage-blob';
 import { StorageCRC64Calculator } from '@azure/storage-common';
-import { randomBytes } from 'node:crypto';
 import { Failure } from '../../base/failure.ts';
 import { sliced } from '../common/connection.ts';
 import type { UploadPart } from '../common/parts.ts';
@@ -77,7 +77,9 @@ export class AzureUpload implements UploadSteps<string | undefined> {
     return this.#etag;
   }
 
-  /** Compares names and sizes of the committed blocks with those that were sent, unless the credentials may not read. */
+  /**
+   * Compares names and sizes of the committed blocks with those that were sent, unless the credentials may not read.
+   */
   async verify(_etag: string | undefined, _bytes: number, signal: AbortSignal): Promise<string> {
     const means = 'crc64 of each block, checked by the store';
     let stored;
@@ -99,9 +101,7 @@ export class AzureUpload implements UploadSteps<string | undefined> {
     if (!this.#committing) return;
     const ifMatch = this.#etag ?? (await this.#findMade(signal));
     if (ifMatch === undefined) return;
-    await this.#run(signal, () =>
-      this.#blob.deleteIfExists({ abortSignal: signal, conditions: { ifMatch } }),
-    );
+    await this.#run(signal, () => this.#blob.deleteIfExists({ abortSignal: signal, conditions: { ifMatch } }));
   }
 
   /** The ETag of the object, if there is one and it consists of our blocks. */
@@ -124,8 +124,8 @@ export class AzureUpload implements UploadSteps<string | undefined> {
 const SLICE = 256 * 1024;
 
 /**
- * The checksum that Azure compares a block with. Of the two that it accepts this one costs half: 0.7 CPU seconds for each
- * GB, MD5 1.4.
+ * The checksum that Azure compares a block with. Of the two that it accepts this one costs half: 0.7 CPU seconds for
+ * each GB, MD5 1.4.
  */
 export async function crc64(bytes: Buffer): Promise<Uint8Array> {
   await StorageCRC64Calculator.init();

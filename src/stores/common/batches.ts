@@ -5,8 +5,8 @@ import { finished, Readable } from 'node:stream';
 const BATCH_BYTES = 2 ** 19;
 
 /**
- * The body of a response in large chunks, each valid only until the next one is requested. What arrived before an error is
- * passed on first. Leaving the loop early ends the request.
+ * The body of a response in large chunks, each valid only until the next one is requested. What arrived before an error
+ * is passed on first. Leaving the loop early ends the request.
  *
  * Iterating over the response itself leaves garbage of twice its size, and collecting that costs more than TLS does.
  */

@@ -1,17 +1,14 @@
-import { describe, expect, test } from '@jest/globals';
 import { crc32 } from 'node:zlib';
+import { describe, expect, test } from '@jest/globals';
 import { combineCrc32, crc32c, encodeCrc } from './checksum.ts';
 
 describe('combineCrc32', () => {
   const text = Buffer.from('a snapshot in several parts, the last one short');
 
-  test.each([0, 1, 7, 8, 20, text.length - 1, text.length])(
-    'gives the sum of the whole, cut at %i',
-    (cut) => {
-      const [first, second] = [text.subarray(0, cut), text.subarray(cut)];
-      expect(combineCrc32(crc32(first), crc32(second), second.length)).toBe(crc32(text));
-    },
-  );
+  test.each([0, 1, 7, 8, 20, text.length - 1, text.length])('gives the sum of the whole, cut at %i', (cut) => {
+    const [first, second] = [text.subarray(0, cut), text.subarray(cut)];
+    expect(combineCrc32(crc32(first), crc32(second), second.length)).toBe(crc32(text));
+  });
 
   test('is correct for parts of 10 MiB', () => {
     const part = Buffer.alloc(10 * 2 ** 20, 'part');

@@ -1,4 +1,6 @@
-/* eslint-disable @typescript-eslint/no-non-null-assertion -- each index is in range: masked to a byte, or below a length */
+/**
+ * slint-disable @typescript-eslint/no-non-null-assertion -- each index is in range: masked to a byte, or below a length
+ */
 
 /** A CRC of 32 bits as stores write it: base64 of its four bytes, the highest first. */
 export function encodeCrc(crc: number): string {
@@ -43,8 +45,8 @@ export function combineCrc32(first: number, second: number, length: number): num
 const CASTAGNOLI = 0x82f63b78;
 
 /**
- * `Tk[b]` is what byte `b` does to the checksum when `k` more bytes follow it. Eight bytes then take eight look-ups that
- * do not depend on each other ("slicing by 8").
+ * `Tk[b]` is what byte `b` does to the checksum when `k` more bytes follow it. Eight bytes then take eight look-ups
+ * that do not depend on each other ("slicing by 8").
  */
 const [T0, T1, T2, T3, T4, T5, T6, T7] = makeTables();
 

@@ -1,9 +1,9 @@
-import { afterEach, expect, test } from '@jest/globals';
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import net, { type AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { afterEach, expect, test } from '@jest/globals';
 import { StoreTransport } from './transport.ts';
 
 const servers: net.Server[] = [];

@@ -1,10 +1,13 @@
 import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
-import { Readable, type Duplex } from 'node:stream';
+import { type Duplex, Readable } from 'node:stream';
 import { extendWhileSending } from './send-queue.ts';
 
-/** An agent that uses no proxy, for the metadata server of the node: a proxy would return the identity of another machine. */
+/**
+ * An agent that uses no proxy, for the metadata server of the node: a proxy would return the identity of another
+ * machine.
+ */
 export function directAgent(url: URL | string): http.Agent {
   return String(url).startsWith('https:') ? new https.Agent() : new http.Agent();
 }
@@ -13,8 +16,8 @@ export function directAgent(url: URL | string): http.Agent {
 type Connection = Duplex & { readonly setTimeout: (milliseconds: number) => unknown };
 
 /**
- * Makes each connection of an agent fail with ETIMEDOUT when no byte has been transferred for `timeout` milliseconds. A limit
- * for the whole request would fail large parts on slow networks.
+ * Makes each connection of an agent fail with ETIMEDOUT when no byte has been transferred for `timeout` milliseconds. A
+ * limit for the whole request would fail large parts on slow networks.
  * @param onDelivered called from time to time while the peer acknowledges what was queued
  */
 export function failWhenIdle<T extends http.Agent>(agent: T, timeout: number, onDelivered?: () => void): T {

@@ -1,6 +1,6 @@
-import { Failure, messageOf, type FailureCode, type FailureDetails } from '../../base/failure.ts';
+import { Failure, type FailureCode, type FailureDetails, messageOf } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
-import { field, words, type Words } from '../../base/words.ts';
+import { field, joinWords, type Words, words } from '../../base/words.ts';
 import { StoreFull } from '../failures.ts';
 import { connectionProblem, type Proxies } from './proxy.ts';
 import { CLOCK, CREDENTIALS } from './wording.ts';
@@ -18,7 +18,9 @@ export interface Meaning {
 /** What a store without room means, besides its own words. */
 export const FULL = {
   isFull: true,
-  hint: 'Free some space, or enlarge the store. Retention deletes only after a new backup is stored: to apply lower limits now, run backup-executor prune.',
+  hint:
+    'Free some space, or enlarge the store. ' +
+    'Retention deletes only after a new backup is stored: to apply lower limits now, run backup-executor prune.',
 } as const;
 
 /** How MinIO, Ceph and Backblaze say that. Others use status 507. */
@@ -49,7 +51,10 @@ export const MEANINGS = {
   webPage: {
     code: 'store-failed',
     description: 'responded with a web page',
-    hint: words`Check ${field('target.endpoint')}, which must be the API of the store and not its console, and any proxy in between.`,
+    hint: joinWords([
+      words`Check ${field('target.endpoint')}, which must be the API of the store and not its console, `,
+      'and any proxy in between.',
+    ]),
   },
 } as const satisfies Record<string, Meaning>;
 
@@ -90,12 +95,7 @@ export interface Dialect {
 }
 
 /** Any error as a failure that names the bucket or object, the cause and the fix. */
-export function storeFailure(
-  error: unknown,
-  dialect: Dialect,
-  about: RequestSubject,
-  now = Date.now(),
-): Failure {
+export function storeFailure(error: unknown, dialect: Dialect, about: RequestSubject, now = Date.now()): Failure {
   if (error instanceof Failure) return error;
   const { location, subject } = about;
   const special = dialect.special?.(error, about);
@@ -103,8 +103,7 @@ export function storeFailure(
   if (lost) return lost;
   const response = dialect.responseIn(error);
   const meaning: Meaning | OwnFailure =
-    special ??
-    (response ? meaningOf(response, dialect, now) : { code: 'store-failed', description: messageOf(error) });
+    special ?? (response ? meaningOf(response, dialect, now) : { code: 'store-failed', description: messageOf(error) });
   if (typeof meaning === 'function') return new meaning(subject, { cause: error });
   const { code, description, hint, isFull } = meaning;
   return new (isFull ? StoreFull : Failure)(code, words`${subject}: ${description}`, {
@@ -116,17 +115,13 @@ export function storeFailure(
 function meaningOf(response: ErrorResponse, { names }: Dialect, now: number): Meaning | OwnFailure {
   const { name = '', body = '' } = response;
   const page = webPage(body);
-  if (page !== undefined)
-    return { ...MEANINGS.webPage, description: `${MEANINGS.webPage.description}, "${page}"` };
+  if (page !== undefined) return { ...MEANINGS.webPage, description: `${MEANINGS.webPage.description}, "${page}"` };
   const known = (Object.hasOwn(names, name) ? names[name] : undefined) ?? byStatus(response, names);
   return known === undefined ? quoted(response) : (wrongClock(response, known, now) ?? known);
 }
 
 /** A status alone leaves open why a login is refused, so the store's words stay. */
-function byStatus(
-  { status, message }: ErrorResponse,
-  names: Dialect['names'],
-): Meaning | OwnFailure | undefined {
+function byStatus({ status, message }: ErrorResponse, names: Dialect['names']): Meaning | OwnFailure | undefined {
   const known = names[status] ?? STATUSES[status];
   if (typeof known !== 'object' || known.code !== 'store-login' || message === '') return known;
   return { ...known, description: words`${known.description}: ${message}` };
@@ -218,7 +213,10 @@ export function clockSkew(date: string | undefined, now: number): string | undef
   return `the clock of this machine is ${formatDuration(Math.abs(off))} ${off > 0 ? 'ahead of' : 'behind'} the store's`;
 }
 
-/** The title of a web page, or its first words; undefined if `text` is not one. Proxies and wrong endpoints send such pages. */
+/**
+ * The title of a web page, or its first words; undefined if `text` is not one. Proxies and wrong endpoints send such
+ * pages.
+ */
 export function webPage(text: string): string | undefined {
   if (!/^\s*(<!doctype html|<html)/i.test(text)) return undefined;
   const title = /<title>([^<]*)<\/title>/i.exec(text)?.[1] ?? text.replace(/<[^>]*>/g, ' ');

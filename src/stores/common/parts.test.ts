@@ -77,8 +77,6 @@ describe('PartWriter', () => {
       maxParts: 3,
       send: () => Promise.resolve(),
     });
-    await expect(writer.write(Buffer.alloc(9))).rejects.toThrow(
-      /^target\.partSize: .* more than 3 parts of 1 bytes/,
-    );
+    await expect(writer.write(Buffer.alloc(9))).rejects.toThrow(/^target\.partSize: .* more than 3 parts of 1 bytes/);
   });
 });

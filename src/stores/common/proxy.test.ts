@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { connectionProblem, proxiesFor, type Proxies } from './proxy.ts';
+import { connectionProblem, type Proxies, proxiesFor } from './proxy.ts';
 import { StoreTransport } from './transport.ts';
 
 const PROXY = 'http://backup:secret@proxy.corp:3128';

@@ -1,8 +1,8 @@
 import { isIPv4 } from 'node:net';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { networkProblem, type NetworkProblem } from '../../base/network.ts';
+import { type NetworkProblem, networkProblem } from '../../base/network.ts';
 import { withPlainScheme } from '../../base/urls.ts';
-import { byPlace, words, type Words } from '../../base/words.ts';
+import { byPlace, joinWords, type Words, words } from '../../base/words.ts';
 import { CREDENTIALS } from './wording.ts';
 
 /** Addresses where a node provides its pods with an identity. A proxy would get that of another machine. */
@@ -38,9 +38,7 @@ export function proxiesFor(proxy: string | undefined, name: Words, environment: 
     const spelling = [variable.toLowerCase(), variable].find((each) => environment[each]);
     return spelling && checked(environment[spelling] ?? '', spelling);
   };
-  const exceptions = (environment['no_proxy'] || environment['NO_PROXY'] || '')
-    .split(/[\s,]+/)
-    .flatMap(inAllForms);
+  const exceptions = (environment['no_proxy'] || environment['NO_PROXY'] || '').split(/[\s,]+/).flatMap(inAllForms);
   return {
     https: given ?? fromEnvironment('HTTPS_PROXY'),
     http: given ?? fromEnvironment('HTTP_PROXY'),
@@ -48,7 +46,10 @@ export function proxiesFor(proxy: string | undefined, name: Words, environment: 
   };
 }
 
-/** An entry of NO_PROXY with all that it means to curl: for Node, a name does not include its subdomains, and subnets do not exist. */
+/**
+ * An entry of NO_PROXY with all that it means to curl: for Node, a name does not include its subdomains, and subnets do
+ * not exist.
+ */
 function inAllForms(entry: string): string[] {
   if (/^[^.:*/][^:*/]*$/.test(entry) && /[a-z]/i.test(entry)) return [entry, `.${entry}`];
   const [, address = '', bits = ''] = /^([\d.]+)\/(\d+)$/.exec(entry) ?? [];
@@ -121,7 +122,10 @@ function proxyRefusal(error: unknown): StoreProblem | undefined {
     description: `the proxy ${proxy} responds with ${status} ${reason}`.trim(),
     hint:
       status === '407'
-        ? words`Put the URL with user and password in ${CREDENTIALS}, ${byPlace({ kubernetes: 'under the key', machine: 'in the file' })} proxy.`
+        ? joinWords([
+            words`Put the URL with user and password in ${CREDENTIALS}, `,
+            words`${byPlace({ kubernetes: 'under the key', machine: 'in the file' })} proxy.`,
+          ])
         : `Allow the proxy to connect to ${store}, or add the host to NO_PROXY.`,
     retryable: Number(status) >= 500,
   };

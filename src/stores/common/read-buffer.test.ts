@@ -1,9 +1,9 @@
-import { expect, test } from '@jest/globals';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { setImmediate, setTimeout } from 'node:timers/promises';
+import { expect, test } from '@jest/globals';
 import { reuseReadBuffer } from './read-buffer.ts';
 
 const bodyOf = (length: number): Buffer =>

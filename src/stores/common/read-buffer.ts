@@ -8,9 +8,9 @@ const SIZE = 2 ** 17;
 const RECORD = 2 ** 14;
 
 /**
- * Makes each connection of an agent read into one buffer, and pass on together what arrives in one turn of the event loop. By default
- * each TLS record of 16 KiB gets new memory and goes through every stream, which costs about as much CPU time as verifying it.
- * Node's HTTP client only listens for `data`, and copies what it keeps.
+ * Makes each connection of an agent read into one buffer, and pass on together what arrives in one turn of the event
+ * loop. By default each TLS record of 16 KiB gets new memory and goes through every stream, which costs about as much
+ * CPU time as verifying it. Node's HTTP client only listens for `data`, and copies what it keeps.
  */
 export function reuseReadBuffer(agent: http.Agent): void {
   const connect = agent.createConnection.bind(agent);

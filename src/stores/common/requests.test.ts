@@ -17,8 +17,7 @@ const requests = new Requests({
   transport: contextFor().transport,
 });
 const purpose = { key: 'one.snap', signal: new AbortController().signal };
-const refuse = (status: number): Promise<never> =>
-  Promise.reject(Object.assign(new Error('words'), { status }));
+const refuse = (status: number): Promise<never> => Promise.reject(Object.assign(new Error('words'), { status }));
 
 test('a request that is refused is not sent again, and its failure names the object', async () => {
   let sent = 0;

@@ -2,7 +2,7 @@ import type { LendingChunks } from '../../base/borrow.ts';
 import { Failure } from '../../base/failure.ts';
 import { retry, sleep, untilAborted } from '../../base/time.ts';
 import { batchesOf } from './batches.ts';
-import { isRetryable, storeFailure, type Dialect } from './failure.ts';
+import { type Dialect, isRetryable, storeFailure } from './failure.ts';
 import type { StoreTransport } from './transport.ts';
 
 /** How often a request is tried. With the default delay, that takes about 15 s. */
@@ -77,10 +77,7 @@ export class Requests {
   }
 
   /** {@link run}, but undefined if there is no such object. */
-  async runUnlessMissing<T>(
-    purpose: RequestPurpose,
-    send: (attempt: number) => Promise<T>,
-  ): Promise<T | undefined> {
+  async runUnlessMissing<T>(purpose: RequestPurpose, send: (attempt: number) => Promise<T>): Promise<T | undefined> {
     try {
       return await this.run(purpose, send);
     } catch (error) {
@@ -90,8 +87,8 @@ export class Requests {
   }
 
   /**
-   * The chunks of an object from its first to its last byte. Where a connection breaks or ends early, the rest is requested
-   * again; every chunk that arrives resets the count of retries.
+   * The chunks of an object from its first to its last byte. Where a connection breaks or ends early, the rest is
+   * requested again; every chunk that arrives resets the count of retries.
    */
   resume(
     first: AsyncIterable<Buffer>,
@@ -102,10 +99,7 @@ export class Requests {
     return Object.assign(this.#readToEnd(first, reading), { lend });
   }
 
-  async *#readToEnd(
-    first: AsyncIterable<Buffer>,
-    reading: ResumableRead,
-  ): AsyncGenerator<Buffer, void, undefined> {
+  async *#readToEnd(first: AsyncIterable<Buffer>, reading: ResumableRead): AsyncGenerator<Buffer, void, undefined> {
     const { bytes, openAt, signal } = reading;
     let offset = 0;
     let body: AsyncIterable<Buffer> | undefined = first;

@@ -8,7 +8,7 @@ import { privateCertificatesIn } from '../../base/system-certificates.ts';
 import { field } from '../../base/words.ts';
 import type { StoreAccess } from '../store.ts';
 import { failWhenIdle } from './connection.ts';
-import { proxiesFor, type Proxies } from './proxy.ts';
+import { type Proxies, proxiesFor } from './proxy.ts';
 import { reuseReadBuffer } from './read-buffer.ts';
 
 /** Milliseconds before a request is sent for the second time. */
@@ -62,7 +62,8 @@ export class StoreTransport {
   }
 
   /**
-   * Connections to a token service of Google or Azure. Their libraries use any proxy that is set, whatever its protocol.
+   * Connections to a token service of Google or Azure. Their libraries use any proxy that is set, whatever its
+   * protocol.
    * @param variable a further variable that the library reads, before HTTP_PROXY
    */
   loginAgentFor({ protocol }: Pick<URL, 'protocol'>, variable = 'HTTP_PROXY'): http.Agent {
@@ -115,8 +116,8 @@ export interface StoreContext extends StoreAccess {
 }
 
 /**
- * Sets the CAs for the TLS connection to the proxy itself. Node has no option for that. If a later version keeps these options
- * elsewhere, only public CAs are trusted, and the test of an HTTPS proxy fails.
+ * Sets the CAs for the TLS connection to the proxy itself. Node has no option for that. If a later version keeps these
+ * options elsewhere, only public CAs are trusted, and the test of an HTTPS proxy fails.
  */
 function trustProxyBy(agent: http.Agent, secureContext: tls.SecureContext): void {
   const key = Object.getOwnPropertySymbols(agent).find(({ description }) => description === 'kProxyConfig');

@@ -16,7 +16,10 @@ export interface UploadSteps<Made> {
   complete(bytes: number, signal: AbortSignal): Promise<Made>;
   /** Verifies the stored bytes and returns how; fails with `store-unproven` if they differ from those sent. */
   verify(made: Made, bytes: number, signal: AbortSignal): Promise<string>;
-  /** Removes what the store has of the upload: parts, and the object if this upload has made it, whatever the response was. */
+  /**
+   * Removes what the store has of the upload: parts, and the object if this upload has made it, whatever the response
+   * was.
+   */
   remove(signal: AbortSignal): Promise<void>;
 }
 

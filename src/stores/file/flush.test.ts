@@ -1,7 +1,7 @@
-import { expect, jest, test } from '@jest/globals';
-import { mkdtempDisposable, open, readdir, type FileHandle } from 'node:fs/promises';
+import { type FileHandle, mkdtempDisposable, open, readdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { expect, jest, test } from '@jest/globals';
 import { parseTarget } from '../../api/parse-target.ts';
 import { codeOf } from './folder.ts';
 import { FileStore } from './store.ts';

@@ -4,8 +4,8 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Failure } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
-import { byPlace, field, words } from '../../base/words.ts';
-import { FULL, MEANINGS, storeFailure, type Meaning } from '../common/failure.ts';
+import { byPlace, field, joinWords, words } from '../../base/words.ts';
+import { FULL, type Meaning, MEANINGS, storeFailure } from '../common/failure.ts';
 import { hintOnOwner } from './owner.ts';
 
 /** `.name.random.partial`, next to the object that it will become. */
@@ -65,14 +65,19 @@ export class Folder {
       });
     }
     throw new Failure('bucket-missing', `${this.root}: there is no such folder`, {
-      hint: 'Create it, or mount the volume there. It is not created automatically, so that backups never end up on the wrong disk.',
+      hint:
+        'Create it, or mount the volume there. ' +
+        'It is not created automatically, so that backups never end up on the wrong disk.',
     });
   }
 
-  /** All files whose key begins with `prefix`, in the order in which object stores list them: by the bytes of the keys. */
+  /**
+   * All files whose key begins with `prefix`, in the order in which object stores list them: by the bytes of the keys.
+   */
   async *entries(prefix: string): AsyncGenerator<FileEntry> {
     await this.requireFolder();
-    // By the path that writes use, and not by the names above it: a share may ignore case, or spell an accent in another way.
+    // By the path that writes use, and not by the names above it: a share may ignore case, or spell an accent in
+    // another way.
     const parent = folderOf(prefix);
     if (!parent.split('/').slice(0, -1).some(isNoName)) yield* this.#below(parent, prefix);
   }
@@ -92,8 +97,10 @@ export class Folder {
 }
 
 /**
- * The folders and files in a folder. A link counts if it leads to a file, which its key then opens; one to a folder could lead in a circle.
- * @param options `isOptional` for a subfolder, such as the recycle bin of a NAS: one that may not be read must not hide the backups beside it
+ * The folders and files in a folder. A link counts if it leads to a file, which its key then opens; one to a folder
+ * could lead in a circle.
+ * @param options `isOptional` for a subfolder, such as the recycle bin of a NAS: one that may not be read must not hide
+ * the backups beside it
  */
 async function readFolder(
   folder: string,
@@ -106,9 +113,7 @@ async function readFolder(
   });
   const found: Dirent[] = [];
   for (const entry of entries) {
-    const target = entry.isSymbolicLink()
-      ? await stat(join(folder, entry.name)).catch(() => undefined)
-      : entry;
+    const target = entry.isSymbolicLink() ? await stat(join(folder, entry.name)).catch(() => undefined) : entry;
     if (entry.isDirectory() || target?.isFile() === true) found.push(entry);
   }
   return found;
@@ -129,7 +134,10 @@ function describe(
 const FORBIDDEN: Meaning = {
   code: 'store-forbidden',
   description: 'permission denied',
-  hint: words`Give the folder to the user or group that the process runs as${byPlace({ kubernetes: ' (fsGroup of the pod)' })}.`,
+  hint: joinWords([
+    'Give the folder to the user or group that the process runs ',
+    words`as${byPlace({ kubernetes: ' (fsGroup of the pod)' })}.`,
+  ]),
 };
 
 /** What the errors of the operating system mean. */

@@ -1,7 +1,7 @@
-import { expect, jest, test } from '@jest/globals';
 import * as files from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { expect, jest, test } from '@jest/globals';
 
 /** Lets a test change how the share lists a folder. */
 const readdir = jest.fn(files.readdir);
@@ -42,9 +42,7 @@ test('a folder is listed by the name that opens it, whatever its parent calls it
 test('a folder that may not be read hides nothing beside it, and is an error if it is the one that was asked for', async () => {
   await using folder = await folderWith('prod/#recycle/old', 'prod/a');
   const guarded = (path: string) =>
-    path.includes('#recycle')
-      ? Promise.reject(Object.assign(new Error('denied'), { code: 'EACCES' }))
-      : listed(path);
+    path.includes('#recycle') ? Promise.reject(Object.assign(new Error('denied'), { code: 'EACCES' })) : listed(path);
   await withShare(guarded, async () => {
     expect(await keysIn(folder.path, 'prod/')).toEqual(['prod/a']);
     await expect(keysIn(folder.path, 'prod/#recycle/')).rejects.toMatchObject({ code: 'store-forbidden' });
@@ -54,8 +52,7 @@ test('a folder that may not be read hides nothing beside it, and is an error if 
 test('a link is listed if it leads to a file', async () => {
   await using folder = await folderWith('disk/moved', 'prod/a');
   const links = { b: '../disk/moved', circle: '..', broken: 'nowhere', loop: 'loop' };
-  for (const [name, target] of Object.entries(links))
-    await files.symlink(target, join(folder.path, 'prod', name));
+  for (const [name, target] of Object.entries(links)) await files.symlink(target, join(folder.path, 'prod', name));
   expect(await keysIn(folder.path, 'prod/')).toEqual(['prod/a', 'prod/b']);
 });
 

@@ -1,11 +1,11 @@
 import { lstatSync, type Stats } from 'node:fs';
-import { stat, type FileHandle } from 'node:fs/promises';
+import { type FileHandle, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { shellWord } from '../../base/shell.ts';
 
 /**
- * Gives what root has just created to the owner and group of the folder that it is in. A run by hand must not lock out the user of
- * the timer.
+ * Gives what root has just created to the owner and group of the folder that it is in. A run by hand must not lock out
+ * the user of the timer.
  */
 export async function inheritOwner(created: FileHandle, path: string): Promise<void> {
   if (process.getuid?.() !== 0) return;
@@ -31,7 +31,8 @@ export function hintOnOwner(path: string, root: string): string | undefined {
     else if (foreign === undefined) return undefined;
     else
       return (
-        `${foreign.path} belongs to user ${foreign.uid}, as after a run by that user, and this process is user ${self}. ` +
+        `${foreign.path} belongs to user ${foreign.uid}, as after a run by that user, ` +
+        `and this process is user ${self}. ` +
         `As root, run: chown -R ${self} ${shellWord(at)}`
       );
   }

@@ -7,15 +7,7 @@ import { field, words } from '../../base/words.ts';
 import { MEANINGS } from '../common/failure.ts';
 import { PartUpload } from '../common/upload.ts';
 import { CREDENTIALS } from '../common/wording.ts';
-import type {
-  KeyFilter,
-  ObjectBody,
-  ObjectInfo,
-  ObjectStore,
-  StoreAccess,
-  StaleUploads,
-  Upload,
-} from '../store.ts';
+import type { KeyFilter, ObjectBody, ObjectInfo, ObjectStore, StaleUploads, StoreAccess, Upload } from '../store.ts';
 import { codeOf, fileFailure, Folder } from './folder.ts';
 import { FileUpload } from './upload.ts';
 
@@ -91,12 +83,7 @@ export class FileStore implements ObjectStore {
     });
   }
 
-  async abortStaleUploads(
-    prefix: string,
-    before: Date,
-    signal: AbortSignal,
-    only: KeyFilter,
-  ): Promise<StaleUploads> {
+  async abortStaleUploads(prefix: string, before: Date, signal: AbortSignal, only: KeyFilter): Promise<StaleUploads> {
     const ended: string[] = [];
     for await (const { key, path, partial } of this.#folder.entries(prefix)) {
       signal.throwIfAborted();
@@ -129,11 +116,7 @@ async function describe(key: string, path: string, { root }: Folder): Promise<Ob
   }
 }
 
-async function* readWhole(
-  folder: Folder,
-  { key, bytes }: ObjectInfo,
-  signal: AbortSignal,
-): AsyncGenerator<Buffer> {
+async function* readWhole(folder: Folder, { key, bytes }: ObjectInfo, signal: AbortSignal): AsyncGenerator<Buffer> {
   const path = folder.pathOf(key);
   try {
     await using file = await open(path);
@@ -141,8 +124,7 @@ async function* readWhole(
     while (offset < bytes) {
       const chunk = Buffer.allocUnsafeSlow(Math.min(READ_SIZE, bytes - offset));
       const { bytesRead } = await untilAborted(() => file.read(chunk, 0, chunk.length, offset), signal);
-      if (bytesRead === 0)
-        throw new Failure('store-failed', `${path}: ends after ${offset} of ${bytes} bytes`);
+      if (bytesRead === 0) throw new Failure('store-failed', `${path}: ends after ${offset} of ${bytes} bytes`);
       offset += bytesRead;
       yield chunk.subarray(0, bytesRead);
     }

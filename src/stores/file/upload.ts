@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { link, lstat, mkdir, open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { type FileHandle, link, lstat, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Failure } from '../../base/failure.ts';
@@ -139,10 +139,7 @@ export class FileUpload implements UploadSteps<unknown> {
       offset += bytesRead;
     }
     if (sum === this.#crc32 && offset === bytes) return;
-    throw new Failure(
-      'store-unproven',
-      `${this.#path}: the bytes on disk differ from those that were written`,
-    );
+    throw new Failure('store-unproven', `${this.#path}: the bytes on disk differ from those that were written`);
   }
 }
 
@@ -173,7 +170,10 @@ async function nameOnce(partial: string, path: string): Promise<void> {
   await rm(partial, { force: true });
 }
 
-/** For file systems without hard links (SMB, some FUSE). Another file could get the name between the check and the rename. */
+/**
+ * For file systems without hard links (SMB, some FUSE). Another file could get the name between the check and the
+ * rename.
+ */
 async function renameOnce(partial: string, path: string, cause: unknown): Promise<void> {
   if (!NO_LINKS.has(codeOf(cause) ?? '')) throw cause;
   if (await exists(path)) throw alreadyExists(path);

@@ -1,12 +1,12 @@
 import { createPrivateKey } from 'node:crypto';
 import {
+  type AuthClient,
   DEFAULT_UNIVERSE,
   ExternalAccountAuthorizedUserClient,
   ExternalAccountClient,
   Impersonated,
   JWT,
   UserRefreshClient,
-  type AuthClient,
 } from 'google-auth-library';
 import { Failure, messageOf } from '../../base/failure.ts';
 
@@ -40,7 +40,8 @@ export function routeKey(key: JWT, tokenUri: string | undefined, store: URL | un
       resolved: (request) => Promise.resolve({ ...request, url }),
     });
   } else if (store !== undefined && !isGoogle(store) && key.universeDomain === DEFAULT_UNIVERSE) {
-    // An emulator has to work without Google. If the endpoint is a gateway to Google, a self-signed token needs this scope.
+    // An emulator has to work without Google. If the endpoint is a gateway to Google, a self-signed token needs this
+    // scope.
     key.useJWTAccessWithScope = true;
     key.scopes = [CLOUD_PLATFORM];
   }
@@ -82,8 +83,8 @@ export function impersonate(
 }
 
 /**
- * Keeps the library from printing that the addresses in a file from an untrusted source can be malicious. These come from the
- * Secret of the owner of the backups.
+ * Keeps the library from printing that the addresses in a file from an untrusted source can be malicious. These come
+ * from the Secret of the owner of the backups.
  */
 /* eslint-disable no-console -- nothing is printed here */
 function quietly<T>(make: () => T): T {
@@ -239,9 +240,7 @@ class Fields {
 
   /** The service account in the address that issues its tokens, and the service there. */
   role(name: string): Pick<Impersonation, 'account' | 'endpoint'> {
-    const address = /^(https?:\/\/[^/]+)\/.*\/serviceAccounts\/([^/]+):generateAccessToken$/.exec(
-      this.text(name),
-    );
+    const address = /^(https?:\/\/[^/]+)\/.*\/serviceAccounts\/([^/]+):generateAccessToken$/.exec(this.text(name));
     const [, endpoint, account] = address ?? [];
     if (endpoint === undefined || account === undefined) {
       throw unusable(`field ${this.path(name)} names no service account`);

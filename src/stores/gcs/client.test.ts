@@ -1,8 +1,8 @@
-import { expect, test } from '@jest/globals';
 import { once } from 'node:events';
 import http, { type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
+import { expect, test } from '@jest/globals';
 import { contextFor } from '../testing/context.ts';
 import { GcsRequests } from './client.ts';
 

@@ -1,12 +1,12 @@
 import http from 'node:http';
 import https from 'node:https';
-import { Storage, type Bucket, type File } from '@google-cloud/storage';
+import { type Bucket, type File, Storage } from '@google-cloud/storage';
 import { gaxios, PassThroughClient } from 'google-auth-library';
 import { sliced } from '../common/connection.ts';
 import { Requests } from '../common/requests.ts';
 import type { StoreTransport } from '../common/transport.ts';
 import type { GcsIdentity } from './credentials.ts';
-import { GOOGLE_CLOUD, readJson, GcsErrorResponse } from './failure.ts';
+import { GcsErrorResponse, GOOGLE_CLOUD, readJson } from './failure.ts';
 
 /** Where the API is unless the target names an endpoint. */
 export const GOOGLE = new URL('https://storage.googleapis.com');
@@ -120,7 +120,8 @@ export class GcsRequests extends Requests {
       // The library wraps every error that is not its own.
       const cause = (error as Error).cause ?? error;
       if (!billed || !isAboutProject(cause)) throw cause;
-      // Only buckets with "Requester Pays" need a project. Without permission to bill it, others still work without one.
+      // Only buckets with "Requester Pays" need a project. Without permission to bill it, others still work without
+      // one.
       this.#mayBill = false;
       return this.send(request, signal);
     }
@@ -133,10 +134,7 @@ export class GcsRequests extends Requests {
     return this.#mayBill && project !== undefined ? { ...headers, 'x-goog-user-project': project } : headers;
   }
 
-  async #exchange(
-    request: gaxios.GaxiosOptionsPrepared,
-    signal: AbortSignal,
-  ): Promise<gaxios.GaxiosResponse> {
+  async #exchange(request: gaxios.GaxiosOptionsPrepared, signal: AbortSignal): Promise<gaxios.GaxiosResponse> {
     const { method = 'GET', url, headers, body, responseType, validateStatus } = request;
     const identity = await this.#identityHeaders(signal);
     const response = await exchange(
@@ -160,20 +158,13 @@ export class GcsRequests extends Requests {
     // Objects are described in responses to GET, and to the PUT that ends an upload.
     const mayBeEmpty = status === INCOMPLETE || !['GET', 'PUT'].includes(method);
     const data = responseType === 'stream' ? response : await readJson(response, mayBeEmpty);
-    const received = Object.entries(response.headers).map(([name, value]): [string, string] => [
-      name,
-      String(value),
-    ]);
+    const received = Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]);
     return Object.assign(new Response(null, { status, headers: received }), { config: request, data });
   }
 }
 
 function isAboutProject(error: unknown): boolean {
-  return (
-    error instanceof GcsErrorResponse &&
-    error.status === 403 &&
-    /serviceusage\.services\.use/.test(error.message)
-  );
+  return error instanceof GcsErrorResponse && error.status === 403 && /serviceusage\.services\.use/.test(error.message);
 }
 
 interface HttpRequest {
@@ -186,8 +177,8 @@ interface HttpRequest {
 }
 
 /**
- * Sends a request with node:https, because `fetch` copies each body first. Resolves as soon as the head of the response has
- * arrived, whatever its status.
+ * Sends a request with node:https, because `fetch` copies each body first. Resolves as soon as the head of the response
+ * has arrived, whatever its status.
  */
 function exchange(
   { method, url, headers, body, agent }: HttpRequest,

@@ -1,5 +1,5 @@
-import { describe, expect, test } from '@jest/globals';
 import { generateKeyPairSync } from 'node:crypto';
+import { describe, expect, test } from '@jest/globals';
 import { decodeJwt } from 'jose';
 import { contextFor } from '../testing/context.ts';
 import { identityFor } from './credentials.ts';
@@ -48,9 +48,7 @@ describe('identityFor', () => {
   test.each(['GOOG1Esecret', '{"private_key": secret, "type": "service_account"}'])(
     'shows nothing of a text that is not JSON: %s',
     (text) => {
-      expect(() => identity(text)).toThrow(
-        expect.objectContaining({ message: expect.not.stringContaining('secret') }),
-      );
+      expect(() => identity(text)).toThrow(expect.objectContaining({ message: expect.not.stringContaining('secret') }));
     },
   );
 
@@ -73,10 +71,7 @@ describe('identityFor', () => {
     ['[1]', 'credentials.json: field type is missing'],
     [{ ...key, client_email: undefined }, 'credentials.json: field client_email is missing'],
     [{ ...key, private_key: '' }, 'credentials.json: field private_key is missing'],
-    [
-      { ...key, private_key: 'secret' },
-      'credentials.json: field private_key is not a private key in PEM form',
-    ],
+    [{ ...key, private_key: 'secret' }, 'credentials.json: field private_key is not a private key in PEM form'],
     [{ ...key, type: 'gdch_service_account' }, 'credentials.json: field type is "gdch_service_account"'],
     [{ ...key, token_uri: 'oauth2' }, 'credentials.json: field token_uri is not a URL'],
     [{ type: 'external_account_authorized_user' }, 'credentials.json: field client_id is missing'],

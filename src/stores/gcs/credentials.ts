@@ -1,10 +1,10 @@
-import { gaxios, gcpMetadata, GoogleAuth, JWT, type AuthClient } from 'google-auth-library';
+import { type AuthClient, gaxios, gcpMetadata, GoogleAuth, JWT } from 'google-auth-library';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { withTimeout, untilAborted } from '../../base/time.ts';
+import { untilAborted, withTimeout } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
-import { words } from '../../base/words.ts';
+import { joinWords, words } from '../../base/words.ts';
 import { directAgent } from '../common/connection.ts';
-import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
+import { connectionFailure, isRetryableStatus, LoginFailure } from '../common/failure.ts';
 import type { Proxies } from '../common/proxy.ts';
 import type { StoreContext, StoreTransport } from '../common/transport.ts';
 import { CLOCK, CREDENTIALS, IDENTITY_HOLDER, THE_SECRET } from '../common/wording.ts';
@@ -14,9 +14,10 @@ import { accountIn, impersonate, isGoogle, routeKey, SCOPES } from './accounts.t
 export type GcsIdentity = (signal: AbortSignal) => Promise<Record<string, string>>;
 
 /**
- * The first identity that there is: `credentials.json` in the Secret; none at an http endpoint (an emulator, and a token would
- * cross the network in clear text); the identity of the environment, which Google calls Application Default Credentials: a
- * file named by GOOGLE_APPLICATION_CREDENTIALS, or the metadata server of GKE; none if the endpoint is not Google's.
+ * The first identity that there is: `credentials.json` in the Secret; none at an http endpoint (an emulator, and a
+ * token would cross the network in clear text); the identity of the environment, which Google calls Application Default
+ * Credentials: a file named by GOOGLE_APPLICATION_CREDENTIALS, or the metadata server of GKE; none if the endpoint is
+ * not Google's.
  * @param account the service account to impersonate, if any
  * @throws {Failure} `config` if `credentials.json` cannot be used, naming its field, or has another name
  */
@@ -42,9 +43,13 @@ export function identityFor(endpoint: URL, context: StoreContext, account?: stri
   return bounded(fromEnvironment(find, mayBeAnonymous), context);
 }
 
-/** Makes a client, and the clients that it impersonates with, fetch their tokens through the proxy and with the CA of the store. */
+/**
+ * Makes a client, and the clients that it impersonates with, fetch their tokens through the proxy and with the CA of
+ * the store.
+ */
 function withTransport(client: AuthClient, transport: StoreTransport): AuthClient {
-  // The library creates these without our options: the token exchange of federation always, the other if it reads the file itself.
+  // The library creates these without our options: the token exchange of federation always, the other if it reads the
+  // file itself.
   const { stsCredential, sourceClient } = client as {
     stsCredential?: Pick<AuthClient, 'transporter'>;
     sourceClient?: AuthClient;
@@ -92,7 +97,8 @@ function bounded(source: Source, { timeout, transport }: StoreContext): GcsIdent
   const late = (): Failure =>
     new Failure('store-login', `no Google credentials: no response for ${formatDuration(timeout)}`, {
       hint:
-        'Allow egress to the token service: oauth2.googleapis.com for a key or a user, sts.googleapis.com for federation, ' +
+        'Allow egress to the token service: oauth2.googleapis.com for a key or a user, ' +
+        'sts.googleapis.com for federation, ' +
         'iamcredentials.googleapis.com for impersonation, or the metadata server.',
     });
   return async (signal) => {
@@ -115,7 +121,10 @@ function explain(error: unknown, proxies: Proxies): Failure {
     new LoginFailure(`no Google credentials: ${message}`, {
       retryable: isRetryable(error),
       hint: message.includes('invalid_grant')
-        ? words`Check that the key or login in credentials.json was not deleted, disabled or revoked, and that ${CLOCK} is right.`
+        ? joinWords([
+            'Check that the key or login in credentials.json was not deleted, disabled or revoked, ',
+            words`and that ${CLOCK} is right.`,
+          ])
         : words`Put credentials.json in ${CREDENTIALS}, or bind ${IDENTITY_HOLDER} to a Google service account.`,
       cause: error,
     })

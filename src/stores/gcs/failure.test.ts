@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { isRetryable, storeFailure } from '../common/failure.ts';
-import { GOOGLE_CLOUD, GcsErrorResponse } from './failure.ts';
+import { GcsErrorResponse, GOOGLE_CLOUD } from './failure.ts';
 
 const location = 'gs://backups';
 const subject = 'gs://backups/ns/cluster/one.snap';
@@ -20,7 +20,8 @@ describe('a refusal', () => {
       when: 'a right is missing',
       refusal: new GcsErrorResponse(
         403,
-        'backup@p.iam.gserviceaccount.com does not have storage.objects.create access to the Google Cloud Storage object.',
+        'backup@p.iam.gserviceaccount.com does not have storage.objects.create access to the ' +
+          'Google Cloud Storage object.',
       ),
       code: 'store-forbidden',
       description: `${subject}: access denied (storage.objects.create)`,
@@ -30,7 +31,8 @@ describe('a refusal', () => {
       when: 'a retention policy protects the object',
       refusal: new GcsErrorResponse(
         403,
-        "Object 'backups/ns/cluster/one.snap' is subject to bucket's retention policy or object retention and cannot be deleted or overwritten until 2027-01-01T00:00:00Z",
+        "Object 'backups/ns/cluster/one.snap' is subject to bucket's retention policy or object retention and " +
+          'cannot be deleted or overwritten until 2027-01-01T00:00:00Z',
       ),
       code: 'store-forbidden',
       description: `${subject} is protected from deletion`,
@@ -61,10 +63,7 @@ describe('a refusal', () => {
     },
     {
       when: 'the bytes were damaged on the way',
-      refusal: new GcsErrorResponse(
-        400,
-        'Provided CRC32C "AAAAAA==" doesn\'t match calculated CRC32C "4waSgw==".',
-      ),
+      refusal: new GcsErrorResponse(400, 'Provided CRC32C "AAAAAA==" doesn\'t match calculated CRC32C "4waSgw==".'),
       code: 'store-unproven',
       description: `${subject}: the bytes were damaged on the way to the store (Provided CRC32C`,
       hint: '',
@@ -89,10 +88,7 @@ test.each([
   'backup@acme-storage.iam.gserviceaccount.com',
   'hold@storage.objects.example.com',
 ])('a missing permission is not misread because of the account %s', (account) => {
-  const refusal = new GcsErrorResponse(
-    403,
-    `${account} does not have storage.objects.delete access to the object.`,
-  );
+  const refusal = new GcsErrorResponse(403, `${account} does not have storage.objects.delete access to the object.`);
   expect(storeFailure(refusal, GOOGLE_CLOUD, { location, subject })).toMatchObject({
     message: `${subject}: access denied (storage.objects.delete)`,
     hint: expect.stringContaining('Grant storage.objects.delete on the bucket'),
@@ -123,7 +119,7 @@ test('only transient errors are retried', () => {
   const broken = Object.assign(new Error('read'), { code: 'ECONNRESET' });
   const isPassing = (error: Error): boolean => isRetryable(error, GOOGLE_CLOUD);
   expect([new GcsErrorResponse(503, ''), new GcsErrorResponse(429, ''), broken].every(isPassing)).toBe(true);
-  expect(
-    [new GcsErrorResponse(403, ''), new GcsErrorResponse(412, ''), new Error('anything')].some(isPassing),
-  ).toBe(false);
+  expect([new GcsErrorResponse(403, ''), new GcsErrorResponse(412, ''), new Error('anything')].some(isPassing)).toBe(
+    false,
+  );
 });

@@ -2,14 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Failure } from '../../base/failure.ts';
 import { field, words } from '../../base/words.ts';
-import {
-  accessDenied,
-  MEANINGS,
-  webPage,
-  type Dialect,
-  type Meaning,
-  type RequestSubject,
-} from '../common/failure.ts';
+import { accessDenied, type Dialect, type Meaning, MEANINGS, type RequestSubject, webPage } from '../common/failure.ts';
 import { ObjectProtected } from '../failures.ts';
 
 /** An error response of Google Cloud Storage. */
@@ -20,11 +13,7 @@ export class GcsErrorResponse extends Error {
   readonly date: string | undefined;
   readonly body: string;
 
-  constructor(
-    status: number,
-    message: string,
-    { date, body = '' }: { date?: string | undefined; body?: string } = {},
-  ) {
+  constructor(status: number, message: string, { date, body = '' }: { date?: string | undefined; body?: string } = {}) {
     super(message);
     this.status = status;
     this.date = date;
@@ -42,8 +31,8 @@ function refusalOf({ statusCode = 0, headers: { date } }: IncomingMessage, body:
 }
 
 /**
- * The JSON in a good response; undefined if the response is empty and `mayBeEmpty`. A web page in its place, as a proxy or a
- * wrong endpoint sends it, is a refusal.
+ * The JSON in a good response; undefined if the response is empty and `mayBeEmpty`. A web page in its place, as a proxy
+ * or a wrong endpoint sends it, is a refusal.
  */
 export async function readJson(response: IncomingMessage, mayBeEmpty: boolean): Promise<unknown> {
   const body = await text(response);
@@ -87,9 +76,7 @@ export const GOOGLE_CLOUD: Dialect = {
     412: MEANINGS.objectExists,
   },
   special: (error, about) =>
-    error instanceof GcsErrorResponse && webPage(error.body) === undefined
-      ? sentenceOf(error, about)
-      : undefined,
+    error instanceof GcsErrorResponse && webPage(error.body) === undefined ? sentenceOf(error, about) : undefined,
 };
 
 /** The message without the names of accounts, objects and resources, which may contain any word. */
@@ -103,8 +90,7 @@ function sentenceOf(
   { permission = '' }: RequestSubject,
 ): Meaning | typeof ObjectProtected | undefined {
   if (status === 404) {
-    const isAboutObject =
-      /\.(get|delete)$/.test(permission) && !/^[\w ]*bucket does not exist/i.test(message);
+    const isAboutObject = /\.(get|delete)$/.test(permission) && !/^[\w ]*bucket does not exist/i.test(message);
     return isAboutObject ? MEANINGS.objectMissing : MEANINGS.bucketMissing;
   }
   const anonymous = withoutNames(message);

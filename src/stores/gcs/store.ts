@@ -9,7 +9,7 @@ import { MEANINGS } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { PartUpload } from '../common/upload.ts';
 import type { ObjectBody, ObjectInfo, ObjectStore, StaleUploads, Upload } from '../store.ts';
-import { GcsRequests, GOOGLE, type GcsObject } from './client.ts';
+import { type GcsObject, GcsRequests, GOOGLE } from './client.ts';
 import { identityFor } from './credentials.ts';
 import { isObjectExisting } from './failure.ts';
 import { protectionIn } from './protection.ts';
@@ -95,8 +95,7 @@ export class GcsStore implements ObjectStore {
     if (named === undefined) first.destroy();
     const { generation, size } = named ?? (await this.#require(key, signal));
     // The generation pins the content: a part that is requested later is of the same object.
-    const openAt = (offset: number): Promise<IncomingMessage> =>
-      requests.download(key, signal, { generation, offset });
+    const openAt = (offset: number): Promise<IncomingMessage> => requests.download(key, signal, { generation, offset });
     if (named === undefined) first = await requests.run(purpose, () => openAt(0));
     const bytes = Number(size);
     return { bytes, chunks: requests.resume(first, { ...purpose, bytes, openAt }) };
@@ -164,7 +163,9 @@ export class GcsStore implements ObjectStore {
   }
 }
 
-/** The generation and size that a download names; undefined if a proxy has removed them, or has sent a page of its own. */
+/**
+ * The generation and size that a download names; undefined if a proxy has removed them, or has sent a page of its own.
+ */
 function versionIn({ headers }: IncomingMessage): Pick<GcsObject, 'generation' | 'size'> | undefined {
   const generation = headers['x-goog-generation'];
   const size = headers['x-goog-stored-content-length'] ?? headers['content-length'];

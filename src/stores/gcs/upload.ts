@@ -3,8 +3,8 @@ import { crc32c, encodeCrc } from '../common/checksum.ts';
 import type { UploadPart } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
 import { UploadLost } from '../failures.ts';
-import { GOOGLE, INCOMPLETE, type GcsObject, type GcsRequests } from './client.ts';
-import { isObjectExisting, isSessionGone, GcsErrorResponse, gcsStatusOf } from './failure.ts';
+import { type GcsObject, type GcsRequests, GOOGLE, INCOMPLETE } from './client.ts';
+import { GcsErrorResponse, gcsStatusOf, isObjectExisting, isSessionGone } from './failure.ts';
 
 /** Its responses to a request that ends a session: done, or it was gone already. */
 const ENDED = [499, 200, 204, 404, 410];
@@ -137,8 +137,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
       ...(part.last && { 'x-goog-hash': `crc32c=${encodeCrc(this.#crc)}` }),
     };
     const progress = await this.#exchange(headers, signal, body);
-    if (!progress.object && progress.saved <= from)
-      throw new GcsErrorResponse(503, 'saved none of the bytes sent');
+    if (!progress.object && progress.saved <= from) throw new GcsErrorResponse(503, 'saved none of the bytes sent');
     return progress;
   }
 

@@ -1,17 +1,10 @@
-import {
-  fromNodeProviderChain,
-  fromTemporaryCredentials,
-  fromTokenFile,
-} from '@aws-sdk/credential-providers';
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
+import { fromNodeProviderChain, fromTemporaryCredentials, fromTokenFile } from '@aws-sdk/credential-providers';
 import type { Target } from '../../api/target.ts';
 import type { StoreTransport } from '../common/transport.ts';
 
 /** Gives the SDK credentials, and new ones before they expire. */
-export type CredentialsProvider = Extract<
-  NonNullable<S3ClientConfig['credentials']>,
-  (...given: never[]) => unknown
->;
+export type CredentialsProvider = Extract<NonNullable<S3ClientConfig['credentials']>, (...given: never[]) => unknown>;
 
 /** The access key of a user. */
 export interface AccessKey {
@@ -34,14 +27,11 @@ export interface S3Identity {
 
 const SESSION = 'openbao-backup';
 
-/** The role for the pod's web identity, or, without one, what the SDK finds; and the role to assume with that or the keys. */
-export function providerFor({
-  keys,
-  roleArn,
-  assumeRole,
-  region,
-  transport,
-}: S3Identity): CredentialsProvider {
+/**
+ * The role for the pod's web identity, or, without one, what the SDK finds; and the role to assume with that or the
+ * keys.
+ */
+export function providerFor({ keys, roleArn, assumeRole, region, transport }: S3Identity): CredentialsProvider {
   const clientConfig = { region, requestHandler: transport.agents };
   const found = (): CredentialsProvider =>
     roleArn === undefined

@@ -14,10 +14,7 @@ function refusedWith(error: object): S3Requests {
 }
 
 test.each([
-  [
-    'names a region of its own',
-    { name: 'NotFound', $response: { headers: { 'x-amz-bucket-region': 'garage' } } },
-  ],
+  ['names a region of its own', { name: 'NotFound', $response: { headers: { 'x-amz-bucket-region': 'garage' } } }],
   ['labels its response as a web page', { name: 'WebPage' }],
 ])('an object does not exist if the status is 404, even if it %s', async (_what, error) => {
   const requests = refusedWith({ ...error, $metadata: { httpStatusCode: 404 } });

@@ -1,13 +1,13 @@
-import { HeadObjectCommand, S3Client, type HeadObjectCommandOutput } from '@aws-sdk/client-s3';
 import { Readable } from 'node:stream';
+import { HeadObjectCommand, type HeadObjectCommandOutput, S3Client } from '@aws-sdk/client-s3';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { sliced } from '../common/connection.ts';
 import { MEANINGS } from '../common/failure.ts';
-import { Requests, type RequestPurpose } from '../common/requests.ts';
+import { type RequestPurpose, Requests } from '../common/requests.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { s3Credentials } from './credentials.ts';
-import { encryptionFailure, encryptionOf, type Encryption } from './encryption.ts';
+import { type Encryption, encryptionFailure, encryptionOf } from './encryption.ts';
 import { ignoreAccessDenied, s3Dialect, s3StatusOf } from './failure.ts';
 import { endsListsEarly, watchForSeaweedFs } from './seaweedfs.ts';
 
@@ -67,7 +67,10 @@ export class S3Requests extends Requests {
     });
   }
 
-  /** A part in the form that costs least: over TLS in slices, else in one piece (measured: a fifth of the CPU either way). */
+  /**
+   * A part in the form that costs least: over TLS in slices, else in one piece (measured: a fifth of the CPU either
+   * way).
+   */
   bodyOf(part: Buffer): Buffer | Readable {
     return this.#secure ? sliced(part) : part;
   }
@@ -118,14 +121,15 @@ export class S3Requests extends Requests {
   /**
    * Fails with `object-exists` if there is an object with this key already.
    *
-   * The condition on the write itself is what guarantees this. But some stores ignore that condition without saying so, and
-   * with the condition alone, everything would be sent before it is refused.
+   * The condition on the write itself is what guarantees this. But some stores ignore that condition without saying so,
+   * and with the condition alone, everything would be sent before it is refused.
    */
   async refuseExisting(key: string, signal: AbortSignal): Promise<void> {
     try {
       if ((await this.find(key, signal)) === undefined) return;
     } catch (error) {
-      // No permission to read, a refused login or a wrong region: the response to the write names the reason, which HEAD cannot.
+      // No permission to read, a refused login or a wrong region: the response to the write names the reason, which
+      // HEAD cannot.
       if ([400, 401, 403, 405].includes(s3StatusOf(error) ?? 0)) return;
       throw error;
     }
@@ -137,8 +141,8 @@ export class S3Requests extends Requests {
    * Makes an object where there is none, even if responses get lost on the way: the store may have made the object
    * nevertheless, and would then refuse every further attempt.
    *
-   * A store that does not implement the condition gets the request without it. Then only {@link refuseExisting} protects an object
-   * with the same key.
+   * A store that does not implement the condition gets the request without it. Then only {@link refuseExisting}
+   * protects an object with the same key.
    */
   async make<T>(purpose: RequestPurpose, { send, findMade }: Making<T>): Promise<T> {
     let condition: { IfNoneMatch?: '*' } = { IfNoneMatch: '*' };
@@ -243,8 +247,8 @@ const signPartsWithoutContent: Plugin = {
 };
 
 /**
- * Refuses web pages. A console or a proxy can respond to any request with status 200 and a page, which the SDK would read
- * as an empty list or an accepted part. Google labels its responses to uploads as pages too, but they are empty.
+ * Refuses web pages. A console or a proxy can respond to any request with status 200 and a page, which the SDK would
+ * read as an empty list or an accepted part. Google labels its responses to uploads as pages too, but they are empty.
  */
 const refuseWebPages: Plugin = {
   applyToStack: (stack) => {

@@ -2,8 +2,8 @@ import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { loginKeysIn, type StoreCredentials } from '../../api/credentials.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
-import { byPlace, field, flag, joinWords, words, type Words } from '../../base/words.ts';
-import { connectionFailure, LoginFailure, isRetryableStatus } from '../common/failure.ts';
+import { byPlace, field, flag, joinWords, type Words, words } from '../../base/words.ts';
+import { connectionFailure, isRetryableStatus, LoginFailure } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
 import { IDENTITY_HOLDER, THE_SECRET } from '../common/wording.ts';
 import type { AccessKey, CredentialsProvider, S3Identity } from './ambient.ts';
@@ -13,8 +13,8 @@ type Credentials = NonNullable<S3ClientConfig['credentials']>;
 
 /**
  * The credentials that sign the requests: the keys in the credentials Secret, the role of the target with the pod's web
- * identity, or, with neither, those that the SDK finds (environment, web identity, EKS Pod Identity, container, instance).
- * With any of them, one more role can be assumed: `assumeRole`.
+ * identity, or, with neither, those that the SDK finds (environment, web identity, EKS Pod Identity, container,
+ * instance). With any of them, one more role can be assumed: `assumeRole`.
  * @throws {Failure} `config` for keys that are incomplete, or combined with a role for the web identity
  */
 export function s3Credentials(
@@ -29,8 +29,14 @@ export function s3Credentials(
       {
         hint: joinWords(
           [
-            words`Remove these two to use the role with the web identity of ${byPlace({ kubernetes: 'the pod', machine: 'this machine' })},`,
-            words`or remove ${field('target.roleArn')} to use them. A role to assume with them belongs in ${field('target.assumeRole')}.`,
+            joinWords([
+              'Remove these two to use the role with the web identity of ',
+              words`${byPlace({ kubernetes: 'the pod', machine: 'this machine' })},`,
+            ]),
+            joinWords([
+              words`or remove ${field('target.roleArn')} to use them. `,
+              words`A role to assume with them belongs in ${field('target.assumeRole')}.`,
+            ]),
           ],
           ' ',
         ),
@@ -46,20 +52,16 @@ function staticKeys(secret: StoreCredentials): AccessKey | undefined {
   if (given.length === 0) return undefined;
   const { accessKeyId, secretAccessKey, sessionToken } = secret;
   if (!accessKeyId || !secretAccessKey) {
-    throw new Failure(
-      'config',
-      `credentials: ${accessKeyId ? 'secretAccessKey' : 'accessKeyId'} is missing`,
-      {
-        hint: words`${THE_SECRET} needs accessKeyId and secretAccessKey; it has ${given.join(', ')}.`,
-      },
-    );
+    throw new Failure('config', `credentials: ${accessKeyId ? 'secretAccessKey' : 'accessKeyId'} is missing`, {
+      hint: words`${THE_SECRET} needs accessKeyId and secretAccessKey; it has ${given.join(', ')}.`,
+    });
   }
   return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
 }
 
 /**
- * Loaded on demand: with keys in a Secret, most processes never need it. It is a module of ours because the bundle has no
- * names for a CommonJS package that is imported dynamically.
+ * Loaded on demand: with keys in a Secret, most processes never need it. It is a module of ours because the bundle has
+ * no names for a CommonJS package that is imported dynamically.
  */
 async function providerFor(identity: S3Identity): Promise<CredentialsProvider> {
   return (await import('./ambient.ts')).providerFor(identity);
@@ -89,9 +91,15 @@ function explained(identity: S3Identity): CredentialsProvider {
 
 function hintFor({ assumeRole }: S3Identity, error: unknown): Words {
   if (assumeRole === undefined || s3StatusOf(error) !== 403) {
-    return words`Set ${byPlace({ kubernetes: 'credentialsSecretRef', machine: flag('credentials-dir') })}, or give ${IDENTITY_HOLDER} an IAM role.`;
+    return joinWords([
+      words`Set ${byPlace({ kubernetes: 'credentialsSecretRef', machine: flag('credentials-dir') })}, `,
+      words`or give ${IDENTITY_HOLDER} an IAM role.`,
+    ]);
   }
-  return `Allow sts:AssumeRole on ${assumeRole.roleArn}, and name the calling identity and the externalId in its trust policy.`;
+  return (
+    `Allow sts:AssumeRole on ${assumeRole.roleArn}, ` +
+    'and name the calling identity and the externalId in its trust policy.'
+  );
 }
 
 function isRetryable(error: unknown): boolean {

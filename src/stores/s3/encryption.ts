@@ -1,6 +1,6 @@
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
-import { field, words } from '../../base/words.ts';
+import { field, joinWords, words } from '../../base/words.ts';
 
 /** Server-side encryption as the SDK names it, in requests and in responses. */
 export interface Encryption {
@@ -18,18 +18,17 @@ export function encryptionOf({ serverSideEncryption, kmsKey }: Target): Encrypti
 }
 
 /** The failure for an object that the store does not report as encrypted in the requested way; undefined if it does. */
-export function encryptionFailure(
-  uri: string,
-  requested: Encryption,
-  reported: Encryption,
-): Failure | undefined {
+export function encryptionFailure(uri: string, requested: Encryption, reported: Encryption): Failure | undefined {
   const { ServerSideEncryption: kind, SSEKMSKeyId: key } = requested;
   if (kind === undefined) return undefined;
   if (reported.ServerSideEncryption === kind && mayBeSameKey(key, reported.SSEKMSKeyId)) return undefined;
   const setting = field(key === undefined ? 'target.serverSideEncryption' : 'target.kmsKey');
   const found = `requested ${describeEncryption(requested)}, but it reports ${describeEncryption(reported)}`;
   return new Failure('config', words`${setting}: the store did not apply it to ${uri}: ${found}`, {
-    hint: words`Set up that encryption in the store, or remove ${setting}. OpenBao encrypts the secrets in a snapshot either way.`,
+    hint: joinWords([
+      words`Set up that encryption in the store, or remove ${setting}. `,
+      'OpenBao encrypts the secrets in a snapshot either way.',
+    ]),
   });
 }
 

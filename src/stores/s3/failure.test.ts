@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Failure } from '../../base/failure.ts';
-import { storeFailure, type RequestSubject } from '../common/failure.ts';
+import { type RequestSubject, storeFailure } from '../common/failure.ts';
 import { s3Dialect } from './failure.ts';
 
 const about = { permission: 's3:GetObject', subject: 's3://b/one.snap', location: 's3://b' };
@@ -21,7 +21,8 @@ const denied = (right: string, policy: string): Error =>
   sdkError(
     403,
     'AccessDenied',
-    `User: arn:aws:iam::1:user/a is not authorized to perform: ${right} on resource: "arn:aws:s3:::b/one.snap" with an explicit deny in a ${policy}`,
+    `User: arn:aws:iam::1:user/a is not authorized to perform: ${right} on resource: ` +
+      `"arn:aws:s3:::b/one.snap" with an explicit deny in a ${policy}`,
   );
 
 test.each([
@@ -40,11 +41,7 @@ test.each([
     'store-forbidden',
     'a service control policy denies access (s3:GetObject)',
   ],
-  [
-    sdkError(403, 'QuotaExceeded', 'full'),
-    'store-forbidden',
-    'responded with status 403: QuotaExceeded: full',
-  ],
+  [sdkError(403, 'QuotaExceeded', 'full'), 'store-forbidden', 'responded with status 403: QuotaExceeded: full'],
 ])('%s is explained', (error, code, description) => {
   const failure = explain(error);
   expect(failure.code).toBe(code);
@@ -99,7 +96,5 @@ test('blames a bucket name with capitals for a 400 without a message', () => {
     code: 'config',
     message: 's3://OpenBao/a.snap: target.bucket is not a valid bucket name',
   });
-  expect(explain(sdkError(400, 'Unknown'), { ...ofHead, subject: listing.subject }).code).toBe(
-    'store-failed',
-  );
+  expect(explain(sdkError(400, 'Unknown'), { ...ofHead, subject: listing.subject }).code).toBe('store-failed');
 });

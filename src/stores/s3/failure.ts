@@ -1,14 +1,14 @@
 import { asFailure, Failure, messageOf } from '../../base/failure.ts';
 import { networkProblem } from '../../base/network.ts';
-import { byPlace, field, words } from '../../base/words.ts';
+import { byPlace, field, joinWords, words } from '../../base/words.ts';
 import {
   accessDenied,
-  lacksRoom,
-  MEANINGS,
   type Denial,
-  type ErrorResponse,
   type Dialect,
+  type ErrorResponse,
+  lacksRoom,
   type Meaning,
+  MEANINGS,
   type RequestSubject,
 } from '../common/failure.ts';
 import { CLOCK, CREDENTIALS } from '../common/wording.ts';
@@ -22,7 +22,10 @@ interface SdkError {
   readonly $response?: { readonly headers?: Record<string, string>; readonly body?: unknown };
 }
 
-const COMPARE_KEYS = words`Compare it with the one that the store issued. Quotes in ${CREDENTIALS}${byPlace({ kubernetes: ', and base64 under stringData,' })} become part of it.`;
+const COMPARE_KEYS = joinWords([
+  'Compare it with the one that the store issued. ',
+  words`Quotes in ${CREDENTIALS}${byPlace({ kubernetes: ', and base64 under stringData,' })} become part of it.`,
+]);
 
 const PATH_STYLE = field('target.usePathStyle');
 const WITHOUT_PATH_STYLE = byPlace({
@@ -45,7 +48,10 @@ const BAD_TOKEN: Meaning = {
 const NAMES: Dialect['names'] = {
   NoSuchBucket: {
     ...MEANINGS.bucketMissing,
-    hint: words`Create it, or correct ${field('target.bucket')}. ${WITHOUT_PATH_STYLE} the bucket is part of the host name. Some stores also say this to credentials that may only write.`,
+    hint: joinWords([
+      words`Create it, or correct ${field('target.bucket')}. ${WITHOUT_PATH_STYLE} the bucket is part of the host `,
+      'name. Some stores also say this to credentials that may only write.',
+    ]),
   },
   InvalidBucketName: MEANINGS.badName,
   InvalidAccessKeyId: {
@@ -107,10 +113,7 @@ const RETRYABLE: ReadonlySet<string> = new Set([
  * @param region the region that requests are signed for
  * @param seen what the client has seen of the store so far
  */
-export function s3Dialect(
-  region: string,
-  seen: { readonly hasWritten: boolean } = { hasWritten: false },
-): Dialect {
+export function s3Dialect(region: string, seen: { readonly hasWritten: boolean } = { hasWritten: false }): Dialect {
   return {
     responseIn,
     names: NAMES,
@@ -136,7 +139,9 @@ export function s3StatusOf(error: unknown): number | undefined {
   return errorIn(error).$metadata?.httpStatusCode;
 }
 
-/** For `catch` after a request that credentials with only `s3:PutObject` may not send. Other errors are thrown again. */
+/**
+ * For `catch` after a request that credentials with only `s3:PutObject` may not send. Other errors are thrown again.
+ */
 export function ignoreAccessDenied(error: unknown): undefined {
   if (s3StatusOf(error) !== 403 && asFailure(error).code !== 'store-forbidden') throw error;
   return undefined;
@@ -145,9 +150,15 @@ export function ignoreAccessDenied(error: unknown): undefined {
 /** Names the storage class as the likely cause of a refused upload: Ceph only responds with `InvalidArgument`. */
 export function blameStorageClass(error: unknown, storageClass: string | undefined): unknown {
   if (storageClass === undefined || errorIn(error).name !== 'InvalidArgument') return error;
-  const message = words`${field('target.storageClass')}: the store refused an upload with class ${storageClass} (${messageOf(error)})`;
+  const message = joinWords([
+    words`${field('target.storageClass')}: `,
+    words`the store refused an upload with class ${storageClass} (${messageOf(error)})`,
+  ]);
   return new Failure('config', message, {
-    hint: words`Use a class that the store has, or remove it. If the class exists, check ${field('target.tags')} and the encryption.`,
+    hint: joinWords([
+      'Use a class that the store has, or remove it. ',
+      words`If the class exists, check ${field('target.tags')} and the encryption.`,
+    ]),
     cause: errorIn(error),
   });
 }
@@ -168,16 +179,22 @@ function wrongRegion({ Region, $response }: SdkError, region: string): Meaning |
   return {
     code: 'config',
     description: `the bucket is in region ${right}, not in ${region}`,
-    hint: words`Set ${field('target.region')}, or region in ${CREDENTIALS}, to ${right}. AWS_REGION and profiles do not set it.`,
+    hint: joinWords([
+      words`Set ${field('target.region')}, or region in ${CREDENTIALS}, to ${right}. `,
+      'AWS_REGION and profiles do not set it.',
+    ]),
   };
 }
 
 /** Another reason why writes are refused. */
-const ENCRYPTION = words`If a policy requires encryption, set ${field('target.serverSideEncryption')} or ${field('target.kmsKey')} accordingly.`;
+const ENCRYPTION = joinWords([
+  'If a policy requires encryption, ',
+  words`set ${field('target.serverSideEncryption')} or ${field('target.kmsKey')} accordingly.`,
+]);
 
 /**
- * AWS names the missing permission, which can be one for the key of an encrypted bucket, or the kind of policy that denies
- * the request. A response to HEAD names nothing.
+ * AWS names the missing permission, which can be one for the key of an encrypted bucket, or the kind of policy that
+ * denies the request. A response to HEAD names nothing.
  */
 function refusal(error: unknown, { permission: requested = '' }: RequestSubject): Meaning | undefined {
   const { name = '' } = error as SdkError;
@@ -190,13 +207,12 @@ function refusal(error: unknown, { permission: requested = '' }: RequestSubject)
 }
 
 /**
- * After a write the bucket exists and the key is valid, so a store that says otherwise refuses a permission: Oracle hides a bucket
- * behind 404, and gateways use 401 or 405.
+ * After a write the bucket exists and the key is valid, so a store that says otherwise refuses a permission: Oracle
+ * hides a bucket behind 404, and gateways use 401 or 405.
  */
 function disguisedRefusal(error: unknown, { permission = '' }: RequestSubject): Meaning | undefined {
   const response = responseIn(error);
-  if (response === undefined || permission === 's3:PutObject' || !isRefusal(response, permission))
-    return undefined;
+  if (response === undefined || permission === 's3:PutObject' || !isRefusal(response, permission)) return undefined;
   const denied = accessDenied(permission);
   return {
     ...denied,
@@ -235,7 +251,9 @@ function deniedByPolicy(message: string, permission: string): Denial | undefined
   };
 }
 
-/** What AWS allows in the names of new buckets. Old ones, and those of other stores, can have capitals and underscores. */
+/**
+ * What AWS allows in the names of new buckets. Old ones, and those of other stores, can have capitals and underscores.
+ */
 const USUAL_NAME = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 
 /** Whether a request went to another address than the bucket's, because of how the target names the bucket. */
@@ -265,6 +283,9 @@ function bucketInHost(error: unknown, bucket: string, location: string): Meaning
   return {
     code: 'store-unreachable',
     description: `the host name ${host} does not resolve`,
-    hint: words`Set ${byPlace({ kubernetes: 'usePathStyle: true', machine: PATH_STYLE })}. Without it, the bucket is part of the host name.`,
+    hint: joinWords([
+      words`Set ${byPlace({ kubernetes: 'usePathStyle: true', machine: PATH_STYLE })}. `,
+      'Without it, the bucket is part of the host name.',
+    ]),
   };
 }

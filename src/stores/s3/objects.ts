@@ -1,7 +1,7 @@
-import { isArchiveClass, type ObjectBody, type ObjectInfo } from '../store.ts';
-import { GetObjectCommand, type _Object, type GetObjectCommandOutput } from '@aws-sdk/client-s3';
 import type { Readable } from 'node:stream';
+import { type _Object, GetObjectCommand, type GetObjectCommandOutput } from '@aws-sdk/client-s3';
 import { Failure } from '../../base/failure.ts';
+import { isArchiveClass, type ObjectBody, type ObjectInfo } from '../store.ts';
 import type { S3Requests } from './client.ts';
 
 interface ObjectRead {
@@ -24,9 +24,7 @@ export async function readObject(
     signal,
   };
   const object = { Bucket: requests.bucket, Key: key, VersionId: versionId };
-  const get = (
-    range: { Range?: string; IfMatch?: string | undefined } = {},
-  ): Promise<GetObjectCommandOutput> =>
+  const get = (range: { Range?: string; IfMatch?: string | undefined } = {}): Promise<GetObjectCommandOutput> =>
     requests.client.send(new GetObjectCommand({ ...object, ...range }), { abortSignal: signal });
   const first = await requests.run(purpose, () => get());
   const bytes = first.ContentLength ?? (await sizeBeside(first.Body as Readable, requests.uriOf(key), size));
@@ -34,8 +32,7 @@ export async function readObject(
     ...purpose,
     bytes,
     // The ETag pins the content: what comes now belongs to what came before.
-    openAt: async (offset) =>
-      (await get({ Range: `bytes=${offset}-`, IfMatch: first.ETag })).Body as Readable,
+    openAt: async (offset) => (await get({ Range: `bytes=${offset}-`, IfMatch: first.ETag })).Body as Readable,
   });
   return { bytes, chunks, versionId: first.VersionId };
 }

@@ -1,8 +1,8 @@
 import type { S3Client } from '@aws-sdk/client-s3';
 
 /**
- * Keys to ask for in one page. Before 4.39, SeaweedFS counts deleted keys against the page, and then reports that the list is
- * complete. It accepts pages of up to 65,533 keys; other stores refuse more than 1,000.
+ * Keys to ask for in one page. Before 4.39, SeaweedFS counts deleted keys against the page, and then reports that the
+ * list is complete. It accepts pages of up to 65,533 keys; other stores refuse more than 1,000.
  */
 export const LARGE_PAGE = 65_000;
 
@@ -12,8 +12,9 @@ export const LISTING_LIMIT =
   'about three years of hourly backups. Upgrade it before then';
 
 /**
- * Where to continue a list of versions that ended at a key. SeaweedFS finds `a.snap.json` before `a.snap`, but continues after the
- * last key in order, so it skips `a.snap` if a page ends between them. The next page has to begin before both.
+ * Where to continue a list of versions that ended at a key. SeaweedFS finds `a.snap.json` before `a.snap`, but
+ * continues after the last key in order, so it skips `a.snap` if a page ends between them. The next page has to begin
+ * before both.
  * @param previous the key after which the last page began
  * @returns undefined if nothing can have been skipped, or the same page would come again
  */

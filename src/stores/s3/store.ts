@@ -1,16 +1,16 @@
+import { createHash } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
 import {
   DeleteObjectCommand,
   ListMultipartUploadsCommand,
-  ListObjectsV2Command,
-  ListPartsCommand,
-  PutObjectCommand,
   type ListMultipartUploadsCommandOutput,
+  ListObjectsV2Command,
   type ListObjectsV2CommandInput,
   type ListObjectsV2CommandOutput,
+  ListPartsCommand,
   type MultipartUpload,
+  PutObjectCommand,
 } from '@aws-sdk/client-s3';
-import { createHash } from 'node:crypto';
-import { buffer } from 'node:stream/consumers';
 import type { Protection } from '../../api/protection.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
@@ -25,7 +25,7 @@ import type { Encryption } from './encryption.ts';
 import { blameStorageClass, ignoreAccessDenied, s3StatusOf } from './failure.ts';
 import { infoOf, readObject } from './objects.ts';
 import { LARGE_PAGE, LISTING_LIMIT } from './seaweedfs.ts';
-import { abortMultipart, S3Upload, type Multipart } from './upload.ts';
+import { abortMultipart, type Multipart, S3Upload } from './upload.ts';
 import { S3Versions } from './versions.ts';
 
 /** The most parts that S3 accepts in one object. */
@@ -54,8 +54,7 @@ export class S3Store implements ObjectStore {
     this.versions = new S3Versions(this.#requests);
     this.#target = target;
     this.#timeout = context.timeout;
-    this.#endpointInDoubt =
-      URL.parse(target.endpoint ?? '')?.hostname.startsWith(`${target.bucket}.`) ?? false;
+    this.#endpointInDoubt = URL.parse(target.endpoint ?? '')?.hostname.startsWith(`${target.bucket}.`) ?? false;
     this.location = this.#requests.location;
     this.parallel = { parts: target.concurrency };
   }
@@ -134,14 +133,16 @@ export class S3Store implements ObjectStore {
       return { bytes, chunks };
     } catch (error) {
       const isMissing = (found: ObjectInfo | undefined): boolean => found === undefined;
-      if (s3StatusOf(error) !== 403 || !(await this.#findListed(key, signal).then(isMissing, () => false)))
-        throw error;
+      if (s3StatusOf(error) !== 403 || !(await this.#findListed(key, signal).then(isMissing, () => false))) throw error;
       const { code, description } = MEANINGS.objectMissing;
       throw new Failure(code, `${this.#requests.uriOf(key)}: ${description}`);
     }
   }
 
-  /** AWS responds with 403 instead of 404 without permission to list the whole bucket, so a list has to show whether a key exists. */
+  /**
+   * AWS responds with 403 instead of 404 without permission to list the whole bucket, so a list has to show whether a
+   * key exists.
+   */
   async #findListed(key: string, signal: AbortSignal): Promise<ObjectInfo | undefined> {
     const findIn = async (query: ListQuery): Promise<ObjectInfo | undefined> => {
       for await (const object of this.#list(query, signal))
@@ -179,16 +180,11 @@ export class S3Store implements ObjectStore {
   /**
    * Aborts old uploads whose key does not exist as an object.
    *
-   * A store may list an upload that was completed: Ceph does if a gateway stops at the wrong moment, and deletes the data
-   * of the finished object when such an upload is aborted. No key is used twice, so an object with the key of an upload is
-   * what that upload made.
+   * A store may list an upload that was completed: Ceph does if a gateway stops at the wrong moment, and deletes the
+   * data of the finished object when such an upload is aborted. No key is used twice, so an object with the key of an
+   * upload is what that upload made.
    */
-  async abortStaleUploads(
-    prefix: string,
-    before: Date,
-    signal: AbortSignal,
-    only: KeyFilter,
-  ): Promise<StaleUploads> {
+  async abortStaleUploads(prefix: string, before: Date, signal: AbortSignal, only: KeyFilter): Promise<StaleUploads> {
     const ended: string[] = [];
     const finished: string[] = [];
     const isWanted = (key: string): boolean => key.startsWith(prefix) && only(key);
@@ -218,8 +214,9 @@ export class S3Store implements ObjectStore {
   }
 
   /**
-   * Refuses an endpoint that is the host name of the bucket. The store would take the bucket in the path for a part of the
-   * key, and accept writes that no list shows. A list fails there, and works on a host that only happens to have that name.
+   * Refuses an endpoint that is the host name of the bucket. The store would take the bucket in the path for a part of
+   * the key, and accept writes that no list shows. A list fails there, and works on a host that only happens to have
+   * that name.
    */
   async #verifyEndpoint(key: string, signal: AbortSignal): Promise<void> {
     if (!this.#endpointInDoubt) return;
@@ -239,7 +236,10 @@ export class S3Store implements ObjectStore {
     return isInDoubt ? this.#page(query, signal) : page;
   }
 
-  /** The token of the next page; undefined after the last. An incomplete list would hide the newest backups, so it fails. */
+  /**
+   * The token of the next page; undefined after the last. An incomplete list would hide the newest backups, so it
+   * fails.
+   */
   #nextToken(page: ListObjectsV2CommandOutput, previous: string | undefined): string | undefined {
     const { IsTruncated, Name, KeyCount, Contents, NextContinuationToken: next } = page;
     if ([IsTruncated, Name, KeyCount, Contents].every((field) => field === undefined)) {
@@ -258,8 +258,9 @@ export class S3Store implements ObjectStore {
   }
 
   /**
-   * When the first part of an upload arrived, for stores that do not list when it began (SeaweedFS). The time in its key would not
-   * do: a copy of an old backup is a new upload. Undefined if the upload has no part, or has ended meanwhile.
+   * When the first part of an upload arrived, for stores that do not list when it began (SeaweedFS). The time in its
+   * key would not do: a copy of an old backup is a new upload. Undefined if the upload has no part, or has ended
+   * meanwhile.
    */
   async #firstPartTime(multipart: Multipart, signal: AbortSignal): Promise<Date | undefined> {
     const purpose = { permission: 's3:ListMultipartUploadParts', key: multipart.Key, signal };
@@ -276,7 +277,9 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  /** MinIO lists uploads only for an exact key or for the whole bucket: if none are found, the whole bucket is listed. */
+  /**
+   * MinIO lists uploads only for an exact key or for the whole bucket: if none are found, the whole bucket is listed.
+   */
   async #findUploads(prefix: string, signal: AbortSignal): Promise<MultipartUpload[]> {
     const below = await this.#listUploads(prefix, signal);
     return below.length > 0 || prefix === '' ? below : this.#listUploads('', signal);

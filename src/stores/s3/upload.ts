@@ -1,15 +1,15 @@
-import {
-  AbortMultipartUploadCommand,
-  CompleteMultipartUploadCommand,
-  CreateMultipartUploadCommand,
-  UploadPartCommand,
-  type CompletedPart,
-  type CompleteMultipartUploadCommandInput,
-} from '@aws-sdk/client-s3';
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
+import {
+  AbortMultipartUploadCommand,
+  type CompletedPart,
+  CompleteMultipartUploadCommand,
+  type CompleteMultipartUploadCommandInput,
+  CreateMultipartUploadCommand,
+  UploadPartCommand,
+} from '@aws-sdk/client-s3';
 import { Failure } from '../../base/failure.ts';
-import { field, words } from '../../base/words.ts';
+import { field, joinWords, words } from '../../base/words.ts';
 import { combineCrc32, encodeCrc } from '../common/checksum.ts';
 import type { UploadPart } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
@@ -157,24 +157,22 @@ async function beginMultipart(
   checksum: { readonly ChecksumAlgorithm?: 'CRC32'; readonly ChecksumType?: 'FULL_OBJECT' } = {},
 ): Promise<Multipart & WithChecksum> {
   const object = { Bucket: requests.bucket, Key: key };
-  const { UploadId, ChecksumType, Key } = await requests.run(
-    { permission: 's3:PutObject', key, signal },
-    () =>
-      requests.client.send(new CreateMultipartUploadCommand({ ...object, ...checksum }), {
-        abortSignal: signal,
-      }),
+  const { UploadId, ChecksumType, Key } = await requests.run({ permission: 's3:PutObject', key, signal }, () =>
+    requests.client.send(new CreateMultipartUploadCommand({ ...object, ...checksum }), {
+      abortSignal: signal,
+    }),
   );
   if (Key === `${requests.bucket}/${key}`) {
     await abortMultipart(requests, { ...object, UploadId }, signal).catch(() => signal.throwIfAborted());
     throw new Failure('config', `${requests.uriOf(key)}: the store would write it as ${Key}`, {
-      hint: words`Remove the bucket from ${field('target.endpoint')}, which seems to contain it (${requests.location}).`,
+      hint: joinWords([
+        words`Remove the bucket from ${field('target.endpoint')}, `,
+        words`which seems to contain it (${requests.location}).`,
+      ]),
     });
   }
   if (UploadId) return { ...object, UploadId, ChecksumType };
-  throw new Failure(
-    'store-failed',
-    `${requests.uriOf(key)}: the store began an upload without giving its id`,
-  );
+  throw new Failure('store-failed', `${requests.uriOf(key)}: the store began an upload without giving its id`);
 }
 
 /** Begins an upload with the CRC-32 of the whole object; undefined if the store does not know that. */
@@ -220,10 +218,7 @@ interface StoredChecksums extends Encryption {
 }
 
 /** What is sent with the completion, for the store to compare before the object exists. */
-type ExpectedObject = Pick<
-  CompleteMultipartUploadCommandInput,
-  'ChecksumCRC32' | 'ChecksumType' | 'MpuObjectSize'
->;
+type ExpectedObject = Pick<CompleteMultipartUploadCommandInput, 'ChecksumCRC32' | 'ChecksumType' | 'MpuObjectSize'>;
 
 /** Compares what was sent with the checksums that the store reports. */
 interface Verifier {

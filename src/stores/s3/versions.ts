@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-s3';
 import type { Protection } from '../../api/protection.ts';
 import { Failure } from '../../base/failure.ts';
-import { isMarker, type Histories, type ObjectBody, type ObjectVersion, type Versions } from '../store.ts';
+import { type Histories, isMarker, type ObjectBody, type ObjectVersion, type Versions } from '../store.ts';
 import type { S3Requests } from './client.ts';
 import { isUnknownFeature, s3StatusOf } from './failure.ts';
 import { infoOf, readObject } from './objects.ts';

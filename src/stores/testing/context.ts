@@ -1,4 +1,4 @@
-import { StoreTransport, type StoreContext } from '../common/transport.ts';
+import { type StoreContext, StoreTransport } from '../common/transport.ts';
 import type { StoreAccess } from '../store.ts';
 
 /** What `openStore` gives to a provider, for a target without a proxy. */

@@ -11,8 +11,8 @@ const NAMESPACE = 's3-amazonaws-com';
 const RULE = `rewrite stop name suffix .${AWS_DOMAIN}. .${NAMESPACE}.svc.cluster.local. answer auto`;
 
 /**
- * Makes a bucket in MinIO that pods of the whole cluster find at `https://<name>.s3.amazonaws.com`, so that a manifest for
- * AWS works as it stands. The credentials Secret has to be that of `store`.
+ * Makes a bucket in MinIO that pods of the whole cluster find at `https://<name>.s3.amazonaws.com`, so that a manifest
+ * for AWS works as it stands. The credentials Secret has to be that of `store`.
  */
 export async function newAwsBucket(store: StoreInCluster, name: string): Promise<void> {
   await store.newBucket(name);

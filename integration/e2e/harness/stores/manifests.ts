@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { IMAGES } from '../../../../emulators/images.ts';
 import { APP_IMAGES } from '../../../../scripts/app-images.ts';
-import { desired, type Desired } from '../../../../src/kube/apply.ts';
+import type { Certificate } from '../../../../src/base/testing/certificates.ts';
+import { type Desired, desired } from '../../../../src/kube/apply.ts';
 import { ConfigMap, Pod, Secret, Service } from '../../../../src/kube/kinds.ts';
 import { ACCOUNT } from '../../../servers/azurite.ts';
-import type { Certificate } from '../../../../src/base/testing/certificates.ts';
 import { KEYS } from '../../../servers/s3-server.ts';
 import { CPU_SHARE } from '../cpu-share.ts';
 import { ON_CONTROL_PLANE } from '../node.ts';
@@ -99,9 +99,7 @@ function gcsProxy(): Container {
 
 function proxyFiles(): Record<string, string> {
   const folder = join(import.meta.dirname, '../../../../emulators/fake-gcs-server');
-  return Object.fromEntries(
-    ['proxy.ts', 'serve.ts'].map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
-  );
+  return Object.fromEntries(['proxy.ts', 'serve.ts'].map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
 }
 
 const mount = (name: keyof typeof FOLDERS): NonNullable<Container['volumeMounts']>[number] => ({

@@ -14,7 +14,9 @@ export interface SharedStores {
 /** The variable that passes the stores to the suites' processes. */
 const VARIABLE = 'E2E_STORES';
 
-/** Starts the stores for all suites of this run, in a namespace of their own, and does not wait until they are ready. */
+/**
+ * Starts the stores for all suites of this run, in a namespace of their own, and does not wait until they are ready.
+ */
 export async function startStores(): Promise<void> {
   const space = await TestNamespace.create('stores');
   const ca = await authority();

@@ -6,14 +6,14 @@ import {
   type MultipartUpload,
 } from '@aws-sdk/client-s3';
 import type { TargetInput } from '../../../../src/api/target.ts';
-import { desired, type Desired } from '../../../../src/kube/apply.ts';
+import { type Desired, desired } from '../../../../src/kube/apply.ts';
 import { Secret } from '../../../../src/kube/kinds.ts';
 import type { ObjectInfo, ObjectStore } from '../../../../src/stores/store.ts';
 import { AzuriteServer } from '../../../servers/azurite.ts';
 import { FakeGcsServer } from '../../../servers/fake-gcs.ts';
 import { MinioServer } from '../../../servers/minio.ts';
 import type { Reach, StoreServer } from '../../../servers/store-server.ts';
-import { openFor, neverAborted } from '../../../stores/backups.ts';
+import { neverAborted, openFor } from '../../../stores/backups.ts';
 import { NamespaceAccess } from '../access.ts';
 import type { SpecInput } from '../managed.ts';
 import { bucketService, PORTS, SERVICES } from './manifests.ts';
@@ -25,8 +25,8 @@ export const PROVIDERS = ['s3', 'gcs', 'azure'] as const;
 export type StoreProvider = (typeof PROVIDERS)[number];
 
 /**
- * A store that runs in the cluster: pods reach it by {@link target}, and this process looks into it. All suites share it,
- * each with buckets of its own. It speaks https, and S3 finds a bucket by its host name, as AWS does.
+ * A store that runs in the cluster: pods reach it by {@link target}, and this process looks into it. All suites share
+ * it, each with buckets of its own. It speaks https, and S3 finds a bucket by its host name, as AWS does.
  */
 export class StoreInCluster implements StoreServer {
   readonly name: string;
@@ -84,7 +84,10 @@ export class StoreInCluster implements StoreServer {
     return desired(Secret, { metadata: { name }, stringData: this.credentials });
   }
 
-  /** `spec.backup` of a cluster in `space`, with a new bucket here. Its credentials become a Secret that is named like the provider. */
+  /**
+   * `spec.backup` of a cluster in `space`, with a new bucket here. Its credentials become a Secret that is named like
+   * the provider.
+   */
   async backupFrom(space: NamespaceAccess): Promise<NonNullable<SpecInput['backup']>> {
     await space.apply(this.secret(this.#provider));
     const target = { ...this.target(await this.newBucket()), credentialsSecretRef: { name: this.#provider } };
@@ -110,9 +113,7 @@ export class StoreInCluster implements StoreServer {
   /** Deletes every object in a bucket. */
   async empty(bucket: string): Promise<void> {
     const objects = await this.objects(bucket);
-    await this.#inside(bucket, (store) =>
-      Promise.all(objects.map(({ key }) => store.delete(key, neverAborted))),
-    );
+    await this.#inside(bucket, (store) => Promise.all(objects.map(({ key }) => store.delete(key, neverAborted))));
   }
 
   /** Deletes a bucket of MinIO with everything in it. */

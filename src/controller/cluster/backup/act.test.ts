@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import type { ClusterContext } from '../../model/context.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { lostRehearsalPods } from '../../model/backup-runs.ts';
+import type { ClusterContext } from '../../model/context.ts';
 import { actOnBackups } from './act.ts';
 
 test('only a rehearsal pod that is long overdue, and whose Job is gone, is deleted by force', async () => {
@@ -27,9 +27,7 @@ test('only a rehearsal pod that is long overdue, and whose Job is gone, is delet
     client: { delete: (_kind: unknown, _ref: unknown, options: object) => deleted.push(options) },
   };
   const ctx = { operator, names: { cluster: 'bao' } } as unknown as ClusterContext;
-  const rehearsalSteps = lostRehearsalPods(ctx).map(
-    (lost) => ({ action: 'forceDeletePod', pod: lost }) as const,
-  );
+  const rehearsalSteps = lostRehearsalPods(ctx).map((lost) => ({ action: 'forceDeletePod', pod: lost }) as const);
   await actOnBackups(ctx, { backupSteps: [], copySteps: [], rehearsalSteps });
   expect(deleted).toEqual([{ uid: 'lost', gracePeriodSeconds: 0 }]);
 });

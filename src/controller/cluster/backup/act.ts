@@ -14,16 +14,13 @@ import { stopOutdatedRetention } from './unapplied.ts';
 const SUSPEND = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: 'true' } }, spec: { suspend: true } };
 
 /**
- * Performs the steps of a plan in order. One that Kubernetes refuses stops no other, so that the status is still written.
+ * Performs the steps of a plan in order. One that Kubernetes refuses stops no other, so that the status is still
+ * written.
  * @returns what Kubernetes has refused
  */
 export async function actOnBackups(
   ctx: ClusterContext,
-  {
-    backupSteps,
-    rehearsalSteps,
-    copySteps,
-  }: Pick<BackupPlan, 'backupSteps' | 'rehearsalSteps' | 'copySteps'>,
+  { backupSteps, rehearsalSteps, copySteps }: Pick<BackupPlan, 'backupSteps' | 'rehearsalSteps' | 'copySteps'>,
 ): Promise<RejectedObject[]> {
   return [
     ...(await performAll(ctx, backupSteps, 'BackupReady')),
@@ -57,9 +54,7 @@ const ON_CRON_JOB = {
   suspendRehearsalCronJob,
 } as const;
 
-function isOnCronJob(
-  step: BackupChange,
-): step is Extract<BackupChange, { action: keyof typeof ON_CRON_JOB }> {
+function isOnCronJob(step: BackupChange): step is Extract<BackupChange, { action: keyof typeof ON_CRON_JOB }> {
   return step.action in ON_CRON_JOB;
 }
 
@@ -86,17 +81,9 @@ async function perform(ctx: ClusterContext, step: BackupChange): Promise<unknown
   }
 }
 
-function performOnPod(
-  ctx: ClusterContext,
-  { action, pod }: Extract<BackupChange, { pod: unknown }>,
-): Promise<unknown> {
+function performOnPod(ctx: ClusterContext, { action, pod }: Extract<BackupChange, { pod: unknown }>): Promise<unknown> {
   if (action === 'permitPod') return permitPod(ctx, pod);
-  return ctx.operator.client.delete(
-    Pod,
-    pod.metadata,
-    { uid: pod.metadata.uid, gracePeriodSeconds: 0 },
-    ctx.signal,
-  );
+  return ctx.operator.client.delete(Pod, pod.metadata, { uid: pod.metadata.uid, gracePeriodSeconds: 0 }, ctx.signal);
 }
 
 async function suspendJob({ operator, signal }: ClusterContext, job: Stored<Job>): Promise<void> {
@@ -117,11 +104,7 @@ async function startRun(
   { from, name }: Extract<BackupChange, { action: 'startRun' }>,
 ): Promise<void> {
   const { operator, names, signal } = ctx;
-  const cronJob = await operator.client.get(
-    CronJob,
-    { namespace: names.namespace, name: names[from] },
-    signal,
-  );
+  const cronJob = await operator.client.get(CronJob, { namespace: names.namespace, name: names[from] }, signal);
   if (cronJob !== undefined) await createJob(ctx, jobFromCronJob(cronJob, name, false));
 }
 
@@ -129,6 +112,5 @@ async function startRun(
 async function suspendRehearsalCronJob({ operator, names, signal }: ClusterContext): Promise<void> {
   const ref = { namespace: names.namespace, name: names.rehearsal };
   const cronJob = await operator.client.get(CronJob, ref, signal);
-  if (cronJob?.spec.suspend === false)
-    await operator.client.patch(CronJob, ref, { spec: { suspend: true } }, signal);
+  if (cronJob?.spec.suspend === false) await operator.client.patch(CronJob, ref, { spec: { suspend: true } }, signal);
 }

@@ -69,9 +69,7 @@ describe('AUDIT-2: BackupRestorable', () => {
     await kube.edit(TO_STDOUT);
     expect([...kube.states]).toEqual(['True Opened']);
     await kube.edit(NO_VOLUME);
-    expect(kube.restorable).toMatch(
-      /^False AuditDeviceMisfit: .*"file" writes to \/openbao\/audit\/audit.log/,
-    );
+    expect(kube.restorable).toMatch(/^False AuditDeviceMisfit: .*"file" writes to \/openbao\/audit\/audit.log/);
     await kube.runJob('rehearsal');
     expect(kube.restorable).toMatch(/^False AuditDeviceMisfit/);
     expect(kube.cluster.status?.backup?.audit?.devices).toMatchObject([{ path: 'file', type: 'file' }]);

@@ -20,16 +20,13 @@ test.each([
     ['accessKeyId', 'secretAccessKey'],
     'has accessKeyId, secretAccessKey, which cannot be combined with target.roleArn. Remove one of them',
   ],
-  [
-    { provider: 'gcs' },
-    ['key.json'],
-    'lacks the key credentials.json (it has key.json). It needs credentials.json',
-  ],
+  [{ provider: 'gcs' }, ['key.json'], 'lacks the key credentials.json (it has key.json). It needs credentials.json'],
   [azure, ['connectionString', 'caCert'], undefined],
   [
     azure,
     ['key'],
-    'lacks the key accountKey (it has key). It needs accountKey, or connectionString, or sasToken, or tenantId and clientId and clientSecret',
+    'lacks the key accountKey (it has key). ' +
+      'It needs accountKey, or connectionString, or sasToken, or tenantId and clientId and clientSecret',
   ],
   [azure, ['sasToken', 'proxy'], undefined],
   [azure, ['tenantId', 'clientId', 'clientSecret'], undefined],

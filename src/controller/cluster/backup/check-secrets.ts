@@ -34,11 +34,8 @@ export async function checkSecrets(
     (...required: readonly string[]) =>
     (keys: Keys) =>
       lacks(required, keys);
-  const store = await checkSecret(
-    ctx,
-    'spec.backup.target.credentialsSecretRef',
-    target.credentialsSecretRef,
-    (keys) => credentialsProblem(target, keys),
+  const store = await checkSecret(ctx, 'spec.backup.target.credentialsSecretRef', target.credentialsSecretRef, (keys) =>
+    credentialsProblem(target, keys),
   );
   const all = [
     store,
@@ -109,8 +106,7 @@ function hasAll(keys: readonly string[], required: readonly string[]): boolean {
 }
 
 function lacks(required: readonly string[], keys: Keys, all = required.join(' and ')): Problem | undefined {
-  if (keys === undefined)
-    return { message: `does not exist. Create it with ${all}`, missingKeys: [...required] };
+  if (keys === undefined) return { message: `does not exist. Create it with ${all}`, missingKeys: [...required] };
   const missingKeys = required.filter((key) => !keys.includes(key));
   if (missingKeys.length === 0) return undefined;
   const has = keys.length === 0 ? 'nothing' : keys.join(', ');

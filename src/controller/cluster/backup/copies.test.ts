@@ -1,11 +1,11 @@
-import { expect, test } from '@jest/globals';
 import { randomUUID } from 'node:crypto';
+import { expect, test } from '@jest/globals';
+import { backupSchema } from '../../../api/cluster/backup.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
+import { TARGET, targetUrl } from '../../../health/target.ts';
 import { CronJob, Job, Pod, Secret } from '../../../kube/kinds.ts';
-import { targetUrl, TARGET } from '../../../health/target.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
-import { backupSchema } from '../../../api/cluster/backup.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
@@ -93,8 +93,7 @@ test('each backup starts one Job for a copy, which gets both stores and no login
 test('COPY-4: a dead second store changes no other condition, is retried with a backoff, and catches up', async () => {
   const { condition, backUp, end, wait, uid } = await withCopies();
   await backUp('one');
-  const others = () =>
-    ['Ready', 'BackupReady', 'BackupHealthy', 'Stalled', 'Upgraded'].map((type) => condition(type));
+  const others = () => ['Ready', 'BackupReady', 'BackupHealthy', 'Stalled', 'Upgraded'].map((type) => condition(type));
   const before = others();
   for (const minutes of [1, 2]) {
     const failed = uid();
@@ -171,8 +170,7 @@ test('a rehearsal from a copy reads only that, and waits until it has the backup
   const { kube, backUp, end } = await withCopies([OFFSITE], {
     rehearsal: { copy: 'offsite', afterBackups: 1 },
   });
-  const { env } =
-    kube.get(CronJob, 'bao-rehearsal')?.spec.jobTemplate.spec?.template.spec?.containers[0] ?? {};
+  const { env } = kube.get(CronJob, 'bao-rehearsal')?.spec.jobTemplate.spec?.template.spec?.containers[0] ?? {};
   expect(env).toContainEqual({ name: 'BACKUP_BUCKET', value: 'far' });
   const rehearsals = () => kube.all().filter((name) => name.startsWith('Job team/bao-rehearsal'));
   await backUp('one');

@@ -1,27 +1,27 @@
 import type { ReportedResult } from '../../../api/report.ts';
+import { parseObjectKey } from '../../../archive/keys.ts';
 import { FAILURES } from '../../../base/failure.ts';
+import type { CopyStatus } from '../../../health/copies.ts';
+import { type BackupStatus, causeFields } from '../../../health/history.ts';
+import { type Cause, terminatedOf } from '../../../health/job-failure.ts';
+import { type JobOutcome, problemOf } from '../../../health/job-outcome.ts';
+import { targetUrl } from '../../../health/target.ts';
 import type { EventDetails } from '../../../kube/events.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import { isOwnedBy, type KubeManifest } from '../../../kube/object.ts';
-import type { CopyStatus } from '../../../health/copies.ts';
-import { causeFields, type BackupStatus } from '../../../health/history.ts';
-import { terminatedOf, type Cause } from '../../../health/job-failure.ts';
-import { problemOf, type JobOutcome } from '../../../health/job-outcome.ts';
-import { targetUrl } from '../../../health/target.ts';
 import { awaitsPermit } from '../../../model/permit.ts';
 import { isBeingRestored } from '../../../model/restores.ts';
-import { parseObjectKey } from '../../../archive/keys.ts';
 import { copyJob } from '../../manifests/copy-job.ts';
 import { isCounted, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
-import { copyObstacle, copyState, EXECUTOR_TOO_OLD, type CopyHistory } from './copy-state.ts';
+import { type CopyHistory, copyObstacle, copyState, EXECUTOR_TOO_OLD } from './copy-state.ts';
 import type { BackupStatusUpdate } from './history.ts';
 import { executorInput } from './objects.ts';
-import type { ObservedCopy } from './observe-copies.ts';
 import type { ObservedBackups } from './observe.ts';
+import type { ObservedCopy } from './observe-copies.ts';
 import { retryDelay } from './retry.ts';
-import { cleanUpSteps, type BackupChange } from './steps.ts';
+import { type BackupChange, cleanUpSteps } from './steps.ts';
 
 /** Annotation of a copy's Job: the newest backup of the first store when it was created. */
 const UP_TO = 'openbao.org/copies-up-to';
@@ -29,11 +29,9 @@ const UP_TO = 'openbao.org/copies-up-to';
 /** Milliseconds after which a copy runs without a new backup, to replace what it has lost. */
 const RECHECK_MS = 24 * 3_600_000;
 
-const upToOf = ({ metadata }: Pick<KubeManifest<Job>, 'metadata'>): string | undefined =>
-  metadata.annotations?.[UP_TO];
+const upToOf = ({ metadata }: Pick<KubeManifest<Job>, 'metadata'>): string | undefined => metadata.annotations?.[UP_TO];
 
-const newestIn = ({ lastSuccess, recent }: BackupStatus): string | undefined =>
-  (lastSuccess ?? recent?.[0])?.key;
+const newestIn = ({ lastSuccess, recent }: BackupStatus): string | undefined => (lastSuccess ?? recent?.[0])?.key;
 
 /** The history plus all runs of copies that have ended since the status was written. */
 export function addCopies(
@@ -132,8 +130,7 @@ function contentsIn({ copy, held, keptLosses }: ReportedResult): Partial<CopyHis
 
 /** An executor exits with the code of `config`, and without a report, only for an unknown command or flag. */
 function failureOf({ pod }: Run, outcome: JobOutcome): Cause | undefined {
-  if (outcome.report !== undefined || terminatedOf(pod)?.exitCode !== FAILURES.config.exit)
-    return problemOf(outcome);
+  if (outcome.report !== undefined || terminatedOf(pod)?.exitCode !== FAILURES.config.exit) return problemOf(outcome);
   return {
     code: EXECUTOR_TOO_OLD,
     message: 'the image of the executor is too old for copies',
@@ -142,11 +139,7 @@ function failureOf({ pod }: Run, outcome: JobOutcome): Cause | undefined {
 }
 
 /** Decides which Jobs of copies to start and to end. Nothing else ever waits for them. */
-export function planCopies(
-  ctx: ReadContext,
-  observed: ObservedBackups,
-  status: BackupStatus,
-): BackupChange[] {
+export function planCopies(ctx: ReadContext, observed: ObservedBackups, status: BackupStatus): BackupChange[] {
   const { wanted, removed } = observed.copies;
   const newest = newestIn(status);
   // A run may delete the backup that is being restored, and the record of the restore is still to come.
@@ -175,12 +168,7 @@ function permitSteps({ cluster }: ReadContext, run: Run | undefined): BackupChan
   return [{ action: 'permitPod', pod: run.pod }];
 }
 
-function wantedJob(
-  ctx: ReadContext,
-  observed: ObservedBackups,
-  copy: ObservedCopy,
-  newest: string,
-): KubeManifest<Job> {
+function wantedJob(ctx: ReadContext, observed: ObservedBackups, copy: ObservedCopy, newest: string): KubeManifest<Job> {
   const versions = [observed.secrets.version, copy.secret.version].join();
   const { metadata, ...job } = withDigest(copyJob(executorInput(ctx, observed.spec), copy.spec), versions);
   return { ...job, metadata: { ...metadata, annotations: { ...metadata.annotations, [UP_TO]: newest } } };

@@ -1,19 +1,19 @@
 import { acceptanceOffer, remarkOnKeepLostFor } from '../../../advice/acceptance.ts';
-import { conditionMessage, type Advice } from '../../../advice/advice.ts';
+import { type Advice, conditionMessage } from '../../../advice/advice.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
 import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { isSameLocation } from '../../../api/target-location.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
-import { BACKUP_COPIED, isFailing, type CopyStatus } from '../../../health/copies.ts';
+import { withStorageHint } from '../../../health/conditions.ts';
+import { BACKUP_COPIED, type CopyStatus, isFailing } from '../../../health/copies.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import { lateFrom } from '../../../health/schedule.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { withStorageHint } from '../../../health/conditions.ts';
-import type { ObservedCopy } from './observe-copies.ts';
 import type { ObservedBackups } from './observe.ts';
+import type { ObservedCopy } from './observe-copies.ts';
 
 /** The state of one copy. */
 export interface CopyState {
@@ -28,11 +28,7 @@ export type CopyHistory = Omit<CopyStatus, keyof CopyState>;
 export const EXECUTOR_TOO_OLD = 'executor-too-old';
 
 /** Why no Job is started for a copy; undefined if one may be. */
-export function copyObstacle(
-  ctx: ReadContext,
-  observed: ObservedBackups,
-  copy: ObservedCopy,
-): CopyState | undefined {
+export function copyObstacle(ctx: ReadContext, observed: ObservedBackups, copy: ObservedCopy): CopyState | undefined {
   const twin = twinOf(observed.spec, copy.spec);
   if (twin !== undefined)
     return {
@@ -91,7 +87,9 @@ function runProblem(
   return (
     retentionHeld && {
       reason: 'CopyRetentionHeld',
-      message: `its retention is held: ${retentionHeld.message}. ${remarkOnKeepLostFor(retentionHeld)}If the latest backup is right, accept ${retentionHeld.backup}`,
+      message:
+        `its retention is held: ${retentionHeld.message}. ` +
+        `${remarkOnKeepLostFor(retentionHeld)}If the latest backup is right, accept ${retentionHeld.backup}`,
     }
   );
 }

@@ -3,10 +3,10 @@ import { backupsWithLostData, firstLosses, lossesInOneLine } from '../../../api/
 import { retentionWarnings } from '../../../api/retention.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { sentence } from '../../../base/failure.ts';
-import { MAX_NOTE_BYTES, type EventDetails } from '../../../kube/events.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import type { BucketAssessment } from '../../../health/intact.ts';
-import { problemOf, type JobOutcome } from '../../../health/job-outcome.ts';
+import { type JobOutcome, problemOf } from '../../../health/job-outcome.ts';
+import { type EventDetails, MAX_NOTE_BYTES } from '../../../kube/events.ts';
 import type { ClusterNames } from '../../../model/names.ts';
 import type { ReadContext } from '../../model/context.ts';
 
@@ -15,11 +15,7 @@ const action = 'Backup';
 type Names = Pick<ClusterNames, 'namespace' | 'cluster'>;
 
 /** The events for a backup run that has ended, given the status that includes it. */
-export function runEvents(
-  outcome: JobOutcome,
-  { retentionHeld }: BackupStatus,
-  names: Names,
-): EventDetails[] {
+export function runEvents(outcome: JobOutcome, { retentionHeld }: BackupStatus, names: Names): EventDetails[] {
   const { job, report } = outcome;
   const failure = problemOf(outcome);
   const { key = '' } = report?.backup ?? {};
@@ -60,10 +56,7 @@ function heldNote(
 }
 
 /** The events for backups that are gone although retention did not delete them, and for overwritten ones. */
-export function lossEvents(
-  before: BackupStatus,
-  { vanished, overwritten }: BucketAssessment,
-): EventDetails[] {
+export function lossEvents(before: BackupStatus, { vanished, overwritten }: BucketAssessment): EventDetails[] {
   const { count = vanished, target = 'the bucket' } = before;
   const events: EventDetails[] = [];
   if (vanished > 0) {
@@ -83,7 +76,8 @@ export function lossEvents(
 export function predecessorEvents(before: BackupStatus, { predecessor }: BackupStatus): EventDetails[] {
   if (predecessor === undefined || before.predecessor !== undefined) return [];
   const note =
-    `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, the latest is ` +
+    `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, ` +
+    'the latest is ' +
     `${predecessor.backup}. Restore it or accept the present data: see the condition PredecessorBackups`;
   return [{ type: 'Warning', reason: 'PredecessorFound', action, note }];
 }

@@ -1,14 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
-import { CronJob, Job, KubeEvent, Pod, Secret } from '../../../kube/kinds.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import { LIST_BACKUPS } from '../../../health/losses.ts';
-import { targetUrl, TARGET } from '../../../health/target.ts';
+import { TARGET, targetUrl } from '../../../health/target.ts';
+import { CronJob, Job, KubeEvent, Pod, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
-import { digestOf } from '../../../seal-keys/keys.ts';
+import { type Component, labelsOf } from '../../../model/names.ts';
 import { PATHS } from '../../../model/server-pod.ts';
+import { digestOf } from '../../../seal-keys/keys.ts';
 import { contextOf } from '../../model/context.ts';
-import { labelsOf, type Component } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
@@ -131,12 +131,7 @@ describe.each([
   test.each<[string, object, (kube: OperatorFixture) => unknown, RegExp]>([
     ['is deleted', {}, (kube) => kube.delete(Secret, 'bao-unseal-key'), /has none.*Restart no member/],
     ['is replaced', {}, (kube) => kube.putSealKey('bao', 'other'), /needs seal key.*Restart no member/],
-    [
-      'of the root key is gone',
-      { rootSealKeyId: 'old' },
-      () => undefined,
-      /needs seal key old.*previous_key/,
-    ],
+    ['of the root key is gone', { rootSealKeyId: 'old' }, () => undefined, /needs seal key old.*previous_key/],
   ])('REH-4: is not healthy if the seal key %s', async (_what, latest, lose, message) => {
     const bao = await Fixture.start(latest);
     await bao.change({ spec });
@@ -226,12 +221,7 @@ describe('the bucket', () => {
   test.each([
     ['an old backup is pruned', bucket([3, 2]), /^True Proven/, 3],
     ['the latest is deleted', bucket([2, 1]), /^False BackupMissing/, 2],
-    [
-      'the latest has lost its manifest',
-      bucket([2, 1], { unusable: made(3).key }),
-      /^False BackupDamaged/,
-      2,
-    ],
+    ['the latest has lost its manifest', bucket([2, 1], { unusable: made(3).key }), /^False BackupDamaged/, 2],
     ['a newer one has replaced it', bucket([4]), /^True Proven/, 4],
   ])('is judged by its latest backup when %s', async (_what, report, health, latest) => {
     const bao = await Fixture.start();
@@ -259,9 +249,7 @@ describe('the bucket', () => {
     expect(bao.events).not.toContain('BackupsVanished');
     expect(bao.status.lastLoss).toBeUndefined();
     await bao.list(bucket([4], { pruned: 2, versioned: true }));
-    expect(bao.condition('BackupsIntact')).toMatch(
-      /^False Vanished: 1 backup.*\nkubectl openbao restore .* --as-of=/,
-    );
+    expect(bao.condition('BackupsIntact')).toMatch(/^False Vanished: 1 backup.*\nkubectl openbao restore .* --as-of=/);
   });
 
   test('is not listed again with credentials that may not', async () => {
@@ -419,8 +407,7 @@ test.each([
   const bao = await Fixture.start();
   const newest = made(0).key.replace('0a1b2c3d', '99999999');
   const predecessor = { count: 8, newest, finished: made(0).finished };
-  for (const hour of [4, 5])
-    await bao.run('backup', { backup: made(hour), ...bucket([hour], { predecessor }) });
+  for (const hour of [4, 5]) await bao.run('backup', { backup: made(hour), ...bucket([hour], { predecessor }) });
   await bao.list(bucket([5]));
   expect(bao.condition('PredecessorBackups')).toMatch(
     /^True Undecided.*8 backup.*\n.*gives up:\n- .*\n.*openbao restore bao .*\n.*annotate/,
@@ -457,9 +444,7 @@ describe('a cluster that has no backup yet', () => {
 
   test('points out its predecessor before the first backup', async () => {
     expect(await listed('99999999-0000')).toMatch(
-      new RegExp(
-        `^True Undecided.*2 backup.*\n.*restore bao --backup=${made(2).key} --namespace=team\n.*backup bao`,
-      ),
+      new RegExp(`^True Undecided.*2 backup.*\n.*restore bao --backup=${made(2).key} --namespace=team\n.*backup bao`),
     );
   });
 

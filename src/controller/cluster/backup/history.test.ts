@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals';
 import { SMALLEST } from '../../../api/testing/examples.ts';
-import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
 import type { BackupMade, BackupStatus } from '../../../health/history.ts';
-import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
+import { CronJob, Job, Pod } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
+import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
+import { labelsOf } from '../../../model/names.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { labelsOf } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { withBackups } from '../../testing/with-backups.ts';
@@ -23,7 +23,9 @@ test('without spec.backup none is due, also when backups are wanted again', () =
   expect(status).toEqual({ target: 's3://backups' });
 });
 
-/** How the backups are of a cluster that has made none, and finds one that another OpenBaoCluster of its name has made. */
+/**
+ * How the backups are of a cluster that has made none, and finds one that another OpenBaoCluster of its name has made.
+ */
 async function healthWith(backup: Pick<BackupMade, 'key' | 'sealKeyId'>): Promise<string | undefined> {
   const kube = new OperatorFixture();
   kube.putSealKey('bao');
@@ -49,8 +51,7 @@ test.each([
   expect(await healthWith({ key: keyOf(id), sealKeyId: digestOf(Buffer.from(sealKey)) })).toBe(reason);
 });
 
-const statusOf = (kube: OperatorFixture): BackupStatus =>
-  kube.get(OpenBaoClusters, 'bao')?.status?.backup ?? {};
+const statusOf = (kube: OperatorFixture): BackupStatus => kube.get(OpenBaoClusters, 'bao')?.status?.backup ?? {};
 
 /** A backup as the executor reports it. */
 const MADE = {
@@ -102,8 +103,7 @@ test('of 200 lost engines, the status has those of the report, and the event as 
   await kube.reconcile('bao');
   expect(statusOf(kube).retentionHeld).toMatchObject({ losses, moreLosses: 188 });
   const note = notes.find((each) => each.includes('is held')) ?? '';
-  const [, more] =
-    /; and (\d+) more\nkubectl openbao compare kqzmtbxw \S+ bao --namespace=team$/.exec(note) ?? [];
+  const [, more] = /; and (\d+) more\nkubectl openbao compare kqzmtbxw \S+ bao --namespace=team$/.exec(note) ?? [];
   expect(Number(more) + note.split('UUID').length - 1).toBe(200);
   expect(note.length).toBeLessThan(1_020);
 });
@@ -164,22 +164,17 @@ test.each([
   [{ maxCount: 2, keep: { daily: 7 } }, 'ExecutorTooOld'],
   [{ maxCount: 2 }, 'NotHeld'],
   [{ minAge: '1h' }, 'NotHeld'],
-])(
-  'RET-6: with %j, the run of an earlier executor gives %s until a current one has run',
-  async (retention, reason) => {
-    const kube = await withBackups([], { retention });
-    const reasonAfter = async (job: string, backup: object): Promise<string | undefined> => {
-      putRun(kube, job);
-      endJob(kube, job, { backup });
-      await kube.reconcile('bao');
-      return kube
-        .get(OpenBaoClusters, 'bao')
-        ?.status?.conditions?.find(({ type }) => type === 'RetentionHeld')?.reason;
-    };
-    expect(await reasonAfter('earlier', MADE)).toBe(reason);
-    expect(await reasonAfter('current', { ...MADE, knowsRules: true })).toBe('NotHeld');
-  },
-);
+])('RET-6: with %j, the run of an earlier executor gives %s until a current one has run', async (retention, reason) => {
+  const kube = await withBackups([], { retention });
+  const reasonAfter = async (job: string, backup: object): Promise<string | undefined> => {
+    putRun(kube, job);
+    endJob(kube, job, { backup });
+    await kube.reconcile('bao');
+    return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'RetentionHeld')?.reason;
+  };
+  expect(await reasonAfter('earlier', MADE)).toBe(reason);
+  expect(await reasonAfter('current', { ...MADE, knowsRules: true })).toBe('NotHeld');
+});
 
 test('OLD-3: the status names the seal keys that the backups need, and counts those that the report had no room for', async () => {
   const kube = await withBackups();
@@ -228,10 +223,7 @@ test.each([
   ['BACKUP_CLUSTER', 'other', MADE.key.replace('/bao/', '/other/'), 'NotAsked'],
 ])('a backup that %s on the CronJob has sent elsewhere does not count', async (name, value, key, ready) => {
   const kube = await withBackups();
-  const text = JSON.stringify(kube.get(CronJob, 'bao-backup')).replace(
-    `"name":"${name}"`,
-    '"name":"REPLACED"',
-  );
+  const text = JSON.stringify(kube.get(CronJob, 'bao-backup')).replace(`"name":"${name}"`, '"name":"REPLACED"');
   const cronJob = kube.put(
     CronJob,
     JSON.parse(text.replace('"env":[', `"env":[${JSON.stringify({ name, value })},`)) as never,
@@ -249,9 +241,7 @@ test('an ambiguous age reaches the CronJob with one warning, unless the executor
   const notes: string[] = [];
   const retention = { maxAge: '60m' };
   const kube = await withBackups(notes, { retention });
-  expect(JSON.stringify(kube.get(CronJob, 'bao-backup'))).toContain(
-    '"BACKUP_RETENTION_MAX_AGE","value":"60m"',
-  );
+  expect(JSON.stringify(kube.get(CronJob, 'bao-backup'))).toContain('"BACKUP_RETENTION_MAX_AGE","value":"60m"');
   expect(notes.filter((note) => note.includes('maxAge: "60m" counts as minutes'))).toHaveLength(1);
 
   const pinned = await withBackups([], { retention, executorImage: 'localhost/earlier' });

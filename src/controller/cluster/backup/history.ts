@@ -1,22 +1,22 @@
-import type { EventDetails } from '../../../kube/events.ts';
+import { withoutAcceptedHolds } from '../../../health/earlier-targets.ts';
 import {
   ACCEPTED,
   afterInventory,
   afterRun,
+  type BackupStatus,
   statusFor,
   uncountedOutcomes,
   withEarlierBackup,
   withListedPredecessor,
   withoutSettled,
-  type BackupStatus,
 } from '../../../health/history.ts';
-import { withoutAcceptedHolds } from '../../../health/earlier-targets.ts';
 import { assessLoss, type BucketSighting } from '../../../health/intact.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { afterListing, foundNoBackup, vanishedInListing, vanishedInRun } from '../../../health/losses.ts';
 import { timesOf } from '../../../health/schedule.ts';
 import { targetUrl } from '../../../health/target.ts';
 import { hasLimit, parseLimits } from '../../../history/retention-limits.ts';
+import type { EventDetails } from '../../../kube/events.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';
@@ -39,10 +39,8 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   const [listings, backups] = [outcomesOf(observed.inventories), outcomesOf(observed.backups)];
   let history: BackupStatusUpdate = { status: before, events: [] };
   // Backups come first: a listing that overlaps one is out of date, and any other listing is newer.
-  for (const outcome of uncountedOutcomes(before, backups))
-    history = addBackup(ctx, history, outcome, observed);
-  for (const outcome of uncountedOutcomes(before, listings))
-    history = addListing(ctx, history, outcome, observed);
+  for (const outcome of uncountedOutcomes(before, backups)) history = addBackup(ctx, history, outcome, observed);
+  for (const outcome of uncountedOutcomes(before, listings)) history = addListing(ctx, history, outcome, observed);
   const { clusterId } = stored;
   const accepted = metadata.annotations?.[ACCEPTED];
   const known = withListedPredecessor(withEarlierBackup(history.status, clusterId), clusterId);
@@ -71,10 +69,7 @@ export function withLoss(
 }
 
 /** What a Job has found, unless it used an earlier target. */
-function sightingOf(
-  { report, target, ended }: JobOutcome,
-  spec: ObservedBackups['spec'],
-): Partial<BucketSighting> {
+function sightingOf({ report, target, ended }: JobOutcome, spec: ObservedBackups['spec']): Partial<BucketSighting> {
   const inventory = target === targetUrl(spec.target) ? report?.inventory : undefined;
   return { inventory, ended, hasRetention: hasLimit(parseLimits(spec.retention)) };
 }

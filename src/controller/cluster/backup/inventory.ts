@@ -1,16 +1,16 @@
 import { crc32 } from 'node:zlib';
-import { findCondition, type Condition, type Finding } from '../../../api/condition.ts';
+import { type Condition, findCondition, type Finding } from '../../../api/condition.ts';
+import { type BackupStatus, uncountedOutcomes } from '../../../health/history.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
-import type { Job } from '../../../kube/kinds.ts';
-import type { KubeManifest } from '../../../kube/object.ts';
-import { uncountedOutcomes, type BackupStatus } from '../../../health/history.ts';
-import { checkedRole } from '../../../model/backup-login.ts';
 import { isListingDue, LIST_BACKUPS } from '../../../health/losses.ts';
 import { TARGET, targetUrl } from '../../../health/target.ts';
+import type { Job } from '../../../kube/kinds.ts';
+import type { KubeManifest } from '../../../kube/object.ts';
+import { checkedRole } from '../../../model/backup-login.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { executorJob } from '../../manifests/executor-pod.ts';
 import { storageBlocked } from '../../manifests/network-policies.ts';
-import { isRunning, isStuck, outcomesOf, isCounted } from '../../model/backup-runs.ts';
+import { isCounted, isRunning, isStuck, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
@@ -23,10 +23,15 @@ import type { BackupChange } from './steps.ts';
 /** Milliseconds after which a login that OpenBao has refused is tried again. */
 const LOGIN_RETRY_INTERVAL_MS = 30_000;
 
-/** Seconds for which a finished inventory Job stays, at least and at most. One that failed is repeated only after that. */
+/**
+ * Seconds for which a finished inventory Job stays, at least and at most. One that failed is repeated only after that.
+ */
 const [INVENTORY_TTL, MAX_TTL] = [300, 3_600];
 
-/** Milliseconds over which the listings after a start of the operator are spread, so that their pods do not all start at once. */
+/**
+ * Milliseconds over which the listings after a start of the operator are spread, so that their pods do not all start at
+ * once.
+ */
 const START_SPREAD_MS = 3 * 60_000;
 
 interface InventoryPlan {
@@ -35,14 +40,10 @@ interface InventoryPlan {
 }
 
 /**
- * Decides whether to start the Job that lists the bucket. It also tries the login where the operator cannot check it, again after
- * each restore, and from a refused run until the login works again.
+ * Decides whether to start the Job that lists the bucket. It also tries the login where the operator cannot check it,
+ * again after each restore, and from a refused run until the login works again.
  */
-export function planInventory(
-  ctx: ReadContext,
-  observed: ObservedBackups,
-  status: BackupStatus,
-): InventoryPlan {
+export function planInventory(ctx: ReadContext, observed: ObservedBackups, status: BackupStatus): InventoryPlan {
   const check = inventoryJob(ctx, observed, 'check');
   const triedLogin =
     loginAfterRestore(ctx) ?? (isTriedByJob(ctx) ? lastLogin : loginAfterRefusal)(ctx, observed, check);
@@ -74,24 +75,17 @@ function isListed({ target, targetFailure }: BackupStatus): boolean {
 }
 
 /**
- * Milliseconds until the bucket is to be listed because the operator has started; infinite once it was. Whatever took the operator
- * away may have hit the bucket too.
+ * Milliseconds until the bucket is to be listed because the operator has started; infinite once it was. Whatever took
+ * the operator away may have hit the bucket too.
  */
-export function untilListingAfterStart(
-  { operator, cluster }: ReadContext,
-  { listedTime }: BackupStatus,
-): number {
+export function untilListingAfterStart({ operator, cluster }: ReadContext, { listedTime }: BackupStatus): number {
   const started = operator.started.getTime();
   if (listedTime === undefined || Date.parse(listedTime) >= started) return Infinity;
   return started + (crc32(cluster.metadata.uid) % START_SPREAD_MS) - operator.now().getTime();
 }
 
 /** The Job that notices deleted backups between runs, if it is due. It neither logs in nor writes. */
-function dueListing(
-  ctx: ReadContext,
-  observed: ObservedBackups,
-  status: BackupStatus,
-): KubeManifest<Job> | undefined {
+function dueListing(ctx: ReadContext, observed: ObservedBackups, status: BackupStatus): KubeManifest<Job> | undefined {
   const { metadata } = ctx.cluster;
   const isDue = isListingDue(status, ctx.operator.now(), {
     requested: metadata.annotations?.[LIST_BACKUPS],
@@ -106,20 +100,18 @@ function dueListing(
 }
 
 /**
- * Whether a listing has to show that Jobs can start. A new pin of the executor would otherwise fail only at the next backup, and a
- * listing that is stuck would outlast its fix.
+ * Whether a listing has to show that Jobs can start. A new pin of the executor would otherwise fail only at the next
+ * backup, and a listing that is stuck would outlast its fix.
  */
-function isStartUnproven(
-  { operator }: ReadContext,
-  { spec, pinnedExecutor, inventories }: ObservedBackups,
-): boolean {
+function isStartUnproven({ operator }: ReadContext, { spec, pinnedExecutor, inventories }: ObservedBackups): boolean {
   const hasRun = pinnedExecutor !== undefined && pinnedExecutor.problem === undefined;
-  return (
-    (spec.executorImage !== undefined && !hasRun) || inventories.some((run) => isStuck(run, operator.now()))
-  );
+  return (spec.executorImage !== undefined && !hasRun) || inventories.some((run) => isStuck(run, operator.now()));
 }
 
-/** `job`, unless one with the same settings and credentials exists. A failed login is retried soon: the role may be on its way. */
+/**
+ * `job`, unless one with the same settings and credentials exists. A failed login is retried soon: the role may be on
+ * its way.
+ */
 function dueCheck(
   ctx: ReadContext,
   { inventories: [previous] }: ObservedBackups,
@@ -169,33 +161,23 @@ function ttlOf({ operator, cluster }: ReadContext): number {
 }
 
 /** Results of a backup that show whether its login works. Other failures, such as a missing leader, are temporary. */
-const ABOUT_LOGIN: ReadonlySet<string | undefined> = new Set([
-  'login-refused',
-  'server-forbidden',
-  undefined,
-]);
+const ABOUT_LOGIN: ReadonlySet<string | undefined> = new Set(['login-refused', 'server-forbidden', undefined]);
 
 /**
  * The state of the login, according to the last Job that tried it with the current settings.
  * @param check the Job that would try it now
  */
-function lastLogin(
-  ctx: ReadContext,
-  observed: ObservedBackups,
-  check: KubeManifest<Job>,
-): TriedLogin | undefined {
+function lastLogin(ctx: ReadContext, observed: ObservedBackups, check: KubeManifest<Job>): TriedLogin | undefined {
   const stored = storedLogin(ctx);
   const isCurrent = stored?.finding.observedGeneration === ctx.cluster.metadata.generation;
   const { checks, uncounted } = attemptsIn(ctx, observed, check);
-  const found = [...(isCurrent ? [] : checks), ...uncounted].map((outcome) =>
-    loginIn(ctx, observed.spec, outcome),
-  );
+  const found = [...(isCurrent ? [] : checks), ...uncounted].map((outcome) => loginIn(ctx, observed.spec, outcome));
   return found.findLast((login) => login !== undefined) ?? (isCurrent ? stored : undefined);
 }
 
 /**
- * The same for a role that the operator checks. It cannot see every cause, so Jobs decide from a refused run until one has logged in.
- * Undefined at other times, and while the operator's own check names a cause.
+ * The same for a role that the operator checks. It cannot see every cause, so Jobs decide from a refused run until one
+ * has logged in. Undefined at other times, and while the operator's own check names a cause.
  */
 function loginAfterRefusal(
   ctx: ReadContext,
@@ -218,7 +200,10 @@ function storedLogin({
   return finding && { finding, problem: status.backup?.loginProblem };
 }
 
-/** The checks with the current settings that have ended, and those attempts to log in that the status does not include yet. */
+/**
+ * The checks with the current settings that have ended, and those attempts to log in that the status does not include
+ * yet.
+ */
 function attemptsIn(
   { cluster }: ReadContext,
   { backups, inventories }: ObservedBackups,

@@ -44,9 +44,7 @@ test('a keepLostFor that may mean months is not passed, and nothing is deleted',
 });
 
 test('a pre-restore backup gets it without the limits', () => {
-  expect(retentionOf(preRestoreBackupJob(aContext({}), backupWith({ maxCount: 3, keepLostFor })))).toEqual(
-    KEPT,
-  );
+  expect(retentionOf(preRestoreBackupJob(aContext({}), backupWith({ maxCount: 3, keepLostFor })))).toEqual(KEPT);
 });
 
 test.each([
@@ -72,9 +70,7 @@ test("the operator's own executor gets that of a copy in the file of the destina
   );
   const [job] = (backup.copies ?? []).map((copy) => copyJob(executorInput(aContext({}), backup), copy));
   expect(retentionOf(job)).toEqual({});
-  expect(job?.spec?.template.metadata?.annotations?.['openbao.org/copy-to']).toContain(
-    '"keep-lost-for":"90d"',
-  );
+  expect(job?.spec?.template.metadata?.annotations?.['openbao.org/copy-to']).toContain('"keep-lost-for":"90d"');
 });
 
 test('an executor that does not know it is not too old for the limits', () => {

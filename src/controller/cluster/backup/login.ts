@@ -4,12 +4,12 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
-import { authPathOf, checkedRole } from '../../../model/backup-login.ts';
-import { shownSpecOf } from '../../../model/shown-spec.ts';
-import type { ReadContext } from '../../model/context.ts';
 import type { BackupStatus } from '../../../health/history.ts';
 import type { Cause } from '../../../health/job-failure.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
+import { authPathOf, checkedRole } from '../../../model/backup-login.ts';
+import { shownSpecOf } from '../../../model/shown-spec.ts';
+import type { ReadContext } from '../../model/context.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 
 /** Codes of failures at the server. */
@@ -24,11 +24,11 @@ export function failedAtServer({ failure, report }: JobOutcome): boolean {
   return AT_SERVER.test(failure.code) || (failure.code === 'config' && storage !== 'raft');
 }
 
-/** When the token of backups expires, if a run shows that. A pre-restore backup may have had the token of its restore. */
+/**
+ * When the token of backups expires, if a run shows that. A pre-restore backup may have had the token of its restore.
+ */
 export function tokenFields({ report }: JobOutcome): BackupStatus {
-  return report?.backup === undefined || report.backup.kind === 'pre-restore'
-    ? {}
-    : { tokenEnd: report.tokenEnd };
+  return report?.backup === undefined || report.backup.kind === 'pre-restore' ? {} : { tokenEnd: report.tokenEnd };
 }
 
 /** The result of a Job that has tried the login of backups. */
@@ -49,11 +49,7 @@ export function loginIn(ctx: ReadContext, given: BackupSpec, outcome: JobOutcome
   return isIn ? { finding: { type: BACKUP_LOGIN, status: 'True', reason: 'LoggedIn', message } } : undefined;
 }
 
-function failedLogin(
-  { operator, cluster, names, spec }: ReadContext,
-  backup: BackupSpec,
-  failure: Cause,
-): TriedLogin {
+function failedLogin({ operator, cluster, names, spec }: ReadContext, backup: BackupSpec, failure: Cause): TriedLogin {
   const failed = { type: BACKUP_LOGIN, status: 'False' } as const;
   const input = {
     names,
@@ -82,9 +78,14 @@ function failedLogin(
 /** What to do about a login that is refused, before the commands. */
 function fixFor(backup: BackupSpec): string {
   const { tokenSecretRef, appRoleSecretRef } = backup;
-  if (tokenSecretRef !== undefined)
-    return `Create a token, and put it into the Secret ${tokenSecretRef.name} as token`;
+  if (tokenSecretRef !== undefined) return `Create a token, and put it into the Secret ${tokenSecretRef.name} as token`;
   if (appRoleSecretRef !== undefined)
-    return `Create the AppRole, and put what the last two commands print into the Secret ${appRoleSecretRef.name} as roleId and secretId`;
-  return `Create the policy and the role in the root namespace of OpenBao; auth/${authPathOf(backup)} must be enabled there`;
+    return (
+      'Create the AppRole, and put what the last two commands print into the Secret ' +
+      `${appRoleSecretRef.name} as roleId and secretId`
+    );
+  return (
+    'Create the policy and the role in the root namespace of OpenBao; ' +
+    `auth/${authPathOf(backup)} must be enabled there`
+  );
 }

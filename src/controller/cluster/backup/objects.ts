@@ -1,9 +1,9 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
-import { desired, type Desired } from '../../../kube/apply.ts';
-import { CronJob, ServiceAccount } from '../../../kube/kinds.ts';
 import { usingCopy } from '../../../health/copies.ts';
 import { ACCEPTED } from '../../../health/history.ts';
 import { scheduleProblem } from '../../../health/schedule.ts';
+import { type Desired, desired } from '../../../kube/apply.ts';
+import { CronJob, ServiceAccount } from '../../../kube/kinds.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import { backupAccount, backupCronJob, NEVER } from '../../manifests/backup-cron-job.ts';
 import type { ExecutorInput } from '../../manifests/executor-pod.ts';
@@ -13,10 +13,7 @@ import { imageOf, wantedImage } from '../../model/settings.ts';
 import type { RejectedObject } from './refusals.ts';
 
 /** The input for the executor's pods in a cluster. */
-export function executorInput(
-  { operator, cluster, names, spec }: ReadContext,
-  backup: BackupSpec,
-): ExecutorInput {
+export function executorInput({ operator, cluster, names, spec }: ReadContext, backup: BackupSpec): ExecutorInput {
   const { audience, executorImage } = operator.settings;
   return {
     names,

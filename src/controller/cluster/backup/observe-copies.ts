@@ -1,7 +1,7 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
 import { copyJobName } from '../../../health/copies.ts';
-import { readStuck, runsOf, type Run } from '../../model/backup-runs.ts';
+import { readStuck, type Run, runsOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { checkSecret, credentialsProblem, type SecretsCheck } from './check-secrets.ts';
 

@@ -4,12 +4,12 @@ import type { Job, Pod } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import {
   hasOtherSandbox,
+  isRunning,
   jobsOf,
   lostRehearsalPods,
   readStuck,
-  runsOf,
-  isRunning,
   type Run,
+  runsOf,
 } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { pinnedExecutorOf } from '../../model/pinned-images.ts';
@@ -44,11 +44,7 @@ export interface ObservedBackups {
 }
 
 /** Reads everything that the backups and rehearsals of a cluster depend on. */
-export async function observeBackups(
-  ctx: ReadContext,
-  spec: BackupSpec,
-  mode: Mode,
-): Promise<ObservedBackups> {
+export async function observeBackups(ctx: ReadContext, spec: BackupSpec, mode: Mode): Promise<ObservedBackups> {
   const secrets = await checkSecrets(ctx, spec);
   const isRehearsed = spec.rehearsal !== undefined;
   const found = {

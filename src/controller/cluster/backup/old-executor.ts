@@ -17,10 +17,10 @@ export function rulesFields({ report }: JobOutcome, retention: RetentionSpec = {
 
 /** The condition RetentionHeld if the executor cannot apply `retention`. A suspected loss of data comes first. */
 export function oldExecutorFinding(retention: RetentionSpec, status: BackupStatus): Finding[] | undefined {
-  if (status.executorTooOld !== true || status.retentionHeld !== undefined || !needsRules(retention))
-    return undefined;
+  if (status.executorTooOld !== true || status.retentionHeld !== undefined || !needsRules(retention)) return undefined;
   const message =
-    'the executor of the last backup is too old for keep, minAge and pinned in spec.backup.retention, so it deletes no backup. ' +
+    'the executor of the last backup is too old for keep, minAge and pinned in spec.backup.retention, ' +
+    'so it deletes no backup. ' +
     'Remove or update spec.backup.executorImage, and back up again';
   return [{ type: 'RetentionHeld', status: 'True', reason: 'ExecutorTooOld', message }];
 }

@@ -2,13 +2,13 @@ import type { SealKeys } from '../../../seal-keys/keys.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { appliesObjects, type Mode } from '../mode.ts';
 import { addCopies, planCopies } from './copies.ts';
-import { updateHistory, type BackupStatusUpdate } from './history.ts';
+import { type BackupStatusUpdate, updateHistory } from './history.ts';
 import { planInventory } from './inventory.ts';
 import type { TriedLogin } from './login.ts';
 import type { ObservedBackups } from './observe.ts';
 import { addRehearsals, planRehearsals } from './rehearsals.ts';
 import { handOverSteps, outdatedSteps, outlivedSteps } from './stale-jobs.ts';
-import { cleanUpSteps, resumeSteps, type BackupChange } from './steps.ts';
+import { type BackupChange, cleanUpSteps, resumeSteps } from './steps.ts';
 
 /** What the plan for backups needs to know about the cluster. */
 export interface BackupPlanInput {
@@ -36,11 +36,7 @@ export interface BackupPlan extends BackupStatusUpdate {
 /** Counts the runs that have ended, and decides which Jobs to resume, end and start. */
 export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupPlanInput): BackupPlan {
   const { mode, backupsSuspended, isClosed, sealKeys } = facts;
-  const history = addCopies(
-    ctx,
-    observed,
-    addRehearsals(ctx, observed, updateHistory(ctx, observed), sealKeys),
-  );
+  const history = addCopies(ctx, observed, addRehearsals(ctx, observed, updateHistory(ctx, observed), sealKeys));
   const inventory = planInventory(ctx, observed, history.status);
   // The CronJob may have been suspended for a change that does not continue in this mode.
   const resumeCronJob: BackupChange[] = appliesObjects(mode) ? [] : [{ action: 'resumeBackupCronJob' }];
@@ -48,9 +44,7 @@ export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: 
     ...history,
     triedLogin: inventory.triedLogin,
     backupSteps: [
-      ...(observed.unapplied === undefined || appliesObjects(mode)
-        ? []
-        : [{ action: 'stopRetention' } as const]),
+      ...(observed.unapplied === undefined || appliesObjects(mode) ? [] : [{ action: 'stopRetention' } as const]),
       ...(backupsSuspended ? [] : [...resumeCronJob, ...resumeSteps(observed.jobs)]),
       ...cleanUpSteps(ctx, [...observed.backups, ...observed.inventories]),
       ...handOverSteps([...observed.backups, ...observed.rehearsals]),

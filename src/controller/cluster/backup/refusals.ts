@@ -1,8 +1,8 @@
-import type { Finding } from '../../../api/condition.ts';
-import { sentence, type Failure } from '../../../base/failure.ts';
-import { isRefusal } from '../../../kube/failure.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import type { Finding } from '../../../api/condition.ts';
 import { retentionBlocks, retentionProblem } from '../../../api/retention.ts';
+import { type Failure, sentence } from '../../../base/failure.ts';
+import { isRefusal } from '../../../kube/failure.ts';
 
 /** Something that Kubernetes has rejected, which stops nothing else. */
 export interface RejectedObject {
@@ -11,7 +11,10 @@ export interface RejectedObject {
   readonly failure: Failure;
 }
 
-/** A finding for the first object of backups, and the first of rehearsals, that Kubernetes has rejected, if there is one. */
+/**
+ * A finding for the first object of backups, and the first of rehearsals, that Kubernetes has rejected, if there is
+ * one.
+ */
 export function refusedFindings(refused: readonly RejectedObject[]): Finding[] {
   const first = refused.filter(({ type }, index) => refused.findIndex((one) => one.type === type) === index);
   return first.map(({ type, failure }): Finding => {

@@ -1,23 +1,17 @@
 import { expect, test } from '@jest/globals';
+import { Refusal } from '../../../../simulation/kubernetes/objects.ts';
 import { API_VERSION } from '../../../api/cluster/resource.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
-import { Refusal } from '../../../../simulation/kubernetes/objects.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 /** Has Kubernetes refuse to write objects of a kind. */
-function refuse(
-  kube: OperatorFixture,
-  refused: Kind<KubeObject>,
-  message: string,
-  fields: string[] = [],
-): void {
+function refuse(kube: OperatorFixture, refused: Kind<KubeObject>, message: string, fields: string[] = []): void {
   kube.beforeRequest = ({ verb, kind }) => {
-    if (kind === refused.kind && ['apply', 'create'].includes(verb))
-      throw new Refusal(422, 'Invalid', message, fields);
+    if (kind === refused.kind && ['apply', 'create'].includes(verb)) throw new Refusal(422, 'Invalid', message, fields);
   };
 }
 
@@ -42,11 +36,7 @@ const conditionIn = (kube: OperatorFixture, wanted: string) =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
 
 test.each([
-  [
-    'spec.timeZone: Invalid value: "us/eastern": unknown time zone us/eastern',
-    ['spec.timeZone'],
-    'ScheduleNotValid',
-  ],
+  ['spec.timeZone: Invalid value: "us/eastern": unknown time zone us/eastern', ['spec.timeZone'], 'ScheduleNotValid'],
   ['denied by a policy', [], 'Refused'],
   ['a policy for spec.schedule wants a label', [], 'Refused'],
 ])('members are changed although Kubernetes refuses the CronJob: %s', async (words, fields, reason) => {

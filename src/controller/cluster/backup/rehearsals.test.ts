@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { Condition } from '../../../api/condition.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
-import { CronJob, Job, Pod, Secret } from '../../../kube/kinds.ts';
 import type { RehearsalStatus } from '../../../health/rehearsals.ts';
+import { CronJob, Job, Pod, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
@@ -131,9 +131,7 @@ function putSandbox(kube: OperatorFixture, job: string): void {
 
 test('REH-5: rehearsals take turns, and their pods require no affinity for that', async () => {
   const kube = await withRehearsals({});
-  expect(kube.get(CronJob, 'bao-rehearsal')?.spec.jobTemplate.spec?.template.spec).not.toHaveProperty(
-    'affinity',
-  );
+  expect(kube.get(CronJob, 'bao-rehearsal')?.spec.jobTemplate.spec?.template.spec).not.toHaveProperty('affinity');
   const all = ['a', 'b', 'c'];
   for (const name of all) putJob(kube, name, 'rehearsal');
   await kube.reconcile('bao');

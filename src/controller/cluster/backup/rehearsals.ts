@@ -1,27 +1,20 @@
 import { sentence } from '../../../base/failure.ts';
-import type { EventDetails } from '../../../kube/events.ts';
 import { latestAuditOf } from '../../../health/backup-audit.ts';
-import { hasBackup, uncountedOutcomes, type BackupStatus } from '../../../health/history.ts';
+import { type BackupStatus, hasBackup, uncountedOutcomes } from '../../../health/history.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { afterFindings } from '../../../health/losses.ts';
 import { afterRehearsal, rehearsalInWords, type RehearsalStatus } from '../../../health/rehearsals.ts';
 import { timesOf } from '../../../health/schedule.ts';
+import type { EventDetails } from '../../../kube/events.ts';
 import { digestOf, type SealKeys } from '../../../seal-keys/keys.ts';
-import {
-  isActive,
-  isOverlapped,
-  isRunning,
-  outcomesOf,
-  waitsForRoom,
-  type Run,
-} from '../../model/backup-runs.ts';
+import { isActive, isOverlapped, isRunning, outcomesOf, type Run, waitsForRoom } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { Mode } from '../mode.ts';
-import { withLoss, type BackupStatusUpdate } from './history.ts';
+import { type BackupStatusUpdate, withLoss } from './history.ts';
 import { scheduleInForce } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
 import { outdatedSteps, outlivedSteps } from './stale-jobs.ts';
-import { cleanUpSteps, isSuspendedByOperator, resumeSteps, type BackupChange } from './steps.ts';
+import { type BackupChange, cleanUpSteps, isSuspendedByOperator, resumeSteps } from './steps.ts';
 
 /** The history plus all rehearsals that have ended since the status was written. */
 export function addRehearsals(
@@ -96,13 +89,9 @@ export function planRehearsals(
   const steps: BackupChange[] = [
     ...cleanUpSteps(ctx, observed.rehearsals),
     ...outdatedSteps(ctx, 'rehearsal', observed.rehearsals),
-    ...outlivedSteps(
-      ctx,
-      observed.rehearsals,
-      status.rehearsal?.lastFailure ? undefined : status.rehearsal?.time,
-    ),
-    // Every later rehearsal and `recover` would wait for a pod on a lost node. Deleting it is safe even if it still runs: it writes
-    // only to its own volume.
+    ...outlivedSteps(ctx, observed.rehearsals, status.rehearsal?.lastFailure ? undefined : status.rehearsal?.time),
+    // Every later rehearsal and `recover` would wait for a pod on a lost node. Deleting it is safe even if it still
+    // runs: it writes only to its own volume.
     ...observed.lostPods.map((pod) => ({ action: 'forceDeletePod', pod }) as const),
     ...turnSteps(ctx, observed),
   ];
@@ -115,8 +104,8 @@ export function planRehearsals(
 }
 
 /**
- * Lets one rehearsal run at a time, and none while a backup has no room beside it. One that runs is stopped only for a backup. An
- * anti-affinity would need no operator, but platforms such as GKE Autopilot refuse pods that require one.
+ * Lets one rehearsal run at a time, and none while a backup has no room beside it. One that runs is stopped only for a
+ * backup. An anti-affinity would need no operator, but platforms such as GKE Autopilot refuse pods that require one.
  */
 function turnSteps({ operator }: ReadContext, observed: ObservedBackups): BackupChange[] {
   const { backups, rehearsals } = observed;
@@ -130,7 +119,10 @@ function turnSteps({ operator }: ReadContext, observed: ObservedBackups): Backup
   ];
 }
 
-/** The rehearsal that may start: the oldest that has begun to, or else the oldest that waits. None while a pod opens a backup. */
+/**
+ * The rehearsal that may start: the oldest that has begun to, or else the oldest that waits. None while a pod opens a
+ * backup.
+ */
 function nextRehearsal({ rehearsals, hasOtherSandbox }: ObservedBackups): Run | undefined {
   if (hasOtherSandbox || rehearsals.some(isRunning)) return undefined;
   const order = ({ job: { metadata } }: Run): string => `${metadata.creationTimestamp} ${metadata.name}`;
@@ -151,8 +143,7 @@ function dueBackup(
   { rehearsal, lastSuccess, copies }: BackupStatus,
 ): string | undefined {
   // A rehearsal from a copy waits until that has the backup.
-  if (copies?.some(({ name, dueSince }) => name === spec.rehearsal?.copy && dueSince !== undefined))
-    return undefined;
+  if (copies?.some(({ name, dueSince }) => name === spec.rehearsal?.copy && dueSince !== undefined)) return undefined;
   const isReached = (rehearsal?.backupsSince ?? 0) >= (spec.rehearsal?.afterBackups ?? Infinity);
   return isReached && rehearsals.every(({ outcome }) => outcome !== undefined) ? lastSuccess?.key : undefined;
 }
@@ -161,14 +152,9 @@ function dueBackup(
 const YIELD_GRACE_MS = 2 * 60_000;
 
 /** Why a rehearsal has not started, or does not resume. */
-export function stuckRehearsal(
-  { backups, rehearsals, stuck }: ObservedBackups,
-  now: Date,
-): string | undefined {
+export function stuckRehearsal({ backups, rehearsals, stuck }: ObservedBackups, now: Date): string | undefined {
   if (stuck.rehearsal !== undefined || rehearsals.some(isRunning)) return stuck.rehearsal;
-  const suspended = rehearsals.find(
-    ({ job, outcome }) => outcome === undefined && job.spec?.suspend === true,
-  );
+  const suspended = rehearsals.find(({ job, outcome }) => outcome === undefined && job.spec?.suspend === true);
   const isLong = backups.some(
     (run) => isActive(run) && now.getTime() - Date.parse(run.job.status?.startTime ?? '') > YIELD_GRACE_MS,
   );

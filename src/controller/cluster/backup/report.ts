@@ -2,17 +2,17 @@ import { LOGIN_REASONS } from '../../../advice/backup-login.ts';
 import { intactFinding, predecessorFinding, retentionFinding } from '../../../advice/decisions.ts';
 import { backupSummary } from '../../../api/backup-state.ts';
 import type { Finding } from '../../../api/condition.ts';
+import { healthFinding, type Readiness, readyFinding, unwantedFindings } from '../../../health/conditions.ts';
 import { isFailing } from '../../../health/copies.ts';
 import { ACCEPTED, type BackupStatus } from '../../../health/history.ts';
+import { restorableFinding } from '../../../health/rehearsals.ts';
 import { setUpOfSpec } from '../../../model/audit-fit.ts';
 import { authPathOf, checkedRole } from '../../../model/backup-login.ts';
-import { restorableFinding } from '../../../health/rehearsals.ts';
 import type { SealKeys } from '../../../seal-keys/keys.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import { isActive } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { pullMessage } from '../../model/pinned-images.ts';
-import { healthFinding, readyFinding, unwantedFindings, type Readiness } from '../../../health/conditions.ts';
 import type { CheckedLogin } from '../../openbao/backup-login.ts';
 import { copiedFindings } from './copy-state.ts';
 import { ageEvents } from './events.ts';
@@ -132,10 +132,7 @@ export function backupReport(
   };
 }
 
-function podProblems(
-  ctx: ReadContext,
-  { stuck, pinnedExecutor }: ObservedBackups,
-): Pick<Readiness, 'stuck' | 'image'> {
+function podProblems(ctx: ReadContext, { stuck, pinnedExecutor }: ObservedBackups): Pick<Readiness, 'stuck' | 'image'> {
   return {
     stuck: stuck.backup ?? stuck.inventory,
     image: pinnedExecutor && pullMessage(ctx, pinnedExecutor),
@@ -147,7 +144,10 @@ function triedLoginOf({ triedLogin }: BackupPlan, { justChecked }: Surroundings)
   return justChecked?.finding.status === 'False' ? undefined : triedLogin;
 }
 
-/** What the operator's check shows about the login that Jobs use. Another auth method reaches them with the next reconcile. */
+/**
+ * What the operator's check shows about the login that Jobs use. Another auth method reaches them with the next
+ * reconcile.
+ */
 function checkedLoginOf(
   ctx: ReadContext,
   { spec }: ObservedBackups,

@@ -87,29 +87,26 @@ test.each([
   ['a token', TOKEN],
   ['an AppRole', APP_ROLE],
   ['external servers', EXTERNAL],
-])(
-  'LOGIN-3: with %s, a Job tries the login after each restore, also one that is deleted',
-  async (_what, spec) => {
-    const kube = await ready(spec);
-    for (const [report, status] of [
-      [LISTED, 'True'],
-      [REFUSED, 'False'],
-    ] as const) {
-      kube.later(1);
-      const before = kube.get(Job, INVENTORY)?.metadata.uid;
-      putRestore(kube, 'Settling');
-      await kube.reconcile('bao');
-      await kube.reconcile('bao');
-      expect([readiness(kube)?.status, kube.get(Job, INVENTORY)?.metadata.uid]).toEqual(['Unknown', before]);
+])('LOGIN-3: with %s, a Job tries the login after each restore, also one that is deleted', async (_what, spec) => {
+  const kube = await ready(spec);
+  for (const [report, status] of [
+    [LISTED, 'True'],
+    [REFUSED, 'False'],
+  ] as const) {
+    kube.later(1);
+    const before = kube.get(Job, INVENTORY)?.metadata.uid;
+    putRestore(kube, 'Settling');
+    await kube.reconcile('bao');
+    await kube.reconcile('bao');
+    expect([readiness(kube)?.status, kube.get(Job, INVENTORY)?.metadata.uid]).toEqual(['Unknown', before]);
 
-      kube.api.delete(OpenBaoRestores, { namespace: 'team', name: 'undo' });
-      await kube.reconcile('bao');
-      expect(readiness(kube)).toMatchObject({ status: 'Unknown' });
-      await endInventory(kube, report);
-      expect([inventoryCommand(kube), readiness(kube)?.status]).toEqual(['check', status]);
-    }
-  },
-);
+    kube.api.delete(OpenBaoRestores, { namespace: 'team', name: 'undo' });
+    await kube.reconcile('bao');
+    expect(readiness(kube)).toMatchObject({ status: 'Unknown' });
+    await endInventory(kube, report);
+    expect([inventoryCommand(kube), readiness(kube)?.status]).toEqual(['check', status]);
+  }
+});
 
 test('LOGIN-3: the token is also tried after the restore of initFrom', async () => {
   const kube = await ready(TOKEN);

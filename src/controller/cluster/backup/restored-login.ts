@@ -1,4 +1,7 @@
-/** A restore brings back the tokens and roles of its backup, so what was known about the login of backups no longer holds. */
+/**
+ * A restore brings back the tokens and roles of its backup, so what was known about the login of backups no longer
+ * holds.
+ */
 import { checkedRole, isLoginTried } from '../../../model/backup-login.ts';
 import { isRestoreOf } from '../../../model/restores.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -6,8 +9,8 @@ import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 import type { TriedLogin } from './login.ts';
 
 /**
- * When the last restore began to replace the data. The status keeps it, since an OpenBaoRestore may be deleted. Undefined for a role
- * that the operator checks: it does that itself after each restore.
+ * When the last restore began to replace the data. The status keeps it, since an OpenBaoRestore may be deleted.
+ * Undefined for a role that the operator checks: it does that itself after each restore.
  */
 export function restoredTime({ operator, cluster, names, spec }: ReadContext): string | undefined {
   if (checkedRole(spec) !== undefined) return undefined;
@@ -26,11 +29,13 @@ export function isTriedByJob(ctx: ReadContext): boolean {
   return isLoginTried(ctx.spec) || restoredTime(ctx) !== undefined;
 }
 
-/** The state of the login if the stored status does not know the last restore yet. It stays until a Job has tried the login. */
+/**
+ * The state of the login if the stored status does not know the last restore yet. It stays until a Job has tried the
+ * login.
+ */
 export function loginAfterRestore(ctx: ReadContext): TriedLogin | undefined {
   const time = restoredTime(ctx);
   if (time === undefined || time === ctx.cluster.status?.backup?.restoredTime) return undefined;
-  const message =
-    'a restore replaces all tokens and roles, so a Job tries the login of backups once it has ended';
+  const message = 'a restore replaces all tokens and roles, so a Job tries the login of backups once it has ended';
   return { finding: { type: BACKUP_LOGIN, status: 'Unknown', reason: 'NotAsked', message } };
 }

@@ -3,9 +3,9 @@ import { API_VERSION } from '../../../api/cluster/resource.ts';
 import { SMALLEST } from '../../../api/testing/examples.ts';
 import { CronJob, Job, StatefulSet } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
-import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
+import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { resumeAll } from './resume.ts';
 

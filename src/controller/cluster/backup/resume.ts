@@ -1,18 +1,20 @@
 import { matches } from '../../../kube/apply.ts';
 import { CronJob, Job } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
+import { selectorOf } from '../../../model/names.ts';
+import { restoresOf } from '../../../model/restores.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import { membersFor } from '../../manifests/executor-pod.ts';
-import { contextOf, type ClusterContext } from '../../model/context.ts';
-import { selectorOf } from '../../../model/names.ts';
+import { type ClusterContext, contextOf } from '../../model/context.ts';
 import type { Operator } from '../../model/operator.ts';
-import { restoresOf } from '../../../model/restores.ts';
 import { isSuspendedByOperator } from './steps.ts';
 
 /** Resumes what the operator has suspended. */
 const RESUME = { metadata: { annotations: { [SUSPENDED_BY_OPERATOR]: null } }, spec: { suspend: false } };
 
-/** Stops the backup CronJob from creating suspended Jobs, if the operator had set that. Nothing else about it changes. */
+/**
+ * Stops the backup CronJob from creating suspended Jobs, if the operator had set that. Nothing else about it changes.
+ */
 export async function resumeCronJob({ operator, names, signal }: ClusterContext): Promise<void> {
   const ref = { namespace: names.namespace, name: names.backup };
   const cron = await operator.client.get(CronJob, ref, signal);
@@ -36,8 +38,9 @@ const TIME_LIMIT_MS = 10_000;
 const WORKERS = 10;
 
 /**
- * Resumes the suspended backups and rehearsals at shutdown, so that they do not wait for the next operator. They stay suspended in a
- * cluster without data, or with a pending restore: a backup of the data that it replaces would become the latest one.
+ * Resumes the suspended backups and rehearsals at shutdown, so that they do not wait for the next operator. They stay
+ * suspended in a cluster without data, or with a pending restore: a backup of the data that it replaces would become
+ * the latest one.
  * @param lease aborted when another operator leads, which then decides
  */
 export async function resumeAll(operator: Operator, lease: AbortSignal): Promise<void> {
@@ -62,17 +65,12 @@ export async function resumeAll(operator: Operator, lease: AbortSignal): Promise
 
 async function resumeCluster(ctx: ClusterContext): Promise<void> {
   const { operator, cluster, names, spec, signal } = ctx;
-  const hasData =
-    spec.backup !== undefined && (spec.external !== undefined || cluster.status?.initialized === true);
+  const hasData = spec.backup !== undefined && (spec.external !== undefined || cluster.status?.initialized === true);
   if (!hasData || restoresOf(operator, names).length > 0) return;
   await resumeCronJob(ctx);
   for (const component of ['backup', 'rehearsal'] as const) {
     const labels = Object.entries(selectorOf(names.cluster, component)).map((label) => label.join('='));
-    const jobs = await operator.client.list(
-      Job,
-      { namespace: names.namespace, labels: labels.join() },
-      signal,
-    );
+    const jobs = await operator.client.list(Job, { namespace: names.namespace, labels: labels.join() }, signal);
     for (const job of jobs.filter(isSuspendedByOperator)) await resumeJob(ctx, job);
   }
 }

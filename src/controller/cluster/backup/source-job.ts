@@ -30,7 +30,8 @@ export function copyOf({ spec }: ReadContext, { source, field }: NamedSource): C
 }
 
 /**
- * The input for pods that read a source. They have the settings of the cluster's own backups, if any, except for bucket and login.
+ * The input for pods that read a source. They have the settings of the cluster's own backups, if any, except for bucket
+ * and login.
  * @throws {Failure} `config` if the bucket is unknown
  */
 export function sourceInput(ctx: ReadContext, named: NamedSource): ExecutorInput {
@@ -64,7 +65,10 @@ export function asOfFlags({ asOf }: RestoreSource): string[] {
   return asOf === undefined ? [] : [`--as-of=${asOf}`];
 }
 
-/** A foreign key can be any text. Kubernetes expands `$(NAME)` in arguments, and the executor drops a slash before a key. */
+/**
+ * A foreign key can be any text. Kubernetes expands `$(NAME)` in arguments, and the executor drops a slash before a
+ * key.
+ */
 export function keyArgument(key: string): string {
   return key.replace(/^-/, '/-').replaceAll('$', () => '$$');
 }

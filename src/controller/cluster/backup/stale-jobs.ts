@@ -1,5 +1,5 @@
-import { CronJob } from '../../../kube/kinds.ts';
 import { finalConditionOf } from '../../../health/job-outcome.ts';
+import { CronJob } from '../../../kube/kinds.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
 import { isCounted, isStuck, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -10,14 +10,10 @@ import type { BackupChange } from './steps.ts';
 const KEPT_MS = 60 * 60_000;
 
 /**
- * Replaces runs that cannot start, once their CronJob has another template: that may be the fix. They would block later runs until their
- * deadline.
+ * Replaces runs that cannot start, once their CronJob has another template: that may be the fix. They would block later
+ * runs until their deadline.
  */
-export function outdatedSteps(
-  ctx: ReadContext,
-  from: 'backup' | 'rehearsal',
-  runs: readonly Run[],
-): BackupChange[] {
+export function outdatedSteps(ctx: ReadContext, from: 'backup' | 'rehearsal', runs: readonly Run[]): BackupChange[] {
   const { operator, names } = ctx;
   const cronJob = operator.cronJobs.get(`${names.namespace}/${names[from]}`);
   if (cronJob === undefined) return [];
@@ -34,21 +30,22 @@ export function outdatedSteps(
 }
 
 /**
- * Deletes failed Jobs that a later run has made up for. Kubernetes keeps the last three forever, and alerts on failed Jobs would never end.
+ * Deletes failed Jobs that a later run has made up for. Kubernetes keeps the last three forever, and alerts on failed
+ * Jobs would never end.
  * @param lastSuccess the time of that run
  */
 export function outlivedSteps(ctx: ReadContext, runs: readonly Run[], lastSuccess = ''): BackupChange[] {
   const limit = Math.min(Date.parse(lastSuccess), ctx.operator.now().getTime() - KEPT_MS);
   return runs
     .filter(isOfCronJob)
-    .filter(
-      ({ outcome }) =>
-        outcome?.succeeded === false && outcome.ended.getTime() < limit && isCounted(ctx, outcome),
-    )
+    .filter(({ outcome }) => outcome?.succeeded === false && outcome.ended.getTime() < limit && isCounted(ctx, outcome))
     .map(({ job }) => ({ action: 'deleteJob', job }));
 }
 
-/** Makes its CronJob the controller of each Job that has ended, so that the limits of its history apply. See {@link jobFromCronJob}. */
+/**
+ * Makes its CronJob the controller of each Job that has ended, so that the limits of its history apply. See
+ * {@link jobFromCronJob}.
+ */
 export function handOverSteps(runs: readonly Run[]): BackupChange[] {
   return runs
     .filter(isOfCronJob)

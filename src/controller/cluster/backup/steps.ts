@@ -1,6 +1,6 @@
+import { isLeftToSidecars, lossOf } from '../../../health/job-failure.ts';
 import type { Job, Pod } from '../../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../../kube/object.ts';
-import { isLeftToSidecars, lossOf } from '../../../health/job-failure.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
 import type { Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -29,8 +29,8 @@ export function resumeSteps(jobs: readonly Stored<Job>[]): BackupChange[] {
 }
 
 /**
- * Ends runs that are over but still active for Kubernetes, and so block the next one: those in which only sidecars run, and those
- * on a lost node. The latter are deleted only once the stored status has their outcome.
+ * Ends runs that are over but still active for Kubernetes, and so block the next one: those in which only sidecars run,
+ * and those on a lost node. The latter are deleted only once the stored status has their outcome.
  */
 export function cleanUpSteps({ operator, cluster }: ReadContext, runs: readonly Run[]): BackupChange[] {
   const counted = new Set(cluster.status?.backup?.countedJobs);

@@ -1,9 +1,9 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { RETENTION_SETTINGS } from '../../../api/retention-settings.ts';
-import { SETTINGS, type Setting } from '../../../api/settings.ts';
-import { CronJob } from '../../../kube/kinds.ts';
+import { type Setting, SETTINGS } from '../../../api/settings.ts';
 import { EXECUTOR, executorIn } from '../../../health/job-failure.ts';
 import { redirectedTo, REDIRECTION_HINT, TARGET } from '../../../health/target.ts';
+import { CronJob } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { backupCronJob } from '../../manifests/backup-cron-job.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
@@ -11,19 +11,11 @@ import { appliesObjects, type Mode } from '../mode.ts';
 import { executorInput } from './objects.ts';
 
 /** Why backups do not follow `spec.backup`: others have redirected the CronJob, or this mode leaves it as it is. */
-export async function readUnapplied(
-  ctx: ReadContext,
-  backup: BackupSpec,
-  mode: Mode,
-): Promise<string | undefined> {
+export async function readUnapplied(ctx: ReadContext, backup: BackupSpec, mode: Mode): Promise<string | undefined> {
   const redirected = redirection(ctx);
   if (redirected !== undefined || appliesObjects(mode)) return redirected;
   const { operator, names, signal } = ctx;
-  const found = await operator.client.get(
-    CronJob,
-    { namespace: names.namespace, name: names.backup },
-    signal,
-  );
+  const found = await operator.client.get(CronJob, { namespace: names.namespace, name: names.backup }, signal);
   const wanted = backupCronJob({ ...executorInput(ctx, backup), backupsSuspended: false });
   if (found !== undefined && essenceOf(found) === essenceOf(wanted)) return undefined;
   const problem =
@@ -41,14 +33,15 @@ const OF_RETENTION: ReadonlySet<string> = new Set(Object.values(RETENTION_SETTIN
 /** The one setting of retention that deletes nothing. Every backup records it. */
 const KEEP_LOST_FOR: string = RETENTION_SETTINGS.keepLostFor.env;
 
-function retentionIn({
-  spec,
-}: Pick<Stored<CronJob>, 'spec'>): { name: string; value?: string | undefined }[] {
+function retentionIn({ spec }: Pick<Stored<CronJob>, 'spec'>): { name: string; value?: string | undefined }[] {
   const { env = [] } = executorIn(spec.jobTemplate) ?? {};
   return env.filter(({ name }) => OF_RETENTION.has(name)).sort((a, b) => a.name.localeCompare(b.name));
 }
 
-/** Takes the rules out of a CronJob that is not updated, if they are not those of the spec: they may delete what that keeps. */
+/**
+ * Takes the rules out of a CronJob that is not updated, if they are not those of the spec: they may delete what that
+ * keeps.
+ */
 export async function stopOutdatedRetention(ctx: ClusterContext): Promise<void> {
   const { operator, names, spec, signal } = ctx;
   const found = operator.cronJobs.get(`${names.namespace}/${names.backup}`);
@@ -75,10 +68,7 @@ export async function stopOutdatedRetention(ctx: ClusterContext): Promise<void> 
 function redirection({ operator, names }: ReadContext): string | undefined {
   const cronJob = operator.cronJobs.get(`${names.namespace}/${names.backup}`);
   const place = cronJob && redirectedTo(cronJob.spec.jobTemplate);
-  return (
-    place &&
-    `CronJob ${names.backup} sends backups to ${place}, not to spec.backup.target. ${REDIRECTION_HINT}`
-  );
+  return place && `CronJob ${names.backup} sends backups to ${place}, not to spec.backup.target. ${REDIRECTION_HINT}`;
 }
 
 /** The variables of the login and of retention. */

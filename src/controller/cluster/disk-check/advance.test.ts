@@ -3,7 +3,7 @@ import { CronJob, Job, PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { RESCUED } from '../../../model/old-volumes.ts';
 import { failure } from '../init/testing/waiting.ts';
-import { RebuiltCluster, type Disks } from './testing/rebuilt-cluster.ts';
+import { type Disks, RebuiltCluster } from './testing/rebuilt-cluster.ts';
 
 const INIT = { initFrom: {} };
 const WITH_AND_WITHOUT = [INIT, {}];
@@ -63,9 +63,7 @@ describe('INIT-8: kept disks are compared with the latest backup before they ser
     expectHeld(kube);
     const [withBackup, withDisks] = kube.advice.attention;
     expect(withBackup?.says).toContain(`a backup is ahead of the disks: ${key} was made by bao-0`);
-    expect(withBackup?.commands).toEqual([
-      expect.stringMatching(/^kubectl patch pv .*Retain.* && kubectl delete pvc/),
-    ]);
+    expect(withBackup?.commands).toEqual([expect.stringMatching(/^kubectl patch pv .*Retain.* && kubectl delete pvc/)]);
     annotate(kube, withDisks?.commands[0]?.replace(/=\S+$/, '=another.snap'));
     await kube.live(2);
     expectHeld(kube);
@@ -107,18 +105,12 @@ describe('INIT-8: kept disks are compared with the latest backup before they ser
     expect(kube.members).toEqual(['bao-0']);
     expect(kube.advice.attention.slice(0, 2)).toMatchObject([
       {
-        says: expect.stringMatching(
-          /made by bao-green-0 .* free the disks of data-bao-green-0 .* add initFrom/,
-        ),
+        says: expect.stringMatching(/made by bao-green-0 .* free the disks of data-bao-green-0 .* add initFrom/),
       },
       { commands: ['kubectl openbao rescue bao --allow-behind'] },
     ]);
     const annotations = { [RESCUED]: JSON.stringify({ volumes: [], newestClaim: '9999' }) };
-    kube.api.patch(
-      PersistentVolumeClaim,
-      { namespace: 'team', name: 'data-bao-0' },
-      { metadata: { annotations } },
-    );
+    kube.api.patch(PersistentVolumeClaim, { namespace: 'team', name: 'data-bao-0' }, { metadata: { annotations } });
     await kube.live(1);
     expect(kube.cluster.status?.diskCheck?.result).toBe('Accepted');
   });

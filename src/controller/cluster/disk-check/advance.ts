@@ -1,13 +1,8 @@
 /**
- * Disks that this cluster has not written are compared with the latest backup before they serve. Only a running server shows what its
- * disk has, so members start, and the Services of clients select none of them until then.
+ * Disks that this cluster has not written are compared with the latest backup before they serve. Only a running server
+ * shows what its disk has, so members start, and the Services of clients select none of them until then.
  */
-import {
-  acceptDisksAnnotation,
-  acceptedValue,
-  holdsDisks,
-  type DiskCheck,
-} from '../../../api/cluster/disk-check.ts';
+import { acceptDisksAnnotation, acceptedValue, type DiskCheck, holdsDisks } from '../../../api/cluster/disk-check.ts';
 import { Service } from '../../../kube/kinds.ts';
 import { rescueRecordOf } from '../../../model/old-volumes.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
@@ -17,10 +12,10 @@ import { awaitsData, initCondition } from '../init/state.ts';
 import { readMembers } from '../observe.ts';
 import { KEPT_QUORUM } from '../scale.ts';
 import { hasData } from '../seal-key/secret.ts';
-import { askDisks, hasOwnData, type Asked } from './ask.ts';
+import { askDisks, type Asked, hasOwnData } from './ask.ts';
 import { isOpen } from './closed-services.ts';
-import { isAhead, isOfOtherMembers, type ComparedBackup } from './compare.ts';
-import { lookForBackup, type BucketLookup } from './look.ts';
+import { type ComparedBackup, isAhead, isOfOtherMembers } from './compare.ts';
+import { type BucketLookup, lookForBackup } from './look.ts';
 
 /** Milliseconds that clients wait at most for the bucket, and that a verdict waits for members that do not respond. */
 const COMPARISON_TIMEOUT_MS = 3 * 60_000;
@@ -67,11 +62,7 @@ async function currentCheck(ctx: ClusterContext): Promise<DiskCheck | undefined>
 async function begin(ctx: ClusterContext): Promise<DiskCheck> {
   const { operator, names, signal } = ctx;
   if (!readMembers(ctx).some(({ active }) => active)) return { result: 'Pending' };
-  const service = await operator.client.get(
-    Service,
-    { namespace: names.namespace, name: names.cluster },
-    signal,
-  );
+  const service = await operator.client.get(Service, { namespace: names.namespace, name: names.cluster }, signal);
   return { result: 'Pending', hasServed: isOpen(service) || undefined };
 }
 
@@ -85,11 +76,7 @@ async function compare(ctx: ClusterContext, asked: Asked): Promise<DiskCheck> {
   return withoutBackup(ctx, check, look);
 }
 
-function withoutBackup(
-  ctx: ReadContext,
-  check: DiskCheck,
-  look: Extract<BucketLookup, { cause: string }>,
-): DiskCheck {
+function withoutBackup(ctx: ReadContext, check: DiskCheck, look: Extract<BucketLookup, { cause: string }>): DiskCheck {
   if (check.result === 'Pending' && look.is === 'running' && !isOverdue(ctx, check)) return check;
   // A search that is only repeated keeps the cause of the last one.
   const cause = look.is === 'running' ? (check.cause ?? look.cause) : look.cause;
@@ -121,8 +108,7 @@ function isClosed({ cluster, diskCheck: stored }: ReadContext): boolean {
 
 /** A member that is still missing may have the newest disk. */
 function hasAskedAll(ctx: ReadContext, { check, responses }: Asked, backup: ComparedBackup): boolean {
-  if (check.hasLed === true || isOfOtherMembers(backup, ctx.names.members) || isOverdue(ctx, check))
-    return true;
+  if (check.hasLed === true || isOfOtherMembers(backup, ctx.names.members) || isOverdue(ctx, check)) return true;
   return responses >= Math.max(ctx.spec.replicas, Math.min(backup.members?.length ?? Infinity, KEPT_QUORUM));
 }
 
@@ -130,7 +116,9 @@ function isOverdue({ operator }: ReadContext, { since = '' }: DiskCheck): boolea
   return operator.now().getTime() - Date.parse(since) > COMPARISON_TIMEOUT_MS;
 }
 
-/** Whether a person has decided: by the annotation, by a rescue, which names the backup before it asks, or by a restore. */
+/**
+ * Whether a person has decided: by the annotation, by a rescue, which names the backup before it asks, or by a restore.
+ */
 function isAccepted(ctx: ReadContext, check: DiskCheck): boolean {
   const { operator, names } = ctx;
   const { metadata } = ctx.cluster;

@@ -16,8 +16,8 @@ export interface Asked {
 }
 
 /**
- * Adds what the members report to a check. From the first leader on the check stays as it is: a leader writes entries of its own, and
- * so does each login of the operator.
+ * Adds what the members report to a check. From the first leader on the check stays as it is: a leader writes entries
+ * of its own, and so does each login of the operator.
  */
 export async function askDisks(ctx: ClusterContext, check: DiskCheck): Promise<Asked> {
   const { operator, names, openbao } = ctx;

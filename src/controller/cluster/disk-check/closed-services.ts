@@ -13,10 +13,7 @@ export function isOpen(service: Pick<Service, 'spec'> | undefined): boolean {
 }
 
 /** The objects of a cluster, in which the Services of clients select no member while its disks may not serve. */
-export function withClosedServices(
-  { names, diskCheck }: ReadContext,
-  objects: readonly Desired[],
-): Desired[] {
+export function withClosedServices({ names, diskCheck }: ReadContext, objects: readonly Desired[]): Desired[] {
   return objects.map((each) => {
     const { metadata, spec } = each.object as KubeManifest<Service>;
     if (!keepsClientsOut(diskCheck) || each.kind !== Service || metadata.name === names.internal) return each;

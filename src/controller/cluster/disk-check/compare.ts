@@ -12,8 +12,8 @@ export function isOfOtherMembers({ members }: ComparedBackup, set: string): bool
 }
 
 /**
- * Whether a backup has, or may have, writes that the disks of a set lack. That of another OpenBao does not count: it is reported as a
- * predecessor.
+ * Whether a backup has, or may have, writes that the disks of a set lack. That of another OpenBao does not count: it is
+ * reported as a predecessor.
  */
 export function isAhead(
   backup: ComparedBackup,
@@ -23,6 +23,7 @@ export function isAhead(
   const { kind, clusterId: madeBy } = parseObjectKey(backup.key) ?? {};
   if (madeBy !== undefined && clusterId !== undefined && !isOfCluster(backup.key, clusterId)) return false;
   if (raftIndex === undefined || raftIndex < backup.raftIndex) return true;
-  // Other members may have another Raft log, whose indexes prove nothing. Those of a blue/green upgrade continue the log of its backup.
+  // Other members may have another Raft log, whose indexes prove nothing. Those of a blue/green upgrade continue the
+  // log of its backup.
   return isOfOtherMembers(backup, set) && kind !== 'pre-upgrade';
 }

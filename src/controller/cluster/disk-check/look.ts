@@ -1,4 +1,7 @@
-/** Finds the latest backup for a comparison with disks. `spec.initFrom` runs the same Jobs, so its result is used at once. */
+/**
+ * Finds the latest backup for a comparison with disks. `spec.initFrom` runs the same Jobs, so its result is used at
+ * once.
+ */
 import type { DiskCheck } from '../../../api/cluster/disk-check.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import { withoutStop } from '../../../base/failure.ts';
@@ -6,7 +9,7 @@ import { problemOf } from '../../../health/job-outcome.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { foundBy, isUnused, observeSearch, type StoreSearch } from '../init/search.ts';
-import { searchedFolder, initSource } from '../init/state.ts';
+import { initSource, searchedFolder } from '../init/state.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ComparedBackup } from './compare.ts';
 
@@ -25,18 +28,17 @@ export type BucketLookup =
   /** `isFinal` if the bucket was read, and another search would find the same. */
   | { readonly is: 'running' | 'failed'; readonly cause: string; readonly isFinal?: true };
 
-/** Looks for the latest backup in the cluster's own folder, or else where `spec.initFrom` does. It starts the Jobs for that. */
+/**
+ * Looks for the latest backup in the cluster's own folder, or else where `spec.initFrom` does. It starts the Jobs for
+ * that.
+ */
 export async function lookForBackup(ctx: ClusterContext, check: DiskCheck): Promise<BucketLookup> {
   const { names, spec } = ctx;
   const { source, field } = initSource(ctx);
   // Backups that the disks have made since say nothing about what they lacked.
   const before = check.hasServed === true ? check.since : undefined;
   const lookIn = async (where: RestoreSource, name: string): Promise<BucketLookup> =>
-    advance(
-      ctx,
-      await observeSearch(ctx, { source: { ...where, key: undefined, before }, field }, name),
-      check,
-    );
+    advance(ctx, await observeSearch(ctx, { source: { ...where, key: undefined, before }, field }, name), check);
   if (spec.backup === undefined) return lookIn(source, names.search);
   if (
     source.asOf === undefined &&
@@ -83,8 +85,7 @@ function hasBackedUpSince({ status }: ClusterContext['cluster'], time: number): 
 function resultOf(search: StoreSearch): BucketLookup {
   if (isUnused(search)) return { is: 'unused' };
   const { key, raftIndex, members } = foundBy(search) ?? {};
-  if (key !== undefined && raftIndex !== undefined)
-    return { is: 'found', backup: { key, raftIndex, members } };
+  if (key !== undefined && raftIndex !== undefined) return { is: 'found', backup: { key, raftIndex, members } };
   const failure = search.run?.outcome && problemOf(search.run.outcome);
   if (!failure) return { is: 'failed', cause: 'the executor has reported no Raft index', isFinal: true };
   return {

@@ -1,5 +1,5 @@
 import { describeBackupAhead, describeNotCompared } from '../../../advice/on-disks.ts';
-import { keepsClientsOut, type DiskCheck } from '../../../api/cluster/disk-check.ts';
+import { type DiskCheck, keepsClientsOut } from '../../../api/cluster/disk-check.ts';
 import { findCondition, type Finding } from '../../../api/condition.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { Member } from '../../../model/members.ts';
@@ -17,7 +17,10 @@ const POLL_INTERVAL_MS = 2_000;
 /** The same while a search that has failed waits to be repeated. */
 const RETRY_INTERVAL = 60_000;
 
-/** Milliseconds after which the comparison needs another reconcile. Neither the servers nor the marks of a rescue are watched. */
+/**
+ * Milliseconds after which the comparison needs another reconcile. Neither the servers nor the marks of a rescue are
+ * watched.
+ */
 export function diskCheckInterval({ diskCheck }: ReadContext): number {
   if (diskCheck?.raftIndex === undefined || diskCheck.isFinal === true) return Infinity;
   const intervals = { Pending: POLL_INTERVAL_MS, BackupAhead: RECHECK_INTERVAL, NotCompared: RETRY_INTERVAL };
@@ -32,11 +35,7 @@ export function diskCheckFailure({ diskCheck, names }: ReadContext): Failure | u
 }
 
 /** The conditions that the comparison overrides among those that a reconcile has `found`. */
-export function diskCheckFindings(
-  ctx: ReadContext,
-  members: readonly Member[],
-  found: readonly Finding[],
-): Finding[] {
+export function diskCheckFindings(ctx: ReadContext, members: readonly Member[], found: readonly Finding[]): Finding[] {
   const { diskCheck: check } = ctx;
   if (check === undefined) return [];
   const [stalled, ready] = [findCondition(found, 'Stalled'), findCondition(found, 'Ready')];
@@ -49,11 +48,7 @@ export function diskCheckFindings(
 }
 
 /** A cluster that serves stays ready, and any other stall comes first there. */
-function backupAheadFindings(
-  { names }: ReadContext,
-  check: DiskCheck,
-  stalled: Finding | undefined,
-): Finding[] {
+function backupAheadFindings({ names }: ReadContext, check: DiskCheck, stalled: Finding | undefined): Finding[] {
   const findings = stalledBy({ reason: 'BackupAhead', message: describeBackupAhead(check, names) });
   if (keepsClientsOut(check)) return findings;
   return stalled?.status === 'True' ? [] : findings.filter(({ type }) => type !== 'Ready');
@@ -77,5 +72,8 @@ function caution(ctx: ReadContext): string | undefined {
   if (check.result === 'Accepted') return 'A backup may have later writes';
   if (spec.upgrade.strategy !== 'BlueGreen') return undefined;
   const other = volumeOf(nextSetNames(ctx).members);
-  return `If disks of ${other}-N exist too, an upgrade may have retired these ones: see the manual under "Kept disks" first`;
+  return (
+    `If disks of ${other}-N exist too, an upgrade may have retired these ones: ` +
+    'see the manual under "Kept disks" first'
+  );
 }

@@ -1,6 +1,6 @@
-import { findCondition, type Condition, type Finding } from '../../../api/condition.ts';
-import { isTrue } from '../../../kube/conditions.ts';
+import { type Condition, findCondition, type Finding } from '../../../api/condition.ts';
 import { failedRuns } from '../../../health/history.ts';
+import { isTrue } from '../../../kube/conditions.ts';
 import type { ServerState } from '../../../openbao/state.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
@@ -16,15 +16,14 @@ const NOTHING_TO_CHANGE: Finding = {
 };
 
 /** Ready, Reconciling and Stalled for external servers. */
-export function externalFindings(
-  ctx: ReadContext,
-  states: readonly ServerState[],
-  backups: BackupReport,
-): Finding[] {
+export function externalFindings(ctx: ReadContext, states: readonly ServerState[], backups: BackupReport): Finding[] {
   return [serversFinding(states, haveReached(ctx, backups)), NOTHING_TO_CHANGE, NOT_STALLED];
 }
 
-/** Whether backup pods have reached the servers since the operator stopped reaching them. Earlier successes do not count. */
+/**
+ * Whether backup pods have reached the servers since the operator stopped reaching them. Earlier successes do not
+ * count.
+ */
 function haveReached(ctx: ReadContext, { status = {}, findings }: BackupReport): boolean {
   const { conditions } = ctx.cluster.status ?? {};
   const ready = findCondition(conditions, 'Ready');

@@ -1,9 +1,9 @@
 import { describe, expect, jest, test } from '@jest/globals';
+import { partsOf } from '../../../advice/testing/parts.ts';
 import type { Condition } from '../../../api/condition.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { CannedResponse } from '../../../openbao/testing/replay-server.ts';
-import { partsOf } from '../../../advice/testing/parts.ts';
 import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
@@ -43,9 +43,7 @@ test('only the objects of backups are made, and nothing is written to the server
   expect(kube.get(CronJob, 'backups-backup')?.spec.jobTemplate.spec?.template).toMatchObject({
     metadata: { annotations: { 'openbao.org/members': SPEC.external.addresses.join() } },
     spec: {
-      containers: [
-        { env: expect.arrayContaining([{ name: 'BAO_JWT_MOUNT', value: 'kubernetes' }]) as unknown },
-      ],
+      containers: [{ env: expect.arrayContaining([{ name: 'BAO_JWT_MOUNT', value: 'kubernetes' }]) as unknown }],
       volumes: [{ name: 'jwt' }],
     },
   });
@@ -66,8 +64,7 @@ test('a client certificate and a server name reach the Jobs, which can log in wi
     'spec.external.clientCertSecretRef: Secret client does not exist. Create it with tls.crt and tls.key',
   );
   const pod = kube.get(CronJob, 'backups-backup')?.spec.jobTemplate.spec?.template.spec;
-  const variables =
-    pod?.containers[0]?.env?.filter(({ name, value }) => name.startsWith('BAO_') && value) ?? [];
+  const variables = pod?.containers[0]?.env?.filter(({ name, value }) => name.startsWith('BAO_') && value) ?? [];
   expect(Object.fromEntries(variables.map(({ name, value }) => [name, value]))).toEqual({
     BAO_TLS_SERVER_NAME: 'bao.example.com',
     BAO_CLIENT_CERT: '/var/run/openbao/client/tls.crt',
@@ -204,7 +201,8 @@ test('a login that is refused is named with the commands that create it, and tri
     expect.stringContaining('bao auth enable -path=kubernetes kubernetes'),
     expect.stringContaining('bao policy write backup -'),
     'bao write auth/kubernetes/role/backup audience=openbao-internal ' +
-      'bound_service_account_names=backups-backup-serviceaccount bound_service_account_namespaces=team token_policies=backup',
+      'bound_service_account_names=backups-backup-serviceaccount ' +
+      'bound_service_account_namespaces=team token_policies=backup',
   ]);
   expect(kube.get(Job, 'backups-inventory')).toBeDefined();
   Object.assign(kube.operator, { now: () => new Date(start.getTime() + 40_000) });

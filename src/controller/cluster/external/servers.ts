@@ -71,7 +71,8 @@ export function serversFinding(states: readonly ServerState[], reachedByBackups:
     status: 'Unknown',
     reason,
     message:
-      `backups reach OpenBao, but the operator does not: ${states.map(describe).join('; ')}. To see its state here, allow the ` +
+      `backups reach OpenBao, but the operator does not: ${states.map(describe).join('; ')}. ` +
+      'To see its state here, allow the ' +
       'pods of the operator in its network policies',
   };
 }
@@ -114,7 +115,8 @@ function whereTheLeaderIs(states: readonly ServerState[]): string {
   const leader = states.map(({ leaderAddress }) => leaderAddress).find(Boolean);
   return leader === undefined
     ? 'An election is in progress, or the cluster has lost quorum: check its servers'
-    : `Add the leader to ${ADDRESSES}, which the standbys know as ${leader}, or name the headless Service of all servers there`;
+    : `Add the leader to ${ADDRESSES}, which the standbys know as ${leader}, ` +
+        'or name the headless Service of all servers there';
 }
 
 const TLS_DIAGNOSES = {
@@ -124,7 +126,9 @@ const TLS_DIAGNOSES = {
   },
   client: {
     reason: 'ClientCertificateRefused',
-    fix: 'Put a certificate that the listener accepts into the Secret of spec.external.clientCertSecretRef, as tls.crt and tls.key',
+    fix:
+      'Put a certificate that the listener accepts into the Secret of spec.external.clientCertSecretRef, ' +
+      'as tls.crt and tls.key',
   },
 } as const satisfies Record<string, Diagnosis>;
 
@@ -138,8 +142,7 @@ function diagnoseFailure(failure: Failure | undefined): Diagnosis {
   const problem = tlsProblemOf(failure);
   if (problem !== undefined) return TLS_DIAGNOSES[problem.about];
   if (isAboutCertificate(failure)) {
-    const fix =
-      'Put the CA of its certificate into the Secret of spec.external.caSecretRef, under the key ca.crt';
+    const fix = 'Put the CA of its certificate into the Secret of spec.external.caSecretRef, under the key ca.crt';
     return { reason: 'CertificateNotTrusted', fix };
   }
   return { reason: 'Unreachable', fix: hint || `Check ${ADDRESSES} and network policies` };

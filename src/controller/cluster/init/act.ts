@@ -1,9 +1,9 @@
-import { controllerReference, desired, type Desired } from '../../../kube/apply.ts';
+import { controllerReference, type Desired, desired } from '../../../kube/apply.ts';
 import { Job, PersistentVolumeClaim, Secret, Service, ServiceAccount } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
+import { labelsOf } from '../../../model/names.ts';
 import { isBound } from '../../../model/old-volumes.ts';
 import { hasEnded, INIT_INPUTS, initRestoreName, OpenBaoRestores } from '../../../model/restores.ts';
-import { labelsOf } from '../../../model/names.ts';
 import { backupAccount } from '../../manifests/backup-cron-job.ts';
 import { networkObjects } from '../../manifests/network-policies.ts';
 import { commonObjects, memberObjects } from '../../manifests/objects.ts';
@@ -20,7 +20,7 @@ import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ObservedInit } from './observe.ts';
 import { placeholderSecret, readPlaceholderId } from './placeholder.ts';
 import { dueSearches, type InitPlan } from './plan.ts';
-import { placeholderOf, PLACEHOLDER, initSource, STARTING } from './state.ts';
+import { initSource, PLACEHOLDER, placeholderOf, STARTING } from './state.ts';
 
 type Act = (ctx: ClusterContext, seen: ObservedInit) => Promise<void>;
 
@@ -35,8 +35,7 @@ export const ACTS: Readonly<Record<InitPlan['act'], Act>> = {
 
   start: async (ctx, seen) => {
     const { volume, data } = seen;
-    if (placeholderOf(volume) === undefined)
-      await markVolume(ctx, seen, { annotations: { [PLACEHOLDER]: STARTING } });
+    if (placeholderOf(volume) === undefined) await markVolume(ctx, seen, { annotations: { [PLACEHOLDER]: STARTING } });
     await apply(ctx, await firstMemberObjects(ctx, seen));
     if (data.is === 'unknown' && data.setUp !== undefined) await continueSetUp(ctx, data.setUp);
     await replaceStuckMember(ctx, seen);
@@ -101,19 +100,16 @@ async function hasNothingToLose(
 async function apply(ctx: ClusterContext, objects: readonly Desired[]): Promise<void> {
   const { operator, cluster, names, spec, signal } = ctx;
   const kubernetes = await readKubernetesApi(ctx);
-  const accounts = [
-    spec.backup && backupAccount(names, spec.backup),
-    rehearsalAccount(names, spec.backup?.rehearsal),
-  ]
+  const accounts = [spec.backup && backupAccount(names, spec.backup), rehearsalAccount(names, spec.backup?.rehearsal)]
     .filter((account) => account !== undefined)
     .map((account) => desired(ServiceAccount, account));
-  const policies = kubernetes
-    ? networkObjects({ names, spec, home: operator.settings.namespace, kubernetes })
-    : [];
+  const policies = kubernetes ? networkObjects({ names, spec, home: operator.settings.namespace, kubernetes }) : [];
   await operator.applier.apply(cluster, [...policies, ...accounts, ...objects], signal);
 }
 
-/** The plan has checked that the seal key exists, so none is generated. Clients get no Service before the data is there. */
+/**
+ * The plan has checked that the seal key exists, so none is generated. Clients get no Service before the data is there.
+ */
 async function firstMemberObjects(ctx: ClusterContext, { progress }: ObservedInit): Promise<Desired[]> {
   const { operator, names, sets, spec } = ctx;
   const backup = progress.reason === 'Restoring' ? progress.backup : undefined;
@@ -128,7 +124,10 @@ async function firstMemberObjects(ctx: ClusterContext, { progress }: ObservedIni
   ];
 }
 
-/** Replaces a member that cannot start with an earlier spec, such as one with a wrong image. A running restore does that itself. */
+/**
+ * Replaces a member that cannot start with an earlier spec, such as one with a wrong image. A running restore does that
+ * itself.
+ */
 async function replaceStuckMember(ctx: ClusterContext, { members, restore }: ObservedInit): Promise<void> {
   const stuck = members.find(({ serves, current, leaving }) => !serves && !current && !leaving);
   if (stuck !== undefined && (restore === undefined || hasEnded(restore))) await deleteMember(ctx, stuck);
@@ -149,7 +148,5 @@ async function markVolume(
 ): Promise<void> {
   if (volume === undefined) return;
   const metadata = { uid: volume.metadata.uid, ...marks };
-  operator.claims.learn(
-    await operator.client.patch(PersistentVolumeClaim, volume.metadata, { metadata }, signal),
-  );
+  operator.claims.learn(await operator.client.patch(PersistentVolumeClaim, volume.metadata, { metadata }, signal));
 }

@@ -13,8 +13,7 @@ const VOLUME = {
   volumeMounts: [{ name: 'log', mountPath: '/var/log/bao' }],
 };
 
-const step = (kube: OperatorFixture) =>
-  reconcileRestore(kube.operator, 'team/bao-init', new AbortController().signal);
+const step = (kube: OperatorFixture) => reconcileRestore(kube.operator, 'team/bao-init', new AbortController().signal);
 
 /** A new cluster whose restore has found an audit device without a volume. */
 async function waiting(): Promise<OperatorFixture> {

@@ -42,12 +42,7 @@ test('a search that fails for a doubt gives them once, also while it is repeated
 
 test('a report that was cut still gives both backups of the doubt, and the way to the others', async () => {
   const kube = await searched({ ...IN_DOUBT, verdict: { ...TWO_LOSSES, candidates: [], moreCandidates: 3 } });
-  expect(commands(kube)).toEqual([
-    ALL[0],
-    ALL[2],
-    'kubectl openbao list bao --namespace=team',
-    annotate('KEY'),
-  ]);
+  expect(commands(kube)).toEqual([ALL[0], ALL[2], 'kubectl openbao list bao --namespace=team', annotate('KEY')]);
 });
 
 test('the doubt of an older executor gives both backups, each with what it loses', async () => {

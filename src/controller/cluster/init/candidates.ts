@@ -2,10 +2,10 @@
 import type { InitCandidate, InitChoice } from '../../../api/cluster/init-from.ts';
 import type { ReportedVerdict } from '../../../api/report.ts';
 import { withoutStop } from '../../../base/failure.ts';
-import { namedCandidate, choiceIn, hasCandidates, mergeCandidates } from '../../../health/candidates.ts';
+import { choiceIn, hasCandidates, mergeCandidates, namedCandidate } from '../../../health/candidates.ts';
 import { doubtIn } from '../../../health/doubts.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { foundBy, isAfterCreation, type FoundBackup, type StoreSearch } from './search.ts';
+import { type FoundBackup, foundBy, isAfterCreation, type StoreSearch } from './search.ts';
 import { searchedFolder } from './state.ts';
 
 /** The candidates of a search that has failed because a backup has to be named; undefined after any other result. */
@@ -14,26 +14,19 @@ export function reportedChoice(ctx: ReadContext, search: StoreSearch): InitChoic
 }
 
 /** All candidates of the source, and of each other store that has a newer backup or a doubt of its own. */
-export function choiceAmong(
-  ctx: ReadContext,
-  first: StoreSearch,
-  others: readonly StoreSearch[],
-): InitChoice {
+export function choiceAmong(ctx: ReadContext, first: StoreSearch, others: readonly StoreSearch[]): InitChoice {
   const since = Date.parse(foundBy(first)?.started ?? '');
   const isOfNoUse = (other: StoreSearch): boolean =>
     Date.parse(foundBy(other)?.started ?? '') <= since && foundBy(other)?.discarded === undefined;
   const choices = [first, ...others.filter((other) => !isOfNoUse(other))].map((search) => {
     const { candidates = [], moreCandidates = 0 } = choiceOf(ctx, search);
     // The annotation overrides all of the source but its store and asOf.
-    const isSameStore =
-      searchedFolder(ctx, search) === searchedFolder(ctx, first) && first.source.asOf === undefined;
+    const isSameStore = searchedFolder(ctx, search) === searchedFolder(ctx, first) && first.source.asOf === undefined;
     const source = search === first || isSameStore ? undefined : { copy: search.source.copy };
     return { moreCandidates, candidates: candidates.map((candidate) => ({ ...candidate, source })) };
   });
   return {
-    candidates: mergeCandidates(choices.map(({ candidates }) => candidates)).map((each) =>
-      withCaution(ctx, each),
-    ),
+    candidates: mergeCandidates(choices.map(({ candidates }) => candidates)).map((each) => withCaution(ctx, each)),
     moreCandidates: Math.max(...choices.map(({ moreCandidates }) => moreCandidates)) || undefined,
   };
 }
@@ -64,16 +57,13 @@ function choiceOf(ctx: ReadContext, search: StoreSearch): InitChoice {
   const { key, before, asOf } = search.source;
   const which = (key ?? before ?? asOf) === undefined ? 'the latest backup' : 'the selected backup';
   return {
-    candidates: [
-      namedCandidate(found.key, `${which} in ${searchedFolder(ctx, search)}`, { time: found.started }),
-    ],
+    candidates: [namedCandidate(found.key, `${which} in ${searchedFolder(ctx, search)}`, { time: found.started })],
   };
 }
 
 /** Naming such a backup also confirms that the old cluster is shut down. */
 function withCaution(ctx: ReadContext, candidate: InitCandidate): InitCandidate {
   if (ctx.spec.network.isolated || !isAfterCreation(ctx, { started: candidate.time })) return candidate;
-  const caution =
-    'It was made after this cluster was created: choose it only once the old cluster is shut down';
+  const caution = 'It was made after this cluster was created: choose it only once the old cluster is shut down';
   return { ...candidate, about: `${withoutStop(candidate.about)}. ${caution}` };
 }

@@ -1,6 +1,6 @@
 /**
- * Which of its two sets of names a rebuilt cluster starts with. Kept disks wait for claims with the names that they had, and the
- * operator sees a disk only once a member runs on it.
+ * Which of its two sets of names a rebuilt cluster starts with. Kept disks wait for claims with the names that they
+ * had, and the operator sees a disk only once a member runs on it.
  */
 import { parseObjectKey } from '../../../archive/keys.ts';
 import { memberNames, memberSets } from '../../../model/names.ts';
@@ -21,7 +21,9 @@ export function nextSet(ctx: ReadContext, backup: FoundBackup | undefined, empty
   return setsToAsk(ctx, backup, maker).find((set) => !empty.includes(set)) ?? maker ?? names.members;
 }
 
-/** The sets that may have the newest disks, the likelier one first. A blue/green upgrade may have followed the backup. */
+/**
+ * The sets that may have the newest disks, the likelier one first. A blue/green upgrade may have followed the backup.
+ */
 function setsToAsk({ names, spec }: ReadContext, backup: FoundBackup | undefined, maker?: string): string[] {
   const { strategy, preUpgradeSnapshot } = spec.upgrade;
   const [first, second] = memberSets(names.cluster);

@@ -21,9 +21,9 @@ import { claimOf, isSetUp } from '../../model/volumes.ts';
 import { readMembers } from '../observe.ts';
 import { observeSetUp, type SetUp } from '../set-up.ts';
 import { readPlaceholderId } from './placeholder.ts';
+import { type InitProgress, initProgressOf } from './progress.ts';
 import { observeSearches, type StoreSearch } from './search.ts';
 import { firstVolume, placeholderOf, STARTING } from './state.ts';
-import { initProgressOf, type InitProgress } from './progress.ts';
 
 /** A context that may also log in, to read the marker of a placeholder. */
 type InitReadContext = ReadContext & { readonly openbao: Pick<OpenBao, 'withSession'> };
@@ -106,7 +106,10 @@ async function readData(
   }
 }
 
-/** Whether a restore runs or waits. One that has waited for a change of the spec starts over after it, with a new placeholder. */
+/**
+ * Whether a restore runs or waits. One that has waited for a change of the spec starts over after it, with a new
+ * placeholder.
+ */
 function isInForce(restore: Stored<OpenBaoRestore>, inputs: string): boolean {
   const wait = auditWaitIn(restore);
   if (wait === undefined) return !hasEnded(restore);

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { dataOfKeys, RETIRED_PREFIX } from '../../../seal-keys/key-file.ts';
 import { merge } from '../../../api/testing/examples.ts';
 import { ConfigMap, Job, PersistentVolumeClaim, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
+import { dataOfKeys, RETIRED_PREFIX } from '../../../seal-keys/key-file.ts';
 import { digestOf, LOADED } from '../../../seal-keys/keys.ts';
 import { SET_UP } from '../../model/volumes.ts';
 import { reconcileRestore } from '../../restore/reconcile.ts';
@@ -79,9 +79,7 @@ describe('INIT-1: a new cluster waits, and continues by itself', () => {
     });
     expect(condition(kube, 'Stalled')).toMatchObject({ status: 'True', reason: 'InitBlocked' });
     // The first member starts, since its disk may be a kept one. No client reaches it.
-    expect(kinds(kube).filter((name) => /^(Service|CronJob)/.test(name))).toEqual([
-      'Service team/bao-internal',
-    ]);
+    expect(kinds(kube).filter((name) => /^(Service|CronJob)/.test(name))).toEqual(['Service team/bao-internal']);
     await find(kube);
     expect(reason(kube)).toBe('Restoring');
   });
@@ -96,10 +94,7 @@ describe('INIT-1: a new cluster waits, and continues by itself', () => {
 
   test.each([
     [{ product: 'vault' }, 'was made by Vault'],
-    [
-      { sealType: 'shamir', sealKeyId: undefined },
-      'needs the shamir seal, but the servers have the static seal',
-    ],
+    [{ sealType: 'shamir', sealKeyId: undefined }, 'needs the shamir seal, but the servers have the static seal'],
   ])('with a backup of %j, and starts no member', async (facts, cause) => {
     expectWaiting(await searched({ verified: { ...BACKUP, ...facts } }), 'SourceUnusable', cause);
   });
@@ -167,10 +162,7 @@ describe('INIT-3: a cluster starts empty only if asked to, and only if there nev
   test('it waits if a saved key was loaded, until the user removes that mark', async () => {
     const kube = new OperatorFixture();
     kube.putCluster('bao', merge(SPEC, INITIALIZE));
-    kube.put(
-      Secret,
-      merge(kube.putSealKey('bao'), { metadata: { annotations: { [LOADED]: 'now' } } }) as never,
-    );
+    kube.put(Secret, merge(kube.putSealKey('bao'), { metadata: { annotations: { [LOADED]: 'now' } } }) as never);
     await find(kube, UNUSED);
     expectWaiting(kube, 'NoBackup', `${LOADED}-`);
     kube.putSealKey('bao');
@@ -281,19 +273,16 @@ describe('a source that has stayed in Git', () => {
     [{}, { verified: { ...BACKUP, discarded: { restored: 'older.snap' } } }, 'SourceUnusable', undefined],
     [{ namespace: 'old' }, NEWER, 'SourceUnusable', undefined],
     [{ namespace: 'old' }, failure('store-unreachable'), 'Restoring', 's3://other, folder team/bao'],
-  ])(
-    '%j, with backups deleted, and a copy that reports %j, is %s',
-    async (source, report, why, unchecked) => {
-      const copies = [{ name: 'offsite', target: { bucket: 'other' } }];
-      const kube = await searched(undefined, { backup: { copies }, ...from(source) });
-      if ('namespace' in source) await find(kube, UNUSED, 'bao-find-1');
-      expect(reason(kube)).toBe('Searching');
-      await find(kube, report, 'namespace' in source ? 'bao-find-2' : 'bao-find-1');
-      const { initFrom } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
-      expect([reason(kube), initFrom?.unchecked]).toEqual([why, unchecked]);
-      if (report === NEWER) expectWaiting(kube, why, 'copy offsite has own.snap, which is newer');
-    },
-  );
+  ])('%j, with backups deleted, and a copy that reports %j, is %s', async (source, report, why, unchecked) => {
+    const copies = [{ name: 'offsite', target: { bucket: 'other' } }];
+    const kube = await searched(undefined, { backup: { copies }, ...from(source) });
+    if ('namespace' in source) await find(kube, UNUSED, 'bao-find-1');
+    expect(reason(kube)).toBe('Searching');
+    await find(kube, report, 'namespace' in source ? 'bao-find-2' : 'bao-find-1');
+    const { initFrom } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
+    expect([reason(kube), initFrom?.unchecked]).toEqual([why, unchecked]);
+    if (report === NEWER) expectWaiting(kube, why, 'copy offsite has own.snap, which is newer');
+  });
 
   test('needs no second search if it names the own folder', async () => {
     expect(reason(await searched(undefined, from({ target: SPEC.backup.target })))).toBe('Restoring');
@@ -312,9 +301,7 @@ describe('a source that has stayed in Git', () => {
 
 describe('the restore', () => {
   test('goes into a placeholder without administrator, requests of the user, backups or a Service for clients', async () => {
-    const requests = [
-      { name: 'own', operation: 'update', path: 'sys/mounts/own', secretEngine: { type: 'kv' } },
-    ];
+    const requests = [{ name: 'own', operation: 'update', path: 'sys/mounts/own', secretEngine: { type: 'kv' } }];
     for (const spec of [{}, { selfInit: { requests }, backup: { jwtAuthRole: 'backup' } }]) {
       const kube = await searched(undefined, spec);
       expect(kinds(kube)).toEqual([
@@ -351,14 +338,8 @@ describe('the restore', () => {
     const data = dataOfKeys({ key: current, [RETIRED_PREFIX + digestOf(old)]: old });
     kube.put(Secret, { metadata: { name: 'bao-unseal-key' }, data });
     await find(kube, { verified: { ...BACKUP, sealKeyId: digestOf(old) } });
-    const bootstrap = Buffer.from(
-      Object.values(kube.get(Secret, 'bao-bootstrap')?.data ?? {}).join(),
-      'base64',
-    );
-    for (const text of [
-      bootstrap.toString(),
-      Object.values(kube.get(ConfigMap, 'bao-config')?.data ?? {}).join(),
-    ])
+    const bootstrap = Buffer.from(Object.values(kube.get(Secret, 'bao-bootstrap')?.data ?? {}).join(), 'base64');
+    for (const text of [bootstrap.toString(), Object.values(kube.get(ConfigMap, 'bao-config')?.data ?? {}).join()])
       expect(text).toContain(`"previous_key_id": "${digestOf(old)}"`);
   });
 

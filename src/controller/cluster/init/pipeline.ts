@@ -12,8 +12,8 @@ const POLL_INTERVAL_MS = 5_000;
 const SHORT_INTERVAL = 1_000;
 
 /**
- * One pass over a cluster that waits for its first data, instead of the usual one. It generates no seal key, and creates neither
- * CronJobs nor Services for clients.
+ * One pass over a cluster that waits for its first data, instead of the usual one. It generates no seal key, and
+ * creates neither CronJobs nor Services for clients.
  * @returns milliseconds after which to reconcile again
  */
 export async function runInit(ctx: ClusterContext): Promise<number> {

@@ -1,6 +1,7 @@
 /**
- * A backup can only be restored into a running OpenBao, so the first member starts as a placeholder. Only the operator can log in to it,
- * so it has nothing to lose. A marker in its data identifies it: labels and status may be lost, and a new claim may get an old disk.
+ * A backup can only be restored into a running OpenBao, so the first member starts as a placeholder. Only the operator
+ * can log in to it, so it has nothing to lose. A marker in its data identifies it: labels and status may be lost, and a
+ * new claim may get an old disk.
  */
 import * as z from 'zod';
 import type { Secret } from '../../../kube/kinds.ts';

@@ -3,18 +3,23 @@ import { auditWaitIn, hasEnded, INIT_INPUTS } from '../../../model/restores.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { nextSet } from './member-set.ts';
 import type { ObservedInit } from './observe.ts';
+import { type InitProgress, missingKey } from './progress.ts';
 import { failureCode, isUnused, mayFail, type StoreSearch } from './search.ts';
 import { placeholderOf } from './state.ts';
-import { missingKey, type InitProgress } from './progress.ts';
 
-/** Milliseconds after which a failed restore is retried although nothing has changed. Each attempt takes a new volume. */
+/**
+ * Milliseconds after which a failed restore is retried although nothing has changed. Each attempt takes a new volume.
+ */
 const RESTORE_RETRY_MS = 15 * 60_000;
 /** The same for a failed search: short while users are likely to wait for it, longer afterwards. */
 const SEARCH_RETRY = { first: 30_000, later: 5 * 60_000 } as const;
 /** Milliseconds after the creation of a cluster for which {@link SEARCH_RETRY} is short. */
 const FIRST_HOUR_MS = 60 * 60_000;
 
-/** Milliseconds after which a claim that is not bound counts as having no kept disk. Kubernetes binds a reserved one at once. */
+/**
+ * Milliseconds after which a claim that is not bound counts as having no kept disk. Kubernetes binds a reserved one at
+ * once.
+ */
 const BIND_TIMEOUT_MS = 2 * 60_000;
 
 /**
@@ -74,9 +79,7 @@ function withoutMember(ctx: ReadContext, seen: ObservedInit): InitPlan {
   const ofRestore = afterRestore(seen);
   if (ofRestore !== undefined) {
     const isOver = restore === undefined || !hasEnded(restore) || isRetryDue(ctx, seen);
-    return isOver
-      ? { act: 'retry', progress: searching('starting over') }
-      : { act: 'search', progress: ofRestore };
+    return isOver ? { act: 'retry', progress: searching('starting over') } : { act: 'search', progress: ofRestore };
   }
   if (progress.reason === 'StartedEmpty') return { act: 'finish', progress };
   return asksDisks(seen) ? startNextSet(ctx, progress) : { act: 'search', progress };
@@ -92,12 +95,14 @@ function startNextSet(ctx: ReadContext, progress: InitProgress): InitPlan {
 
 /** Whether a first member may start. Kept disks need no backup, so they are also asked while the store is down. */
 function asksDisks({ progress, searches: [first], sealKeys }: ObservedInit): boolean {
-  const isDown =
-    first !== undefined && ['store-unreachable', 'store-failed'].includes(failureCode(first) ?? '');
+  const isDown = first !== undefined && ['store-unreachable', 'store-failed'].includes(failureCode(first) ?? '');
   return progress.reason === 'Restoring' || (isDown && sealKeys.state !== 'missing');
 }
 
-/** The step from a first member without data to the other set, if that is next. A set that a user's claims have chosen stays. */
+/**
+ * The step from a first member without data to the other set, if that is next. A set that a user's claims have chosen
+ * stays.
+ */
 function toOtherSet(ctx: ReadContext, seen: ObservedInit): InitPlan | undefined {
   const { members } = ctx.names;
   const { memberSet, emptySets: before = [] } = ctx.cluster.status?.initFrom ?? {};
@@ -178,8 +183,7 @@ export function dueSearches(ctx: ReadContext, { searches, restore, progress }: O
   const intervalOf = (search: StoreSearch): number => {
     // Another attempt would only delay the restore, or hide what it waits for.
     if (progress.backup !== undefined && mayFail(ctx, searches[0] ?? search, search)) return Infinity;
-    if (!search.run?.outcome?.succeeded)
-      return isNew && !isUnused(search) ? SEARCH_RETRY.first : SEARCH_RETRY.later;
+    if (!search.run?.outcome?.succeeded) return isNew && !isUnused(search) ? SEARCH_RETRY.first : SEARCH_RETRY.later;
     // The message names the latest backup for the user to choose.
     return progress.reason === 'SourceInUse' ? SEARCH_RETRY.later : Infinity;
   };

@@ -1,27 +1,27 @@
 import { command } from '../../../advice/actions.ts';
 import { choiceAnnotation, type INIT_CONDITIONS, type InitChoice } from '../../../api/cluster/init-from.ts';
-import { sentence, withoutStop } from '../../../base/failure.ts';
-import { problemOf } from '../../../health/job-outcome.ts';
-import { versionOf } from '../../../model/image-version.ts';
-import type { SealKeys } from '../../../seal-keys/keys.ts';
-import { describeDoubt, doubtIn } from '../../../health/doubts.ts';
-import { backupName } from '../../../history/acceptance.ts';
 import { describeMisfit } from '../../../archive/describe-fit.ts';
 import { fitOf } from '../../../archive/fit.ts';
+import { sentence, withoutStop } from '../../../base/failure.ts';
+import { withStorageHint } from '../../../health/conditions.ts';
+import { describeDoubt, doubtIn } from '../../../health/doubts.ts';
+import { problemOf } from '../../../health/job-outcome.ts';
+import { backupName } from '../../../history/acceptance.ts';
+import { versionOf } from '../../../model/image-version.ts';
+import type { SealKeys } from '../../../seal-keys/keys.ts';
 import { storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
-import { withStorageHint } from '../../../health/conditions.ts';
 import { choiceAmong, confirmation, reportedChoice } from './candidates.ts';
 import {
   confirmsShutdown,
   failureCode,
+  type FoundBackup,
   foundBy,
   isAfterCreation,
   isChosen,
   isUnused,
   mayFail,
-  type FoundBackup,
   type StoreSearch,
 } from './search.ts';
 import { searchedFolder } from './state.ts';
@@ -67,8 +67,7 @@ export function initProgressOf(
   const doubt = doubts.find((each) => each !== undefined);
   if (doubt !== undefined) {
     // Whichever doubt comes first, the choice is between all backups that the searches have found.
-    const choice =
-      doubt.choice && (doubt.reason === 'SourceInUse' ? doubt.choice : choiceAmong(ctx, first, relevant));
+    const choice = doubt.choice && (doubt.reason === 'SourceInUse' ? doubt.choice : choiceAmong(ctx, first, relevant));
     return withKeyNote(ctx, { ...doubt, choice }, keys);
   }
 
@@ -93,8 +92,7 @@ function withoutFailedCopies(
 ): readonly StoreSearch[] {
   if (ctx.spec.backup === undefined) return others;
   const own = searchedFolder(ctx, { ...first, source: {} });
-  if (![first, ...others].some((search) => foundBy(search) && searchedFolder(ctx, search) === own))
-    return others;
+  if (![first, ...others].some((search) => foundBy(search) && searchedFolder(ctx, search) === own)) return others;
   return others.filter((search) => {
     const { copy } = search.source;
     if (copy === undefined || copy === first.source.copy) return true;
@@ -164,19 +162,14 @@ function newerBackupIn(
 }
 
 /** The wait while the old cluster has, or may have, made a backup after the one that the user has confirmed. */
-function backupAfterChoice(
-  ctx: ReadContext,
-  chosen: FoundBackup,
-  search: StoreSearch,
-): InitProgress | undefined {
+function backupAfterChoice(ctx: ReadContext, chosen: FoundBackup, search: StoreSearch): InitProgress | undefined {
   const { key, started = '' } = chosen;
   const latest = foundBy(search);
   if (latest === undefined) {
     const open = unfinishedSearch(ctx, search);
     return open.reason === 'Searching' ? open : undefined;
   }
-  if (latest.discarded !== undefined || Date.parse(latest.started ?? '') <= Date.parse(started))
-    return undefined;
+  if (latest.discarded !== undefined || Date.parse(latest.started ?? '') <= Date.parse(started)) return undefined;
   const says = `the old cluster has made ${latest.key} after the chosen ${key}, and may still run`;
   return { ...offerChoice('SourceInUse', says, confirmation(ctx, chosen, latest)), backup: latest };
 }
@@ -199,16 +192,13 @@ function unfinishedSearch(ctx: ReadContext, search: StoreSearch): InitProgress {
 }
 
 /** Failures that do not show that a store is lost or empty. */
-const MAY_HAVE_BACKUPS: ReadonlySet<string | undefined> = new Set([
-  'config',
-  'snapshot-unproven',
-  'not-a-backup',
-]);
+const MAY_HAVE_BACKUPS: ReadonlySet<string | undefined> = new Set(['config', 'snapshot-unproven', 'not-a-backup']);
 
 /** Whether another backup of the same store may do. */
 function isAboutOneBackup({ spec }: ReadContext, { run }: StoreSearch, code: string): boolean {
   if (code !== 'config') return MAY_HAVE_BACKUPS.has(code);
-  // `config` is also the code of a wrong region or of malformed credentials. An earlier executor does not report which it is.
+  // `config` is also the code of a wrong region or of malformed credentials. An earlier executor does not report which
+  // it is.
   return run?.outcome?.report?.ambiguous === true || spec.backup?.executorImage !== undefined;
 }
 
@@ -216,11 +206,10 @@ function isAboutOneBackup({ spec }: ReadContext, { run }: StoreSearch, code: str
 function whatSelects(ctx: ReadContext, code: string): string {
   const { copies = [], executorImage } = ctx.spec.backup ?? {};
   const advice = [
-    `${isChosen(ctx) ? `the annotation ${choiceAnnotation(ctx.cluster.metadata)}` : 'spec.initFrom.source'} selects the backup`,
+    `${isChosen(ctx) ? `the annotation ${choiceAnnotation(ctx.cluster.metadata)}` : 'spec.initFrom.source'} ` +
+      'selects the backup',
     ...(copies.length > 0 ? ['its field copy names another store'] : []),
-    ...(code === 'object-missing' && executorImage
-      ? ['ifNone needs an executorImage of 0.2.0 or later']
-      : []),
+    ...(code === 'object-missing' && executorImage ? ['ifNone needs an executorImage of 0.2.0 or later'] : []),
   ];
   return advice.join('; ');
 }
@@ -246,7 +235,9 @@ function progressOfUnusedSource(
     return `${copy === undefined ? 'spec.backup.target' : `copy ${copy}`} has ${foundBy(search)?.key ?? ''}`;
   });
   if (usable.length > 0) {
-    const message = `${none}, but ${usable.join(', and ')}. Correct spec.initFrom.source: name a copy in its field copy, and leave the rest out for the cluster's own folder`;
+    const message =
+      `${none}, but ${usable.join(', and ')}. Correct spec.initFrom.source: name a copy in its field copy, ` +
+      "and leave the rest out for the cluster's own folder";
     return offerChoice('SourceUnusable', message, choiceAmong(ctx, first, others));
   }
   const open = others.find((search) => !isUnused(search));
@@ -277,21 +268,17 @@ function misfit(ctx: ReadContext, found: FoundBackup, keys: SealKeys): InitProgr
   const fit = fitOf(backup, servers, { isForced: false });
   if (fit.fits) return undefined;
   if (fit.reason === 'NewerVersion') return versionObstacle(ctx, found, version);
-  if (fit.reason === 'SealKeyMissing' || fit.reason === 'RootKeyMissing')
-    return wrongKey(names, found, sealKeyIds);
+  if (fit.reason === 'SealKeyMissing' || fit.reason === 'RootKeyMissing') return wrongKey(names, found, sealKeyIds);
   const { message } = describeMisfit(fit.reason, { backup, servers, force: '' });
-  const fix =
-    'Correct the spec. Or remove spec.initFrom, and restore it with an OpenBaoRestore that has force: true';
+  const fix = 'Correct the spec. Or remove spec.initFrom, and restore it with an OpenBaoRestore that has force: true';
   return { reason: 'SourceUnusable', message: `${found.key} ${message}. ${fix}` };
 }
 
-function wrongKey(
-  names: ReadContext['names'],
-  backup: FoundBackup,
-  ids: readonly string[] = [],
-): InitProgress {
+function wrongKey(names: ReadContext['names'], backup: FoundBackup, ids: readonly string[] = []): InitProgress {
   const lacking = neededKeys(backup).filter((id) => !ids.includes(id));
-  const message = `${backup.key} needs seal key ${lacking.join(' and ')}, but Secret ${names.unsealKey} has ${ids.join(' and ')}. ${loadHint(names)}`;
+  const message =
+    `${backup.key} needs seal key ${lacking.join(' and ')}, but Secret ${names.unsealKey} has ${ids.join(' and ')}. ` +
+    `${loadHint(names)}`;
   return { reason: 'WrongSealKey', message };
 }
 
@@ -306,16 +293,12 @@ function versionObstacle(
 }
 
 /** The wait while the old cluster may still run. */
-function oldClusterRunning(
-  ctx: ReadContext,
-  first: StoreSearch,
-  backup: FoundBackup,
-): InitProgress | undefined {
+function oldClusterRunning(ctx: ReadContext, first: StoreSearch, backup: FoundBackup): InitProgress | undefined {
   const [{ key }, { source }] = [backup, first];
-  if (!isAfterCreation(ctx, backup) || source.key !== undefined || ctx.spec.network.isolated)
-    return undefined;
+  if (!isAfterCreation(ctx, backup) || source.key !== undefined || ctx.spec.network.isolated) return undefined;
   const says =
-    `${key} was made after this cluster was created, so the old cluster may still run. Two clusters with the same data revoke and ` +
+    `${key} was made after this cluster was created, so the old cluster may still run. ` +
+    'Two clusters with the same data revoke and ' +
     `rotate each other's credentials. For a test, set spec.network.isolated. Otherwise shut the old one down first`;
   return offerChoice('SourceInUse', says, choiceAmong(ctx, first, []));
 }

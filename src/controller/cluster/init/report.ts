@@ -10,8 +10,8 @@ import { NOT_STALLED } from '../member-findings.ts';
 import type { StatusUpdate } from '../status.ts';
 import type { ObservedInit } from './observe.ts';
 import type { InitPlan } from './plan.ts';
+import { type InitProgress, loadHint, neededKeys } from './progress.ts';
 import { initCondition, INITIALIZED, searchedFolder } from './state.ts';
-import { loadHint, neededKeys, type InitProgress } from './progress.ts';
 
 /** Reasons whose search is repeated. */
 const REPEATED: ReadonlySet<InitProgress['reason']> = new Set(['SourceUnusable', 'NoBackup', 'SourceInUse']);
@@ -28,12 +28,7 @@ const WITH_RESTORE: ReadonlySet<InitProgress['reason']> = new Set([
  * The status of a cluster that waits for its first data.
  * @param podless why the first member has no pod
  */
-export function reportInit(
-  ctx: ReadContext,
-  seen: ObservedInit,
-  plan: InitPlan,
-  podless?: string,
-): StatusUpdate {
+export function reportInit(ctx: ReadContext, seen: ObservedInit, plan: InitPlan, podless?: string): StatusUpdate {
   const isDone = plan.act === 'finish';
   const progress = steady(ctx, plan.progress);
   const { reason, message: what, choice, lacksSealKey } = progress;
@@ -79,10 +74,7 @@ function diskCheckAfter({ diskCheck }: ReadContext, { progress }: InitPlan): Clu
 }
 
 /** The message of the conditions, which names everything that is missing at once. */
-function messageOf(
-  { names, cluster }: ReadContext,
-  { reason, message, choice, lacksSealKey }: InitProgress,
-): string {
+function messageOf({ names, cluster }: ReadContext, { reason, message, choice, lacksSealKey }: InitProgress): string {
   const cause = choice
     ? conditionMessage(adviceOnInitChoice({ reason, message }, choice, cluster.metadata), names.namespace)
     : message;
@@ -93,7 +85,8 @@ function messageOf(
 /** A renamed namespace looks like a first installation. */
 function withEmptyNote(ctx: ReadContext, reason: InitProgress['reason'], message: string): string {
   return isEmptyStart(ctx, reason)
-    ? `${message}, so the cluster starts EMPTY. Backups under another pathPrefix, namespace or cluster name were not searched`
+    ? `${message}, so the cluster starts EMPTY. ` +
+        'Backups under another pathPrefix, namespace or cluster name were not searched'
     : message;
 }
 

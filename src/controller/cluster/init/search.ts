@@ -1,18 +1,18 @@
 import type { ReportedResult } from '../../../api/report.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
+import { problemOf } from '../../../health/job-outcome.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
-import { problemOf } from '../../../health/job-outcome.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { executorJob } from '../../manifests/executor-pod.ts';
 import { storageBlocked } from '../../manifests/network-policies.ts';
-import { readStuck, runsOf, type Run } from '../../model/backup-runs.ts';
+import { readStuck, type Run, runsOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { readSealKeyIds } from '../../model/secrets.ts';
 import { checkSecret, credentialsProblem } from '../backup/check-secrets.ts';
-import { sourceInput, verifyArguments, type NamedSource } from '../backup/source-job.ts';
-import { chosenKey, searchedFolder, initSource } from './state.ts';
+import { type NamedSource, sourceInput, verifyArguments } from '../backup/source-job.ts';
+import { chosenKey, initSource, searchedFolder } from './state.ts';
 
 /** Seconds for which a finished search stays, and so the longest that its result is used. */
 const SEARCH_TTL = 3_600;
@@ -31,7 +31,10 @@ export interface StoreSearch extends NamedSource {
   readonly stuck: string | undefined;
 }
 
-/** The search in the source, followed by the searches in other stores that its result calls for. Empty without `spec.initFrom`. */
+/**
+ * The search in the source, followed by the searches in other stores that its result calls for. Empty without
+ * `spec.initFrom`.
+ */
 export async function observeSearches(ctx: ReadContext): Promise<StoreSearch[]> {
   const { names, spec } = ctx;
   if (spec.initFrom === undefined) return [];
@@ -46,7 +49,10 @@ export async function observeSearches(ctx: ReadContext): Promise<StoreSearch[]> 
   return [first, ...(await Promise.all(others))];
 }
 
-/** Where else to look if the source never had a backup: it may be new, emptied or outdated, while another store or the cluster's own folder has backups. */
+/**
+ * Where else to look if the source never had a backup: it may be new, emptied or outdated, while another store or the
+ * cluster's own folder has backups.
+ */
 function fallbackSources(ctx: ReadContext, { source }: NamedSource): RestoreSource[] {
   const { backup } = ctx.spec;
   if (backup === undefined) return [];
@@ -56,8 +62,9 @@ function fallbackSources(ctx: ReadContext, { source }: NamedSource): RestoreSour
 }
 
 /**
- * Where a newer backup than the source's may be. A source that stays in Git after a move or a recovery has only the data from before,
- * and the cluster's own folder has all later data. A copy keeps backups that were deleted from the own folder.
+ * Where a newer backup than the source's may be. A source that stays in Git after a move or a recovery has only the
+ * data from before, and the cluster's own folder has all later data. A copy keeps backups that were deleted from the
+ * own folder.
  */
 function sourcesToCheckForNewer(ctx: ReadContext, first: StoreSearch): RestoreSource[] {
   const { backup, network } = ctx.spec;
@@ -74,14 +81,14 @@ export function isChosen(ctx: ReadContext): boolean {
 }
 
 /** Whether a backup began after this cluster was created, which shows that the old one was alive then. */
-export function isAfterCreation(
-  { cluster }: ReadContext,
-  backup: Pick<FoundBackup, 'started'> | undefined,
-): boolean {
+export function isAfterCreation({ cluster }: ReadContext, backup: Pick<FoundBackup, 'started'> | undefined): boolean {
   return Date.parse(backup?.started ?? '') > Date.parse(cluster.metadata.creationTimestamp);
 }
 
-/** Whether the annotation ends the wait for an old cluster. The old cluster may have made a last backup since the user chose. */
+/**
+ * Whether the annotation ends the wait for an old cluster. The old cluster may have made a last backup since the user
+ * chose.
+ */
 export function confirmsShutdown(ctx: ReadContext, first: StoreSearch): boolean {
   const { initFrom, network } = ctx.spec;
   if (!isChosen(ctx) || network.isolated || initFrom?.source.key !== undefined) return false;
@@ -89,8 +96,8 @@ export function confirmsShutdown(ctx: ReadContext, first: StoreSearch): boolean 
 }
 
 /**
- * Whether a further search may find its store lost or emptied: users name a copy or an earlier time for that reason. The store of the
- * source itself is not lost, and the own folder of a cluster that has moved has to be readable.
+ * Whether a further search may find its store lost or emptied: users name a copy or an earlier time for that reason.
+ * The store of the source itself is not lost, and the own folder of a cluster that has moved has to be readable.
  */
 export function mayFail(ctx: ReadContext, first: StoreSearch, other: StoreSearch): boolean {
   const { source } = first;
@@ -125,11 +132,7 @@ export function isUnused({ run, problem }: StoreSearch): boolean {
 }
 
 /** The search in one source, by the Job with this name. */
-export async function observeSearch(
-  ctx: ReadContext,
-  named: NamedSource,
-  name: string,
-): Promise<StoreSearch> {
+export async function observeSearch(ctx: ReadContext, named: NamedSource, name: string): Promise<StoreSearch> {
   const { names, spec } = ctx;
   const input = sourceInput(ctx, named);
   const { target } = input.backup;

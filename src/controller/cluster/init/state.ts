@@ -1,18 +1,21 @@
 import { choiceAnnotation } from '../../../api/cluster/init-from.ts';
-import { findCondition, type Condition } from '../../../api/condition.ts';
+import { type Condition, findCondition } from '../../../api/condition.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
+import { targetUrl } from '../../../health/target.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { targetUrl } from '../../../health/target.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { sourceInput, type NamedSource } from '../backup/source-job.ts';
-import { hasData } from '../seal-key/secret.ts';
 import { claimOf } from '../../model/volumes.ts';
+import { type NamedSource, sourceInput } from '../backup/source-job.ts';
+import { hasData } from '../seal-key/secret.ts';
 
 /** The condition of `spec.initFrom`. */
 export const INITIALIZED = 'Initialized';
 
-/** Annotation of a volume that may hold a placeholder: {@link STARTING}, or its cluster ID once a restore may replace it. */
+/**
+ * Annotation of a volume that may hold a placeholder: {@link STARTING}, or its cluster ID once a restore may replace
+ * it.
+ */
 export const PLACEHOLDER = 'openbao.org/placeholder';
 /** See {@link PLACEHOLDER}. */
 export const STARTING = 'starting';

@@ -4,26 +4,26 @@ import type { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
 import {
+  type BackupKeys,
   digestOf,
   keyIdIn,
-  sealKeyIn,
   previousKeyId,
   retiredKeyFor,
   rotationIn,
+  sealKeyIn,
   usableRetiredKeys,
-  type BackupKeys,
 } from '../../../seal-keys/keys.ts';
 import { suspendsBackups } from '../../../seal-keys/rotation.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import { readSealSecret, type ClusterSecrets } from '../../model/secrets.ts';
+import { type ClusterSecrets, readSealSecret } from '../../model/secrets.ts';
 import { adoptSecret, createSecret } from '../kept-secrets.ts';
 import { finishHandOver, handedOverSecret } from './hand-over.ts';
 import { hasData, knownKeys, requireSealKey } from './secret.ts';
 import { newRotation, writeRotation } from './state.ts';
 
 /**
- * Makes sure that the static seal key exists; no backup can be read without it. It is created only once: a cluster that has data and lost
- * its key must get the old one back.
+ * Makes sure that the static seal key exists; no backup can be read without it. It is created only once: a cluster that
+ * has data and lost its key must get the old one back.
  */
 export async function ensureSealKey(
   ctx: ClusterContext,
@@ -62,7 +62,8 @@ export async function ensureSealKey(
 }
 
 /**
- * Starts a rotation if the data needs a key that the Secret has retired. That also continues one whose state was lost with the Secret.
+ * Starts a rotation if the data needs a key that the Secret has retired. That also continues one whose state was lost
+ * with the Secret.
  * @returns the Secret as it is now
  */
 async function addNeededKey(ctx: ClusterContext, secret: Stored<Secret>): Promise<Stored<Secret>> {
@@ -75,15 +76,20 @@ async function addNeededKey(ctx: ClusterContext, secret: Stored<Secret>): Promis
   return writeRotation(ctx, secret, newRotation(ctx, secret, needed));
 }
 
-/** The old seal key of a rotation whose state was lost while backups had to wait. A backup since then may lead from it to the new encryption key. */
+/**
+ * The old seal key of a rotation whose state was lost while backups had to wait. A backup since then may lead from it
+ * to the new encryption key.
+ */
 function unsettledKey({ cluster, spec }: ClusterContext, secret: Stored<Secret>): string | undefined {
   const last = cluster.status?.sealKeyRotation;
-  if (last === undefined || last.to !== keyIdIn(secret) || rotationIn(spec, secret) !== undefined)
-    return undefined;
+  if (last === undefined || last.to !== keyIdIn(secret) || rotationIn(spec, secret) !== undefined) return undefined;
   return suspendsBackups(last) ? last.from : undefined;
 }
 
-/** The secrets with which the first member of a new cluster has to start, so that it has the retired key that a backup needs. */
+/**
+ * The secrets with which the first member of a new cluster has to start, so that it has the retired key that a backup
+ * needs.
+ */
 export async function withKeysOfBackup(
   ctx: ClusterContext,
   secrets: ClusterSecrets,

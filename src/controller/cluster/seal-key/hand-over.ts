@@ -1,26 +1,19 @@
 /**
- * The step from a requested rotation to the new key. The Secret of the seal key may be immutable, so that it has to be deleted and
- * created again. Meanwhile the request has all keys.
+ * The step from a requested rotation to the new key. The Secret of the seal key may be immutable, so that it has to be
+ * deleted and created again. Meanwhile the request has all keys.
  */
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { restoresOf } from '../../../model/restores.ts';
 import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
-import {
-  keyIdIn,
-  sealKeyIn,
-  keysLostBy,
-  previousKeyId,
-  retiredKeysIn,
-  rotationIn,
-} from '../../../seal-keys/keys.ts';
+import { keyIdIn, keysLostBy, previousKeyId, retiredKeysIn, rotationIn, sealKeyIn } from '../../../seal-keys/keys.ts';
 import { manualKeyField, nextKeyName } from '../../../seal-keys/rotation.ts';
 import { isActive, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { adoptSecret } from '../kept-secrets.ts';
 import { lostKeyFailure, readConfiguredKeys } from './secret.ts';
-import { whyUnsteady, writeRotation, type RotationSituation } from './state.ts';
+import { type RotationSituation, whyUnsteady, writeRotation } from './state.ts';
 
 /** The Secret that requests a rotation, if there is one. */
 export function readRequest(ctx: ClusterContext): Promise<Stored<Secret> | undefined> {
@@ -34,8 +27,7 @@ export async function whyNotHandedOver(
   [secret, request]: readonly [Stored<Secret>, Stored<Secret>],
 ): Promise<string | undefined> {
   const flaw = flawOf(secret, request);
-  if (flaw !== undefined)
-    return `Secret ${request.metadata.name} ${flaw}. Delete it, and start the rotation again`;
+  if (flaw !== undefined) return `Secret ${request.metadata.name} ${flaw}. Delete it, and start the rotation again`;
   const field = manualKeyField(ctx.spec);
   if (field !== undefined) return `waiting for ${field} to be removed: it may configure other keys`;
   const [restore] = restoresOf(ctx.operator, ctx.names);
@@ -57,14 +49,10 @@ function flawOf(secret: Stored<Secret>, request: Stored<Secret>): string | undef
 }
 
 /**
- * Gives the Secret of the seal key the data of the request, and makes it immutable. Otherwise applying an earlier file would overwrite the
- * new key, in the running members too.
+ * Gives the Secret of the seal key the data of the request, and makes it immutable. Otherwise applying an earlier file
+ * would overwrite the new key, in the running members too.
  */
-export async function handOver(
-  ctx: ClusterContext,
-  secret: Stored<Secret>,
-  request: Stored<Secret>,
-): Promise<void> {
+export async function handOver(ctx: ClusterContext, secret: Stored<Secret>, request: Stored<Secret>): Promise<void> {
   const { operator, secrets, signal } = ctx;
   const { metadata } = secret;
   if (secret.immutable === true) {
@@ -95,28 +83,20 @@ export async function finishHandOver(ctx: ClusterContext): Promise<Stored<Secret
 }
 
 /**
- * The name of the request, if it has both keys of the rotation. Members mount the request, also after keys were added to the Secret:
- * a kubelet keeps serving a replaced immutable Secret until no pod on its node uses the name.
+ * The name of the request, if it has both keys of the rotation. Members mount the request, also after keys were added
+ * to the Secret: a kubelet keeps serving a replaced immutable Secret until no pod on its node uses the name.
  */
-export async function handedOverSecret(
-  ctx: ClusterContext,
-  secret: Stored<Secret>,
-): Promise<string | undefined> {
+export async function handedOverSecret(ctx: ClusterContext, secret: Stored<Secret>): Promise<string | undefined> {
   const request = (await readRequest(ctx)) ?? (await copyForMembers(ctx, secret));
   if (request === undefined || keyIdIn(request) !== keyIdIn(secret)) return undefined;
-  return retiredKeysIn(request).has(previousKeyId(ctx.spec, secret) ?? '')
-    ? request.metadata.name
-    : undefined;
+  return retiredKeysIn(request).has(previousKeyId(ctx.spec, secret) ?? '') ? request.metadata.name : undefined;
 }
 
 /**
- * Creates a request with the keys of the Secret: for a rotation that began without one, or whose request was deleted too late to cancel it.
- * Members that already have both keys from the Secret are left alone.
+ * Creates a request with the keys of the Secret: for a rotation that began without one, or whose request was deleted
+ * too late to cancel it. Members that already have both keys from the Secret are left alone.
  */
-async function copyForMembers(
-  ctx: ClusterContext,
-  secret: Stored<Secret>,
-): Promise<Stored<Secret> | undefined> {
+async function copyForMembers(ctx: ClusterContext, secret: Stored<Secret>): Promise<Stored<Secret> | undefined> {
   const { operator, names, secrets, sets, spec, signal } = ctx;
   const name = nextKeyName(names);
   const volumes = sets.active?.spec?.template.spec?.volumes ?? [];

@@ -4,8 +4,8 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
 import { contextOf } from '../../model/context.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
-import { markBeforeRestore } from './mark.ts';
 import { deleteMember } from '../replace.ts';
+import { markBeforeRestore } from './mark.ts';
 
 const [OLD, NEW] = ['old', 'new'].map(digestOf) as [string, string];
 const BOTH = { previous_key_id: OLD, previous_key: 'b2xk' };
@@ -32,9 +32,7 @@ class KeyChange {
   }
 
   get mark(): string | undefined {
-    return this.kube.get(PersistentVolumeClaim, 'data-bao-0')?.metadata.annotations?.[
-      'openbao.org/sealed-by'
-    ];
+    return this.kube.get(PersistentVolumeClaim, 'data-bao-0')?.metadata.annotations?.['openbao.org/sealed-by'];
   }
 
   /** Changes Secret and spec. Returns the message of `Stalled`, if the operator refuses that. */

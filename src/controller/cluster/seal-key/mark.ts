@@ -1,15 +1,15 @@
 import { PersistentVolumeClaim } from '../../../kube/kinds.ts';
+import type { Member } from '../../../model/members.ts';
+import { RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
 import { sealKeyIds } from '../../../seal-keys/keys.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import type { Member } from '../../../model/members.ts';
 import { annotationsOf, dataVolumes, readMarks, type SealMarks } from '../../model/seal-marks.ts';
 import type { ClusterSecrets } from '../../model/secrets.ts';
-import { RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
 import { readConfiguredKeys } from './secret.ts';
 
 /**
- * Records on the volumes which seal keys the data needs. A restart with a new key only adds that key: OpenBao leaves the root key
- * under the old one until it is rotated, which only a backup shows.
+ * Records on the volumes which seal keys the data needs. A restart with a new key only adds that key: OpenBao leaves
+ * the root key under the old one until it is rotated, which only a backup shows.
  */
 export async function markSealKeys(
   ctx: ClusterContext,
@@ -58,8 +58,6 @@ export async function writeMarks(ctx: ClusterContext, marks: SealMarks): Promise
     const isSame = ([name, value]: [string, string | null]): boolean =>
       (metadata.annotations?.[name] ?? null) === value;
     if (Object.entries(annotations).every(isSame)) continue;
-    claims.learn(
-      await client.patch(PersistentVolumeClaim, metadata, { metadata: { annotations } }, ctx.signal),
-    );
+    claims.learn(await client.patch(PersistentVolumeClaim, metadata, { metadata: { annotations } }, ctx.signal));
   }
 }

@@ -32,9 +32,7 @@ async function expectRotated(kube: RotatingCluster, index = 1): Promise<void> {
   expect(kube.backups.at(-1)).toMatchObject({ sealKeyId: id, root: id, isExposed: false });
   expect(kube.rotation?.message).toMatch(new RegExp(`needs only the seal key ${id}, and .* was rehearsed`));
   const retired = IDS.slice(0, index).map((one) => `retired-${one}`);
-  expect(Object.keys(kube.get(Secret, 'bao-unseal-key')?.data ?? {}).sort()).toEqual(
-    ['key', ...retired].sort(),
-  );
+  expect(Object.keys(kube.get(Secret, 'bao-unseal-key')?.data ?? {}).sort()).toEqual(['key', ...retired].sort());
   expect(kube.get(Secret, 'bao-unseal-key-next')).toBeUndefined();
 }
 
@@ -57,11 +55,11 @@ function isUntouched(kube: RotatingCluster): boolean {
   return immutable === true && Object.values(data ?? {}).join() === KEYS[0].toString('base64');
 }
 
-const isSuspended = (kube: RotatingCluster) =>
-  kube.get(CronJob, 'bao-backup')?.spec.jobTemplate.spec?.suspend;
+const isSuspended = (kube: RotatingCluster) => kube.get(CronJob, 'bao-backup')?.spec.jobTemplate.spec?.suspend;
 
 /**
- * Rotates the key of a new cluster, kills the operator once after so many writes to Kubernetes and OpenBao, and expects a good end.
+ * Rotates the key of a new cluster, kills the operator once after so many writes to Kubernetes and OpenBao, and expects
+ * a good end.
  * @returns the number of writes at the end of each reconcile before that
  */
 async function rotateKilledAfter(writes: number, replicas: number): Promise<number[]> {
@@ -81,9 +79,7 @@ async function rotateKilledAfter(writes: number, replicas: number): Promise<numb
     if (kube.writesLeft < 0) kube.writesLeft = Infinity;
     if (kube.writesLeft < Infinity) ends.push(writes - kube.writesLeft);
     await kube.pass(30_000);
-    const secrets = ['bao-unseal-key', 'bao-unseal-key-next'].map(
-      (name) => kube.get(Secret, name)?.data ?? {},
-    );
+    const secrets = ['bao-unseal-key', 'bao-unseal-key-next'].map((name) => kube.get(Secret, name)?.data ?? {});
     expect(secrets.flatMap(Object.values)).toContain(KEYS[0].toString('base64'));
   });
   await expectRotated(kube);
@@ -277,21 +273,14 @@ describe('a rotation of the seal key', () => {
     kube.openbao.intercept = (request) =>
       request.path.includes('rotate/') ? { status: 500, body: { errors: ['no'] } } : undefined;
     await kube.run(2);
-    expect([kube.rotation?.message, isSuspended(kube)]).toEqual([
-      expect.stringContaining('server-failed'),
-      true,
-    ]);
+    expect([kube.rotation?.message, isSuspended(kube)]).toEqual([expect.stringContaining('server-failed'), true]);
     await kube.until('AddingKey');
     await kube.run(1);
     expect(isSuspended(kube)).toBe(false);
   });
 
   test.each([
-    [
-      'fails',
-      { failure: { code: 'rehearsal-failed', exitCode: 44, message: 'sealed' } },
-      'sealed (rehearsal-failed)',
-    ],
+    ['fails', { failure: { code: 'rehearsal-failed', exitCode: 44, message: 'sealed' } }, 'sealed (rehearsal-failed)'],
     [
       'opens an earlier backup',
       {
@@ -374,9 +363,7 @@ test('ROTATE-4: an upgrade waits for a rotation', async () => {
   kube.change({ version: '9.0.0', upgrade: { preUpgradeSnapshot: false } });
   await kube.until('Completed');
   expect(image()).not.toContain('9.0.0');
-  expect(kube.cluster.status?.conditions?.find(({ type }) => type === 'Upgraded')?.reason).toBe(
-    'SealKeyRotating',
-  );
+  expect(kube.cluster.status?.conditions?.find(({ type }) => type === 'Upgraded')?.reason).toBe('SealKeyRotating');
   await kube.run(2);
   expect(image()).toContain('9.0.0');
 });
@@ -462,10 +449,7 @@ describe('a restore', () => {
     const kube = await rotating('Completed');
     verify(kube, backupOf(SECOND, SECOND));
     await kube.run(2);
-    expect([await retiredKeyObstacle(contextIn(kube)), kube.rotation?.phase]).toEqual([
-      undefined,
-      'Completed',
-    ]);
+    expect([await retiredKeyObstacle(contextIn(kube)), kube.rotation?.phase]).toEqual([undefined, 'Completed']);
   });
 
   test('ROTATE-4: waits for a rotation, but not for one that is stuck', async () => {

@@ -3,21 +3,15 @@ import type { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { restoresOf } from '../../../model/restores.ts';
 import {
+  type BackupKeys,
   keyIdIn,
   keysLostBy,
   previousKeyId,
   retiredKeyFor,
   retiredKeysIn,
   rotationIn,
-  type BackupKeys,
 } from '../../../seal-keys/keys.ts';
-import {
-  hasBothKeys,
-  isFinal,
-  mayNeedOldKey,
-  REQUESTED,
-  type Rotation,
-} from '../../../seal-keys/rotation.ts';
+import { hasBothKeys, isFinal, mayNeedOldKey, REQUESTED, type Rotation } from '../../../seal-keys/rotation.ts';
 import { readingJob } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { readMarks } from '../../model/seal-marks.ts';
@@ -26,8 +20,8 @@ import type { Plan } from '../plan.ts';
 import { replaceOutdated } from '../replace.ts';
 import { deleteRequest, handOver, readRequest, whyNotHandedOver } from './hand-over.ts';
 import { writeMarks } from './mark.ts';
-import { isUpgrading, newRotation, whyUnsteady, writeRotation, type RotationSituation } from './state.ts';
-import { takeRotationStep, whyNotPermitted, type RotationStepResult } from './steps.ts';
+import { isUpgrading, newRotation, type RotationSituation, whyUnsteady, writeRotation } from './state.ts';
+import { type RotationStepResult, takeRotationStep, whyNotPermitted } from './steps.ts';
 
 /** Milliseconds between two attempts of a step whose cause is not watched. */
 const RETRY_INTERVAL_MS = 15_000;
@@ -51,7 +45,8 @@ const BEGINNING: Readonly<Partial<Record<Rotation['phase'], string>>> = {
 };
 
 /**
- * Advances the rotation of the static seal key by one step. Call it after the objects of members and backups were applied.
+ * Advances the rotation of the static seal key by one step. Call it after the objects of members and backups were
+ * applied.
  * @returns undefined in a mode that changes no member
  */
 export async function rotateSealKey(
@@ -85,9 +80,7 @@ async function advance(
 }
 
 function isApplied({ spec }: ReadContext, secret: Stored<Secret>, { secrets }: ClusterObservation): boolean {
-  return (
-    keyIdIn(secret) === secrets?.unsealKeyId && rotationIn(spec, secret)?.since === secrets?.rotation?.since
-  );
+  return keyIdIn(secret) === secrets?.unsealKeyId && rotationIn(spec, secret)?.since === secrets?.rotation?.since;
 }
 
 async function serveRestore(
@@ -95,9 +88,7 @@ async function serveRestore(
   situation: RotationSituation,
   secret: Stored<Secret>,
 ): Promise<RotationProgress> {
-  const verified = restoresOf(ctx.operator, ctx.names).find(
-    ({ status }) => status?.phase === 'Preparing',
-  )?.status;
+  const verified = restoresOf(ctx.operator, ctx.names).find(({ status }) => status?.phase === 'Preparing')?.status;
   const step = verified?.key === undefined ? {} : await prepareMembers(ctx, situation, [secret, verified]);
   const progress = await record(ctx, step);
   // No reconcile starts when a restore has verified its backup.
@@ -105,8 +96,8 @@ async function serveRestore(
 }
 
 /**
- * Restarts the members with the retired key that a verified backup needs. The restore waits for the phase `AwaitingRestore`, and the
- * rotation that follows it removes that key again.
+ * Restarts the members with the retired key that a verified backup needs. The restore waits for the phase
+ * `AwaitingRestore`, and the rotation that follows it removes that key again.
  */
 async function prepareMembers(
   ctx: ClusterContext,
@@ -118,8 +109,7 @@ async function prepareMembers(
   if (needed !== undefined && (rotation === undefined || !mayNeedOldKey(rotation.phase))) {
     const next = newRotation(ctx, secret, needed);
     // An earlier rotation has re-encrypted the data, and may still wait for its backup.
-    if (previousKeyId(ctx.spec, secret) !== undefined)
-      await writeMarks(ctx, { ...readMarks(ctx), keys: [next.to] });
+    if (previousKeyId(ctx.spec, secret) !== undefined) await writeMarks(ctx, { ...readMarks(ctx), keys: [next.to] });
     await writeRotation(ctx, secret, next);
     return {};
   }
@@ -148,8 +138,7 @@ async function handleRequest(
     await deleteRequest(ctx, situation, request);
     return undefined;
   }
-  const obstacle =
-    (await whyNotHandedOver(ctx, situation, [secret, request])) ?? (await whyNotPermitted(ctx));
+  const obstacle = (await whyNotHandedOver(ctx, situation, [secret, request])) ?? (await whyNotPermitted(ctx));
   if (obstacle === undefined) await handOver(ctx, secret, request);
   const keys = { from: keyIdIn(secret) ?? '', to: keyIdIn(request) ?? '' };
   const message = obstacle ?? 'the Secret has the new key';
@@ -173,10 +162,7 @@ async function record(
   const started = before.phase === 'AwaitingRestore' ? since : before.started;
   const rotation = { ...before, phase: next, since, started, message, ...(rehearsal && { rehearsal }) };
   await writeRotation(ctx, secret, rotation);
-  ctx.operator.log.info(
-    { cluster: ctx.names.cluster, ...rotation },
-    'the rotation of the seal key has advanced',
-  );
+  ctx.operator.log.info({ cluster: ctx.names.cluster, ...rotation }, 'the rotation of the seal key has advanced');
   return progressOf(rotation, 500);
 }
 

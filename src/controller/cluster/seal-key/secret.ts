@@ -5,14 +5,14 @@ import { parseJson } from '../../../base/json.ts';
 import { matches } from '../../../kube/apply.ts';
 import { ConfigMap, type Pod, type Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { availableKeys, digestOf, sealKeyIn, sealKeyIds } from '../../../seal-keys/keys.ts';
-import { CONFIGURATION_FILE } from '../../manifests/configuration.ts';
-import type { ReadContext } from '../../model/context.ts';
 import { hasNeverUnsealed, isReady } from '../../../model/members.ts';
 import { addressOf, memberNames, selectorOf, volumeOf } from '../../../model/names.ts';
+import { RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
+import { availableKeys, digestOf, sealKeyIds, sealKeyIn } from '../../../seal-keys/keys.ts';
+import { CONFIGURATION_FILE } from '../../manifests/configuration.ts';
+import type { ReadContext } from '../../model/context.ts';
 import { isObserved } from '../../model/rollout.ts';
 import { dataVolumes, readMarks, rootKeyEvidence } from '../../model/seal-marks.ts';
-import { RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
 
 const GUIDE = 'The manual shows how under "The Secret holds another seal key"';
 
@@ -29,11 +29,7 @@ export class SealKeyFailure extends Failure {
  * @returns IDs of the keys that the data needs or may need, the last known one first; empty if that is unknown
  * @throws {Failure} `config` if members would lack one of them. Running members may have the only copy of it
  */
-export async function requireSealKey(
-  ctx: ReadContext,
-  secret: Stored<Secret>,
-  id: string,
-): Promise<readonly string[]> {
+export async function requireSealKey(ctx: ReadContext, secret: Stored<Secret>, id: string): Promise<readonly string[]> {
   const ids = availableKeys(ctx.spec, secret, id);
   const known = await knownKeys(ctx);
   const needed = known.length > 0 ? known : await keysOfMembers(ctx, secret, id);
@@ -43,7 +39,8 @@ export async function requireSealKey(
 }
 
 /**
- * Runs {@link requireSealKey} on the Secret as it is now. Call it right before a member restarts: Secrets are not watched.
+ * Runs {@link requireSealKey} on the Secret as it is now. Call it right before a member restarts: Secrets are not
+ * watched.
  * @throws {Failure} `config` if the member could not unseal
  */
 export async function requireSealKeyNow(ctx: ReadContext): Promise<void> {
@@ -66,24 +63,23 @@ export function lostKeyFailure({ names }: ReadContext): Failure {
     `Secret ${names.unsealKey} with the seal key is missing, and members cannot unseal without it`,
     {
       hint:
-        `Restart no member. Run ${command('loadSealKey', {})}: it takes the key from a running member, or from your copy. The ` +
+        `Restart no member. Run ${command('loadSealKey', {})}: it takes the key from a running member, ` +
+        'or from your copy. The ' +
         'operator never creates a new seal key for a cluster that has data.',
     },
   );
 }
 
-function missingKeyFailure(
-  { names }: ReadContext,
-  ids: readonly string[],
-  needed: readonly string[],
-): Failure {
+function missingKeyFailure({ names }: ReadContext, ids: readonly string[], needed: readonly string[]): Failure {
   const missing = needed.filter((key) => !ids.includes(key)).join(' and ');
   const verb = needed.length === 1 ? 'needs' : 'may need';
   const message = `Secret ${names.unsealKey} holds the seal key ${ids.join(' and ')}, and the data ${verb} ${missing}`;
   return new SealKeyFailure(message, {
     hint:
-      `Restore ${missing}, and restart no member before that: running members may have the only copy. Run ${command('loadSealKey', {})}. If you are changing ` +
-      `the key, keep ${missing} as previous_key in spec.unseal.config until a backup shows that the data does not need it: see ` +
+      `Restore ${missing}, and restart no member before that: running members may have the only copy. ` +
+      `Run ${command('loadSealKey', {})}. If you are changing ` +
+      `the key, keep ${missing} as previous_key in spec.unseal.config until a backup shows that the ` +
+      'data does not need it: see ' +
       '"Change the seal key"',
   });
 }
@@ -121,15 +117,13 @@ export async function keptKeyProblem(ctx: ReadContext): Promise<string | undefin
   const { names, spec } = ctx;
   const pods = podsOf(ctx);
   if (spec.unseal.type !== 'static' || !hasData(ctx) || readMarks(ctx).keys.length > 0) return undefined;
-  if (
-    pods.some(isReady) ||
-    !pods.every((pod) => isConfigured(ctx, pod)) ||
-    !(await cannotUnsealData(ctx, pods))
-  )
+  if (pods.some(isReady) || !pods.every((pod) => isConfigured(ctx, pod)) || !(await cannotUnsealData(ctx, pods)))
     return undefined;
   return (
-    `the disk of ${pods.map(({ metadata }) => metadata.name).join(' and ')} has data that the seal key in Secret ${names.unsealKey} does not open. ` +
-    `Load the saved one with ${command('loadSealKey', { fromFile: true })}. If the disk is of another cluster, see the manual under "Kept disks"`
+    `the disk of ${pods.map(({ metadata }) => metadata.name).join(' and ')} has data that the seal key in Secret ` +
+    `${names.unsealKey} does not open. ` +
+    `Load the saved one with ${command('loadSealKey', { fromFile: true })}. ` +
+    'If the disk is of another cluster, see the manual under "Kept disks"'
   );
 }
 
@@ -140,9 +134,7 @@ async function cannotUnsealData(ctx: ReadContext, pods: readonly Stored<Pod>[]):
     .map(({ metadata }) => addressOf(ctx.names, metadata.name));
   if (sealed.length === 0) return false;
   const states = await ctx.openbao.readStates();
-  return states.some(
-    ({ address, role }) => role === 'sealed' && sealed.some((one) => address.startsWith(one)),
-  );
+  return states.some(({ address, role }) => role === 'sealed' && sealed.some((one) => address.startsWith(one)));
 }
 
 function podsOf({ operator, names }: ReadContext): Stored<Pod>[] {
@@ -152,8 +144,8 @@ function podsOf({ operator, names }: ReadContext): Stored<Pod>[] {
 }
 
 /**
- * The keys that ready members have, for volumes without a mark: those of the first release, or after a forced restore. A member
- * that has two may have unsealed with either.
+ * The keys that ready members have, for volumes without a mark: those of the first release, or after a forced restore.
+ * A member that has two may have unsealed with either.
  * @throws {Failure} `config` if members serve with an unknown key
  */
 async function keysOfMembers(ctx: ReadContext, secret: Stored<Secret>, id: string): Promise<string[]> {
@@ -189,7 +181,8 @@ function isConfigured(
 function lastWritten({ names }: ReadContext, { immutable, metadata }: Stored<Secret>): string | undefined {
   const { managedFields = [], labels } = metadata;
   const created = immutable ? metadata.creationTimestamp : undefined;
-  // Only the operator's Secrets are immutable from the start. Applying a key file can overwrite any other Secret, and make it immutable.
+  // Only the operator's Secrets are immutable from the start. Applying a key file can overwrite any other Secret, and
+  // make it immutable.
   if (immutable && matches(labels, selectorOf(names.cluster, 'server'))) return created;
   const written = managedFields
     .filter(({ fieldsV1 = {} }) => 'f:data' in fieldsV1 || 'f:stringData' in fieldsV1)

@@ -37,8 +37,8 @@ export interface RotationSituation {
 }
 
 /**
- * Whether members have yet to get an image. They count as current until the status of their StatefulSet has noticed it. Only versions are
- * compared for pods, since a webhook may rewrite their image.
+ * Whether members have yet to get an image. They count as current until the status of their StatefulSet has noticed it.
+ * Only versions are compared for pods, since a webhook may rewrite their image.
  */
 export function isUpgrading({ sets }: ReadContext, members: readonly Member[], wanted: string): boolean {
   const next = versionOf(wanted);
@@ -55,11 +55,7 @@ export async function whyUnsteady(
   if (members.filter(({ ready, leaving }) => ready && !leaving).length < size)
     return `waiting for all members: ${whatToWaitFor(names, members, size).reason}`;
   // The members were observed before the apply, and the cache may be stale.
-  const set = await operator.client.get(
-    StatefulSet,
-    { namespace: names.namespace, name: names.members },
-    signal,
-  );
+  const set = await operator.client.get(StatefulSet, { namespace: names.namespace, name: names.members }, signal);
   const restartOnOf = (pod: string): string | undefined =>
     operator.pods.get(`${names.namespace}/${pod}`)?.metadata.annotations?.[RESTART_ON];
   const outdated = members.find(({ pod, current }) => !current || restartOnOf(pod) !== restartOnIn(set));

@@ -7,26 +7,19 @@ import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { CronJob } from '../../../kube/kinds.ts';
 import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
-import { suspendsBackups, type Rotation } from '../../../seal-keys/rotation.ts';
-import {
-  isPastAndAfter,
-  outcomesOf,
-  readingJob,
-  readStuck,
-  runsOf,
-  type Run,
-} from '../../model/backup-runs.ts';
+import { type Rotation, suspendsBackups } from '../../../seal-keys/rotation.ts';
+import { isPastAndAfter, outcomesOf, readingJob, readStuck, type Run, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { readMarks, rootKeyEvidence } from '../../model/seal-marks.ts';
 import { readSealKey } from '../../model/secrets.ts';
 import { lagOf } from '../choose-member.ts';
 import { createJob } from '../write-jobs.ts';
 import { writeMarks } from './mark.ts';
-import { whyUnsteady, type RotationSituation } from './state.ts';
+import { type RotationSituation, whyUnsteady } from './state.ts';
 
 /**
- * Milliseconds after which OpenBao has deleted `core/upgrade/`: two minutes, and a margin for clocks. That entry has the new encryption
- * key under the old one, so a backup with it gives away all later data to the holder of the old key.
+ * Milliseconds after which OpenBao has deleted `core/upgrade/`: two minutes, and a margin for clocks. That entry has
+ * the new encryption key under the old one, so a backup with it gives away all later data to the holder of the old key.
  */
 export const SETTLE_TIME_MS = 130_000;
 /** Milliseconds for which one phase may suspend backups. */
@@ -43,11 +36,7 @@ export interface RotationStepResult {
   readonly requeueAfter?: number;
 }
 
-type Phase = (
-  ctx: ClusterContext,
-  situation: RotationSituation,
-  rotation: Rotation,
-) => Promise<RotationStepResult>;
+type Phase = (ctx: ClusterContext, situation: RotationSituation, rotation: Rotation) => Promise<RotationStepResult>;
 
 const STEPS: Readonly<Partial<Record<Rotation['phase'], Phase>>> = {
   AwaitingRestore: () => Promise.resolve({ next: 'AddingKey' }),
@@ -76,9 +65,7 @@ export async function takeRotationStep(
 
 /** Why the operator cannot get the permissions for a rotation. */
 export function whyNotPermitted({ openbao }: ClusterContext): Promise<string | undefined> {
-  return openbao
-    .withRotationSession(() => Promise.resolve(undefined))
-    .catch((error: unknown) => asWait(error).message);
+  return openbao.withRotationSession(() => Promise.resolve(undefined)).catch((error: unknown) => asWait(error).message);
 }
 
 function asWait(error: unknown): RotationStepResult {
@@ -94,7 +81,10 @@ async function closeOldLogin(ctx: ClusterContext, situation: RotationSituation):
   return { next: 'Reencrypting' };
 }
 
-/** Does not wait for members: if OpenBao was interrupted between its two writes, no member can unseal until this step is repeated. */
+/**
+ * Does not wait for members: if OpenBao was interrupted between its two writes, no member can unseal until this step is
+ * repeated.
+ */
 async function reencrypt(
   ctx: ClusterContext,
   _: RotationSituation,
@@ -117,11 +107,7 @@ async function reencrypt(
 
 const leaderSchema = z.object({ active_time: z.string().optional() });
 
-async function settle(
-  ctx: ClusterContext,
-  _: RotationSituation,
-  { since }: Rotation,
-): Promise<RotationStepResult> {
+async function settle(ctx: ClusterContext, _: RotationSituation, { since }: Rotation): Promise<RotationStepResult> {
   const { operator, openbao } = ctx;
   const message =
     'backups wait two minutes, until OpenBao has deleted the link from the old encryption key to the new one';
@@ -136,8 +122,8 @@ async function settle(
 }
 
 /**
- * Backups resume in a paused or stalled cluster, and when the operator stops. The stored status lacks the Jobs that have ended since the
- * last reconcile, and a failed one may have uploaded its snapshot.
+ * Backups resume in a paused or stalled cluster, and when the operator stops. The stored status lacks the Jobs that
+ * have ended since the last reconcile, and a failed one may have uploaded its snapshot.
  */
 function mayHaveBackedUp(ctx: ClusterContext, since: string): boolean {
   const ends = outcomesOf(runsOf(ctx, 'backup')).map(({ ended }) => ended.getTime());
@@ -157,8 +143,7 @@ async function verify(
   const message = unsteady ?? (await awaitBackup(ctx, rotation));
   if (message !== undefined) return { message };
   const [lagging] = (await ctx.openbao.findLagging(situation.members.map(({ pod }) => pod))).values();
-  if (lagging !== undefined)
-    return { message: `waiting for all members: ${lagOf(lagging)}`, requeueAfter: 2_000 };
+  if (lagging !== undefined) return { message: `waiting for all members: ${lagOf(lagging)}`, requeueAfter: 2_000 };
   await writeMarks(ctx, { ...readMarks(ctx), keys: [rotation.to] });
   return { next: 'RemovingKey' };
 }
@@ -170,8 +155,8 @@ function makesBackups({ spec: { backup } }: ReadContext): boolean {
 
 /**
  * Starts one backup of the re-encrypted data. Any later backup counts too.
- * @returns what to wait for; undefined once a backup shows the new seal key. Without backups, or with an executor that does not read the root key,
- *   OpenBao's own confirmation has to do
+ * @returns what to wait for; undefined once a backup shows the new seal key. Without backups, or with an executor that
+ * does not read the root key, OpenBao's own confirmation has to do
  */
 async function awaitBackup(ctx: ClusterContext, rotation: Rotation): Promise<string | undefined> {
   if (!makesBackups(ctx)) return undefined;
@@ -185,19 +170,18 @@ async function awaitBackup(ctx: ClusterContext, rotation: Rotation): Promise<str
   const name = `${names.cluster}-rotation-${digestOf(since)}`;
   const run = await ensureRun(ctx, 'backup', { cronJob: names.backup, name });
   // This Job was created after the re-encryption, whatever date its clock has given the backup.
-  return last !== undefined && hasMade(run, last)
-    ? whyOldKeyStays(last, rotation)
-    : waitForBackup(ctx, run, name);
+  return last !== undefined && hasMade(run, last) ? whyOldKeyStays(last, rotation) : waitForBackup(ctx, run, name);
 }
 
-const hasMade = (run: Run | undefined, { key }: BackupMade): boolean =>
-  run?.outcome?.report?.backup?.key === key;
+const hasMade = (run: Run | undefined, { key }: BackupMade): boolean => run?.outcome?.report?.backup?.key === key;
 
 async function waitForBackup(ctx: ReadContext, run: Run | undefined, name: string): Promise<string> {
   const failure = run?.outcome?.failure;
   if (failure === undefined) return waitFor(ctx, run, name);
   const cause = withoutStop(sentence(failure));
-  return `waiting for a backup. Job ${name} failed: ${cause}. Once that is fixed: ${command('backUp', { wait: false })}`;
+  return (
+    `waiting for a backup. Job ${name} failed: ${cause}. ` + `Once that is fixed: ${command('backUp', { wait: false })}`
+  );
 }
 
 const laterOf = (time: string, other = time): string => (other > time ? other : time);

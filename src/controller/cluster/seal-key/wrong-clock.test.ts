@@ -7,9 +7,7 @@ const HOUR = 3_600_000;
 function setClock(kube: RotatingCluster, hoursAhead: number): void {
   kube.changeReport = (report) => {
     const time = new Date(kube.operator.now().getTime() + hoursAhead * HOUR).toISOString();
-    return report.backup
-      ? { ...report, backup: { ...report.backup, started: time, finished: time } }
-      : report;
+    return report.backup ? { ...report, backup: { ...report.backup, started: time, finished: time } } : report;
   };
 }
 

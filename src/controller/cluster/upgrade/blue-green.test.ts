@@ -3,8 +3,8 @@ import semver from 'semver';
 import { clusterSpecSchema, DEFAULT_OPENBAO_VERSION } from '../../../api/cluster/spec.ts';
 import { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
-import type { ClusterContext } from '../../model/context.ts';
 import { memberNames, namesOf } from '../../../model/names.ts';
+import type { ClusterContext } from '../../model/context.ts';
 import { afterEachWrite, OperatorFixture } from '../../testing/operator-fixture.ts';
 import { planSecondSet } from './second-set.ts';
 
@@ -60,8 +60,7 @@ const upgraded = (kube: OperatorFixture) =>
 /** Reconciles until new members lead, but for the write that has them serve. */
 async function takingOver(): Promise<OperatorFixture> {
   const kube = await upgrading();
-  while (!kube.openbao.peers.some(({ node_id: id, leader }) => leader && NEW.includes(id)))
-    await kube.reconcile('bao');
+  while (!kube.openbao.peers.some(({ node_id: id, leader }) => leader && NEW.includes(id))) await kube.reconcile('bao');
   return kube;
 }
 
@@ -91,8 +90,7 @@ describe('new members', () => {
     const scenes = await afterEachWrite(takingOver, (kube) => ({
       serve: turnOf(kube, 'bao-green') > turnOf(kube, 'bao'),
       marked: NEW.filter(
-        (member) =>
-          kube.get(PersistentVolumeClaim, `data-${member}`)?.metadata.labels?.['openbao.org/set-up'],
+        (member) => kube.get(PersistentVolumeClaim, `data-${member}`)?.metadata.labels?.['openbao.org/set-up'],
       ).length,
     }));
     expect(scenes.at(-1)).toEqual({ serve: true, marked: 3 });
@@ -124,8 +122,7 @@ describe('new members', () => {
     [
       'have joined',
       {},
-      ({ openbao }) =>
-        void openbao.request('POST', 'sys/storage/raft/remove-peer', { server_id: 'bao-green-2' }),
+      ({ openbao }) => void openbao.request('POST', 'sys/storage/raft/remove-peer', { server_id: 'bao-green-2' }),
       { reason: 'RolledBack', message: expect.stringContaining('2 of 3 new members have joined') },
     ],
     [

@@ -1,33 +1,33 @@
 import { asFailure } from '../../../base/failure.ts';
 import { parseDuration } from '../../../base/units.ts';
 import { StatefulSet } from '../../../kube/kinds.ts';
-import type { ClusterContext } from '../../model/context.ts';
 import type { Member } from '../../../model/members.ts';
-import { memberNames, type ClusterNames } from '../../../model/names.ts';
+import { type ClusterNames, memberNames } from '../../../model/names.ts';
+import { TURN } from '../../../model/server-pod.ts';
+import type { ClusterContext } from '../../model/context.ts';
 import type { Peer } from '../../model/openbao.ts';
 import { isObserved } from '../../model/rollout.ts';
-import { TURN } from '../../../model/server-pod.ts';
 import { volumesOf } from '../../model/volumes.ts';
 import {
   decidingPeers,
+  performRaftStep,
+  type RaftStep,
   readPeers,
   stepToLead,
   stepToLeave,
   stepToWait,
-  performRaftStep,
-  type RaftStep,
 } from '../../openbao/raft.ts';
 import { askToStepDown, describeReelection, findReelected, howToRetry } from '../../openbao/step-down.ts';
 import { lagOf } from '../choose-member.ts';
 import { deleteMember } from '../replace.ts';
 import { deleteVolumes, markVolumes } from '../volumes.ts';
 import { runPrePromotionHook } from './jobs.ts';
-import { phase, type CurrentPhase } from './phases.ts';
+import { type CurrentPhase, phase } from './phases.ts';
 import type { SecondSet } from './second-set.ts';
 
 /**
- * Removes the outgoing members from the Raft cluster, then deletes their volumes: a member that came back with old data would be refused.
- * Their pods are deleted once none is a peer.
+ * Removes the outgoing members from the Raft cluster, then deletes their volumes: a member that came back with old data
+ * would be refused. Their pods are deleted once none is a peer.
  * @returns the set as it is to be applied, and the phase of the upgrade
  */
 export async function removeOutgoingSet(
@@ -63,14 +63,12 @@ function takeRaftStep(
   ctx: ClusterContext,
   next: (peers: readonly Peer[]) => RaftStep | undefined,
 ): Promise<string | undefined> {
-  return ctx.openbao.withSession((send) =>
-    performRaftStep(send, next, (leader) => askToStepDown(ctx, send, leader)),
-  );
+  return ctx.openbao.withSession((send) => performRaftStep(send, next, (leader) => askToStepDown(ctx, send, leader)));
 }
 
 /**
- * Advances the incoming members by one step, until one of them leads. All checks must pass before they get their votes. After that
- * they take over unless none of them can lead: a cluster must not stay at twice its size.
+ * Advances the incoming members by one step, until one of them leads. All checks must pass before they get their votes.
+ * After that they take over unless none of them can lead: a cluster must not stay at twice its size.
  * @param backup the Job that reads a snapshot now
  */
 export async function advanceIncomingSet(
@@ -103,14 +101,10 @@ export async function advanceIncomingSet(
 const CHECKS_PASSED = 'openbao.org/checks-passed';
 
 /**
- * A vote alone does not show it: OpenBao sometimes forgets that a member has joined as a non-voter, and then promotes it.
- * Operators before 0.3.0 wrote no annotation, so an old member without a vote counts too.
+ * A vote alone does not show it: OpenBao sometimes forgets that a member has joined as a non-voter, and then promotes
+ * it. Operators before 0.3.0 wrote no annotation, so an old member without a vote counts too.
  */
-function hasTakeoverBegun(
-  { sets }: ClusterContext,
-  names: readonly string[],
-  peers: readonly Peer[],
-): boolean {
+function hasTakeoverBegun({ sets }: ClusterContext, names: readonly string[], peers: readonly Peer[]): boolean {
   const voters = peers.filter(({ node_id: id, voter }) => voter && names.includes(id));
   if (voters.length === 0) return false;
   return (
@@ -120,11 +114,7 @@ function hasTakeoverBegun(
   );
 }
 
-async function takeVotesAway(
-  ctx: ClusterContext,
-  names: readonly string[],
-  peers: readonly Peer[],
-): Promise<void> {
+async function takeVotesAway(ctx: ClusterContext, names: readonly string[], peers: readonly Peer[]): Promise<void> {
   if (stepToWait(names, peers) === undefined) return;
   await takeRaftStep(ctx, (now) => stepToWait(names, now));
 }
@@ -146,8 +136,7 @@ async function prepareTakeover(
   const ready = members.filter((member) => member.ready).length;
   if (ready < replicas)
     return (
-      (await replaceFailedMember(ctx, members)) ??
-      late(ctx, members, `${ready} of ${replicas} new members are ready`)
+      (await replaceFailedMember(ctx, members)) ?? late(ctx, members, `${ready} of ${replicas} new members are ready`)
     );
   // A member that was removed from the Raft cluster is still ready, but never joins again.
   const joined = peers.filter(({ leader }) => !leader).length;
@@ -164,10 +153,7 @@ async function prepareTakeover(
 }
 
 /** Replaces a new member that failed. The majority does not depend on them yet. */
-async function replaceFailedMember(
-  ctx: ClusterContext,
-  members: readonly Member[],
-): Promise<CurrentPhase | undefined> {
+async function replaceFailedMember(ctx: ClusterContext, members: readonly Member[]): Promise<CurrentPhase | undefined> {
   const { sets } = ctx;
   if ((sets.other?.status?.replicas ?? 0) > members.length)
     return phase('joining', 'replacing a new member that was evicted');
@@ -179,11 +165,7 @@ async function replaceFailedMember(
 }
 
 /** Abandons members that are not ready in time. */
-function late(
-  { operator, spec, sets }: ClusterContext,
-  members: readonly Member[],
-  state: string,
-): CurrentPhase {
+function late({ operator, spec, sets }: ClusterContext, members: readonly Member[], state: string): CurrentPhase {
   const broken = members.find(({ problem }) => problem !== undefined);
   const message = broken === undefined ? state : `${state}; ${broken.pod}: ${broken.problem ?? ''}`;
   const { deadline } = spec.upgrade.blueGreen;

@@ -3,36 +3,24 @@ import type { UpgradeSpec } from '../../../api/cluster/upgrade.ts';
 import { sentence } from '../../../base/failure.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
+import { API_PORT, certificateOf, type ClusterNames, labelsOf, memberHost, memberNames } from '../../../model/names.ts';
 import { placementOf, podMetadata } from '../../manifests/executor-pod.ts';
 import { podSecurity } from '../../manifests/security-context.ts';
 import { runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext } from '../../model/context.ts';
-import {
-  API_PORT,
-  certificateOf,
-  memberHost,
-  labelsOf,
-  memberNames,
-  type ClusterNames,
-} from '../../../model/names.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
-import { preUpgradeJob, snapshotRun, type Occasion } from './snapshot.ts';
+import { type Occasion, preUpgradeJob, snapshotRun } from './snapshot.ts';
 
 /** Starts the pre-upgrade backup, replacing an unusable one. */
-export async function takeSnapshot(
-  ctx: ClusterContext,
-  backup: BackupSpec,
-  { given, runs }: Occasion,
-): Promise<void> {
+export async function takeSnapshot(ctx: ClusterContext, backup: BackupSpec, { given, runs }: Occasion): Promise<void> {
   await replaceJob(ctx, preUpgradeJob(ctx, backup, given), snapshotRun(ctx, runs)?.job);
 }
 
 type Hook = NonNullable<UpgradeSpec['blueGreen']['verification']['prePromotionHook']>;
 
 /** The state of the pre-promotion hook. */
-export type HookState =
-  { readonly state: 'running' | 'passed' } | { readonly state: 'failed'; readonly why: string };
+export type HookState = { readonly state: 'running' | 'passed' } | { readonly state: 'failed'; readonly why: string };
 
 /**
  * Runs the pre-promotion hook, once for each set of new members.

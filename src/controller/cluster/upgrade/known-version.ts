@@ -2,7 +2,10 @@ import { minorOf } from '../../../base/version.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
 
-/** Whether the version in a tag can be taken for that of OpenBao. The tags of another major version may count something else. */
+/**
+ * Whether the version in a tag can be taken for that of OpenBao. The tags of another major version may count something
+ * else.
+ */
 export function isKnownVersion(version: string | undefined): boolean {
   return minorOf(version)?.startsWith('2.') === true;
 }

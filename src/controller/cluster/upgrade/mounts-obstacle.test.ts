@@ -2,8 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import { StatefulSet } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { imageIn } from '../../../model/server-pod.ts';
-import { RunningCluster, type SpecFields } from '../../testing/running-cluster.ts';
 import type { Origin } from '../../testing/origin.ts';
+import { RunningCluster, type SpecFields } from '../../testing/running-cluster.ts';
 import { SKIP_MOUNT_CHECK } from './mounts-obstacle.ts';
 
 const [OLD, NEW] = ['openbao:2.6.3', 'openbao:2.7.0'];

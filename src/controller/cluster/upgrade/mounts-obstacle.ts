@@ -5,14 +5,14 @@ import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import type { ReadContext } from '../../model/context.ts';
-import type { ServerMount, Mounts } from '../../model/openbao.ts';
+import type { Mounts, ServerMount } from '../../model/openbao.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { hasOtherVersion, isKnownVersion } from './known-version.ts';
-import { phase, type CurrentPhase } from './phases.ts';
+import { type CurrentPhase, phase } from './phases.ts';
 
 /**
- * Annotation of an OpenBaoCluster. With `unreadable`, an upgrade does not wait for mounts that the operator may not read; with `all`, for
- * none.
+ * Annotation of an OpenBaoCluster. With `unreadable`, an upgrade does not wait for mounts that the operator may not
+ * read; with `all`, for none.
  */
 export const SKIP_MOUNT_CHECK = 'openbao.org/skip-mount-check';
 
@@ -24,7 +24,10 @@ const MOVED_ENGINES: ReadonlySet<string> = new Set(['ldap', 'openldap']);
 /** The most names in a message. */
 const MAX_NAMES = 10;
 
-/** Why an upgrade may not begin: it would end logins or engines, or that is not known. Only an upgrade that could do so asks OpenBao. */
+/**
+ * Why an upgrade may not begin: it would end logins or engines, or that is not known. Only an upgrade that could do so
+ * asks OpenBao.
+ */
 export async function findMountsObstacle(
   ctx: ReadContext,
   members: readonly Member[],
@@ -34,9 +37,7 @@ export async function findMountsObstacle(
   if (skipped === 'all' || !lacksMounts(version) || !stillHasMounts(ctx, members)) return undefined;
   try {
     const mounts = await ctx.openbao.readMounts();
-    return (
-      needPlugins(mounts, version) ?? (skipped === 'unreadable' ? undefined : unreadable(mounts, version))
-    );
+    return needPlugins(mounts, version) ?? (skipped === 'unreadable' ? undefined : unreadable(mounts, version));
   } catch (error) {
     ctx.signal.throwIfAborted();
     return phase('mountsNotRead', version, asFailure(error).message, `${SKIP_MOUNT_CHECK}=all`);
@@ -51,9 +52,7 @@ function lacksMounts(version: string | undefined): version is string {
 function stillHasMounts({ cluster, sets }: ReadContext, members: readonly Member[]): boolean {
   const given = [sets.active, sets.other].map((set) => versionOf(imageIn(set) ?? ''));
   const running = members.find(({ active }) => active)?.version ?? cluster.status?.version;
-  return (
-    sets.active !== undefined && !members.some(hasOtherVersion) && ![...given, running].some(lacksMounts)
-  );
+  return sets.active !== undefined && !members.some(hasOtherVersion) && ![...given, running].some(lacksMounts);
 }
 
 function needPlugins({ methods, engines }: Mounts, version: string): CurrentPhase | undefined {

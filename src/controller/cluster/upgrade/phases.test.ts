@@ -51,20 +51,18 @@ describe('a new member that does not get ready', () => {
   ];
 
   test('is waited for', () => {
-    expect(progressOf(members(minutesAgo(1))).findings).toMatchObject([
-      { status: 'False', reason: 'Replacing' },
-    ]);
+    expect(progressOf(members(minutesAgo(1))).findings).toMatchObject([{ status: 'False', reason: 'Replacing' }]);
   });
 
-  test.each([
-    'ImagePullBackOff: no such tag',
-    'RunContainerError: exec: "bao": executable file not found in $PATH',
-  ])('is reported at once when Kubernetes knows why, with the rollback: %s', (problem) => {
-    const { findings } = progressOf(members(minutesAgo(1), problem));
-    expect(findings).toMatchObject([{ reason: 'MemberStuck' }]);
-    expect(findings[0]?.message).toContain(`bao-1 is not becoming ready: ${problem}`);
-    expect(findings[0]?.message).toMatch(/set spec.version back to 2\.4\.0/);
-  });
+  test.each(['ImagePullBackOff: no such tag', 'RunContainerError: exec: "bao": executable file not found in $PATH'])(
+    'is reported at once when Kubernetes knows why, with the rollback: %s',
+    (problem) => {
+      const { findings } = progressOf(members(minutesAgo(1), problem));
+      expect(findings).toMatchObject([{ reason: 'MemberStuck' }]);
+      expect(findings[0]?.message).toContain(`bao-1 is not becoming ready: ${problem}`);
+      expect(findings[0]?.message).toMatch(/set spec.version back to 2\.4\.0/);
+    },
+  );
 
   test('stalls after some minutes', () => {
     expect(progressOf(members(minutesAgo(6))).findings).toMatchObject([

@@ -29,8 +29,8 @@ interface Row {
   readonly phase: UpgradeStatus['phase'];
   readonly does: PhaseAction;
   /**
-   * What leads to the next phase: a correction of the spec, without which the cluster is `Stalled`; a change in Kubernetes, which is
-   * watched; or one in OpenBao, which is polled.
+   * What leads to the next phase: a correction of the spec, without which the cluster is `Stalled`; a change in
+   * Kubernetes, which is watched; or one in OpenBao, which is polled.
    */
   readonly until: 'spec' | 'Kubernetes' | 'OpenBao';
   /** Whether its event is a warning. Every phase that ends only with a change of the spec has one. */
@@ -42,7 +42,10 @@ const as = (message: string): string => message;
 
 const SEE_MOUNTS = 'See the manual under "LDAP, Kerberos and RADIUS"';
 
-/** The phases in which an upgrade can wait, in order. When none applies, a rolling upgrade replaces one member after the other. */
+/**
+ * The phases in which an upgrade can wait, in order. When none applies, a rolling upgrade replaces one member after the
+ * other.
+ */
 const PHASES = {
   // Either strategy: what the spec asks for is not possible.
   sealNeedsPlugin: {
@@ -55,25 +58,27 @@ const PHASES = {
   downgrade: {
     ...{ reason: 'Downgrade', phase: 'Waiting', does: 'replace', until: 'spec' },
     description: (version: string, next: string) =>
-      `spec.version: the data was written by OpenBao ${version}, and ${next} may not be able to read it. Set ${version} or later. ` +
+      `spec.version: the data was written by OpenBao ${version}, and ${next} may not be able to read it. ` +
+      `Set ${version} or later. ` +
       'To go back, restore the pre-upgrade backup into a new cluster',
   },
   // Blue/green, before new members come.
   noHeartbeats: {
     ...{ reason: 'BlueGreenImpossible', phase: 'Waiting', does: 'replace', until: 'spec' },
     description: (version: string, next: string, until: string) =>
-      `spec.upgrade.strategy: new members with OpenBao ${next} would never become voters, because ${version} and ${next} do not ` +
+      `spec.upgrade.strategy: new members with OpenBao ${next} would never become voters, ` +
+      `because ${version} and ${next} do not ` +
       `receive each other's heartbeats. Set it to RollingUpdate, or spec.version to ${until} or later`,
   },
   noAccess: {
     ...{ reason: 'LoginRefused', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
-    description: (why: string) =>
-      `spec.upgrade.strategy: BlueGreen needs the operator's login to OpenBao: ${why}`,
+    description: (why: string) => `spec.upgrade.strategy: BlueGreen needs the operator's login to OpenBao: ${why}`,
   },
   foreignVolume: {
     ...{ reason: 'ForeignData', phase: 'Waiting', does: 'replace', until: 'spec' },
     description: (volume: string) =>
-      `${volume} is a volume of another cluster, and a new member would use it. Delete it if you no longer need its data, or set ` +
+      `${volume} is a volume of another cluster, and a new member would use it. ` +
+      'Delete it if you no longer need its data, or set ' +
       'spec.upgrade.strategy to RollingUpdate',
   },
   // Either strategy, before any member is changed.
@@ -90,19 +95,22 @@ const PHASES = {
   mountsNeedPlugins: {
     ...{ reason: 'MountsNeedPlugins', phase: 'Waiting', does: 'replace', until: 'spec' },
     description: (version: string, mounts: string) =>
-      `spec.version: OpenBao ${version} no longer includes the types of these mounts, which would stop working: ${mounts}. Move each ` +
+      `spec.version: OpenBao ${version} no longer includes the types of these mounts, which would stop working: ` +
+      `${mounts}. Move each ` +
       `to its plugin or disable it, or stay with 2.6. ${SEE_MOUNTS}`,
   },
   mountsUnreadable: {
     ...{ reason: 'MountsNotChecked', phase: 'Waiting', does: 'replace', until: 'spec' },
     description: (version: string, places: string, annotation: string) =>
-      `${mayEndMounts(version)}, and the operator may not read ${places}. Look for such mounts yourself, then annotate the cluster ` +
+      `${mayEndMounts(version)}, and the operator may not read ${places}. ` +
+      'Look for such mounts yourself, then annotate the cluster ' +
       `with ${annotation}. ${SEE_MOUNTS}`,
   },
   mountsNotRead: {
     ...{ reason: 'MountsNotChecked', phase: 'Waiting', does: 'replace', until: 'OpenBao', warns: true },
     description: (version: string, why: string, annotation: string) =>
-      `${mayEndMounts(version)}, and the operator cannot look for them: ${why}. Retrying. To upgrade without this check, annotate ` +
+      `${mayEndMounts(version)}, and the operator cannot look for them: ${why}. Retrying. ` +
+      'To upgrade without this check, annotate ' +
       `the cluster with ${annotation}. ${SEE_MOUNTS}`,
   },
   rotation: {
@@ -159,7 +167,8 @@ const PHASES = {
   givenUp: {
     ...{ reason: 'RolledBack', phase: 'RolledBack', does: 'replace', until: 'spec' },
     description: (why: string) =>
-      `upgrade rolled back: ${why}. The previous members are still serving. Fix the cause, then change the spec to retry`,
+      `upgrade rolled back: ${why}. The previous members are still serving. ` +
+      'Fix the cause, then change the spec to retry',
   },
   rolledBack: { reason: 'RolledBack', phase: 'RolledBack', does: 'replace', until: 'spec', description: as },
 } as const satisfies Readonly<Record<string, Row>>;
@@ -185,10 +194,7 @@ export interface CurrentPhase extends Omit<Row, 'description'> {
 }
 
 /** A phase of an upgrade, with the facts that its message needs. */
-export function phase<N extends Name>(
-  name: N,
-  ...facts: Parameters<(typeof PHASES)[N]['description']>
-): CurrentPhase {
+export function phase<N extends Name>(name: N, ...facts: Parameters<(typeof PHASES)[N]['description']>): CurrentPhase {
   const { description, ...row }: Row = PHASES[name];
   return { ...row, name, message: description(...facts) };
 }
@@ -251,10 +257,7 @@ export function describeUpgrade(facts: UpgradeFacts): UpgradeProgress {
   };
 }
 
-function describePhase(
-  facts: UpgradeFacts,
-  { name, reason, message, until, ...row }: CurrentPhase,
-): UpgradeProgress {
+function describePhase(facts: UpgradeFacts, { name, reason, message, until, ...row }: CurrentPhase): UpgradeProgress {
   const upgraded: Finding<'Upgraded'> = { type: UPGRADED, status: 'False', reason, message };
   const findings: Finding[] = [
     upgraded,
@@ -334,10 +337,7 @@ function statusOf(facts: UpgradeFacts, current: UpgradeStatus['phase']): Upgrade
   };
 }
 
-function begun(
-  { members, before, now }: UpgradeFacts,
-  to: string,
-): Pick<UpgradeStatus, 'from' | 'to' | 'started'> {
+function begun({ members, before, now }: UpgradeFacts, to: string): Pick<UpgradeStatus, 'from' | 'to' | 'started'> {
   const from = members.find(({ active }) => active)?.version ?? before.version;
   return { ...(from !== undefined && { from }), to, started: now.toISOString() };
 }

@@ -3,9 +3,9 @@ import semver from 'semver';
 import { clusterSpecSchema } from '../../../api/cluster/spec.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { Job, Pod, StatefulSet } from '../../../kube/kinds.ts';
-import type { ClusterContext } from '../../model/context.ts';
 import { HEARTBEATS_DIFFER } from '../../../model/image-version.ts';
 import { labelsOf, namesOf } from '../../../model/names.ts';
+import type { ClusterContext } from '../../model/context.ts';
 import { member } from '../../testing/member.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { missingHeartbeats, obstacleTo, planUpgrade, type UpgradeSituation } from './plan.ts';
@@ -159,19 +159,15 @@ test.each<[string, string, object]>([
   ['2.4.0', '2.4.1', { bringsNewSet: true }],
   // Those of before, which have just stepped down.
   ['2.4.1', '2.4.0', { bringsNewSet: false, obstacle: { reason: 'Downgrade' } }],
-])(
-  'where members of %s lead, those of %s beside them take over only if they are newer',
-  (now, wanted, is) => {
-    const ctx = blueGreen(wanted, now, wanted);
-    const members = [member(0, { active: true, version: now })];
-    expect(planUpgrade(ctx, members, true)).toMatchObject(is);
-  },
-);
+])('where members of %s lead, those of %s beside them take over only if they are newer', (now, wanted, is) => {
+  const ctx = blueGreen(wanted, now, wanted);
+  const members = [member(0, { active: true, version: now })];
+  expect(planUpgrade(ctx, members, true)).toMatchObject(is);
+});
 
 test('members are replaced in place only where all of them are down for long, not during an election', () => {
   const ctx = blueGreen('2.4.1', '2.4.0');
-  const members = (change: object) =>
-    [0, 1, 2].map((ordinal) => member(ordinal, { ready: false, ...change }));
+  const members = (change: object) => [0, 1, 2].map((ordinal) => member(ordinal, { ready: false, ...change }));
   const during = planUpgrade(ctx, members({}), true);
   expect(during).toMatchObject({ image: 'openbao:2.4.0', bringsNewSet: true });
   const after = planUpgrade(ctx, members({ idle: true }), true);

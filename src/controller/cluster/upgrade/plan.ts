@@ -3,24 +3,19 @@ import { Failure } from '../../../base/failure.ts';
 import { isOlder } from '../../../base/version.ts';
 import type { StatefulSet } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
-import { readingJob, runsOf, type Run } from '../../model/backup-runs.ts';
-import type { ReadContext } from '../../model/context.ts';
-import {
-  haveCompatibleHeartbeats,
-  HEARTBEATS_DIFFER,
-  isSameRelease,
-  versionOf,
-} from '../../../model/image-version.ts';
+import { haveCompatibleHeartbeats, HEARTBEATS_DIFFER, isSameRelease, versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
-import { delaysUpgrades } from '../../../seal-keys/rotation.ts';
 import { imageIn } from '../../../model/server-pod.ts';
+import { delaysUpgrades } from '../../../seal-keys/rotation.ts';
+import { readingJob, type Run, runsOf } from '../../model/backup-runs.ts';
+import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { foreignVolume, newerWriter } from '../../model/volumes.ts';
 import { OPERATOR_ACCESS } from '../../openbao/operator-access.ts';
-import { isUnfinished, phase, type CurrentPhase } from './phases.ts';
+import { type CurrentPhase, isUnfinished, phase } from './phases.ts';
 import { whySealFails } from './seal-obstacle.ts';
 import { nextSetNames } from './second-set.ts';
-import { findSnapshot, snapshotKey, type PreUpgradeBackup } from './snapshot.ts';
+import { findSnapshot, type PreUpgradeBackup, snapshotKey } from './snapshot.ts';
 
 /** What was decided about the image of a cluster's members. */
 export interface UpgradePlan {
@@ -92,7 +87,9 @@ function imageNow(
     'config',
     `spec.version: the existing data was written by OpenBao ${writer}, and ${version ?? ''} may not be able to read it`,
     {
-      hint: `Set ${writer} or a later version. To go back, restore a backup from before the upgrade into a new cluster.`,
+      hint:
+        `Set ${writer} or a later version. ` +
+        'To go back, restore a backup from before the upgrade into a new cluster.',
     },
   );
 }
@@ -113,10 +110,7 @@ function firstObstacle(ctx: ReadContext, input: PlanInput, isBlueGreen: boolean)
  * Why members keep their image: they could not unseal with the desired one.
  * @throws {Failure} `config` if they could not with the current one either, as in a new cluster
  */
-function sealObstacle(
-  { spec }: ReadContext,
-  { wanted, given, members }: PlanInput,
-): CurrentPhase | undefined {
+function sealObstacle({ spec }: ReadContext, { wanted, given, members }: PlanInput): CurrentPhase | undefined {
   const message = whySealFails(spec, wanted, members);
   if (message === undefined) return undefined;
   if (whySealFails(spec, given, members) !== undefined) throw new Failure('config', message);
@@ -134,16 +128,13 @@ function rotationObstacle(
   return isRotating && isUpgrade && sets.other === undefined ? phase('rotation') : undefined;
 }
 
-function isWayBack(
-  last: string | undefined,
-  { wanted, given }: Pick<PlanInput, 'wanted' | 'given'>,
-): boolean {
+function isWayBack(last: string | undefined, { wanted, given }: Pick<PlanInput, 'wanted' | 'given'>): boolean {
   return last !== undefined && versionOf(wanted) === last && versionOf(given) !== last;
 }
 
 /**
- * Whether a new set of members is due. If the cluster has been down for long there is no leader to join, so its members are replaced in
- * place. A brief election does not count.
+ * Whether a new set of members is due. If the cluster has been down for long there is no leader to join, so its members
+ * are replaced in place. A brief election does not count.
  */
 function needsNewSet({ cluster, spec, sets }: ReadContext, { wanted, given, members }: PlanInput): boolean {
   // A restarting member must not change the decision about new members that were abandoned or are waiting.
@@ -157,15 +148,9 @@ function needsNewSet({ cluster, spec, sets }: ReadContext, { wanted, given, memb
 function obstacleToJoin(ctx: ReadContext, input: PlanInput): CurrentPhase | undefined {
   const { cluster, sets } = ctx;
   const { version: lastVersion, upgrade: last } = cluster.status ?? {};
-  if (last?.failure?.generation === cluster.metadata.generation)
-    return phase('rolledBack', last.failure.message);
+  if (last?.failure?.generation === cluster.metadata.generation) return phase('rolledBack', last.failure.message);
   if (sets.other === undefined)
-    return (
-      missingHeartbeats({ ...input, lastVersion }) ??
-      lockedOut(ctx) ??
-      occupied(ctx) ??
-      findObstacle(ctx, input)
-    );
+    return missingHeartbeats({ ...input, lastVersion }) ?? lockedOut(ctx) ?? occupied(ctx) ?? findObstacle(ctx, input);
   // A second set exists, so nothing was in the way. But it may be the old one, which has just stepped down.
   return isComing(sets.other, input.wanted) ? downgrade({ ...input, lastVersion }) : phase('otherSet');
 }
@@ -272,10 +257,7 @@ function unwell({ given, members, replicas }: UpgradeSituation): CurrentPhase | 
   return phase('membersMissing', `${well} of ${replicas}`, which);
 }
 
-function withoutSnapshot(
-  snapshot: PreUpgradeBackup | undefined,
-  backup: string | undefined,
-): CurrentPhase | undefined {
+function withoutSnapshot(snapshot: PreUpgradeBackup | undefined, backup: string | undefined): CurrentPhase | undefined {
   if (snapshot === undefined || snapshot.state === 'verified') return undefined;
   const isDue = snapshot.state === 'due' || (snapshot.state === 'failed' && snapshot.isRetryDue);
   if (isDue && backup !== undefined) return phase('otherBackup', backup);

@@ -1,33 +1,27 @@
 import { posix } from 'node:path';
 import type { ClusterSpec } from '../../../api/cluster/spec.ts';
 import { isOlder } from '../../../base/version.ts';
-import { MOVED_OUT, sealPluginOf, WITHOUT_SEALS, type Plugin } from '../../../model/seal-plugin.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
+import { MOVED_OUT, type Plugin, sealPluginOf, WITHOUT_SEALS } from '../../../model/seal-plugin.ts';
 import { hasOtherVersion, isKnownVersion } from './known-version.ts';
 
 /**
- * Why members of an image could not start with the seal that the spec asks for, and the fix; undefined where they can, or
- * the version of the image is not known.
+ * Why members of an image could not start with the seal that the spec asks for, and the fix; undefined where they can,
+ * or the version of the image is not known.
  */
-export function whySealFails(
-  spec: ClusterSpec,
-  image: string,
-  members: readonly Member[],
-): string | undefined {
+export function whySealFails(spec: ClusterSpec, image: string, members: readonly Member[]): string | undefined {
   if (members.some(hasOtherVersion)) return undefined;
   const plugin = sealPluginOf(spec, image);
   return plugin === undefined ? whyPluginMissing(spec, versionOf(image)) : whyNotFound(spec, plugin);
 }
 
-function whyPluginMissing(
-  { unseal: { type }, configuration }: ClusterSpec,
-  version = '',
-): string | undefined {
+function whyPluginMissing({ unseal: { type }, configuration }: ClusterSpec, version = ''): string | undefined {
   const bringsIt = !MOVED_OUT.has(type) || !isKnownVersion(version) || isOlder(version, WITHOUT_SEALS);
   if (bringsIt || declaresPlugin(configuration?.plugin, type)) return undefined;
   return (
-    `spec.unseal.plugin is missing: OpenBao ${version} does not include the seal ${type}, and members could not unseal. Set the ` +
+    `spec.unseal.plugin is missing: OpenBao ${version} does not include the seal ${type}, ` +
+    'and members could not unseal. Set the ' +
     'image, version and sha256 of its plugin there, or stay with 2.6'
   );
 }
@@ -38,7 +32,8 @@ function whyNotFound({ configuration }: ClusterSpec, { file }: Plugin): string |
   if (file === undefined || typeof folder !== 'string' || posix.resolve(folder) === posix.dirname(file))
     return undefined;
   return (
-    'spec.unseal.plugin.file is not in the folder of spec.configuration.plugin_directory, where OpenBao looks for all plugins: ' +
+    'spec.unseal.plugin.file is not in the folder of spec.configuration.plugin_directory, ' +
+    'where OpenBao looks for all plugins: ' +
     'put them into one folder'
   );
 }

@@ -1,11 +1,13 @@
-import { observeMembers, type Member } from '../../../model/members.ts';
-import { memberNames, memberSets, namesOf, type ClusterNames } from '../../../model/names.ts';
+import { type Member, observeMembers } from '../../../model/members.ts';
+import { type ClusterNames, memberNames, memberSets, namesOf } from '../../../model/names.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import type { MembersNow } from '../../manifests/objects.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { claimOf } from '../../model/volumes.ts';
 
-/** A second set of members during a blue/green upgrade: the incoming one, which is to take over, or the outgoing one. */
+/**
+ * A second set of members during a blue/green upgrade: the incoming one, which is to take over, or the outgoing one.
+ */
 export interface SecondSet {
   readonly names: ClusterNames;
   readonly current: MembersNow;
@@ -33,8 +35,8 @@ export function planSecondSet(
 }
 
 /**
- * The incoming set. It keeps its size until it is active: its members may already form the quorum, and only those of the active set are
- * removed from the Raft cluster before they are deleted.
+ * The incoming set. It keeps its size until it is active: its members may already form the quorum, and only those of
+ * the active set are removed from the Raft cluster before they are deleted.
  */
 function incomingSet(ctx: ReadContext, image: string): SecondSet {
   const { names, spec, sets } = ctx;
@@ -50,8 +52,7 @@ function outgoingSet(ctx: ReadContext): SecondSet | undefined {
   const current = { replicas: sets.other.spec?.replicas ?? 0, image: imageIn(sets.other) ?? '' };
   const isGone = memberNames(others.members).every(
     (member) =>
-      operator.pods.get(`${names.namespace}/${member}`) === undefined &&
-      claimOf(operator, names, member) === undefined,
+      operator.pods.get(`${names.namespace}/${member}`) === undefined && claimOf(operator, names, member) === undefined,
   );
   if (current.replicas === 0 && isGone) return undefined;
   return { names: others, current, members: membersOf(ctx, others), isIncoming: false };

@@ -1,12 +1,12 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { sentence } from '../../../base/failure.ts';
-import type { Job } from '../../../kube/kinds.ts';
-import type { KubeManifest } from '../../../kube/object.ts';
 import { hasBackup } from '../../../health/history.ts';
 import { TARGET, targetUrl } from '../../../health/target.ts';
+import type { Job } from '../../../kube/kinds.ts';
+import type { KubeManifest } from '../../../kube/object.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { executorJob } from '../../manifests/executor-pod.ts';
-import { type Run, isCounted } from '../../model/backup-runs.ts';
+import { isCounted, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { executorInput } from '../backup/objects.ts';
@@ -19,7 +19,10 @@ export type PreUpgradeBackup =
 
 /** Milliseconds for which a snapshot is recent enough to start the upgrade. It allows for a restart of the operator. */
 const FRESH_MS = 3 * 60_000;
-/** Milliseconds after which one that failed is tried again; doubled with each failure, up to {@link LONGEST_RETRY_INTERVAL}. */
+/**
+ * Milliseconds after which one that failed is tried again; doubled with each failure, up to
+ * {@link LONGEST_RETRY_INTERVAL}.
+ */
 const RETRY_INTERVAL_MS = 15_000;
 const LONGEST_RETRY_INTERVAL = 5 * 60_000;
 
@@ -32,14 +35,9 @@ export interface Occasion {
 }
 
 /** The state of the pre-upgrade backup. One that is old, or was made for another upgrade, does not count. */
-export function findSnapshot(
-  ctx: ReadContext,
-  backup: BackupSpec,
-  { given, runs }: Occasion,
-): PreUpgradeBackup {
+export function findSnapshot(ctx: ReadContext, backup: BackupSpec, { given, runs }: Occasion): PreUpgradeBackup {
   const run = snapshotRun(ctx, runs);
-  if (run === undefined || !hasSameDigest(run.job, preUpgradeJob(ctx, backup, given)))
-    return { state: 'due' };
+  if (run === undefined || !hasSameDigest(run.job, preUpgradeJob(ctx, backup, given))) return { state: 'due' };
   const { outcome } = run;
   if (outcome === undefined) return { state: 'running' };
   const age = ctx.operator.now().getTime() - outcome.ended.getTime();

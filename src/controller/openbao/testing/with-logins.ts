@@ -1,10 +1,10 @@
 import { Secret } from '../../../kube/kinds.ts';
-import { contextOf, type ClusterContext } from '../../model/context.ts';
-import type { OpenBao } from '../../model/openbao.ts';
-import { OperatorFixture } from '../../testing/operator-fixture.ts';
-import type { OpenBaoFixture } from '../../testing/openbao-fixture.ts';
-import type { Origin } from '../../testing/origin.ts';
 import { recoveryKey } from '../../../seal-keys/recovery-key.ts';
+import { type ClusterContext, contextOf } from '../../model/context.ts';
+import type { OpenBao } from '../../model/openbao.ts';
+import type { OpenBaoFixture } from '../../testing/openbao-fixture.ts';
+import { OperatorFixture } from '../../testing/operator-fixture.ts';
+import type { Origin } from '../../testing/origin.ts';
 import { RECOVERY_MOUNT, RECOVERY_ROLE, recoveryToken, rolePath } from '../operator-login.ts';
 
 /** A cluster, and the operator's client for it. */
@@ -42,7 +42,6 @@ export function acceptsSealKey({ openbao, operator }: OperatorFixture, sealKey: 
   const jwt = recoveryToken(recoveryKey(Buffer.from(sealKey)), operator.now());
   const login = { method: 'POST', path: `auth/${RECOVERY_MOUNT}/login`, body: { role: RECOVERY_ROLE, jwt } };
   const { auth } = fake.respond(leader, login).body as { readonly auth?: { readonly client_token: string } };
-  if (auth)
-    fake.respond(leader, { method: 'POST', path: 'auth/token/revoke-self', token: auth.client_token });
+  if (auth) fake.respond(leader, { method: 'POST', path: 'auth/token/revoke-self', token: auth.client_token });
   return auth !== undefined;
 }

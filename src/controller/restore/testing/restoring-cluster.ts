@@ -1,9 +1,9 @@
+import { filesWith } from '../../../../simulation/machine/files.ts';
+import type { Server } from '../../../../simulation/openbao/server.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../../api/restore.ts';
 import { Pod } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { OpenBaoRestores } from '../../../model/restores.ts';
-import { filesWith } from '../../../../simulation/machine/files.ts';
-import type { Server } from '../../../../simulation/openbao/server.ts';
 import { staticKey } from '../../testing/openbao-fixture.ts';
 import { initRequests } from '../../testing/origin.ts';
 import { RunningCluster, SEAL_KEY } from '../../testing/running-cluster.ts';

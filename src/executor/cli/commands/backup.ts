@@ -1,30 +1,24 @@
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
-import { formatBytes, formatDuration } from '../../../base/units.ts';
-import { joinWords, note, sentences, toned, warning, words, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
-import { addTokenRepair } from '../../../openbao/token.ts';
 import { shortId } from '../../../archive/short-id.ts';
+import { formatBytes, formatDuration } from '../../../base/units.ts';
+import { joinWords, note, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
+import { addTokenRepair } from '../../../openbao/token.ts';
 import { backupKindOf } from '../../config/backup-kind.ts';
 import { locationOf, openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
-import { snapshotLimits } from '../../config/snapshot-limits.ts';
+import { loginCredentials } from '../../config/server-login.ts';
 import type { GivenFlags } from '../../config/settings.ts';
-import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
-import { makeBackup, type BackupResult } from '../../operations/backup/backup.ts';
+import { snapshotLimits } from '../../config/snapshot-limits.ts';
+import { type MaintenanceResult, runMaintenance } from '../../maintenance/maintenance.ts';
+import { type BackupResult, makeBackup } from '../../operations/backup/backup.ts';
 import { rootKeyFailure } from '../../operations/check/root-key.ts';
 import { toReportedBackup } from '../../repository/inventory.ts';
 import { predecessorAlarm } from '../../repository/predecessor.ts';
 import { BACKUP_METRICS } from '../backup-metrics.ts';
-import {
-  LOCATION_SETTINGS,
-  SERVER_SETTINGS,
-  STORE_SETTINGS,
-  type Command,
-  type CommandResult,
-} from '../command.ts';
+import { type Command, type CommandResult, LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
 
 /** `backup`: takes, verifies and stores a snapshot, then applies retention. */
@@ -54,14 +48,11 @@ export const backupCommand: Command = {
     'metricsFile',
     'interval',
   ],
-  options: [
-    { flags: '--wait', description: 'as in kubectl openbao; this command always waits', isHidden: true },
-  ],
+  options: [{ flags: '--wait', description: 'as in kubectl openbao; this command always waits', isHidden: true }],
   examples: [
     {
       comment: 'Back up to S3, with the token in BAO_TOKEN',
-      command:
-        'backup-executor backup --address https://bao:8200 --bucket openbao-backups --cluster production',
+      command: 'backup-executor backup --address https://bao:8200 --bucket openbao-backups --cluster production',
     },
     {
       comment: 'From cron: keep 30 backups, and print only problems',
@@ -107,9 +98,7 @@ export const backupCommand: Command = {
       signal,
     });
     const uploadNote = settings.concurrency === undefined ? undefined : repository.uploadNote;
-    const notes = [made.warning, rootKeyNote(made), uploadNote, ...done.notes].filter(
-      (each) => each !== undefined,
-    );
+    const notes = [made.warning, rootKeyNote(made), uploadNote, ...done.notes].filter((each) => each !== undefined);
     const remarks = [...notes.map((each) => note(each, '  ')), ...alarmsOf(done, settings, flags)];
     return {
       data: dataOf(made, { ...done, notes }),
@@ -182,9 +171,7 @@ function textOf(
       `  size       ${formatBytes(manifest.bytes)} in ${formatDuration(took)} (${rate}/s), ${stored.parts} part(s)`,
       `  sha256     ${manifest.sha256}`,
       `  raft       index ${manifest.raft.index}, term ${manifest.raft.term}`,
-      ...(manifest.source === undefined
-        ? []
-        : [`  read from  ${manifest.source.address} (${manifest.source.role})`]),
+      ...(manifest.source === undefined ? [] : [`  read from  ${manifest.source.address} (${manifest.source.role})`]),
       `  verified   ${manifest.provenBy}`,
       ...count(done.deleted, 'old backups deleted'),
       ...count(done.adopted, 'manifests written for runs that were killed'),

@@ -52,28 +52,25 @@ async function lines(args: readonly string[], env = {}): Promise<string[]> {
 }
 
 const paths = async (args: readonly string[], env = {}): Promise<string[]> =>
-  (
-    JSON.parse((await browse([...args, '-o', 'json'], env)).stdout) as { browsed: Browsed }
-  ).browsed.entries.map(({ path }) => path);
+  (JSON.parse((await browse([...args, '-o', 'json'], env)).stdout) as { browsed: Browsed }).browsed.entries.map(
+    ({ path }) => path,
+  );
 
-test.each([[[]], [['/']]])(
-  '%j lists namespaces, secrets engines, auth methods and policies',
-  async (args) => {
-    expect(await lines(args)).toEqual([
-      'locked/ | namespace, locked: its contents cannot be listed',
-      'sealed/ | namespace, sealed: its contents cannot be listed',
-      'team/ | namespace',
-      'plain/ | secrets engine (kv version 1)',
-      'secret/ | secrets engine (kv version 2)',
-      'teams/empty/ | secrets engine (kv version 2)',
-      'teams/totp/ | secrets engine (totp), its contents cannot be listed',
-      'auth/userpass/ | auth method (userpass), its contents cannot be listed',
-      'sys/policies/acl/default | policy',
-      'sys/policies/acl/reader | policy',
-      'sys/policies/password/long | password policy',
-    ]);
-  },
-);
+test.each([[[]], [['/']]])('%j lists namespaces, secrets engines, auth methods and policies', async (args) => {
+  expect(await lines(args)).toEqual([
+    'locked/ | namespace, locked: its contents cannot be listed',
+    'sealed/ | namespace, sealed: its contents cannot be listed',
+    'team/ | namespace',
+    'plain/ | secrets engine (kv version 1)',
+    'secret/ | secrets engine (kv version 2)',
+    'teams/empty/ | secrets engine (kv version 2)',
+    'teams/totp/ | secrets engine (totp), its contents cannot be listed',
+    'auth/userpass/ | auth method (userpass), its contents cannot be listed',
+    'sys/policies/acl/default | policy',
+    'sys/policies/acl/reader | policy',
+    'sys/policies/password/long | password policy',
+  ]);
+});
 
 test('a folder lists its names, with the state of each latest version', async () => {
   expect(await lines(['secret/old'])).toEqual([

@@ -6,7 +6,7 @@ import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { readBackupFacts } from '../backup-source.ts';
-import { LOCATION_SETTINGS, OPEN_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { type Command, LOCATION_SETTINGS, OPEN_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { ifUnloadable, withBackup } from '../with-backup.ts';
 
 /** `browse`: lists the names in a backup. */
@@ -14,7 +14,8 @@ export const browseCommand: Command = {
   name: 'browse',
   summary: 'list what a backup has, without values',
   details:
-    'Opens one backup with --seal-file or unseal keys. Without a path, it lists the namespaces, secrets engines, auth methods and ' +
+    'Opens one backup with --seal-file or unseal keys. ' +
+    'Without a path, it lists the namespaces, secrets engines, auth methods and ' +
     'policies, and with one the names below it. Values are never shown. All paths are relative to BAO_NAMESPACE.',
   argument: { kind: 'path', description: 'a namespace, a secrets engine, an auth method or a folder' },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...OPEN_SETTINGS],
@@ -40,7 +41,8 @@ export const browseCommand: Command = {
     {
       comment: 'Which secrets did a folder have before it was deleted?',
       command:
-        'backup-executor browse secret/app/ --recursive --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --before 2026-12-18T09:30:00Z',
+        'backup-executor browse secret/app/ --recursive --config bao.yaml --seal-file=/etc/openbao/openbao.hcl ' +
+        '--before 2026-12-18T09:30:00Z',
     },
   ],
   run: async (input) => {

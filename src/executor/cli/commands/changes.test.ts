@@ -40,9 +40,7 @@ type Fill = (root: Namespace) => unknown;
 const versioned =
   (versions: readonly Version[], firstVersion = 1, engine = KV): Fill =>
   (root) =>
-    root
-      .kv2('secret/', engine)
-      .put('db', versions, { firstVersion, created: firstVersion > 1 ? at(1.25) : undefined });
+    root.kv2('secret/', engine).put('db', versions, { firstVersion, created: firstVersion > 1 ? at(1.25) : undefined });
 const plain =
   (data: Version['data'], engine = KV): Fill =>
   (root) =>
@@ -60,7 +58,9 @@ async function history(...days: readonly (Fill | readonly [Fill, Partial<BackupM
     fill(Namespace.initialize(storage));
     backups.push(await backUp(folder, storage, day(backups.length + 1), changes));
   }
-  const seal = `seal "static" { current_key_id = "k1", current_key = "${Storage.create('changes').sealKey.toString('hex')}" }`;
+  const seal =
+    'seal "static" { current_key_id = "k1", ' +
+    `current_key = "${Storage.create('changes').sealKey.toString('hex')}" }`;
   const flags = [...folder.flags, `--seal-file=${files.write(seal)}`];
   const run = async (args: readonly string[] = ['secret/db'], env = {}) => {
     const printed = await execute(['changes', ...args, ...flags], { env });
@@ -80,11 +80,7 @@ async function history(...days: readonly (Fill | readonly [Fill, Partial<BackupM
     short,
     key: (number: number): string => backups[number - 1]?.key ?? '',
     restore: (time: number, number: number): void =>
-      folder.restore(
-        (Date.now() - day(time).getTime() - 1) / DAY_MS,
-        backups[number - 1]?.key ?? '',
-        'prod-1',
-      ),
+      folder.restore((Date.now() - day(time).getTime() - 1) / DAY_MS, backups[number - 1]?.key ?? '', 'prod-1'),
     lines: async (...args: string[]): Promise<string[]> => {
       const { code, stdout, stderr } = await run(args.length === 0 ? undefined : args);
       expect({ code, stderr }).toMatchObject({ code: 0 });
@@ -243,9 +239,7 @@ test('a restore is shown with what it has undone, and a discarded backup is name
     '3.75: changed (version 2): ~password <- #4 v2',
   ]);
   const { changes } = JSON.parse((await run(['secret/db', '-o=json'])).stdout) as { changes: ShownChanges };
-  expect(changes.backups.filter(({ isDiscarded }) => isDiscarded).map(({ backup }) => backup)).toEqual([
-    key(3),
-  ]);
+  expect(changes.backups.filter(({ isDiscarded }) => isDiscarded).map(({ backup }) => backup)).toEqual([key(3)]);
   expect((await lines('secret/db', `--before=${at(3.6)}`))[0]).toBe(`${FIRST} <- #2 v1`);
 });
 
@@ -268,9 +262,7 @@ test('the backups of a test, of a clone and of another cluster are left out, and
   expect(short((await run(['secret/db', `--backup=${key(5)}`])).stdout)).toMatch(
     /^secret\/db in 2 backups, from 2 to 5\n\nbefore 2: existed: .* <- #5\n\nnote: .*--backup=#4\n$/,
   );
-  expect(short((await run(['secret/db', `--backup=${key(1)}`])).stdout)).toMatch(
-    /^secret\/db in the backup of 1\n/,
-  );
+  expect(short((await run(['secret/db', `--backup=${key(1)}`])).stdout)).toMatch(/^secret\/db in the backup of 1\n/);
 });
 
 test('--since reads one backup from before, and begins with the values of that time', async () => {
@@ -281,9 +273,7 @@ test('--since reads one backup from before, and begins with the values of that t
     'before 3: existed: +password, +user <- #3',
     'between 3 and 4: changed: ~password <- #4',
   ]);
-  expect(short((await run(args)).stderr)).toBe(
-    'looking into #4 (backup 1 of 2)\nlooking into #3 (backup 2 of 2)\n',
-  );
+  expect(short((await run(args)).stderr)).toBe('looking into #4 (backup 1 of 2)\nlooking into #3 (backup 2 of 2)\n');
   expect(await lines('secret/db', '--since=1h')).toEqual(['before 5: existed: +password, +user <- #5']);
 });
 
@@ -329,13 +319,9 @@ test.each<[string, number, Fill, ((folder: Folder, key: string) => void)?]>([
 
     const { code, stdout, stderr } = await run(['secret/db'], { BAO_NAMESPACE: 'team' });
 
-    expect(short(stdout)).toMatch(
-      / <- #1\nbetween 1 and 3: changed: ~password <- #3\n\nNot read:\n {2}#2: .+\n$/,
-    );
+    expect(short(stdout)).toMatch(/ <- #1\nbetween 1 and 3: changed: ~password <- #3\n\nNot read:\n {2}#2: .+\n$/);
     expect(stdout).toContain('recover secret/db --backup=');
-    expect(short(stderr)).toContain(
-      'team/secret/db: changes may be missing: 1 of 3 backups could not be read: #2',
-    );
+    expect(short(stderr)).toContain('team/secret/db: changes may be missing: 1 of 3 backups could not be read: #2');
     expect(code).toBe(exit);
   },
 );
@@ -452,10 +438,7 @@ test('the plugin learns that it has to ask for unseal keys if only older backups
   const { run, folder } = await history(plain(B));
   const storage = Storage.create('before the migration', 'shamir');
   plain(A)(Namespace.initialize(storage));
-  storage.entries.set(
-    'core/seal-config',
-    Buffer.from('{"type":"shamir","secret_shares":1,"secret_threshold":1}'),
-  );
+  storage.entries.set('core/seal-config', Buffer.from('{"type":"shamir","secret_shares":1,"secret_threshold":1}'));
   await backUp(folder, storage, day(0.5), { seal: { type: 'shamir' } });
   const keys = `--unseal-keys-file=${files.write(storage.sealKey.toString('hex'))}`;
 
@@ -474,7 +457,5 @@ test('the plugin learns that it has to ask for unseal keys if only older backups
 test('a named backup is read, even if it is of a test', async () => {
   const { lines, key } = await history(plain(A), [plain(B), { kind: 'pre-restore', isTest: true }]);
 
-  expect((await lines('secret/db', `--backup=${key(2)}`)).at(-1)).toBe(
-    'between 1 and 2: changed: ~password <- #2',
-  );
+  expect((await lines('secret/db', `--backup=${key(2)}`)).at(-1)).toBe('between 1 and 2: changed: ~password <- #2');
 });

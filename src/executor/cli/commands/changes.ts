@@ -6,31 +6,31 @@ import type { Words } from '../../../base/words.ts';
 import {
   describePathChanges,
   describeProgress,
-  withCommands,
   type Recovery,
+  withCommands,
 } from '../../../recovery/changes/describe.ts';
 import { changesFailure, whyUnfollowable } from '../../../recovery/changes/failures.ts';
 import { pathToFollow, PERIOD_HELP, periodOf } from '../../../recovery/changes/request.ts';
 import { flagsFor } from '../../../recovery/doubts.ts';
 import { namespaceIn } from '../../../recovery/kv-path.ts';
-import { routeThrough, type BackupsInRange } from '../../operations/changes/backups.ts';
+import { type BackupsInRange, routeThrough } from '../../operations/changes/backups.ts';
 import { follow, type FollowInput } from '../../operations/changes/follow.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { backupsToTry, LATEST, type BackupQuery } from '../../repository/select.ts';
+import { type BackupQuery, backupsToTry, LATEST } from '../../repository/select.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
 import { openSource } from '../backup-source.ts';
 import { repeatWith } from '../choice.ts';
-import { flagsAmong } from '../command-words.ts';
 import {
-  LOCATION_SETTINGS,
-  OPEN_SETTINGS,
-  STORE_SETTINGS,
   type Command,
   type CommandInput,
   type CommandResult,
+  LOCATION_SETTINGS,
+  OPEN_SETTINGS,
+  STORE_SETTINGS,
 } from '../command.ts';
+import { flagsAmong } from '../command-words.ts';
 import { recoverCommand } from './recover.ts';
 
 /** `changes`: shows when a secret or an item has appeared, changed or vanished. */
@@ -38,8 +38,10 @@ export const changesCommand: Command = {
   name: 'changes',
   summary: 'show when a secret or a policy appeared, changed or vanished',
   details:
-    'Reads the path in each backup, with --seal-file or unseal keys. For each change, it names the fields that were changed (~), ' +
-    'added (+) or removed (-), and prints the command that recovers the new values. Values are never shown. The path is relative to BAO_NAMESPACE.',
+    'Reads the path in each backup, with --seal-file or unseal keys. ' +
+    'For each change, it names the fields that were changed (~), ' +
+    'added (+) or removed (-), and prints the command that recovers the new values. Values are never shown. ' +
+    'The path is relative to BAO_NAMESPACE.',
   argument: { kind: 'path', description: 'path of the secret as bao kv get takes it, or of another item' },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...OPEN_SETTINGS],
   options: [
@@ -60,8 +62,7 @@ export const changesCommand: Command = {
     },
     {
       comment: 'When has a policy changed?',
-      command:
-        'backup-executor changes sys/policies/acl/app --config bao.yaml --seal-file=/etc/openbao/openbao.hcl',
+      command: 'backup-executor changes sys/policies/acl/app --config bao.yaml --seal-file=/etc/openbao/openbao.hcl',
     },
   ],
   run: async (input) => {
@@ -75,9 +76,7 @@ export const changesCommand: Command = {
     await using source = await openSource({ ...input, argument: wanted });
     const { reader, repository = notAStore(wanted) } = source;
     const notes: Words[] = [];
-    const selector = isForPlugin
-      ? { ...source.selector, warn: (line: Words) => notes.push(line) }
-      : source.selector;
+    const selector = isForPlugin ? { ...source.selector, warn: (line: Words) => notes.push(line) } : source.selector;
     let unsealKeysNeeded: number | undefined;
     const following: FollowInput = {
       route: await findRoute(repository, selector, since, signal),
@@ -97,13 +96,9 @@ export const changesCommand: Command = {
 };
 
 function notAStore(file: string): never {
-  throw new Failure(
-    'config',
-    `--backup: ${file} is a file, and changes goes through the backups of a store`,
-    {
-      hint: 'backup-executor compare shows the differences between two files.',
-    },
-  );
+  throw new Failure('config', `--backup: ${file} is a file, and changes goes through the backups of a store`, {
+    hint: 'backup-executor compare shows the differences between two files.',
+  });
 }
 
 async function findRoute(
@@ -113,11 +108,7 @@ async function findRoute(
   signal: AbortSignal,
 ): Promise<BackupsInRange> {
   const { wanted, now } = selector;
-  for await (const { manifest: last } of backupsToTry(
-    repository,
-    { ...selector, withoutManifest: false },
-    signal,
-  )) {
+  for await (const { manifest: last } of backupsToTry(repository, { ...selector, withoutManifest: false }, signal)) {
     const location = parseObjectKey(last.key);
     if (location === undefined) break;
     const before = wanted === LATEST ? selector.before : new Date(last.finished.getTime() + 1);

@@ -1,7 +1,7 @@
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
 import { openRepository } from '../../config/repository.ts';
-import { STORE_SETTINGS, type Command } from '../command.ts';
+import { type Command, STORE_SETTINGS } from '../command.ts';
 
 /** Milliseconds that a NetworkPolicy may need to take effect for a new pod. */
 const GRACE_MS = 10_000;
@@ -20,8 +20,7 @@ export const checkIsolationCommand: Command = {
   examples: [
     {
       comment: 'Check that the store is out of reach',
-      command:
-        'backup-executor check-isolation --endpoint https://minio.example.com --bucket openbao-backups',
+      command: 'backup-executor check-isolation --endpoint https://minio.example.com --bucket openbao-backups',
     },
   ],
   run: async ({ settings, signal }) => {
@@ -34,15 +33,12 @@ export const checkIsolationCommand: Command = {
       if (failure?.code === 'store-unreachable')
         return { data: {}, text: `Isolated: ${repository.url} cannot be reached` };
       if (performance.now() > deadline) {
-        throw new Failure(
-          'network-open',
-          `${repository.url} can be reached, so the network is not isolated`,
-          {
-            hint:
-              'The network of this Kubernetes cluster may not enforce NetworkPolicies. If the cluster in the backup is no longer in use, ' +
-              'set network.isolated to false and restore again.',
-          },
-        );
+        throw new Failure('network-open', `${repository.url} can be reached, so the network is not isolated`, {
+          hint:
+            'The network of this Kubernetes cluster may not enforce NetworkPolicies. ' +
+            'If the cluster in the backup is no longer in use, ' +
+            'set network.isolated to false and restore again.',
+        });
       }
       await sleep(POLL, signal);
     }

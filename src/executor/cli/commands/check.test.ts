@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { Settings } from '../../../api/settings.ts';
-import { shortId } from '../../../archive/short-id.ts';
-import { recordings, replay } from '../../../openbao/testing/recordings.ts';
-import { objectKey, type BackupKind } from '../../../archive/keys.ts';
+import { type BackupKind, objectKey } from '../../../archive/keys.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
+import { shortId } from '../../../archive/short-id.ts';
 import { aManifest } from '../../../archive/testing/manifest.ts';
-import { checkCommand } from './check.ts';
+import { recordings, replay } from '../../../openbao/testing/recordings.ts';
 import type { CommandResult } from '../command.ts';
+import { checkCommand } from './check.ts';
 
 const [[, recording] = ['', undefined]] = recordings();
 
@@ -142,9 +142,7 @@ test('two seal keys in the latest backup are a warning, and a bucket without a u
   const key = addBackup(folder.path, 1, {
     seal: { type: 'transit', keyId: 'v2', rootKeyId: 'v1' },
   });
-  expect(await latest()).toMatchObject([
-    { optional: true, says: expect.stringContaining('min_decryption_version') },
-  ]);
+  expect(await latest()).toMatchObject([{ optional: true, says: expect.stringContaining('min_decryption_version') }]);
   writeFileSync(join(folder.path, key), 'cut');
   expect(await latest()).toMatchObject([{ ok: false, optional: false, code: 'backup-unusable' }]);
   expect(await latest({ jobName: 'bao-inventory' })).toMatchObject([{ ok: false, optional: true }]);

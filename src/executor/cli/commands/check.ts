@@ -4,22 +4,22 @@ import type { Inventory, ReportedFinding } from '../../../api/report.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { describeWouldDelete, type WouldDelete } from '../../../api/would-delete.ts';
-import { Failure } from '../../../base/failure.ts';
-import { flag, joinWords, paragraph, words, type Unworded, type Words } from '../../../base/words.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
+import { Failure } from '../../../base/failure.ts';
+import { flag, joinWords, paragraph, type Unworded, type Words, words } from '../../../base/words.ts';
 import { isArchiveClass } from '../../../stores/store.ts';
 import { locationOf, openRepository, targetOf } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
+import { loginCredentials } from '../../config/server-login.ts';
 import { ARCHIVE_FIX } from '../../maintenance/maintenance.ts';
+import { type CheckFinding, findingOf } from '../../operations/check/finding.ts';
+import { smallestPolicies } from '../../operations/check/iam-policy.ts';
 import { checkServer } from '../../operations/check/server.ts';
 import { checkStore, type StoreCheck } from '../../operations/check/store.ts';
-import { findingOf, type CheckFinding } from '../../operations/check/finding.ts';
-import { smallestPolicies } from '../../operations/check/iam-policy.ts';
 import { describeFolderChanges } from '../../repository/lost-backups.ts';
 import { CHECK_METRICS } from '../backup-metrics.ts';
-import { LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { type Command, LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { checkUrls } from '../notify/check-urls.ts';
 
 /** `check`: tests what backups need from OpenBao and from the store. */
@@ -29,8 +29,11 @@ export const checkCommand: Command = {
   metrics: CHECK_METRICS,
   summary: 'test the login, the snapshot permission and each permission on the store',
   details:
-    'Writes a small object and removes it again. With a KMS as the seal, it reads a snapshot and discards it. What the login may not ask is "not checked", and fails nothing. Reports what retention would delete, and what protects the bucket. ' +
-    'With --policy, and in a pipe, it prints the smallest policy for the folder of this cluster, and a pair of policies with which backups cannot delete.',
+    'Writes a small object and removes it again. With a KMS as the seal, it reads a snapshot and discards it. ' +
+    'What the login may not ask is "not checked", and fails nothing. ' +
+    'Reports what retention would delete, and what protects the bucket. ' +
+    'With --policy, and in a pipe, it prints the smallest policy for the folder of this cluster, ' +
+    'and a pair of policies with which backups cannot delete.',
   settings: [
     ...SERVER_SETTINGS,
     ...STORE_SETTINGS,
@@ -44,9 +47,7 @@ export const checkCommand: Command = {
     { flags: '--policy', description: 'print the policies for the store on a terminal too' },
     { flags: '--send-test-failure', description: 'report a made-up failure to each URL for failures' },
   ],
-  examples: [
-    { comment: 'Test the login and the bucket', command: 'backup-executor check --config bao.yaml' },
-  ],
+  examples: [{ comment: 'Test the login and the bucket', command: 'backup-executor check --config bao.yaml' }],
   run: async ({ settings, options, isTerminal = false, env, log, now, signal }) => {
     const cluster = clusterAccess(settings, { env, log });
     const location = locationOf(settings);
@@ -94,9 +95,7 @@ export const checkCommand: Command = {
           ...describeFolderChanges(inventory),
           ...describeWouldDelete(wouldDelete && isTerminal ? withIds(wouldDelete) : wouldDelete),
           ...describeProtection(protection),
-          ...(hidesPolicies
-            ? ['', 'To see the smallest policies for this cluster, add --policy.']
-            : policies),
+          ...(hidesPolicies ? ['', 'To see the smallest policies for this cluster, add --policy.'] : policies),
         ],
         '\n',
       ),
@@ -107,9 +106,7 @@ export const checkCommand: Command = {
 
 /** In a Job these are warnings: the operator would take a failure for a refused login or an unusable store. */
 function inJob(finding: CheckFinding): CheckFinding {
-  return ['seal', 'latest', 'pins', 'age', 'url'].includes(finding.check)
-    ? { ...finding, optional: true }
-    : finding;
+  return ['seal', 'latest', 'pins', 'age', 'url'].includes(finding.check) ? { ...finding, optional: true } : finding;
 }
 
 /** A warning, since the store may be that of a copy. */
@@ -170,15 +167,12 @@ function describeInventory({ inventory, doubts = [], ...listed }: Listed): Words
 function describeLatest({ count, predecessor }: Inventory, { latest, mayBeAccepted }: Listed): Words[] {
   const has = `The bucket has ${count} backup(s)`;
   if (predecessor === undefined || predecessor.newest === latest)
-    return [
-      `${has}, ${latest === undefined ? 'but none that latest would take' : `the latest is ${nameOf(latest)}`}.`,
-    ];
+    return [`${has}, ${latest === undefined ? 'but none that latest would take' : `the latest is ${nameOf(latest)}`}.`];
   const accept =
-    mayBeAccepted === true
-      ? words`, or keep the new data: set ${flag('accepted-backup')} to ${latest ?? ''}`
-      : '';
+    mayBeAccepted === true ? words`, or keep the new data: set ${flag('accepted-backup')} to ${latest ?? ''}` : '';
   return [
-    `${has}, and latest can mean two: ${nameOf(latest ?? '')} of the newest cluster with this name, or ${nameOf(predecessor.newest)} of an earlier one.`,
+    `${has}, and latest can mean two: ${nameOf(latest ?? '')} of the newest cluster with this name, ` +
+      `or ${nameOf(predecessor.newest)} of an earlier one.`,
     words`Restore one by its ID${accept}.`,
     'If the cluster was rebuilt more than once, the data is in a still earlier one: list shows all.',
   ];

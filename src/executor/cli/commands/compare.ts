@@ -1,22 +1,22 @@
 import { backupAgainstLive, LIVE, LIVE_INPUT } from '../../../api/preview.ts';
-import { describeCompared } from '../../../recovery/describe-compared.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 import { Failure } from '../../../base/failure.ts';
 import { note } from '../../../base/words.ts';
-import { nameOf } from '../../../archive/backup-names.ts';
+import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { compareContents, contentsOf } from '../../inspect/compare.ts';
 import type { BackupToOpen } from '../../operations/open-backup.ts';
 import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { readBackupFacts, isFile, openSource, selectFrom, type BackupSource } from '../backup-source.ts';
+import { type BackupSource, isFile, openSource, readBackupFacts, selectFrom } from '../backup-source.ts';
 import {
+  type Command,
+  type CommandInput,
+  type CommandResult,
   LOCATION_SETTINGS,
   OPEN_SETTINGS,
   SERVER_SETTINGS,
   STORE_SETTINGS,
-  type Command,
-  type CommandInput,
-  type CommandResult,
 } from '../command.ts';
 import { compareWithLive, liveSourceOf } from '../compare-live.ts';
 import { ifUnloadable } from '../with-backup.ts';
@@ -27,19 +27,15 @@ export const compareCommand: Command = {
   summary: 'show the differences between two backups, or with the live data',
   details:
     'Opens both with --seal-file or unseal keys, and names the secrets engines, auth methods, ' +
-    'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. Values are never shown. ' +
-    `With ${LIVE} in place of one backup, it shows what a restore of the other would change. That needs a login that may read a snapshot.`,
+    'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. ' +
+    'Values are never shown. ' +
+    `With ${LIVE} in place of one backup, it shows what a restore of the other would change. ` +
+    'That needs a login that may read a snapshot.',
   argument: {
     kind: 'backups',
     description: `two IDs, names or snapshot files; one may be ${LATEST}, and one ${LIVE}`,
   },
-  settings: [
-    ...STORE_SETTINGS,
-    ...LOCATION_SETTINGS,
-    ...LATEST_SETTINGS,
-    ...OPEN_SETTINGS,
-    ...SERVER_SETTINGS,
-  ],
+  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...OPEN_SETTINGS, ...SERVER_SETTINGS],
   options: [
     WITHOUT_MANIFEST,
     {
@@ -55,8 +51,7 @@ export const compareCommand: Command = {
     },
     {
       comment: 'What has changed since a backup?',
-      command:
-        'backup-executor compare kqzmtbxw latest --config bao.yaml --seal-file=/etc/openbao/openbao.hcl',
+      command: 'backup-executor compare kqzmtbxw latest --config bao.yaml --seal-file=/etc/openbao/openbao.hcl',
     },
     {
       comment: 'What would a restore of it change?',
@@ -66,13 +61,9 @@ export const compareCommand: Command = {
   run: async (input) => {
     const keys = input.argument.split('\n');
     if (keys.length !== 2) {
-      throw new Failure(
-        'config',
-        `compare takes two backups, not ${input.argument === '' ? 0 : keys.length}`,
-        {
-          hint: 'backup-executor list shows their IDs.',
-        },
-      );
+      throw new Failure('config', `compare takes two backups, not ${input.argument === '' ? 0 : keys.length}`, {
+        hint: 'backup-executor list shows their IDs.',
+      });
     }
     const backup = backupAgainstLive(keys, input.settings);
     if (backup !== undefined) return await againstLive({ ...input, argument: backup });

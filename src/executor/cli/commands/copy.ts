@@ -1,17 +1,17 @@
 import type { ReportedResult } from '../../../api/report.ts';
+import { nameOf, objectProblem } from '../../../archive/backup-names.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
-import { joinWords, note, paragraph, sentences, warning, words, type Words } from '../../../base/words.ts';
-import { backupLines, type BackupLine } from '../backup-lines.ts';
-import { nameOf, objectProblem } from '../../../archive/backup-names.ts';
+import { joinWords, note, paragraph, sentences, warning, type Words, words } from '../../../base/words.ts';
+import { latestBackup } from '../../../history/latest.ts';
 import { destinationOf, withDestinationSettings } from '../../config/destination.ts';
 import { openRepository } from '../../config/repository.ts';
 import { ambiguousAges, policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy/copy.ts';
-import { latestBackup } from '../../../history/latest.ts';
 import { isDamage } from '../../repository/object-faults.ts';
+import { type BackupLine, backupLines } from '../backup-lines.ts';
 import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { type Command, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { COPY_METRICS } from '../copy-metrics.ts';
 import { explainHold } from '../explain-hold.ts';
 
@@ -26,8 +26,10 @@ export const copyCommand: Command = {
   metrics: COPY_METRICS,
   destinationFile: ({ to }) => to,
   details:
-    'Flags, variables and --config name the source. The file of --to has the same form as --config, and is the only source of the ' +
-    "destination's store, credentials and retention. What that retention would keep is copied, oldest first. Nothing is overwritten, " +
+    'Flags, variables and --config name the source. ' +
+    'The file of --to has the same form as --config, and is the only source of the ' +
+    "destination's store, credentials and retention. What that retention would keep is copied, oldest first. " +
+    'Nothing is overwritten, ' +
     'and a deletion in the source deletes nothing. A damaged backup fails the run after the others were copied, ' +
     'unless an earlier run has copied a later one.',
   examples: [
@@ -114,7 +116,8 @@ function skippedFailure({ skipped }: CopyResult): Failure | undefined {
   if (key === undefined || cause === undefined) return undefined;
   const more = skipped.size > 1 ? ` and ${skipped.size - 1} more` : '';
   const fix =
-    'Make a new backup, or replace the damaged one in the source. Once the copy has a later backup, the next run succeeds. ' +
+    'Make a new backup, or replace the damaged one in the source. ' +
+    'Once the copy has a later backup, the next run succeeds. ' +
     'If later backups lack data of the damaged one, that loss must be accepted too.';
   return new Failure(cause.code, words`${key}${more} could not be copied: ${objectProblem(cause, key)}`, {
     hint: sentences(
@@ -135,7 +138,6 @@ function linesOf(done: CopyResult, dryRun: boolean, line: BackupLine): Words[] {
 }
 
 function totalOf({ count, bytes, latest }: Summary, url: string, isTerminal: boolean): Words {
-  const newest =
-    latest === undefined ? '' : `; the latest is ${isTerminal ? nameOf(latest.key) : latest.key}`;
+  const newest = latest === undefined ? '' : `; the latest is ${isTerminal ? nameOf(latest.key) : latest.key}`;
   return paragraph('', `${url} has ${count} backup(s), ${formatBytes(bytes)}${newest}`);
 }

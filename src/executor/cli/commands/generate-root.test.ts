@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { ReplayServer, type CannedResponse } from '../../../openbao/testing/replay-server.ts';
+import { type CannedResponse, ReplayServer } from '../../../openbao/testing/replay-server.ts';
 import { execute } from '../../testing/command-line.ts';
 
 const ATTEMPT = 'sys/generate-root/attempt';
@@ -49,11 +49,7 @@ test.each([
     { [`GET ${ATTEMPT}`]: refusal(405, 'unsupported operation') },
     /without a login.*listener.*disable_unauthed_generate_root_endpoints = false/s,
   ],
-  [
-    'others have begun',
-    { [`GET ${ATTEMPT}`]: { body: { started: true, required: 2 } } },
-    /has already begun/,
-  ],
+  ['others have begun', { [`GET ${ATTEMPT}`]: { body: { started: true, required: 2 } } }, /has already begun/],
   [
     'the server needs more',
     { [`GET ${ATTEMPT}`]: { body: { started: false, required: 3 } } },

@@ -6,16 +6,22 @@ import { joinWords, toned, words } from '../../../base/words.ts';
 import { withLeader } from '../../../openbao/leader.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { generateRoot } from '../../operations/generate-root.ts';
-import { CONNECTION_SETTINGS, type Command } from '../command.ts';
+import { type Command, CONNECTION_SETTINGS } from '../command.ts';
 
-/** `generate-root`: a root token from the recovery or unseal keys. `bao operator generate-root` needs a login from OpenBao 2.6 on. */
+/**
+ * `generate-root`: a root token from the recovery or unseal keys. `bao operator generate-root` needs a login from
+ * OpenBao 2.6 on.
+ */
 export const generateRootCommand: Command = {
   name: 'generate-root',
   summary: 'get a root token with recovery or unseal keys, if no login works',
   details:
-    'Asks for the keys on a terminal, or reads them from --unseal-keys-file, and sends them to the active server. After a restore ' +
-    'these are the keys that the cluster had when the backup was made. From OpenBao 2.5.3 and Vault 2.0 on, the servers need a ' +
-    'setting for this, which the command names. The token never expires: revoke it when an administrator can log in again.',
+    'Asks for the keys on a terminal, or reads them from --unseal-keys-file, and sends them to the active server. ' +
+    'After a restore ' +
+    'these are the keys that the cluster had when the backup was made. ' +
+    'From OpenBao 2.5.3 and Vault 2.0 on, the servers need a ' +
+    'setting for this, which the command names. ' +
+    'The token never expires: revoke it when an administrator can log in again.',
   settings: [...CONNECTION_SETTINGS, 'unsealKeysFile'],
   options: [{ flags: '--file <path>', description: 'new file for the token, which only you can read' }],
   examples: [

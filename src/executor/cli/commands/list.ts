@@ -1,5 +1,3 @@
-import type { RetentionPlan } from '../../../history/retention.ts';
-import { evaluateLatest, mayBeAccepted, type LatestVerdict } from '../../../history/verdict.ts';
 import { backupListing } from '../../../api/backup-rows.ts';
 import type { Choice } from '../../../api/candidates.ts';
 import type { LossList } from '../../../api/losses.ts';
@@ -7,20 +5,22 @@ import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { joinWords, note, type Words } from '../../../base/words.ts';
 import { listKeptLosses } from '../../../history/losses.ts';
+import type { RetentionPlan } from '../../../history/retention.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
+import { evaluateLatest, type LatestVerdict, mayBeAccepted } from '../../../history/verdict.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { planRefusal } from '../../maintenance/refusals.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
+import { planRefusal } from '../../maintenance/refusals.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
-import type { Repository } from '../../repository/repository.ts';
 import { describeForeignSnapshots, describeOtherClusters } from '../../repository/foreign-snapshots.ts';
 import { holdIn, listedHold, reportNewestBackups, summarizeBackups } from '../../repository/inventory.ts';
 import { toReportedVerdict } from '../../repository/reported-verdict.ts';
-import { LATEST_SETTINGS } from '../backup-selector.ts';
+import type { Repository } from '../../repository/repository.ts';
 import { shadowingObjectHint } from '../../repository/unlisted.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS, type Command, type CommandInput } from '../command.ts';
+import { LATEST_SETTINGS } from '../backup-selector.ts';
 import { offerChoice } from '../choice.ts';
+import { type Command, type CommandInput, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { flagsAmong, flagWords, nameIn } from '../command-words.ts';
 import { explainHold, explainKeptLosses } from '../explain-hold.ts';
 import { listNotes, listRows } from '../list-rows.ts';
@@ -31,15 +31,10 @@ export const listCommand: Command = {
   onInvalidRules: 'refuse',
   summary: 'list the backups of a cluster',
   details:
-    'Every command takes a backup by its ID or by its full name. In a pipe the table has the names too. With --quiet it prints only the names, and JSON with only the latest manifest. ' +
+    'Every command takes a backup by its ID or by its full name. In a pipe the table has the names too. ' +
+    'With --quiet it prints only the names, and JSON with only the latest manifest. ' +
     'With the retention settings of backup, it shows why each backup is kept.',
-  settings: [
-    ...STORE_SETTINGS,
-    ...LOCATION_SETTINGS,
-    ...LATEST_SETTINGS,
-    ...RETENTION_SETTING_NAMES,
-    'address',
-  ],
+  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...RETENTION_SETTING_NAMES, 'address'],
   examples: [
     {
       comment: 'List the backups in a bucket',
@@ -74,12 +69,7 @@ export const listCommand: Command = {
       ...holdNote(verdict, plan, input),
       ...explainKeptLosses(keptLosses, verdict.latest?.key ?? '', settings, input.flags),
       ...(refusal ? [refusal.words] : []),
-      ...(await notesOnFolder(
-        repository,
-        catalogue,
-        rows.length === 0 && settings.jobName === undefined,
-        signal,
-      )),
+      ...(await notesOnFolder(repository, catalogue, rows.length === 0 && settings.jobName === undefined, signal)),
     ];
     const reported = toReportedVerdict(catalogue, viewer, verdict);
     return {
@@ -110,7 +100,10 @@ export const listCommand: Command = {
   },
 };
 
-/** @param isWide whether to look beyond the cluster's folder. A Job's location is not mistyped, and its report must not name other tenants */
+/**
+ * @param isWide whether to look beyond the cluster's folder. A Job's location is not mistyped, and its report must not
+ * name other tenants
+ */
 async function notesOnFolder(
   repository: Repository,
   { shadowingObject }: Catalogue,
@@ -125,11 +118,7 @@ async function notesOnFolder(
 }
 
 /** The plan also knows of missing snapshots, and of a loss that only a later pre-restore backup shows. */
-function holdNote(
-  verdict: LatestVerdict,
-  plan: RetentionPlan | undefined,
-  { settings, flags }: CommandInput,
-): Words[] {
+function holdNote(verdict: LatestVerdict, plan: RetentionPlan | undefined, { settings, flags }: CommandInput): Words[] {
   const hold = plan?.held ?? holdIn(verdict);
   const holdsAll = plan?.holdsAll ?? verdict.breaks.some(({ keepsAll }) => keepsAll);
   // Accepting an empty successor would hide the cluster with the secrets.
@@ -142,16 +131,13 @@ function keptIn({ latest, breaks }: LatestVerdict, plan: RetentionPlan | undefin
 }
 
 function choiceIn(verdict: Choice | undefined, input: CommandInput): Words[] {
-  return verdict?.candidates === undefined
-    ? []
-    : [offerChoice(verdict, input, (key) => dryRunOf(key, input))];
+  return verdict?.candidates === undefined ? [] : [offerChoice(verdict, input, (key) => dryRunOf(key, input))];
 }
 
-/** The command that shows what a restore of a backup would do. The user of a Job has the plugin, which prints its own. */
-function dryRunOf(
-  key: string,
-  { settings, flags = {}, options: { asOf } }: CommandInput,
-): string | undefined {
+/**
+ * The command that shows what a restore of a backup would do. The user of a Job has the plugin, which prints its own.
+ */
+function dryRunOf(key: string, { settings, flags = {}, options: { asOf } }: CommandInput): string | undefined {
   if (settings.jobName !== undefined) return undefined;
   const shared = flagsAmong(flags, ['config', 'address', 'origin', ...STORE_SETTINGS, ...LOCATION_SETTINGS]);
   const own = [nameIn(settings, key), '--dry-run', ...(typeof asOf === 'string' ? [`--as-of=${asOf}`] : [])];

@@ -1,12 +1,12 @@
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import { Failure } from '../../../base/failure.ts';
 import { joinWords, note } from '../../../base/words.ts';
-import { backupLines } from '../backup-lines.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { planRefusal } from '../../maintenance/refusals.ts';
 import { prune } from '../../operations/prune/prune.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { backupLines } from '../backup-lines.ts';
+import { type Command, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { explainHold } from '../explain-hold.ts';
 
 /** `prune`: applies retention without making a backup. */
@@ -15,7 +15,8 @@ export const pruneCommand: Command = {
   onInvalidRules: 'refuse',
   summary: 'delete the backups that exceed the retention limits',
   details:
-    'Before anything is deleted, the newest backup is read and verified. It is always kept, and so is everything without a manifest. ' +
+    'Before anything is deleted, the newest backup is read and verified. ' +
+    'It is always kept, and so is everything without a manifest. ' +
     'Ages are counted up to the last change in the store. Unfinished uploads are removed by backup, not here. ' +
     'Give the same --address as to backup: no server is contacted, but it shows which restores went into this cluster.',
   settings: [

@@ -3,8 +3,8 @@ import { about } from '../../../archive/backup-names.ts';
 import { Failure } from '../../../base/failure.ts';
 import { backupOpener } from '../backup-opener.ts';
 import { BACKUP_ARGUMENT, LATEST_SETTINGS } from '../backup-selector.ts';
-import { readBackupFacts, openSource, selectFrom } from '../backup-source.ts';
-import { LOCATION_SETTINGS, OPEN_SETTINGS, STORE_SETTINGS, type Command } from '../command.ts';
+import { openSource, readBackupFacts, selectFrom } from '../backup-source.ts';
+import { type Command, LOCATION_SETTINGS, OPEN_SETTINGS, STORE_SETTINGS } from '../command.ts';
 
 /** `read-audit-devices`: reports the audit devices of a backup, from its beginning. */
 export const readAuditDevicesCommand: Command = {

@@ -5,7 +5,7 @@ import { FULL_ACCESS } from '../../../recovery/live/folder-access.ts';
 import { isInPlace, recoverFolder, saveFolder } from '../../../recovery/recover-folder.ts';
 import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandResult } from '../command.ts';
-import { resultOfWrites, type RecoverRun } from './recover-run.ts';
+import { type RecoverRun, resultOfWrites } from './recover-run.ts';
 
 /** `recover --recursive`: writes a folder to the live server, or else to `--file`. */
 export async function runRecoverFolder(
@@ -15,10 +15,7 @@ export async function runRecoverFolder(
   const { options, log, signal } = input;
   if (withLive === undefined) {
     log(`\n${describeFolder(folder, FULL_ACCESS.maySee)}`);
-    return resultOfWrites(
-      'folder',
-      saveFolder(folder, String(options.file), { ...FULL_ACCESS, commandFor }, log),
-    );
+    return resultOfWrites('folder', saveFolder(folder, String(options.file), { ...FULL_ACCESS, commandFor }, log));
   }
   return withLive(async (session) => {
     const recovery = { ...session, hasKeys: true, searchIn, commandFor };

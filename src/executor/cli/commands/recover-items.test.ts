@@ -24,8 +24,7 @@ storage.put(`${totp}key/a`, '{}');
 
 const seal = () =>
   `--seal-file=${write(`seal "static" { current_key_id = "k1", current_key = "${storage.sealKey.toString('hex')}" }`)}`;
-const recover = (...args: string[]) =>
-  execute(['recover', ...args, `--backup=${write(storage.snapshot())}`, seal()]);
+const recover = (...args: string[]) => execute(['recover', ...args, `--backup=${write(storage.snapshot())}`, seal()]);
 
 describe('recover', () => {
   test('passes over a name with a control character, shows it escaped, and fails', async () => {
@@ -72,12 +71,7 @@ describe('recover', () => {
 
   test('sends an item only encrypted, with a refusal for plugins that know none', async () => {
     const key = await createOneTimeKey();
-    const { stdout } = await recover(
-      'team/sys/policy/web',
-      `--for=${key.publicKey}`,
-      '--envelope=jwe',
-      '-ojson',
-    );
+    const { stdout } = await recover('team/sys/policy/web', `--for=${key.publicKey}`, '--envelope=jwe', '-ojson');
     const found = await key.decrypt((JSON.parse(stdout) as { envelope: string }).envelope);
 
     expect(stdout).not.toContain('the web');

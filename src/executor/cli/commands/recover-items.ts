@@ -1,13 +1,13 @@
 import process from 'node:process';
 import type { RecoveredItems } from '../../../api/recovered-items.ts';
-import { saveItems } from '../../../recovery/items/save.ts';
 import { recoverItems } from '../../../recovery/items/recover-items.ts';
+import { saveItems } from '../../../recovery/items/save.ts';
 import { ALL_ITEMS } from '../../../recovery/items/visible.ts';
 import { isInPlace } from '../../../recovery/recover-folder.ts';
 import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandResult } from '../command.ts';
 import { liveServerOf } from '../live-server.ts';
-import { resultOfWrites, type RecoverRun } from './recover-run.ts';
+import { type RecoverRun, resultOfWrites } from './recover-run.ts';
 
 /** Writes policies, keys or roles to the live server, or else to `--file`. */
 export async function runRecoverItems(
@@ -27,10 +27,6 @@ export async function runRecoverItems(
       found.enable !== undefined &&
       outcome.report.written > 0 &&
       isInPlace(outcome.report);
-    return resultOfWrites(
-      'items',
-      outcome,
-      isDone ? await stepAfterRecovery(input, found, outcome.report) : undefined,
-    );
+    return resultOfWrites('items', outcome, isDone ? await stepAfterRecovery(input, found, outcome.report) : undefined);
   });
 }

@@ -9,7 +9,10 @@ import { chooseVersion, describeSecret, warningsAboutVersions } from '../../../r
 import type { CommandResult } from '../command.ts';
 import type { RecoverRun } from './recover-run.ts';
 
-/** Shows the versions of a secret, and writes one to `--to` or `--file`. A doubt about the value is the failure of the result. */
+/**
+ * Shows the versions of a secret, and writes one to `--to` or `--file`. A doubt about the value is the failure of the
+ * result.
+ */
 export async function runRecoverSecret(
   { input: { options, env, log, signal }, withLive, commandFor }: RecoverRun,
   secret: RecoveredSecret,
@@ -31,7 +34,9 @@ export async function runRecoverSecret(
     };
   }
   if (typeof file !== 'string') {
-    const next = `To write it to the server, add ${toFlag(namespaceIn(env), secret)}. To get the values, add --file=NEW-FILE.`;
+    const next =
+      `To write it to the server, add ${toFlag(namespaceIn(env), secret)}. ` +
+      'To get the values, add --file=NEW-FILE.';
     return { data, text: `${shown}\n\n${next}` };
   }
   writePrivateFile(file, version.data);

@@ -1,24 +1,24 @@
 import type { Found } from '../../../api/recovered-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
-import { flagsFor, withholdDoubtful, type CommandFor } from '../../../recovery/doubts.ts';
+import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/doubts.ts';
 import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
 import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
-import { requireFolderFlags, type FolderFlags } from '../../../recovery/recover-folder.ts';
+import { type FolderFlags, requireFolderFlags } from '../../../recovery/recover-folder.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { repeatWith } from '../choice.ts';
 import {
+  type Command,
+  type CommandInput,
+  type CommandResult,
   LOCATION_SETTINGS,
   OPEN_SETTINGS,
   SERVER_SETTINGS,
   STORE_SETTINGS,
-  type Command,
-  type CommandInput,
-  type CommandResult,
 } from '../command.ts';
 import { runRecoverFolder } from './recover-folder.ts';
-import { searchOf, type PathSearch } from './recover-search.ts';
+import { type PathSearch, searchOf } from './recover-search.ts';
 import { runRecoverSecret } from './recover-secret.ts';
 
 /** `recover`: gets secrets or other items out of a backup. */
@@ -26,20 +26,16 @@ export const recoverCommand: Command = {
   name: 'recover',
   summary: 'get secrets, policies, keys, a CA or roles out of a backup',
   details:
-    'Opens the latest backup that has the path, with --seal-file or unseal keys. For one secret, it shows the versions ' +
-    'without their values. For other paths, and with --to or --recursive, it shows what the server at --address has, asks, and writes there. ' +
+    'Opens the latest backup that has the path, with --seal-file or unseal keys. ' +
+    'For one secret, it shows the versions ' +
+    'without their values. For other paths, and with --to or --recursive, ' +
+    'it shows what the server at --address has, asks, and writes there. ' +
     'With --file, it needs no server. Paths are relative to BAO_NAMESPACE.',
   argument: {
     kind: 'path',
     description: 'path of a secret or folder, as bao kv get takes it, or of a policy, key or role',
   },
-  settings: [
-    ...STORE_SETTINGS,
-    ...LOCATION_SETTINGS,
-    ...LATEST_SETTINGS,
-    ...OPEN_SETTINGS,
-    ...SERVER_SETTINGS,
-  ],
+  settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...OPEN_SETTINGS, ...SERVER_SETTINGS],
   options: [
     {
       flags: '--recursive',
@@ -91,7 +87,8 @@ export const recoverCommand: Command = {
     {
       comment: 'Bring back a secret that was deleted',
       command:
-        'backup-executor recover secret/app/db --to secret/app/db --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
+        'backup-executor recover secret/app/db --to secret/app/db --config bao.yaml ' +
+        '--seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
     },
     {
       comment: 'Save a secret from a snapshot file',
@@ -101,12 +98,14 @@ export const recoverCommand: Command = {
     {
       comment: 'Find a secret as it was before it was overwritten',
       command:
-        'backup-executor recover secret/app/db --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --before 2026-12-18T09:30:00Z',
+        'backup-executor recover secret/app/db --config bao.yaml --seal-file=/etc/openbao/openbao.hcl ' +
+        '--before 2026-12-18T09:30:00Z',
     },
     {
       comment: 'Bring back a secrets engine that was disabled',
       command:
-        'backup-executor recover secret/ --recursive --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
+        'backup-executor recover secret/ --recursive --config bao.yaml ' +
+        '--seal-file=/etc/openbao/openbao.hcl --token-file admin.token',
     },
   ],
   asks: (options, path) => writesToServer(options) || (mayBeItem(path) && options.file === undefined),
@@ -134,9 +133,7 @@ function repeated(input: CommandInput): CommandFor {
   return (choice) => {
     const argument = choice.path?.slice(namespaceIn(input.env).length) ?? input.argument;
     const options = { ...input.options, secretVersion: choice.version?.toString() };
-    return (
-      repeatWith(choice.backup, withAsOf(recoverCommand), { ...input, argument, options }) ?? flagsFor(choice)
-    );
+    return repeatWith(choice.backup, withAsOf(recoverCommand), { ...input, argument, options }) ?? flagsFor(choice);
   };
 }
 
@@ -155,9 +152,7 @@ export async function runRecover(
     return encryptForPlugin(options.for, options, () => search(secretPath('', argument)));
   const path = secretPath(namespaceIn(env), argument);
   // Only a write needs the client of the live server.
-  const withLive = writesToServer(options)
-    ? (await import('../live-server.ts')).liveServerOf(input)
-    : undefined;
+  const withLive = writesToServer(options) ? (await import('../live-server.ts')).liveServerOf(input) : undefined;
   const found = await search(path);
   const run = { input, withLive, commandFor, searchIn: (backup: string) => search(path, backup) };
   if ('folder' in found) return runRecoverFolder(run, found.folder);

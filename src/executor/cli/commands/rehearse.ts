@@ -1,31 +1,25 @@
 import { tmpdir } from 'node:os';
 import process from 'node:process';
-import { namespaceIn } from '../../../recovery/kv-path.ts';
 import type { Inventory } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
+import { about, nameOf } from '../../../archive/backup-names.ts';
+import { isForeignKey } from '../../../archive/keys.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
-import { flag, joinWords, toned, words, type Words } from '../../../base/words.ts';
-import type { Rehearsal } from '../../inspect/examine-sandbox.ts';
-import { markRehearsed, verifyOlder } from '../../operations/verify/older.ts';
-import { sealSettings } from '../../config/sandbox.ts';
-import { about, nameOf } from '../../../archive/backup-names.ts';
+import { flag, joinWords, toned, type Words, words } from '../../../base/words.ts';
+import { namespaceIn } from '../../../recovery/kv-path.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
-import { isForeignKey } from '../../../archive/keys.ts';
-import { rehearse, type RehearsalResult } from '../../operations/rehearse/rehearse.ts';
+import { sealSettings } from '../../config/sandbox.ts';
+import type { Rehearsal } from '../../inspect/examine-sandbox.ts';
+import { type RehearsalResult, rehearse } from '../../operations/rehearse/rehearse.ts';
+import { markRehearsed, verifyOlder } from '../../operations/verify/older.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { backupsToTry, LATEST, type BackupQuery } from '../../repository/select.ts';
+import { type BackupQuery, backupsToTry, LATEST } from '../../repository/select.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { candidatesOf, openSource, type BackupSource } from '../backup-source.ts';
-import {
-  LOCATION_SETTINGS,
-  SANDBOX_SETTINGS,
-  STORE_SETTINGS,
-  type Command,
-  type CommandInput,
-} from '../command.ts';
+import { type BackupSource, candidatesOf, openSource } from '../backup-source.ts';
+import { type Command, type CommandInput, LOCATION_SETTINGS, SANDBOX_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { choseOlder, REHEARSAL_METRICS } from '../rehearsal-metrics.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { withNextOlder } from '../with-backup.ts';
@@ -37,8 +31,10 @@ export const rehearseCommand: Command = {
   metrics: REHEARSAL_METRICS,
   summary: 'restore a backup into a sandbox (an OpenBao without a network), and check its data',
   details:
-    'The sandbox runs on this machine for as long as the command does. It cannot reach anything, so the leases and passwords of the ' +
-    'live cluster stay as they are. If the newest backup is damaged or does not load, the command fails, and tries up to two older ones. ' +
+    'The sandbox runs on this machine for as long as the command does. ' +
+    'It cannot reach anything, so the leases and passwords of the ' +
+    'live cluster stay as they are. ' +
+    'If the newest backup is damaged or does not load, the command fails, and tries up to two older ones. ' +
     'After the latest backup has passed, one older backup is verified too, and the command fails if that is damaged.',
   argument: BACKUP_ARGUMENT,
   settings: [
@@ -58,8 +54,7 @@ export const rehearseCommand: Command = {
     },
     {
       comment: 'Rehearse the latest backup, and read a known secret',
-      command:
-        'backup-executor rehearse --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --secret=secret/canary',
+      command: 'backup-executor rehearse --config bao.yaml --seal-file=/etc/openbao/openbao.hcl --secret=secret/canary',
     },
   ],
   run: async (input) => {
@@ -98,8 +93,8 @@ type Tried = Pick<RehearsalResult, 'failure' | 'gaveUpAt'> & {
 };
 
 /**
- * A sandbox that stays sealed passes only if the user has given neither keys nor a secret. Jobs are exempt: the operator reports their level as a
- * condition, while a script sees only the exit code.
+ * A sandbox that stays sealed passes only if the user has given neither keys nor a secret. Jobs are exempt: the
+ * operator reports their level as a condition, while a script sees only the exit code.
  */
 function judgeSealed(tried: Tried, { settings, env }: CommandInput): Tried {
   const { rehearsal, failure } = tried;
@@ -116,21 +111,20 @@ function judgeSealed(tried: Tried, { settings, env }: CommandInput): Tried {
         ]
       : [
           words`the keys in ${flag('unseal-keys-file')} do`,
-          words`It has no Shamir seal, and recovery keys open no backup: give the configuration of the servers with ${flag('seal-file')}.`,
+          joinWords([
+            'It has no Shamir seal, and recovery keys open no backup: ',
+            words`give the configuration of the servers with ${flag('seal-file')}.`,
+          ]),
         ];
   const message = about(rehearsal.key, words`${given} not open it`);
   return { rehearsal, failure: new Failure('rehearsal-failed', message, { hint: needed }) };
 }
 
 /**
- * Follows a rehearsal: marks the backups that it found damaged, and names the next to try if none has loaded. If the latest has passed, it
- * verifies an older one.
+ * Follows a rehearsal: marks the backups that it found damaged, and names the next to try if none has loaded. If the
+ * latest has passed, it verifies an older one.
  */
-async function withOlder(
-  tried: Tried,
-  { repository, selector }: BackupSource,
-  input: CommandInput,
-): Promise<Tried> {
+async function withOlder(tried: Tried, { repository, selector }: BackupSource, input: CommandInput): Promise<Tried> {
   const { rehearsal } = tried;
   if (repository === undefined || rehearsal === undefined) return tried;
   await markRehearsed(repository, rehearsal.damaged ?? [], input);
@@ -138,8 +132,7 @@ async function withOlder(
     const source = { repository, selector };
     return { rehearsal, failure: await withNextOlder(tried.failure, tried.gaveUpAt, source, input) };
   }
-  if (tried.failure !== undefined || selector.wanted !== LATEST || selector.before !== undefined)
-    return tried;
+  if (tried.failure !== undefined || selector.wanted !== LATEST || selector.before !== undefined) return tried;
   const turn = { rehearsed: rehearsal.key, previous: input.settings.verifiedLast, now: input.now() };
   const { failure, ...found } = await verifyOlder(repository, turn, input);
   return { rehearsal: { ...rehearsal, ...found }, failure };
@@ -152,13 +145,12 @@ function mayUnseal({ sealFile, unsealKeysFile }: Settings): boolean {
 /** Fails if a known secret is to be read from a sealed sandbox, except in a Job. */
 function requireNoSecret({ knownSecret, jobName }: Settings, cause: Words): void {
   if (knownSecret === undefined || jobName !== undefined) return;
-  throw new Failure(
-    'config',
-    words`${flag('secret')}: ${knownSecret} cannot be read from a sealed sandbox: ${cause}`,
-    {
-      hint: words`Give the seal of the servers with ${flag('seal-file')}, or the keys of a Shamir seal with ${flag('unseal-keys-file')}. Or remove ${flag('secret')}.`,
-    },
-  );
+  throw new Failure('config', words`${flag('secret')}: ${knownSecret} cannot be read from a sealed sandbox: ${cause}`, {
+    hint: joinWords([
+      words`Give the seal of the servers with ${flag('seal-file')}, `,
+      words`or the keys of a Shamir seal with ${flag('unseal-keys-file')}. Or remove ${flag('secret')}.`,
+    ]),
+  });
 }
 
 /** The metrics, and the success of a scheduled run, depend on whether a named backup is the latest. */
@@ -188,8 +180,7 @@ const LEVELS = [
 
 /** A wrong setting shows nothing about the backup. */
 function describeRun(rehearsal: Rehearsal | undefined, failure: Failure | undefined): Words {
-  if (rehearsal === undefined || (rehearsal.level === 0 && failure?.code === 'config'))
-    return 'Nothing was rehearsed.';
+  if (rehearsal === undefined || (rehearsal.level === 0 && failure?.code === 'config')) return 'Nothing was rehearsed.';
   const { key, older, damaged = [key] } = rehearsal;
   // A run also fails for other backups than the rehearsed one: newer or older ones that are damaged.
   const hasFailed = failure !== undefined && older === undefined && damaged.includes(key);
@@ -225,9 +216,7 @@ function caveats({
 }: Rehearsal): Words[] {
   return [
     ...(program === undefined ? [] : [`  the sandbox ran ${program}`]),
-    ...(rootSealKeyId === undefined
-      ? []
-      : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
+    ...(rootSealKeyId === undefined ? [] : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
     ...(older === undefined ? [] : [`  older backup ${older.result}: ${nameOf(older.key)}`]),
     ...repaired.map((each) => `  no longer damaged: ${nameOf(each)}`),
     ...notTried.map((what) => words`  not tried: ${what}`),

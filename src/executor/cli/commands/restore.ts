@@ -1,43 +1,38 @@
 import process from 'node:process';
 import type { Settings } from '../../../api/settings.ts';
+import { parseObjectKey } from '../../../archive/keys.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
 import { parseDuration } from '../../../base/units.ts';
 import { flag, joinWords, sentences, words } from '../../../base/words.ts';
-import { parseObjectKey } from '../../../archive/keys.ts';
 import { hasStore, openRepository } from '../../config/repository.ts';
-import { loginCredentials } from '../../config/server-login.ts';
 import { clusterAccess } from '../../config/server.ts';
+import { loginCredentials } from '../../config/server-login.ts';
 import { missingSetting } from '../../config/settings.ts';
 import { snapshotLimits } from '../../config/snapshot-limits.ts';
 import { readSideAndKeys } from '../../inspect/snapshot-facts.ts';
 import { makeBackup } from '../../operations/backup/backup.ts';
+import { planRestore, raftAddressOf, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
+import { isTokenValid } from '../../operations/restore/token.ts';
+import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { readBackupFacts, type BackupSource } from '../backup-source.ts';
+import { type BackupSource, readBackupFacts } from '../backup-source.ts';
 import {
+  type Command,
+  type CommandInput,
+  type CommandResult,
   LOCATION_SETTINGS,
   OPEN_SETTINGS,
   SERVER_SETTINGS,
   STORE_SETTINGS,
-  type Command,
-  type CommandInput,
-  type CommandResult,
 } from '../command.ts';
-import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
-import { isTokenValid } from '../../operations/restore/token.ts';
 import { hasNextSteps, nextSteps, refuseLatest, undoCommand, withNextSteps } from '../restore/advice.ts';
 import { obtainConsent } from '../restore/consent.ts';
-import { tryKeys } from '../restore/try-keys.ts';
-import { dryRun, logLines, planText, warningsOf, type Prepared } from '../restore/plan.ts';
+import { dryRun, logLines, planText, type Prepared, warningsOf } from '../restore/plan.ts';
 import { PREVIEW_HINT } from '../restore/preview.ts';
 import { restoredResult } from '../restore/result.ts';
-import {
-  planRestore,
-  raftAddressOf,
-  requirePermission,
-  type RestoreInput,
-} from '../../operations/restore/restore.ts';
+import { tryKeys } from '../restore/try-keys.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
@@ -48,9 +43,12 @@ export const restoreCommand: Command = {
   pluginCommand: 'kubectl openbao restore',
   summary: 'replace the data of an OpenBao cluster with a backup',
   details:
-    'The backup is verified before any of it is sent. On a terminal the command shows what is lost, asks, and backs up the ' +
-    'current data first. Give the addresses of all servers: it waits for each member, and names the standbys that you have to restart. ' +
-    'Afterwards tokens, policies and keys are those of the backup. With --unseal-keys-file or --seal-file, nothing is sent unless those open it.',
+    'The backup is verified before any of it is sent. ' +
+    'On a terminal the command shows what is lost, asks, and backs up the ' +
+    'current data first. Give the addresses of all servers: it waits for each member, ' +
+    'and names the standbys that you have to restart. ' +
+    'Afterwards tokens, policies and keys are those of the backup. ' +
+    'With --unseal-keys-file or --seal-file, nothing is sent unless those open it.',
   argument: BACKUP_ARGUMENT,
   settings: [
     ...SERVER_SETTINGS,
@@ -66,14 +64,16 @@ export const restoreCommand: Command = {
     {
       flags: '--dry-run',
       description:
-        'verify backup, server and login, show the plan, and change nothing; with keys, also name the secrets that would change',
+        'verify backup, server and login, show the plan, and change nothing; with keys, ' +
+        'also name the secrets that would change',
     },
     { flags: '--yes', description: 'do not ask on a terminal' },
     { flags: '--skip-backup', description: 'on a terminal, do not back up the current data first' },
     {
       flags: '--force',
       description:
-        'skip the checks of seal and version, as a backup of a different cluster with a Shamir seal needs; one of OpenBao never goes into Vault',
+        'skip the checks of seal and version, as a backup of a different cluster with a Shamir seal needs; ' +
+        'one of OpenBao never goes into Vault',
     },
     WITHOUT_MANIFEST,
     {

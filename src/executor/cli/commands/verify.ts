@@ -1,24 +1,18 @@
 import { toleratedWarning } from '../../../archive/archive.ts';
-import { formatBytes } from '../../../base/units.ts';
-import { joinWords, note, toned, words, type Words } from '../../../base/words.ts';
-import { Failure } from '../../../base/failure.ts';
-import { LATEST } from '../../repository/select.ts';
-import { verifyAll } from '../../operations/verify/all.ts';
-import { backupLines } from '../backup-lines.ts';
 import { objectProblem } from '../../../archive/backup-names.ts';
 import { requireDescribed } from '../../../archive/manifest.ts';
-import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { readBackupFacts, openSource } from '../backup-source.ts';
-import {
-  LOCATION_SETTINGS,
-  STORE_SETTINGS,
-  type Command,
-  type CommandInput,
-  type CommandResult,
-} from '../command.ts';
+import { Failure } from '../../../base/failure.ts';
+import { formatBytes } from '../../../base/units.ts';
+import { joinWords, note, toned, type Words, words } from '../../../base/words.ts';
 import { readBackupSide } from '../../inspect/snapshot-facts.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
-import { isFailed, verifyStored, type VerifyResult } from '../../operations/verify/stored.ts';
+import { verifyAll } from '../../operations/verify/all.ts';
+import { isFailed, type VerifyResult, verifyStored } from '../../operations/verify/stored.ts';
+import { LATEST } from '../../repository/select.ts';
+import { backupLines } from '../backup-lines.ts';
+import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
+import { openSource, readBackupFacts } from '../backup-source.ts';
+import { type Command, type CommandInput, type CommandResult, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { reportingUnused } from '../unused-location.ts';
 import { withBackup } from '../with-backup.ts';
 
@@ -27,7 +21,8 @@ export const verifyCommand: Command = {
   name: 'verify',
   summary: 'read a stored backup completely and verify it again',
   details:
-    'A damaged backup is marked in the store, so that list and latest no longer treat it as usable. It loses the mark when it passes.',
+    'A damaged backup is marked in the store, so that list and latest no longer treat it as usable. ' +
+    'It loses the mark when it passes.',
   argument: BACKUP_ARGUMENT,
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS],
   options: [
@@ -57,9 +52,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       : await reader.verify(key, { ...input, progress: (read) => input.progress(read, manifest?.bytes) });
     if (manifest !== undefined) requireDescribed(manifest, archive);
     const { bytes, sha256, raft, sealKeyId, hasAuditDevices } = archive;
-    const warnings = [toleratedWarning(archive), rootKeyWarning(archive)].filter(
-      (each) => each !== undefined,
-    );
+    const warnings = [toleratedWarning(archive), rootKeyWarning(archive)].filter((each) => each !== undefined);
     const rootSealKeyId = rootSealKeyOf(archive);
     const { version, ...side } = await readBackupSide(
       await readBackupFacts(source, backup, input.signal),

@@ -1,8 +1,8 @@
 import { NOTIFY_VARIABLES, type NotifyingCommand } from '../../../api/notify.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
-import { byPlace, words } from '../../../base/words.ts';
-import { findingOf, runCheck, type CheckFinding } from '../../operations/check/finding.ts';
-import { testFailure, type NotifiedRun } from './message.ts';
+import { byPlace, joinWords, words } from '../../../base/words.ts';
+import { type CheckFinding, findingOf, runCheck } from '../../operations/check/finding.ts';
+import { type NotifiedRun, testFailure } from './message.ts';
 import { deliver, urlFailure, urlsOf } from './notify.ts';
 
 const COMMANDS = Object.keys(NOTIFY_VARIABLES) as NotifyingCommand[];
@@ -25,7 +25,10 @@ export async function checkUrls(
   if (!sendsTest) return findings;
   const tested = COMMANDS.filter((command) => urlsOf(command, env).failure !== '');
   if (tested.length === 0) {
-    const hint = words`Set ${byPlace({ kubernetes: 'failureUrl in spec.backup.notifySecretRef', machine: 'BACKUP_FAILURE_URL' })}.`;
+    const hint = joinWords([
+      'Set ',
+      words`${byPlace({ kubernetes: 'failureUrl in spec.backup.notifySecretRef', machine: 'BACKUP_FAILURE_URL' })}.`,
+    ]);
     findings.push(...findingOf(TEST, new Failure('config', 'no URL for failures is set', { hint })));
   }
   for (const command of tested) {

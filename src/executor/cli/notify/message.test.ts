@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
-import { describeRun, isScheduled, wasCancelled, type NotifiedRun } from './message.ts';
+import { describeRun, isScheduled, type NotifiedRun, wasCancelled } from './message.ts';
 import { notificationRequest } from './request.ts';
 
 function runOf(result: object, settings: Settings = {}, more: Partial<NotifiedRun> = {}): NotifiedRun {
@@ -30,12 +30,7 @@ test.each<[string, object, Settings, string | undefined]>([
     'predecessor-backups',
   ],
   ['a sealed sandbox', { rehearsal: { level: 2 } }, {}, undefined],
-  [
-    'a sealed sandbox with a known secret',
-    { rehearsal: { level: 2 } },
-    { knownSecret: 'a/b' },
-    'secret-not-read',
-  ],
+  ['a sealed sandbox with a known secret', { rehearsal: { level: 2 } }, { knownSecret: 'a/b' }, 'secret-not-read'],
   ['a known secret that was read', { rehearsal: { level: 4 } }, { knownSecret: 'a/b' }, undefined],
 ])('the status of %s', (_what, result, settings, code) => {
   expect(describeRun(runOf(result, settings))).toMatchObject({ code, status: code ? 'failure' : 'success' });
@@ -89,9 +84,9 @@ describe('the request', () => {
         ['ping', ''],
       ],
     ]);
-    expect(
-      notificationRequest(offered, describeRun(runOf({ backup })), offered).url.searchParams.get('status'),
-    ).toBe('up');
+    expect(notificationRequest(offered, describeRun(runOf({ backup })), offered).url.searchParams.get('status')).toBe(
+      'up',
+    );
   });
 
   test.each([
@@ -99,9 +94,7 @@ describe('the request', () => {
     ['https://checks.example.com/ping/key/bao?create=1/fail', undefined],
     ['https://checks.example.com/ping/key/bao?a=b', 'https://checks.example.com/ping/key/bao?create=1'],
   ])('is refused for %s, where success goes to %s', (url, successUrl) => {
-    expect(() => notificationRequest(url, failure, successUrl)).toThrow(
-      'would record the failure as a success',
-    );
+    expect(() => notificationRequest(url, failure, successUrl)).toThrow('would record the failure as a success');
   });
 
   test.each<[string, unknown]>([
@@ -109,10 +102,7 @@ describe('the request', () => {
       'https://discord.com/api/webhooks/1/token',
       { content: `\`\`\`\n${failure.text}\n\`\`\``, allowed_mentions: { parse: [] } },
     ],
-    [
-      'https://chat.googleapis.com/v1/spaces/A/messages?key=k',
-      { text: expect.stringContaining('‹!channel›') },
-    ],
+    ['https://chat.googleapis.com/v1/spaces/A/messages?key=k', { text: expect.stringContaining('‹!channel›') }],
     ['https://gotify.example.com/message?token=t', expect.objectContaining({ message: failure.text })],
     [
       'https://prod-1.westus.logic.azure.com/workflows/a/triggers/manual/paths/invoke?sig=s',
@@ -125,14 +115,11 @@ describe('the request', () => {
     expect(JSON.parse(notificationRequest(url, failure, url).body ?? '')).toEqual(body);
   });
 
-  test.each([
-    `https://hc-ping.com/${UUID}`,
-    'https://hc-ping.com/key/slug',
-    `https://checks.example.com/ping/${UUID}`,
-  ])('is refused if %s would record a failure as a success', (url) => {
-    expect(() => notificationRequest(url, failure, undefined)).toThrow(
-      'would record the failure as a success',
-    );
-    expect(notificationRequest(`${url}/fail`, failure, url).url.href).toBe(`${url}/fail`);
-  });
+  test.each([`https://hc-ping.com/${UUID}`, 'https://hc-ping.com/key/slug', `https://checks.example.com/ping/${UUID}`])(
+    'is refused if %s would record a failure as a success',
+    (url) => {
+      expect(() => notificationRequest(url, failure, undefined)).toThrow('would record the failure as a success');
+      expect(notificationRequest(`${url}/fail`, failure, url).url.href).toBe(`${url}/fail`);
+    },
+  );
 });

@@ -1,5 +1,5 @@
-import { CRON_JOB_VARIABLE, type RunStatus } from '../../../api/notify.ts';
 import { backupsWithLostData, firstLosses, lossesInOneLine, mayBeRoutine } from '../../../api/losses.ts';
+import { CRON_JOB_VARIABLE, type RunStatus } from '../../../api/notify.ts';
 import type { ExecutorReport, ReportedHold } from '../../../api/report.ts';
 import { SETTINGS, type Settings } from '../../../api/settings.ts';
 import { sentence } from '../../../base/failure.ts';
@@ -107,8 +107,7 @@ const MAX_HOLD = MAX_TEXT - 350;
 function describeHold(held: ReportedHold, { settings, flags = {} }: NotifiedRun): string {
   const start = `retention is held: ${held.message}`;
   const { losses = [] } = held;
-  const setting =
-    settings.jobName === undefined ? `--${SETTINGS.keepLostFor.flag}` : SETTINGS.keepLostFor.field;
+  const setting = settings.jobName === undefined ? `--${SETTINGS.keepLostFor.flag}` : SETTINGS.keepLostFor.field;
   const routine = mayBeRoutine(held) ? ` If engines are removed on purpose, set ${setting}.` : '';
   const textWith = (count: number): string => {
     const list = firstLosses(held, count);
@@ -122,12 +121,8 @@ function describeHold(held: ReportedHold, { settings, flags = {} }: NotifiedRun)
 }
 
 function unreadSecret({ report: { rehearsal }, settings }: NotifiedRun): Problem | undefined {
-  if (rehearsal === undefined || rehearsal.level === 4 || settings.knownSecret === undefined)
-    return undefined;
-  return attention(
-    'secret-not-read',
-    `the known secret was not read: ${rehearsal.why ?? 'the sandbox stayed sealed'}`,
-  );
+  if (rehearsal === undefined || rehearsal.level === 4 || settings.knownSecret === undefined) return undefined;
+  return attention('secret-not-read', `the known secret was not read: ${rehearsal.why ?? 'the sandbox stayed sealed'}`);
 }
 
 function attention(code: string, what: string): Problem {

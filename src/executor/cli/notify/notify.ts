@@ -1,13 +1,8 @@
-import {
-  CRON_JOB_VARIABLE,
-  NOTIFY_VARIABLES,
-  type NotifyingCommand,
-  type RunStatus,
-} from '../../../api/notify.ts';
+import { CRON_JOB_VARIABLE, NOTIFY_VARIABLES, type NotifyingCommand, type RunStatus } from '../../../api/notify.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
-import { sentences, warning, words, type Words } from '../../../base/words.ts';
-import { describeRun, isScheduled, wasCancelled, type Message, type NotifiedRun } from './message.ts';
-import { isAmbiguous, parseUrl, notificationRequest } from './request.ts';
+import { sentences, warning, type Words, words } from '../../../base/words.ts';
+import { describeRun, isScheduled, type Message, type NotifiedRun, wasCancelled } from './message.ts';
+import { isAmbiguous, notificationRequest, parseUrl } from './request.ts';
 import { send, TIMING, type Timing } from './send.ts';
 
 /**
@@ -87,7 +82,8 @@ export function urlFailure(
       isDoubt: false,
     };
   }
-  const message = `${variable} is the URL for success too: a monitor that ignores the body records a failure as a success`;
+  const message =
+    `${variable} is the URL for success too: ` + 'a monitor that ignores the body records a failure as a success';
   const hint = 'Give another URL. If the receiver reads the field status, add #status to this one.';
   return { failure: new Failure('config', message, { hint }), isDoubt: true };
 }
@@ -102,7 +98,8 @@ function withoutUrls(env: NodeJS.ProcessEnv): Words[] {
   if (!env[CRON_JOB_VARIABLE]) return [];
   return [
     warning(
-      'the run was not reported: the Secret in notifySecretRef does not exist, or has neither successUrl nor failureUrl',
+      'the run was not reported: the Secret in notifySecretRef does not exist, ' +
+        'or has neither successUrl nor failureUrl',
     ),
   ];
 }

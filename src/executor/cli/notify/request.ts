@@ -59,8 +59,7 @@ export function parseUrl(address: string, status: RunStatus, successUrl: string 
 
 /** @returns the fix */
 function whyCountsAsSuccess(url: URL, successUrl: string | undefined): string | undefined {
-  if (/\/fail\/?$/.test(url.search + url.hash))
-    return 'Put /fail at the end of the path, before the ? of the URL.';
+  if (/\/fail\/?$/.test(url.search + url.hash)) return 'Put /fail at the end of the path, before the ? of the URL.';
   if (isHealthchecksSuccess(url, URL.parse(successUrl ?? ''))) return 'Add /fail to the path of the URL.';
   if (!isAmbiguous(url, successUrl) || !HEARTBEAT.test(url.host + url.pathname)) return undefined;
   return 'It is the URL for success too. Give the one that the monitor has for failures, or none.';
@@ -78,7 +77,10 @@ export function isAmbiguous(url: URL, successUrl: string | undefined): boolean {
   return url.href === URL.parse(successUrl ?? '')?.href && !isChat && !UPTIME_KUMA.test(url.pathname);
 }
 
-/** Discord and Google Chat refuse other fields, and Teams drops a message without a card. The words of a server stay text in each. */
+/**
+ * Discord and Google Chat refuse other fields, and Teams drops a message without a card. The words of a server stay
+ * text in each.
+ */
 function bodyFor({ pathname }: URL, message: Message): object {
   const { text } = message;
   if (DISCORD.test(pathname))

@@ -3,7 +3,7 @@ import https from 'node:https';
 import { Failure } from '../../../base/failure.ts';
 import { retry, withTimeout } from '../../../base/time.ts';
 import { formatDuration } from '../../../base/units.ts';
-import { byPlace, words } from '../../../base/words.ts';
+import { byPlace, joinWords, words } from '../../../base/words.ts';
 import { connectionProblem } from '../../../stores/common/proxy.ts';
 import { StoreTransport } from '../../../stores/common/transport.ts';
 import type { ReceiverRequest } from './request.ts';
@@ -17,10 +17,14 @@ export interface Timing {
 /** Three attempts take less than 20 s, which fits the 30 s that a pod has after SIGTERM. */
 export const TIMING: Timing = { timeout: 5_000, firstDelay: 1_000 };
 
-const EGRESS_HINT = words`Check that egress to it is allowed${byPlace({ kubernetes: ' (with profile Hardened, in spec.network.allow.notify)' })}.`;
+const EGRESS_HINT = joinWords([
+  'Check that egress to it is ',
+  words`allowed${byPlace({ kubernetes: ' (with profile Hardened, in spec.network.allow.notify)' })}.`,
+]);
 
 /**
- * Sends a request, and retries twice after a transient error. Redirects are not followed: their target is not the user's choice.
+ * Sends a request, and retries twice after a transient error. Redirects are not followed: their target is not the
+ * user's choice.
  * @throws {Failure} without any part of the URL or of the response, which may repeat it
  */
 export async function send(request: ReceiverRequest, env: NodeJS.ProcessEnv, timing: Timing): Promise<void> {
@@ -58,8 +62,7 @@ function exchange({ url, body }: ReceiverRequest, transport: StoreTransport): Pr
   };
   return new Promise((resolve, reject) => {
     const sent = (url.protocol === 'https:' ? https : http).request(url, options, (response) => {
-      const done = (start: unknown = ''): void =>
-        resolve({ status: response.statusCode ?? 0, start: String(start) });
+      const done = (start: unknown = ''): void => resolve({ status: response.statusCode ?? 0, start: String(start) });
       response
         .once('data', done)
         .once('end', done)

@@ -9,11 +9,7 @@ test.each([
   [false, false, /administrator\. The token that restored is not valid/],
   [true, undefined, /administrator\.\n/],
 ])('a restore ends with both logins (taken over: %s, token valid: %s)', (hasTakenOver, tokenValid, login) => {
-  const steps = nextSteps(
-    { options: {} },
-    { backup: { key: 'any.snap' } },
-    { hasTakenOver, tokenValid },
-  ).join('\n');
+  const steps = nextSteps({ options: {} }, { backup: { key: 'any.snap' } }, { hasTakenOver, tokenValid }).join('\n');
   expect(steps).toMatch(login);
   expect(steps).toContain(SERVICE);
   expect(steps.includes('If this was a test')).toBe(!hasTakenOver);

@@ -4,21 +4,27 @@ import { SETTINGS } from '../../../api/settings.ts';
 import { Failure } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { joinWords } from '../../../base/words.ts';
-import type { RestorePlan } from '../../operations/restore/plan.ts';
-import { messagesBesidesPredecessors, type Doubt } from '../../../history/verdict.ts';
+import { type Doubt, messagesBesidesPredecessors } from '../../../history/verdict.ts';
 import type { GivenFlags } from '../../config/settings.ts';
-import { OPEN_SETTINGS, type CommandInput } from '../command.ts';
+import type { RestorePlan } from '../../operations/restore/plan.ts';
+import { type CommandInput, OPEN_SETTINGS } from '../command.ts';
 import { flagWords, nameIn } from '../command-words.ts';
 
 /** When `latest` can be restored again. */
 function wayOut({ reason }: Doubt): string {
   if (reason === 'Restored' || reason === 'UnreadableRecord')
-    return 'A restore into other servers causes this too, unless it has --test. A backup that is made after the restore is not in doubt.';
+    return (
+      'A restore into other servers causes this too, unless it has --test. ' +
+      'A backup that is made after the restore is not in doubt.'
+    );
   if (reason === 'OtherOrigin')
     return `Give the --${SETTINGS.origin.flag} that the cluster backs up with, or name a backup.`;
   if (reason === 'OtherServers')
     return "If one side is a clone, stop its backups into this folder, and accept the cluster's next backup.";
-  return 'latest is refused until the data is back or its loss is accepted. list shows all that is lost, and how to accept it.';
+  return (
+    'latest is refused until the data is back or its loss is accepted. ' +
+    'list shows all that is lost, and how to accept it.'
+  );
 }
 
 /** Why `restore` does not take the latest backup. The candidates follow it. */
@@ -40,7 +46,10 @@ function withoutKeys(flags: GivenFlags = {}): GivenFlags {
   return { ...flags, ...Object.fromEntries(OPEN_SETTINGS.map((name) => [name, undefined])) };
 }
 
-/** The command that restores the backup of the replaced data. It names the servers, since the shell that it is pasted into may have the variables of others. */
+/**
+ * The command that restores the backup of the replaced data. It names the servers, since the shell that it is pasted
+ * into may have the variables of others.
+ */
 export function undoCommand(
   key: string,
   { flags, settings, options }: CommandInput,
@@ -63,7 +72,10 @@ export interface Aftermath {
   readonly tokenValid: boolean | undefined;
 }
 
-/** Whether a restore ends with {@link nextSteps}. A test needs no backup, and after a Job the operator and the plugin continue. */
+/**
+ * Whether a restore ends with {@link nextSteps}. A test needs no backup, and after a Job the operator and the plugin
+ * continue.
+ */
 export function hasNextSteps({ settings }: Pick<CommandInput, 'settings'>): boolean {
   return settings.test !== true && settings.jobName === undefined;
 }
@@ -75,14 +87,13 @@ export function nextSteps(
   { hasTakenOver, tokenValid }: Aftermath,
 ): string[] {
   const token =
-    tokenValid === undefined
-      ? ''
-      : ` The token that restored is ${tokenValid ? 'still' : 'not'} valid in this data.`;
+    tokenValid === undefined ? '' : ` The token that restored is ${tokenValid ? 'still' : 'not'} valid in this data.`;
   return [
     '  next: all logins are now those of the backup. Prove two of them:',
     `  - Log in as an administrator.${token}`,
     '    If no login works, see: backup-executor generate-root --help',
-    `  - ${hasTakenOver ? 'Run' : "If these are the cluster's own servers, run"} the scheduled backup now, so that latest has this data:`,
+    `  - ${hasTakenOver ? 'Run' : "If these are the cluster's own servers, run"} the scheduled backup now, ` +
+      'so that latest has this data:',
     `      ${RUN_SERVICE}`,
     '    Its token may be expired or missing in this data. A backup with your token does not show that.',
     `    Without a schedule: ${backupCommand(input, backup)}`,
@@ -100,7 +111,9 @@ export function nextSteps(
 /** Adds a short form of {@link nextSteps} to the failure of a restore whose servers are not back yet. */
 export function withNextSteps(failure: Failure, input: Pick<CommandInput, 'settings'>): Failure {
   if (!hasNextSteps(input)) return failure;
-  const next = `Once the servers are back, prove two logins of the backup: log in as an administrator, and run the scheduled backup: ${RUN_SERVICE}`;
+  const next =
+    'Once the servers are back, prove two logins of the backup: log in as an administrator, ' +
+    `and run the scheduled backup: ${RUN_SERVICE}`;
   return failure.with({ hint: joinWords([failure.hintWords ?? '', next], '\n') });
 }
 

@@ -1,11 +1,13 @@
-/** What the plan of a restore says about the audit devices of its backup. Only the servers know whether they can open them. */
+/**
+ * What the plan of a restore says about the audit devices of its backup. Only the servers know whether they can open
+ * them.
+ */
 import { describeAuditDevice } from '../../../api/audit-device.ts';
-import { flag, words, type Words } from '../../../base/words.ts';
+import { flag, type Words, words } from '../../../base/words.ts';
 import type { RestorePlan } from '../../operations/restore/plan.ts';
 import type { KeyTrial } from './try-keys.ts';
 
-const RISK =
-  'No server becomes the leader unless it can open one of them, and its configuration contradicts none.';
+const RISK = 'No server becomes the leader unless it can open one of them, and its configuration contradicts none.';
 
 /**
  * The devices and what they need, one sentence or device each; empty for a backup without any.

@@ -8,9 +8,7 @@ async function stepsOf(typed: string[] | undefined, backupFails?: FailureCode): 
   const steps: string[] = [];
   const ask = ({ expected, otherwise }: Question): Promise<void> => {
     steps.push('ask');
-    return typed?.shift() === expected
-      ? Promise.resolve()
-      : Promise.reject(new Failure('interrupted', otherwise));
+    return typed?.shift() === expected ? Promise.resolve() : Promise.reject(new Failure('interrupted', otherwise));
   };
   const result = await obtainConsent({
     ask: typed && ask,
@@ -47,9 +45,7 @@ test('--yes continues without a backup that is not allowed, but not without one 
 test('the fix of a failed backup comes before the advice to skip it', async () => {
   const backUp = () => Promise.reject(new Failure('config', 'no cluster', { hint: 'Set --cluster.' }));
   const { signal } = new AbortController();
-  await expect(obtainConsent({ ask: undefined, backUp, log: () => undefined, signal })).rejects.toMatchObject(
-    {
-      hint: 'Set --cluster. To restore without that backup, add --skip-backup.',
-    },
-  );
+  await expect(obtainConsent({ ask: undefined, backUp, log: () => undefined, signal })).rejects.toMatchObject({
+    hint: 'Set --cluster. To restore without that backup, add --skip-backup.',
+  });
 });

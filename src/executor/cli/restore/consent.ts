@@ -1,6 +1,6 @@
 import { asFailure, describeFailure, Failure, type FailureCode } from '../../../base/failure.ts';
 import type { Question } from '../../../base/prompt.ts';
-import { sentences, warning, words, type Words } from '../../../base/words.ts';
+import { sentences, warning, type Words, words } from '../../../base/words.ts';
 
 /** What happens on a terminal between showing a restore and sending it. */
 export interface ConsentInput {
@@ -20,7 +20,8 @@ const otherwise = 'nothing was restored';
 /**
  * Asks whether to restore, then backs up the current data. If that fails, it asks again.
  * @returns the key of that backup, if one was made
- * @throws {Failure} `interrupted` unless the user agrees; with `--yes`, the error of a backup that was allowed and failed
+ * @throws {Failure} `interrupted` unless the user agrees; with `--yes`, the error of a backup that was allowed and
+ * failed
  */
 export async function obtainConsent({ ask, backUp, log, signal }: ConsentInput): Promise<string | undefined> {
   await ask?.({ prompt: 'Type "restore" to replace the data', expected: 'restore', otherwise });

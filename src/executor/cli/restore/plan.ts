@@ -7,16 +7,11 @@ import { hasStore } from '../../config/repository.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
 import { absenteeWarnings } from '../../operations/restore/absentees.ts';
 import { cloneWarning, describeRestorePlan, type RestorePlan } from '../../operations/restore/plan.ts';
-import {
-  planRestore,
-  requirePermission,
-  requireTarget,
-  type RestoreInput,
-} from '../../operations/restore/restore.ts';
+import { planRestore, requirePermission, requireTarget, type RestoreInput } from '../../operations/restore/restore.ts';
 import type { CommandInput, CommandResult } from '../command.ts';
 import { auditLines } from './audit.ts';
-import { tryKeys, type KeyTrial } from './try-keys.ts';
 import { tryPreview } from './preview.ts';
+import { type KeyTrial, tryKeys } from './try-keys.ts';
 
 /** A restore that has passed all checks which need no consent. */
 export interface Prepared {
@@ -28,11 +23,7 @@ export interface Prepared {
 /** The plan, to read before agreeing. */
 export function planText(input: CommandInput, prepared: Prepared): Words {
   const { plan, trial } = prepared;
-  return describeRestorePlan(
-    plan,
-    { undo: undoOf(input), tried: trial.words, audit: auditOf(prepared) },
-    input.now(),
-  );
+  return describeRestorePlan(plan, { undo: undoOf(input), tried: trial.words, audit: auditOf(prepared) }, input.now());
 }
 
 function auditOf({ restore, plan, trial }: Prepared): Words[] {

@@ -1,7 +1,7 @@
 /** The preview of `restore --dry-run`. Whatever stops it is shown, and fails nothing. */
 import { nameOf } from '../../../archive/backup-names.ts';
 import { asFailure } from '../../../base/failure.ts';
-import { paragraph, sentences, toned, words, type Words } from '../../../base/words.ts';
+import { paragraph, sentences, toned, type Words, words } from '../../../base/words.ts';
 import { describePreview } from '../../../recovery/describe-preview.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
 import { liveSnapshot } from '../../operations/live-snapshot.ts';
@@ -46,8 +46,5 @@ export async function tryPreview(restore: RestoreInput, { opened }: KeyTrial): P
 }
 
 function notChecked(cause: Words): Words {
-  return paragraph(
-    words`${toned('warning', 'Not checked:')} `,
-    words`what a restore would change, because ${cause}`,
-  );
+  return paragraph(words`${toned('warning', 'Not checked:')} `, words`what a restore would change, because ${cause}`);
 }

@@ -1,4 +1,4 @@
-import { putsBack, describeKeyChanges } from '../../../api/key-changes.ts';
+import { describeKeyChanges, putsBack } from '../../../api/key-changes.ts';
 import { joinWords, note, toned, warning, words } from '../../../base/words.ts';
 import type { RestoredCluster } from '../../../openbao/wait-until-restored.ts';
 import { rootSealKeyOf } from '../../operations/check/root-key.ts';
@@ -14,8 +14,7 @@ interface Besides {
   readonly keysTried: boolean;
 }
 
-const WITHOUT_KEYS =
-  'if you do not have the unseal keys of the backup, undo the restore before any server restarts';
+const WITHOUT_KEYS = 'if you do not have the unseal keys of the backup, undo the restore before any server restarts';
 
 /** The result of a restore whose servers are back. */
 export function restoredResult(
@@ -43,12 +42,7 @@ export function restoredResult(
         ...describeServers(cluster),
         ...(proven
           ? []
-          : [
-              note(
-                'could not confirm that the cluster has the data of the backup; read a secret to check',
-                '  ',
-              ),
-            ]),
+          : [note('could not confirm that the cluster has the data of the backup; read a secret to check', '  ')]),
         ...(rootSealKeyId === undefined
           ? []
           : [note(`every server needs seal key ${JSON.stringify(rootSealKeyId)} at its next start`, '  ')]),
@@ -62,20 +56,14 @@ export function restoredResult(
   };
 }
 
-function describeServers({
-  clusterId,
-  servers,
-  standbysToRestart,
-  hasStandbyReads,
-}: RestoredCluster): string[] {
+function describeServers({ clusterId, servers, standbysToRestart, hasStandbyReads }: RestoredCluster): string[] {
   const unsealed = `  cluster ${clusterId}, ${servers} server(s) unsealed`;
-  const others = hasStandbyReads
-    ? ['  If the cluster has standbys that --address does not name, restart them.']
-    : [];
+  const others = hasStandbyReads ? ['  If the cluster has standbys that --address does not name, restart them.'] : [];
   if (standbysToRestart.length === 0) return [`${unsealed} and up to date`, ...others];
   return [
     unsealed,
-    '  Restart these standbys now, one at a time. Until then they apply the policies and mounts from before the restore:',
+    '  Restart these standbys now, one at a time. ' +
+      'Until then they apply the policies and mounts from before the restore:',
     ...standbysToRestart.map((address) => `    ${address}`),
     ...others,
   ];

@@ -1,7 +1,7 @@
 /** Tries the user's keys on a backup, before a restore replaces data with it. */
 import { NO_KEYS, WRONG_KEYS } from '../../../api/unseal-keys.ts';
 import { asFailure, type Failure } from '../../../base/failure.ts';
-import { flag, sentences, words, type Words } from '../../../base/words.ts';
+import { flag, sentences, type Words, words } from '../../../base/words.ts';
 import type { BackupOpener, TriedKeys } from '../../operations/open-backup.ts';
 import type { RestoreInput } from '../../operations/restore/restore.ts';
 import { isDamage } from '../../repository/object-faults.ts';
@@ -18,7 +18,8 @@ export interface KeyTrial {
 
 /**
  * Tries the keys that were given or, for a forced restore on a terminal, entered. A restore without any keys continues.
- * @throws {Failure} `restore-refused` if they do not open the backup; `config` if those of the command line cannot be tried
+ * @throws {Failure} `restore-refused` if they do not open the backup; `config` if those of the command line cannot be
+ * tried
  */
 export async function tryKeys(
   input: CommandInput,

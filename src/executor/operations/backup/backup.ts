@@ -1,28 +1,28 @@
 import type { TokenEnd } from '../../../api/token-end.ts';
+import type { VerifiedArchive } from '../../../archive/archive.ts';
+import { type BackupKind, objectKey } from '../../../archive/keys.ts';
+import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
+import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
 import { shellWord } from '../../../base/shell.ts';
 import { retry } from '../../../base/time.ts';
+import { joinWords, sentences, warning, type Words, words } from '../../../base/words.ts';
 import { findLeader } from '../../../openbao/leader.ts';
-import { withLogin, type Credentials } from '../../../openbao/login.ts';
+import { type Credentials, withLogin } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
 import type { SnapshotLimits } from '../../../openbao/snapshot.ts';
 import {
   openSnapshot,
   type SnapshotRequest,
-  type SourcedSnapshot,
   type SnapshotSource,
+  type SourcedSnapshot,
 } from '../../../openbao/snapshot-source.ts';
 import { hasStandbyReads } from '../../../openbao/state.ts';
 import { findSurvivor, openSurvivorSnapshot } from '../../../openbao/survivor.ts';
 import { BAD_CERTIFICATE } from '../../../openbao/tls.ts';
-import { objectKey, type BackupKind } from '../../../archive/keys.ts';
-import { describeArchive, type BackupManifest } from '../../../archive/manifest.ts';
-import type { StoredObject, ObjectStore } from '../../../stores/store.ts';
 import { UploadLost } from '../../../stores/failures.ts';
+import type { ObjectStore, StoredObject } from '../../../stores/store.ts';
 import type { Repository } from '../../repository/repository.ts';
-import { sentences, warning, words, type Words } from '../../../base/words.ts';
-import type { VerifiedArchive } from '../../../archive/archive.ts';
-import { verifyStream } from '../../../archive/verify-stream.ts';
 
 /** What a backup works with. */
 export interface BackupInput {
@@ -33,7 +33,10 @@ export interface BackupInput {
   readonly limits: SnapshotLimits;
   readonly repository: Repository;
   readonly kind: BackupKind;
-  /** Whether a standby may give the snapshot if no leader responds. A schedule must fail then: it would store the same data for ever. */
+  /**
+   * Whether a standby may give the snapshot if no leader responds. A schedule must fail then: it would store the same
+   * data for ever.
+   */
   readonly maySaveSurvivor?: boolean;
   /** For the manifest. */
   readonly origin: string | undefined;
@@ -74,7 +77,8 @@ const TRANSIENT: ReadonlySet<FailureCode> = new Set([
 ]);
 
 /**
- * Makes one backup: takes a snapshot from a standby or from the active server, verifies and stores it, and writes its manifest.
+ * Makes one backup: takes a snapshot from a standby or from the active server, verifies and stores it, and writes its
+ * manifest.
  * @throws {Failure} one of any code; then no new backup exists
  */
 export function makeBackup(input: BackupInput): Promise<BackupResult> {
@@ -93,8 +97,7 @@ export function makeBackup(input: BackupInput): Promise<BackupResult> {
     shouldRetry: (error) => {
       const isUploadLost = error instanceof UploadLost;
       const isTransient =
-        isUploadLost ||
-        (error instanceof Failure && TRANSIENT.has(error.code) && error.reason !== BAD_CERTIFICATE);
+        isUploadLost || (error instanceof Failure && TRANSIENT.has(error.code) && error.reason !== BAD_CERTIFICATE);
       if (isTransient) input.log(error.words);
       standbys &&= isUploadLost;
       return isTransient;
@@ -115,7 +118,9 @@ async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResul
     const made = await storeBackup(input, node, ({ lastDelivery }, stop) =>
       openSurvivorSnapshot(node, login.token, { ...input.limits, lastDelivery }, stop),
     );
-    const doubt = `no leader responds, so this is the data of the standby ${node.address}: it may lack the last writes. Nothing is deleted`;
+    const doubt =
+      `no leader responds, so this is the data of the standby ${node.address}: it may lack the last writes. ` +
+      'Nothing is deleted';
     return { ...made, warning: doubt, withoutLeader: true };
   } catch (other) {
     input.signal.throwIfAborted();
@@ -158,11 +163,7 @@ type OpenSnapshot = (
   signal: AbortSignal,
 ) => Promise<SourcedSnapshot>;
 
-async function storeBackup(
-  input: Attempt,
-  server: OpenBaoNode,
-  openFrom: OpenSnapshot,
-): Promise<BackupResult> {
+async function storeBackup(input: Attempt, server: OpenBaoNode, openFrom: OpenSnapshot): Promise<BackupResult> {
   const { repository, kind, origin, progress, signal } = input;
   // One after the other: a second connection costs more than a round trip.
   const health = await server.health(signal);
@@ -250,6 +251,9 @@ async function uploadSnapshot(input: SnapshotUpload): Promise<UploadedSnapshot> 
 
 /** The failure of a run whose upload could not be removed either. */
 function addLeftoverHint(failure: Failure, left: Failure): Failure {
-  const after = words`Parts of the upload may be left in the store (${left.words}); a later run or a lifecycle rule removes them.`;
+  const after = joinWords([
+    words`Parts of the upload may be left in the store (${left.words}); `,
+    'a later run or a lifecycle rule removes them.',
+  ]);
   return failure.with({ hint: sentences(failure.hintWords, after), cause: left });
 }

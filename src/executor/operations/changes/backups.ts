@@ -82,7 +82,10 @@ export function routeThrough(catalogue: Catalogue, query: RouteQuery): BackupsIn
   return { stops, unusable, otherCluster: other?.key };
 }
 
-/** A rebuilt cluster continues the backups of another origin. A clone that backs up beside it has the same ID, and other data. */
+/**
+ * A rebuilt cluster continues the backups of another origin. A clone that backs up beside it has the same ID, and other
+ * data.
+ */
 function ofCluster(backups: readonly ListedBackup[], last: ListedBackup): ListedBackup[] {
   const related = backups.filter(({ cluster }) => cluster.id === last.cluster.id);
   const first = related.findIndex(({ origin }) => origin === last.origin);

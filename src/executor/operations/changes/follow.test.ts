@@ -28,9 +28,7 @@ test('a backup that retention deletes during the run is no damage, but a missing
     backups: [{ backup: newer.key }],
     unread: [],
   });
-  expect((await followWith(missing)).result.unread).toMatchObject([
-    { backup: older.key, code: 'object-missing' },
-  ]);
+  expect((await followWith(missing)).result.unread).toMatchObject([{ backup: older.key, code: 'object-missing' }]);
 });
 
 test.each(['store-unreachable', 'interrupted'] as const)('%s ends the run', async (code) => {

@@ -5,7 +5,7 @@ import { objectProblem, withKey } from '../../../archive/backup-names.ts';
 import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { asFailure, type Failure, type FailureCode } from '../../../base/failure.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
-import { sight, type PathSighting } from '../../inspect/sighting.ts';
+import { type PathSighting, sight } from '../../inspect/sighting.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { WithBackup } from '../open-backup.ts';
 import type { BackupsInRange, Stop } from './backups.ts';
@@ -23,11 +23,15 @@ export interface FollowInput {
   readonly onNotOpened?: (failure: Failure) => void;
 }
 
-/** A backup from before a rekey, a rotation or a migration needs other keys, and one with an unknown layout needs a sandbox. */
+/**
+ * A backup from before a rekey, a rotation or a migration needs other keys, and one with an unknown layout needs a
+ * sandbox.
+ */
 const NOT_OPENED: ReadonlySet<FailureCode> = new Set(['config', 'rehearsal-failed']);
 
 /**
- * Finds the changes at a path. It reads the newest backup first, since that shows at once if the keys or the path are wrong.
+ * Finds the changes at a path. It reads the newest backup first, since that shows at once if the keys or the path are
+ * wrong.
  * @param path from the root namespace, as `secretPath` returns it
  * @throws {Failure} of the store or the machine, and of the keys unless they have opened a newer backup
  */

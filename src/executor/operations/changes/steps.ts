@@ -1,5 +1,5 @@
 /** What has happened to a secret or an item between two backups, as its readers saw it. */
-import type { PathChange, Ending } from '../../../api/changes.ts';
+import type { Ending, PathChange } from '../../../api/changes.ts';
 import { isSameTime } from '../../../recovery/kv-settings.ts';
 import type { PathSighting, Version } from '../../inspect/sighting.ts';
 
@@ -32,10 +32,7 @@ export function stepsIn(interval: Interval): VersionChange[] {
   const ending = previous?.mountId === current.mountId ? 'removed' : 'unmounted';
   if (first === undefined) return [{ when: span, ending }];
   if (first.written === undefined)
-    return [
-      ...(ending === 'unmounted' ? [{ when: span, ending } as const] : []),
-      { when: span, version: first },
-    ];
+    return [...(ending === 'unmounted' ? [{ when: span, ending } as const] : []), { when: span, version: first }];
   const at = versions.findLastIndex(isOld);
   const base = versions[at];
   const opening =
@@ -67,8 +64,7 @@ function beforeFirst(interval: Interval, { number = 1, written }: Version, endin
   const when = { ...span, before: isoTime(written) };
   const missedAfter = (known = 0): VersionChange[] =>
     number > known + 1 ? [{ when, missed: [known + 1, number - 1] }] : [];
-  const continues =
-    ending !== 'unmounted' && (isUpgraded(interval) || isSameTime(previous?.created, current.created));
+  const continues = ending !== 'unmounted' && (isUpgraded(interval) || isSameTime(previous?.created, current.created));
   return continues ? missedAfter(previous?.versions.at(-1)?.number) : [{ when, ending }, ...missedAfter()];
 }
 

@@ -1,5 +1,5 @@
 /** From what each backup has at a path to its changes. */
-import type { PathChange, ChangeSource, Ending } from '../../../api/changes.ts';
+import type { ChangeSource, Ending, PathChange } from '../../../api/changes.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { isSameValues } from '../../../recovery/kv-settings.ts';
 import type { PathSighting, Version } from '../../inspect/sighting.ts';
@@ -53,7 +53,10 @@ export function changesIn(backups: readonly Seen[], since?: Date): PathChange[] 
 
 type IdOf = (backup: Seen, version: Version) => string;
 
-/** Recognizes a version in other backups. After a restore, one number can stand for two. Values without a number belong to their backup. */
+/**
+ * Recognizes a version in other backups. After a restore, one number can stand for two. Values without a number belong
+ * to their backup.
+ */
 function versionIds(backups: readonly Seen[]): IdOf {
   // A sandbox may show only seconds where the reader has nanoseconds.
   const hasOnlySeconds = backups.some(({ sighting }) =>
@@ -86,9 +89,7 @@ function keptVersions(backups: readonly Seen[], idOf: IdOf): Map<string, Kept> {
 
 /** Retention keeps the later backup for longer. */
 function better(earlier: ChangeSource | undefined, later: ChangeSource): ChangeSource {
-  return later.isDiscarded === true && earlier !== undefined && earlier.isDiscarded !== true
-    ? earlier
-    : later;
+  return later.isDiscarded === true && earlier !== undefined && earlier.isDiscarded !== true ? earlier : later;
 }
 
 /** Keeps those steps that change what readers get. */
@@ -136,10 +137,7 @@ function isRewrite(current: PathChange, fields: PathChange['fields']): boolean {
 }
 
 /** @param current the change that wrote the values before, if there were any */
-function nameOfWrite(
-  current: PathChange | undefined,
-  next: Omit<PathChange, 'change'>,
-): PathChange['change'] {
+function nameOfWrite(current: PathChange | undefined, next: Omit<PathChange, 'change'>): PathChange['change'] {
   if (current === undefined) return (next.after ?? next.version) === undefined ? 'existed' : 'appeared';
   return current.fields === undefined || next.fields === undefined ? 'written' : 'changed';
 }

@@ -12,9 +12,11 @@ export const AZURE_POLICY: PolicyForm = {
     ...(fitsCondition(folder)
       ? []
       : [
-          "This prefix has a ' or \\, which no condition can name: the role opens the WHOLE container. Choose another prefix.",
+          "This prefix has a ' or \\, which no condition can name: the role opens the WHOLE container. " +
+            'Choose another prefix.',
         ]),
-    'Roles do not limit an account key, a connection string or a SAS token. With these, give each cluster its own storage account, or a SAS token for its own container.',
+    'Roles do not limit an account key, a connection string or a SAS token. ' +
+      'With these, give each cluster its own storage account, or a SAS token for its own container.',
   ],
   toRead: 'the role Storage Blob Data Reader, with a condition for that folder',
 };
@@ -25,11 +27,7 @@ const fitsCondition = (folder: string): boolean => !/['\\]/.test(folder);
 /** A custom role: the built-in roles that write may delete the whole container, and no condition limits that. */
 function azureRole({ azure, bucket, tags }: Target, folder: string, holder: Holder): string[] {
   const role = `OpenBao Backup${holder === 'writer' ? ' Writer' : ''}${tags === undefined ? '' : ' With Tags'}`;
-  const changes = [
-    'write',
-    ...(holder === 'writer' ? [] : ['delete']),
-    ...(tags === undefined ? [] : ['tags/write']),
-  ];
+  const changes = ['write', ...(holder === 'writer' ? [] : ['delete']), ...(tags === undefined ? [] : ['tags/write'])];
   const definition = {
     Name: role,
     Actions: [`${CONTAINERS}/read`],

@@ -1,7 +1,7 @@
 import { asFailure, type Failure } from '../../../base/failure.ts';
+import { type Words, words } from '../../../base/words.ts';
 import type { Permission } from '../../repository/permissions.ts';
 import { Unlisted } from '../../repository/unlisted.ts';
-import { words, type Words } from '../../../base/words.ts';
 
 /** The result of one check. */
 export interface CheckFinding extends Check {

@@ -4,8 +4,7 @@ import type { Holder, PolicyForm } from './policy-form.ts';
 
 /** Commands of gcloud that create a role, and bind it under a condition. */
 export const GOOGLE_POLICY: PolicyForm = {
-  grant: (target, folder, holder) =>
-    [...googleRole(target, folder, holder), ...googleExtras(target)].join('\n'),
+  grant: (target, folder, holder) => [...googleRole(target, folder, holder), ...googleExtras(target)].join('\n'),
   limits: () => [
     'Google cannot limit listing to a folder: the names and sizes of all objects in the bucket stay visible.',
     'The condition needs uniform bucket-level access. Without that, give each cluster its own bucket.',

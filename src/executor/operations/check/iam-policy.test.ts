@@ -107,9 +107,7 @@ test.each([undefined, { team: 'a' }])(
       return role.DataActions?.map((action) => action.split('/blobs/')[1]).join();
     });
     const more = tags === undefined ? '' : ',tags/write';
-    expect(verbs).toEqual(
-      ['read,write,delete', 'read,write', 'read,write,delete'].map((some) => some + more),
-    );
+    expect(verbs).toEqual(['read,write,delete', 'read,write', 'read,write,delete'].map((some) => some + more));
   },
 );
 

@@ -1,6 +1,6 @@
 import type { SplitPolicies } from '../../../api/protection.ts';
 import type { Target } from '../../../api/target.ts';
-import { clusterPrefix, type BackupLocation } from '../../../archive/keys.ts';
+import { type BackupLocation, clusterPrefix } from '../../../archive/keys.ts';
 import { AZURE_POLICY } from './azure-policy.ts';
 import { GOOGLE_POLICY } from './google-policy.ts';
 import { S3_POLICY } from './s3-policy.ts';
@@ -9,7 +9,10 @@ import { S3_POLICY } from './s3-policy.ts';
 export interface SmallestPolicies {
   /** All permissions that backups use. */
   readonly policy: string;
-  /** The same as two policies, so that bucket credentials stolen from backups cannot delete. In a folder, the permission to write includes that. */
+  /**
+   * The same as two policies, so that bucket credentials stolen from backups cannot delete. In a folder, the permission
+   * to write includes that.
+   */
   readonly policies?: SplitPolicies;
   /** Sentences about where they end. */
   readonly policyNotes?: readonly string[];
@@ -30,7 +33,8 @@ export function smallestPolicies(target: Target, location: BackupLocation): Smal
     policy: grant(target, folder, 'all'),
     policies: { writer: grant(target, folder, 'writer'), prune: grant(target, folder, 'prune') },
     policyNotes: [
-      `These policies are for the folder ${folder}. Only credentials separate clusters in one bucket, so give each its own.`,
+      `These policies are for the folder ${folder}. ` +
+        'Only credentials separate clusters in one bucket, so give each its own.',
       ...limits(target, folder),
       `A restore from another folder, as of another cluster or namespace, also needs ${toRead}.`,
     ],

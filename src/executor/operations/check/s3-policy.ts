@@ -29,11 +29,7 @@ function partitionOf(target: Target): string {
 function s3Policy(target: Target, folder: string, holder: Holder): object {
   const arn = `arn:${partitionOf(target)}:s3:::${target.bucket}`;
   const below = `${literal(folder)}*`;
-  const onBucket = [
-    's3:ListBucketMultipartUploads',
-    's3:GetBucketVersioning',
-    's3:GetBucketObjectLockConfiguration',
-  ];
+  const onBucket = ['s3:ListBucketMultipartUploads', 's3:GetBucketVersioning', 's3:GetBucketObjectLockConfiguration'];
   return {
     Version: '2012-10-17',
     Statement: [
@@ -56,7 +52,10 @@ function literal(key: string): string {
   return key.replaceAll(/[*?]|\$(?=\{)/g, '${$&}');
 }
 
-/** On MinIO, an object with the name of a folder hides the backups below it. Unless it can be read, the folder passes for unused. */
+/**
+ * On MinIO, an object with the name of a folder hides the backups below it. Unless it can be read, the folder passes
+ * for unused.
+ */
 function hiderStatement(arn: string, folder: string): object {
   const Resource = folderNames(folder).map((key) => `${arn}/${literal(key)}`);
   return { Effect: 'Allow', Action: ['s3:GetObject'], Resource };
@@ -72,7 +71,10 @@ function objectActions(target: Target, holder: Holder): string[] {
   return [...writing, 's3:AbortMultipartUpload', 's3:GetObject', 's3:GetObjectVersion', ...deleting];
 }
 
-/** A key may be given by its ID, its alias, or the ARN of either; policies know ARNs of keys, and aliases as a condition. */
+/**
+ * A key may be given by its ID, its alias, or the ARN of either; policies know ARNs of keys, and aliases as a
+ * condition.
+ */
 function keyStatement(target: Target, key: string): object {
   const [, alias] = /(?:^|:)(alias\/.+)$/.exec(key) ?? [];
   const any = `arn:${partitionOf(target)}:kms:${target.region}:*:key/`;

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { describeFinding } from '../../../api/describe-finding.ts';
-import { ReplayServer, type CannedResponse } from '../../../openbao/testing/replay-server.ts';
+import { type CannedResponse, ReplayServer } from '../../../openbao/testing/replay-server.ts';
 import type { CheckFinding } from './finding.ts';
 import { checkServer } from './server.ts';
 
@@ -29,11 +29,7 @@ async function check(
     return responses[path] ?? DENIED;
   });
   const cluster = { addresses: [server.address], timeout: 5_000 };
-  const { findings } = await checkServer(
-    cluster,
-    () => ({ kind: 'token', token }),
-    AbortSignal.timeout(60_000),
-  );
+  const { findings } = await checkServer(cluster, () => ({ kind: 'token', token }), AbortSignal.timeout(60_000));
   return { ...Object.fromEntries(findings.map((each) => [each.check, each])), paths };
 }
 

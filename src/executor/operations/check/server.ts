@@ -1,14 +1,14 @@
 import type { ReportedServer } from '../../../api/report.ts';
+import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
+import { sentences, words } from '../../../base/words.ts';
 import { hasCapability } from '../../../openbao/capabilities.ts';
 import { findLeader, withNodes } from '../../../openbao/leader.ts';
-import { login, withLogin, type Credentials, type Session } from '../../../openbao/login.ts';
+import { type Credentials, login, type Session, withLogin } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot, SNAPSHOT_PATH } from '../../../openbao/snapshot.ts';
 import { openSnapshot } from '../../../openbao/snapshot-source.ts';
-import { verifyStream } from '../../../archive/verify-stream.ts';
-import { notChecked, runCheck, type Check, type CheckFinding } from './finding.ts';
-import { sentences, words } from '../../../base/words.ts';
+import { type Check, type CheckFinding, notChecked, runCheck } from './finding.ts';
 
 const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, optional: false });
 
@@ -19,7 +19,10 @@ export interface ServerCheck {
   readonly server?: ReportedServer | undefined;
 }
 
-/** Tests what a backup needs from OpenBao: an active server, a login, the permission to read a snapshot, and a seal that signs it. */
+/**
+ * Tests what a backup needs from OpenBao: an active server, a login, the permission to read a snapshot, and a seal that
+ * signs it.
+ */
 export async function checkServer(
   cluster: ClusterAccess,
   credentials: () => Credentials,
@@ -57,13 +60,8 @@ export async function checkServer(
 }
 
 /** The first server that responds. */
-async function firstResponding(
-  cluster: ClusterAccess,
-  signal: AbortSignal,
-): Promise<ReportedServer | undefined> {
-  const servers = await withNodes(cluster, (nodes) =>
-    Promise.all(nodes.map((node) => describe(node, signal))),
-  );
+async function firstResponding(cluster: ClusterAccess, signal: AbortSignal): Promise<ReportedServer | undefined> {
+  const servers = await withNodes(cluster, (nodes) => Promise.all(nodes.map((node) => describe(node, signal))));
   return servers.find(Boolean);
 }
 
@@ -109,7 +107,9 @@ async function checkSnapshot(
 /** Failures that a backup with the same login would have too. */
 const REFUSALS: readonly FailureCode[] = ['server-forbidden', 'login-refused', 'config'];
 const TOO_LONG = 'the snapshot takes too long. A backup shows whether it works';
-/** Milliseconds to wait for the first bytes of a snapshot. A large database needs minutes, but a refusal comes at once. */
+/**
+ * Milliseconds to wait for the first bytes of a snapshot. A large database needs minutes, but a refusal comes at once.
+ */
 const BEGIN_BUDGET_MS = 5_000;
 
 /** Requests a snapshot, and ends the request at its first bytes. */
@@ -125,7 +125,10 @@ const LOCAL_SEALS = ['shamir', 'static'];
 /** Milliseconds for which the test of a seal reads. */
 const SEAL_BUDGET_MS = 30_000;
 
-/** A server runs on without its KMS. Only the end of a snapshot shows whether that still signs, so one is read and discarded. */
+/**
+ * A server runs on without its KMS. Only the end of a snapshot shows whether that still signs, so one is read and
+ * discarded.
+ */
 async function checkSeal(
   access: { readonly cluster: ClusterAccess; readonly leader: OpenBaoNode; readonly token: string },
   server: ReportedServer | undefined,

@@ -3,7 +3,7 @@ import { describeProtection } from '../../../api/describe-protection.ts';
 import { ObjectProtected } from '../../../stores/failures.ts';
 import { requireReadableClass, requireUsable } from '../../maintenance/maintenance.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
-import { latestFindings, checkStore } from './store.ts';
+import { checkStore, latestFindings } from './store.ts';
 
 const { signal } = new AbortController();
 
@@ -32,8 +32,6 @@ test('an archived backup fails the run that made it, and is a warning of check',
 });
 
 test("the limits of Azure's protection are named", () => {
-  expect(describeProtection({ kind: 'soft-delete', blobsOnly: true }).join()).toContain(
-    'not cover the container',
-  );
+  expect(describeProtection({ kind: 'soft-delete', blobsOnly: true }).join()).toContain('not cover the container');
   expect(describeProtection({ kind: 'lock' }).join()).toContain('can lift it');
 });

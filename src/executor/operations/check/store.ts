@@ -1,27 +1,27 @@
 import type { ReportedResult, ReportedVerdict } from '../../../api/report.ts';
-import { messageOf, Failure } from '../../../base/failure.ts';
-import { ObjectProtected } from '../../../stores/failures.ts';
-import { ageFailure, pinFailure } from '../../maintenance/refusals.ts';
-import { previewPlan } from '../../maintenance/plan.ts';
-import { reportNewestBackups, summarizeBackups } from '../../repository/inventory.ts';
-import { toReportedVerdict } from '../../repository/reported-verdict.ts';
-import { PERMISSIONS, type Permission } from '../../repository/permissions.ts';
-import type { RetentionPolicy, RetentionPlan } from '../../../history/retention.ts';
+import type { WouldDelete } from '../../../api/would-delete.ts';
+import { parseObjectKey } from '../../../archive/keys.ts';
+import { Failure, messageOf } from '../../../base/failure.ts';
+import { byKey } from '../../../base/paths.ts';
+import { sentences, words } from '../../../base/words.ts';
+import type { ListedBackup } from '../../../history/backup.ts';
+import type { RetentionPlan, RetentionPolicy } from '../../../history/retention.ts';
 import { hasLimit } from '../../../history/retention-limits.ts';
 import {
   evaluateLatest,
+  type LatestQuery,
   mayBeAccepted,
   messagesBesidesPredecessors,
-  type LatestQuery,
 } from '../../../history/verdict.ts';
-import type { Repository } from '../../repository/repository.ts';
-import { findingOf, notChecked, runCheck, type CheckFinding } from './finding.ts';
-import { sentences, words } from '../../../base/words.ts';
-import type { WouldDelete } from '../../../api/would-delete.ts';
-import { byKey } from '../../../base/paths.ts';
-import type { ListedBackup } from '../../../history/backup.ts';
-import { parseObjectKey } from '../../../archive/keys.ts';
+import { ObjectProtected } from '../../../stores/failures.ts';
+import { previewPlan } from '../../maintenance/plan.ts';
+import { ageFailure, pinFailure } from '../../maintenance/refusals.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
+import { reportNewestBackups, summarizeBackups } from '../../repository/inventory.ts';
+import { type Permission, PERMISSIONS } from '../../repository/permissions.ts';
+import { toReportedVerdict } from '../../repository/reported-verdict.ts';
+import type { Repository } from '../../repository/repository.ts';
+import { type CheckFinding, findingOf, notChecked, runCheck } from './finding.ts';
 import { rootKeyFailure } from './root-key.ts';
 
 /** The findings about the store, and its backups. */
@@ -74,9 +74,7 @@ export async function checkStore(
     protection: protectionFromFindings(await readProtection(repository, signal), tested),
   };
   const { findings = [], ...summary } = passed.has('list') ? await summarize(repository, viewer, signal) : {};
-  const permissions = tested
-    .map(acceptLock)
-    .map((each) => (mayLackDelete ? acceptMissingDelete(each) : each));
+  const permissions = tested.map(acceptLock).map((each) => (mayLackDelete ? acceptMissingDelete(each) : each));
   return { findings: [...permissions, ...findings], ...protection, ...summary };
 }
 
@@ -169,7 +167,8 @@ async function summarize(
 }
 
 /**
- * What speaks against a restore of `latest`. An archived backup is only a warning, since the store may be that of a copy.
+ * What speaks against a restore of `latest`. An archived backup is only a warning, since the store may be that of a
+ * copy.
  * @param unusable key of the newest backup that is newer than `latest`, and cannot be used
  */
 export function latestFindings(
@@ -180,29 +179,21 @@ export function latestFindings(
   const newer = catalogue.unusable.find(({ key }) => key === unusable);
   const check = { side: 'store', check: 'latest', optional: true } as const;
   if (latest === undefined && newer !== undefined && newer.reason !== 'archived') {
-    const failure = new Failure(
-      'backup-unusable',
-      words`no backup can be used. The newest: ${newer.failure.words}`,
-      {
-        hint: sentences('Make a backup now.', newer.failure.hintWords),
-      },
-    );
+    const failure = new Failure('backup-unusable', words`no backup can be used. The newest: ${newer.failure.words}`, {
+      hint: sentences('Make a backup now.', newer.failure.hintWords),
+    });
     return findingOf({ ...check, optional: false }, failure);
   }
-  return [newer?.failure, latest && archivedFailure(latest), latest && rootKeyFailure(latest)].flatMap(
-    (failure) => findingOf(check, failure),
+  return [newer?.failure, latest && archivedFailure(latest), latest && rootKeyFailure(latest)].flatMap((failure) =>
+    findingOf(check, failure),
   );
 }
 
 function archivedFailure({ key, archived }: ListedBackup): Failure | undefined {
   if (archived !== true) return undefined;
-  return new Failure(
-    'object-archived',
-    `${key}: is in an archive tier, from which it takes hours to get it back`,
-    {
-      hint: 'Unless this store has only copies, exclude the newest backups from its lifecycle rule, and make a backup.',
-    },
-  );
+  return new Failure('object-archived', `${key}: is in an archive tier, from which it takes hours to get it back`, {
+    hint: 'Unless this store has only copies, exclude the newest backups from its lifecycle rule, and make a backup.',
+  });
 }
 
 /** Backups that are named at each end of those that would be deleted. */

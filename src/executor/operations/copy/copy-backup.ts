@@ -1,17 +1,17 @@
+import { about, objectProblem } from '../../../archive/backup-names.ts';
+import { manifestKey } from '../../../archive/keys.ts';
+import { type BackupManifest, requireDescribed } from '../../../archive/manifest.ts';
+import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { parseJson } from '../../../base/json.ts';
-import { manifestKey } from '../../../archive/keys.ts';
-import { requireDescribed, type BackupManifest } from '../../../archive/manifest.ts';
-import { verifyStream } from '../../../archive/verify-stream.ts';
+import { ofDestination, type Words, words } from '../../../base/words.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
+import { endMark } from '../verify/update-mark.ts';
 import { keyBelow } from './plan.ts';
 import { copySidecars, type Ends } from './records.ts';
-import { endMark } from '../verify/update-mark.ts';
-import { words, ofDestination, type Words } from '../../../base/words.ts';
-import { about, objectProblem } from '../../../archive/backup-names.ts';
 
 /** What a backup is copied with. */
 export interface Transfer extends Ends {
@@ -23,8 +23,8 @@ export interface Transfer extends Ends {
 class Unreadable extends Failure {}
 
 /**
- * Copies one backup: the snapshot, which is committed only after it was verified, then its sidecars, and its manifest last. A snapshot
- * that an interrupted run has left is verified instead.
+ * Copies one backup: the snapshot, which is committed only after it was verified, then its sidecars, and its manifest
+ * last. A snapshot that an interrupted run has left is verified instead.
  * @returns why this backup cannot be copied, or undefined if it was
  * @throws {Failure} if one of the stores fails
  */
@@ -53,14 +53,10 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
 
 /** What the destination loses while it is written is no damage to the source's backup. */
 function lostOnTheWay(destination: Repository, cause: Failure): Failure {
-  return new Failure(
-    'store-failed',
-    words`${destination.url} lost a file while it was written: ${cause.words}`,
-    {
-      hint: 'The source is not affected. Check what else deletes or moves files in the destination, and copy again.',
-      cause,
-    },
-  );
+  return new Failure('store-failed', words`${destination.url} lost a file while it was written: ${cause.words}`, {
+    hint: 'The source is not affected. Check what else deletes or moves files in the destination, and copy again.',
+    cause,
+  });
 }
 
 function unreadable(cause: unknown): Unreadable {
@@ -68,7 +64,10 @@ function unreadable(cause: unknown): Unreadable {
   return new Unreadable(failure.code, failure.words, { hint: failure.hintWords, cause });
 }
 
-/** Writes the manifest. One that is in its way is a fault of the destination, and must not be blamed on the source's backup. */
+/**
+ * Writes the manifest. One that is in its way is a fault of the destination, and must not be blamed on the source's
+ * backup.
+ */
 async function finish(destination: Repository, manifest: BackupManifest): Promise<Failure | undefined> {
   try {
     await destination.writeManifest(manifest);
@@ -108,11 +107,7 @@ export function inDestination(error: unknown): never {
 }
 
 /** The manifest as it is stored, with the fields of later versions, for its key in the destination. */
-async function manifestFor(
-  { source, signal }: Transfer,
-  backup: ListedBackup,
-  key: string,
-): Promise<BackupManifest> {
+async function manifestFor({ source, signal }: Transfer, backup: ListedBackup, key: string): Promise<BackupManifest> {
   const text = await source.readText(manifestKey(backup.key), signal).catch((error: unknown) => {
     throw isDamage(error) ? unreadable(error) : error;
   });

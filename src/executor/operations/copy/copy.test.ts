@@ -1,24 +1,15 @@
-import { expect, test } from '@jest/globals';
 import { buffer, json } from 'node:stream/consumers';
+import { expect, test } from '@jest/globals';
 import { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { acceptedKey } from '../../../archive/keys.ts';
-import { selectBackup } from '../../repository/select.ts';
-import {
-  addBackup,
-  ago,
-  emptyStore,
-  LOCATION,
-  NOW,
-  repositoryIn,
-  snapshotsIn,
-} from '../../testing/backups.ts';
-import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
 import { shortId } from '../../../archive/short-id.ts';
+import { selectBackup } from '../../repository/select.ts';
+import { addBackup, ago, emptyStore, LOCATION, NOW, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
+import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
 
 const bytesOf = async (store: MemoryStore, key: string) => buffer((await store.read(key)).chunks);
 const latestIn = async (store: MemoryStore) =>
-  (await selectBackup(repositoryIn(store), { wanted: 'latest', withoutManifest: false, now: NOW }, signal))
-    .key;
+  (await selectBackup(repositoryIn(store), { wanted: 'latest', withoutManifest: false, now: NOW }, signal)).key;
 
 async function damage(store: MemoryStore, key: string): Promise<void> {
   const bytes = await bytesOf(store, key);
@@ -99,8 +90,7 @@ test('latest is as doubtful in the copy as in the source if a clock was behind',
   await addBackup(from, 2 * HOUR, 100);
   await addBackup(from, 9 * HOUR, 200, { stored: ago(HOUR) });
   await copy();
-  for (const store of [from, to])
-    await expect(latestIn(store)).rejects.toThrow('latest can mean two backups');
+  for (const store of [from, to]) await expect(latestIn(store)).rejects.toThrow('latest can mean two backups');
 });
 
 test('the retention of the copy is held if the log went back, in whatever order the backups arrived', async () => {
@@ -260,14 +250,8 @@ test('the warning about discarded data outlasts pre-restore backups, tests and a
     const found: string[] = [];
     const selector = { wanted: 'latest', withoutManifest: false, now: NOW, ignorePredecessor: true };
     for (const store of [from, to])
-      await selectBackup(
-        repositoryIn(store),
-        { ...selector, warn: (text) => found.push(String(text)) },
-        signal,
-      );
-    return found.filter((text) =>
-      text.startsWith(`backup ${shortId(keys[1])} may have data that was discarded`),
-    );
+      await selectBackup(repositoryIn(store), { ...selector, warn: (text) => found.push(String(text)) }, signal);
+    return found.filter((text) => text.startsWith(`backup ${shortId(keys[1])} may have data that was discarded`));
   };
   await restore(5, 0, 'http://live');
   await addBackup(from, 4 * HOUR, 201, { kind: 'pre-restore' });
@@ -379,7 +363,8 @@ test('a restore whose record cannot be read is pointed out in both stores until 
   for (const store of [from, to]) {
     expect(await warningsIn(store)).toEqual([
       expect.stringMatching(
-        `^backup ${shortId(keys[1])} may have data that was discarded: a restore followed, and its record .* cannot be read`,
+        `^backup ${shortId(keys[1])} may have data that was discarded: a restore followed, ` +
+          'and its record .* cannot be read',
       ),
     ]);
   }
@@ -411,16 +396,13 @@ test('the last backup of an earlier cluster is to be kept if all of them are dam
   ]);
 });
 
-test.each(['', '.json'])(
-  'the last backup of an earlier cluster without its .snap%s fails the run',
-  async (end) => {
-    const { from, keys, copy } = await stores(2);
-    const accepted = await addBackup(from, HOUR, 5, { cluster: REBUILT });
-    await from.delete(keys[1] + end);
-    expect((await copy()).skipped.get(keys[1])?.hint).toContain('Keep it');
-    expect((await copy({}, { accepted })).skipped.size).toBe(0);
-  },
-);
+test.each(['', '.json'])('the last backup of an earlier cluster without its .snap%s fails the run', async (end) => {
+  const { from, keys, copy } = await stores(2);
+  const accepted = await addBackup(from, HOUR, 5, { cluster: REBUILT });
+  await from.delete(keys[1] + end);
+  expect((await copy()).skipped.get(keys[1])?.hint).toContain('Keep it');
+  expect((await copy({}, { accepted })).skipped.size).toBe(0);
+});
 
 test.each([true, false])('a copy without limits ends a hold only if the data is back: %s', async (isBack) => {
   const { from, to, keys, copy } = await stores(1);

@@ -1,32 +1,31 @@
 import { randomBytes } from 'node:crypto';
-import { Failure } from '../../../base/failure.ts';
 import { sameLocation } from '../../../api/target-location.ts';
+import { objectProblem } from '../../../archive/backup-names.ts';
 import { checkPrefix, parseObjectKey } from '../../../archive/keys.ts';
+import { Failure } from '../../../base/failure.ts';
+import { sentences, type Words, words } from '../../../base/words.ts';
 import { backupName } from '../../../history/acceptance.ts';
-import { restoredSince } from '../../../history/history.ts';
-import { findLineage } from '../../../history/lineage.ts';
-import { isStoreFull } from '../../../stores/failures.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
-import type { Catalogue, Unusable } from '../../repository/catalogue.ts';
+import { restoredSince } from '../../../history/history.ts';
 import { latestBackup } from '../../../history/latest.ts';
-import { isDamage } from '../../repository/object-faults.ts';
+import { findLineage } from '../../../history/lineage.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
+import { isStoreFull } from '../../../stores/failures.ts';
+import type { Catalogue, Unusable } from '../../repository/catalogue.ts';
+import { isDamage } from '../../repository/object-faults.ts';
 import { offerToAccept, summarizePredecessors, unusablePredecessor } from '../../repository/predecessor.ts';
+import { sidecarKey } from '../../repository/sidecars.ts';
 import { hintForEmpty } from '../../repository/unlisted.ts';
 import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
+import { verifyMarked } from '../verify/stored.ts';
 import { conflict, copyBackup, damagedCopy, inDestination, type Transfer } from './copy-backup.ts';
 import { notesOnCopy } from './notes.ts';
-import { keyBelow, wantedBackups, correctBackdatedTimes, type CopyPlanning } from './plan.ts';
+import { type CopyPlanning, correctBackdatedTimes, keyBelow, wantedBackups } from './plan.ts';
 import { copyRecords, copySidecars, lacksSidecars } from './records.ts';
-import { makeRoom, previewCopy, retainCopy, type Copied, type Retained } from './retention.ts';
-import { verifyMarked } from '../verify/stored.ts';
-import { sentences, words, type Words } from '../../../base/words.ts';
-import { objectProblem } from '../../../archive/backup-names.ts';
-import { sidecarKey } from '../../repository/sidecars.ts';
+import { type Copied, makeRoom, previewCopy, retainCopy, type Retained } from './retention.ts';
 
 /** What `copy` works with. */
-export interface CopyInput
-  extends Omit<Transfer, 'from' | 'to'>, Omit<CopyPlanning, 'from' | 'to' | 'prefix'> {
+export interface CopyInput extends Omit<Transfer, 'from' | 'to'>, Omit<CopyPlanning, 'from' | 'to' | 'prefix'> {
   /** Only plan, and write nothing. */
   readonly dryRun: boolean;
   readonly log: (line: Words) => void;
@@ -41,8 +40,8 @@ export interface CopyResult extends Retained {
 }
 
 /**
- * Copies the backups that the destination lacks and would keep, then applies its retention. The oldest goes first, so an interrupted
- * run leaves a history without gaps. What the source has deleted is of no concern here.
+ * Copies the backups that the destination lacks and would keep, then applies its retention. The oldest goes first, so
+ * an interrupted run leaves a history without gaps. What the source has deleted is of no concern here.
  * @throws {Failure} of either store; `object-missing` if the source has no backup; `config` if the two are one location
  */
 export async function copyBackups(input: CopyInput): Promise<CopyResult> {
@@ -128,15 +127,16 @@ async function requireTwoLocations({ source, destination, from, to, prefix, sign
   }
 }
 
-/** The backups that the listings alone rule out: unusable in the source and not copied before, or in conflict with the destination. */
+/**
+ * The backups that the listings alone rule out: unusable in the source and not copied before, or in conflict with the
+ * destination.
+ */
 function findUnusable(run: Run): Map<string, Failure> {
   const { destination, from, to, prefix } = run;
   const own = new Map(to.backups.map(({ key, sha256 }) => [key, sha256]));
   const isBroken = ({ reason }: Catalogue['unusable'][number]): boolean =>
     reason === 'damaged' || reason === 'unreadable';
-  const broken = new Map(
-    to.unusable.filter(isBroken).map(({ key, failure }) => [key, objectProblem(failure, key)]),
-  );
+  const broken = new Map(to.unusable.filter(isBroken).map(({ key, failure }) => [key, objectProblem(failure, key)]));
   const marked = new Set(to.unusable.filter(({ mark }) => mark).map(({ key }) => key));
   const found = new Map<string, Failure>();
   for (const { key, failure } of [...from.unusable.filter(isBroken), ...newerIncomplete(run)])
@@ -150,7 +150,10 @@ function findUnusable(run: Run): Map<string, Failure> {
   return new Map([...found, ...missingPredecessor(run), ...incompletePredecessor(run)]);
 }
 
-/** Backups that are incomplete or archived, and would be the latest or were restored after it. In the copy, nothing would show that they are missing. */
+/**
+ * Backups that are incomplete or archived, and would be the latest or were restored after it. In the copy, nothing
+ * would show that they are missing.
+ */
 function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unusable'] {
   const archived = new Set(to.archived.map(({ key }) => key));
   const latest = latestBackup(from.backups, now, { origin });
@@ -161,7 +164,10 @@ function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unu
     .filter(({ reason }) => INCOMPLETE.includes(reason));
 }
 
-/** Without any backup of an earlier cluster, `latest` in the copy would select a rebuilt cluster's data without a warning. */
+/**
+ * Without any backup of an earlier cluster, `latest` in the copy would select a rebuilt cluster's data without a
+ * warning.
+ */
 function missingPredecessor(run: Run): [string, Failure][] {
   const { from, to, now, origin, accepted } = run;
   const latest = latestBackup(from.backups, now, { origin });
@@ -191,11 +197,10 @@ function predecessorFailure({ from, now, origin, accepted }: Run, cause: Failure
     'Keep it: the later backups may be of an empty cluster. Make it usable in the source.',
     offerToAccept(verdict, 'its data'),
   );
-  return new Failure(
-    'config',
-    words`${cause.words}. It is the last backup of an earlier cluster with this name`,
-    { hint, cause },
-  );
+  return new Failure('config', words`${cause.words}. It is the last backup of an earlier cluster with this name`, {
+    hint,
+    cause,
+  });
 }
 
 async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>> {
@@ -208,7 +213,8 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
   const hasNewRecords = !dryRun && (await copyRecords(run, wanted));
   const outdated = offered.filter((each) => isPresent(each) && lacksSidecars(run, each));
   for (const backup of dryRun ? [] : outdated) await copySidecars(run, backup);
-  // Retention deletes no snapshot without a manifest, so one that an interrupted run has left is completed, wanted or not.
+  // Retention deletes no snapshot without a manifest, so one that an interrupted run has left is completed, wanted or
+  // not.
   const orphans = new Set(to.orphans.map(({ key }) => key));
   const begun = offered.filter(({ key }) => orphans.has(keyBelow(prefix, key)));
   let isUnchanged = outdated.length === 0 && !hasNewRecords;
@@ -242,7 +248,9 @@ async function copyOne(run: Run, backup: ListedBackup, { skipped, copied, notes 
   return failure === undefined;
 }
 
-/** The usual advice is to delete a damaged backup. Without any of an earlier cluster, `latest` would no longer refuse. */
+/**
+ * The usual advice is to delete a damaged backup. Without any of an earlier cluster, `latest` would no longer refuse.
+ */
 function adviseKeepingPredecessor(
   run: Run,
   { key, cluster }: ListedBackup,
@@ -264,8 +272,8 @@ function predecessorsInSource({ from, now, origin, accepted }: Run): readonly Li
 }
 
 /**
- * The marked backups of the destination that may have been repaired, and those that would otherwise be reported as a conflict. Earlier
- * releases left the mark when they copied a backup again.
+ * The marked backups of the destination that may have been repaired, and those that would otherwise be reported as a
+ * conflict. Earlier releases left the mark when they copied a backup again.
  */
 function dueMarkedInCopy({ from, to, prefix }: Pick<CopyPlanning, 'from' | 'to' | 'prefix'>): Unusable[] {
   const offered = new Set(from.backups.map(({ key }) => keyBelow(prefix, key)));
@@ -273,8 +281,9 @@ function dueMarkedInCopy({ from, to, prefix }: Pick<CopyPlanning, 'from' | 'to' 
 }
 
 /**
- * Whether a backup that is damaged in the source no longer fails a copy: an earlier run has copied a later one of that cluster, and has
- * reported this one. Nothing can repair it, and a run that fails until retention deletes it would hide every other failure.
+ * Whether a backup that is damaged in the source no longer fails a copy: an earlier run has copied a later one of that
+ * cluster, and has reported this one. Nothing can repair it, and a run that fails until retention deletes it would hide
+ * every other failure.
  */
 function isReportedDamage(planning: CopyPlanning, key: string, { code }: Failure): boolean {
   const { to, prefix, now, origin } = planning;
@@ -285,7 +294,10 @@ function isReportedDamage(planning: CopyPlanning, key: string, { code }: Failure
   return isSameCluster && !hasOwnData(planning, key);
 }
 
-/** Whether a backup of the source has data that no later one has: it was restored since, or they have lost an engine, and that loss is not accepted. */
+/**
+ * Whether a backup of the source has data that no later one has: it was restored since, or they have lost an engine,
+ * and that loss is not accepted.
+ */
 function hasOwnData({ from, now, origin, accepted }: CopyPlanning, key: string): boolean {
   const isKept = from.sidecars.has(sidecarKey({ key, kind: 'keep' }));
   const latest = latestBackup(from.backups, now, { origin });

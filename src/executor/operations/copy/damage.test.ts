@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { Failure } from '../../../base/failure.ts';
 import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
+import { Failure } from '../../../base/failure.ts';
 import { ago, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, stores, writes } from '../../testing/copies.ts';
 

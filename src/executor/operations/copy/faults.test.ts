@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
-import { Failure } from '../../../base/failure.ts';
 import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
+import { Failure } from '../../../base/failure.ts';
 import type { Limits } from '../../../history/retention-limits.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
@@ -44,23 +44,20 @@ test.each([false, true])('the copy names the last of many restores; unconfirmed:
   expect(writes(to)).toEqual([]);
 });
 
-test.each([[[0]], [[1, 0]]])(
-  'a restore from the copy outlasts earlier ones from the source: %j',
-  async (earlier) => {
-    const { from, to, keys, copy, restore } = await restorable();
-    for (const at of earlier) {
-      await restore(from, at);
-      await copy();
-    }
-    await restore(to, 2);
-    await copy({ maxCount: 1 });
-    expect(await lastRestoredIn(to)).toBe(keys[2]);
-    expect(await snapshotsIn(to)).toContain(keys[2]);
-    await restore(from, 1);
+test.each([[[0]], [[1, 0]]])('a restore from the copy outlasts earlier ones from the source: %j', async (earlier) => {
+  const { from, to, keys, copy, restore } = await restorable();
+  for (const at of earlier) {
+    await restore(from, at);
     await copy();
-    expect(await lastRestoredIn(to)).toBe(keys[1]);
-  },
-);
+  }
+  await restore(to, 2);
+  await copy({ maxCount: 1 });
+  expect(await lastRestoredIn(to)).toBe(keys[2]);
+  expect(await snapshotsIn(to)).toContain(keys[2]);
+  await restore(from, 1);
+  await copy();
+  expect(await lastRestoredIn(to)).toBe(keys[1]);
+});
 
 test.each([0, 3])('the last restore counts, beside whichever backup it is recorded: %i', async (at) => {
   const { from, to, keys, copy, restore } = await restorable();
@@ -95,11 +92,7 @@ test('a snapshot that an interrupted run has left hides no later restore', async
   const left = await addBackup(from, 5.5 * HOUR, 104);
   await addBackup(from, 5 * HOUR, 105);
   await restore(from, 1);
-  to.bucket.put(
-    left,
-    Buffer.concat(await Array.fromAsync(await repositoryIn(from).read(left, signal))),
-    ago(HOUR / 2),
-  );
+  to.bucket.put(left, Buffer.concat(await Array.fromAsync(await repositoryIn(from).read(left, signal))), ago(HOUR / 2));
   await repositoryIn(from).delete(left, signal);
   expect((await copy()).backups.map(({ key }) => key)).toContain(left);
   expect(await lastRestoredIn(to)).toBe(keys[1]);
@@ -139,22 +132,19 @@ test('a copy that may not delete gets each record', async () => {
   expect([notes.flat(), await lastRestoredIn(to)]).toEqual([[], keys[2]]);
 });
 
-test.each(['.snap', '.keep', '.json'])(
-  'a %s that the destination loses is not blamed on the source',
-  async (end) => {
-    const { from, to, keys, copy } = await stores(1);
-    from.bucket.put(`${keys[0]}.keep`, Buffer.from('held'));
-    to.bucket.onChange(({ key, now }) => {
-      if (now === undefined || !key.endsWith(end)) return;
-      to.bucket.delete(key);
-      throw new Failure('object-missing', 'gone');
-    });
-    await expect(copy()).rejects.toMatchObject({
-      code: 'store-failed',
-      hint: expect.stringContaining('The source is not affected'),
-    });
-  },
-);
+test.each(['.snap', '.keep', '.json'])('a %s that the destination loses is not blamed on the source', async (end) => {
+  const { from, to, keys, copy } = await stores(1);
+  from.bucket.put(`${keys[0]}.keep`, Buffer.from('held'));
+  to.bucket.onChange(({ key, now }) => {
+    if (now === undefined || !key.endsWith(end)) return;
+    to.bucket.delete(key);
+    throw new Failure('object-missing', 'gone');
+  });
+  await expect(copy()).rejects.toMatchObject({
+    code: 'store-failed',
+    hint: expect.stringContaining('The source is not affected'),
+  });
+});
 
 test('a hint about a setting names the destination', async () => {
   const { to, copy } = await stores(1);
@@ -207,29 +197,25 @@ test('a snapshot that an interrupted run has left is completed, and deleted if i
   expect(await snapshotsIn(to)).toEqual([next]);
 });
 
-test.each([true, false])(
-  'one that the source has deleted becomes a backup if it is whole: %s',
-  async (isWhole) => {
-    const { from, to, keys, copy } = await stores(2);
-    await copy();
-    await to.delete(`${keys[1]}.json`);
-    if (!isWhole) to.bucket.put(keys[1], Buffer.from('cut'));
-    await repositoryIn(from).delete(keys[1], signal);
-    await addBackup(from, HOUR, 200);
-    const { backups, notes } = await copy();
-    expect(backups.some(({ key }) => key === keys[1])).toBe(isWhole);
-    expect(notes).toEqual(isWhole ? [] : [expect.stringContaining(`${keys[1]} has no manifest`)]);
-    expect(await snapshotsIn(to)).toContain(keys[1]);
-  },
-);
+test.each([true, false])('one that the source has deleted becomes a backup if it is whole: %s', async (isWhole) => {
+  const { from, to, keys, copy } = await stores(2);
+  await copy();
+  await to.delete(`${keys[1]}.json`);
+  if (!isWhole) to.bucket.put(keys[1], Buffer.from('cut'));
+  await repositoryIn(from).delete(keys[1], signal);
+  await addBackup(from, HOUR, 200);
+  const { backups, notes } = await copy();
+  expect(backups.some(({ key }) => key === keys[1])).toBe(isWhole);
+  expect(notes).toEqual(isWhole ? [] : [expect.stringContaining(`${keys[1]} has no manifest`)]);
+  expect(await snapshotsIn(to)).toContain(keys[1]);
+});
 
 test('with nothing to copy, each store is listed once', async () => {
   const { from, to, copy } = await stores(2);
   await copy();
   for (const store of [from, to]) store.requests.length = 0;
   await copy({ maxCount: 2 });
-  for (const { requests } of [from, to])
-    expect(requests.filter((each) => each.startsWith('list'))).toHaveLength(1);
+  for (const { requests } of [from, to]) expect(requests.filter((each) => each.startsWith('list'))).toHaveLength(1);
 });
 
 test('a copy of the past says why the retention of the destination wants none of it', async () => {
@@ -237,9 +223,7 @@ test('a copy of the past says why the retention of the destination wants none of
   await addBackup(to, HOUR, 200);
   expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], notes: [] });
   Object.assign(from, { live: to });
-  const note = expect.stringContaining(
-    `3 backup(s) up to ${keys[2]} are not copied: the destination's retention`,
-  );
+  const note = expect.stringContaining(`3 backup(s) up to ${keys[2]} are not copied: the destination's retention`);
   expect(await copy({ maxCount: 1 })).toMatchObject({ copied: [], notes: [note] });
   expect(await copy()).toMatchObject({ copied: keys, notes: [] });
 });
@@ -254,9 +238,7 @@ test.each(['is corrupt', 'is truncated', 'is marked as damaged', 'has no manifes
     if (fault === 'has no manifest') await from.delete(`${key}.json`);
     else if (fault === 'is marked as damaged') from.bucket.put(`${key}.damaged`, Buffer.from('x'), ago(0));
     else from.bucket.put(key, Buffer.alloc(fault === 'is corrupt' ? bytes : 1), ago(4 * HOUR));
-    expect([...(await copy({ maxCount: 1 })).skipped.keys()]).toEqual(
-      fault === 'has no manifest' ? [] : [key],
-    );
+    expect([...(await copy({ maxCount: 1 })).skipped.keys()]).toEqual(fault === 'has no manifest' ? [] : [key]);
     expect(await lastRestoredIn(to)).toBe(keys[0]);
     expect(await copy({ maxCount: 1 })).toMatchObject({ deleted: [] });
     expect(await snapshotsIn(to)).toEqual([keys[0], keys[3]]);
@@ -270,22 +252,17 @@ test.each(['is corrupt', 'is truncated', 'is marked as damaged', 'has no manifes
 test('a copy notes a record of a restore that cannot be read', async () => {
   const { from, keys, copy } = await stores(3);
   from.bucket.put(`${keys[2]}.replaced`, Buffer.from('{'));
-  expect((await copy({ maxCount: 1 })).notes).toEqual([
-    expect.stringContaining('may lack the restored backup'),
-  ]);
+  expect((await copy({ maxCount: 1 })).notes).toEqual([expect.stringContaining('may lack the restored backup')]);
 });
 
-test.concurrent(
-  'a copy that the destination does not list fails, and says whose settings are meant',
-  async () => {
-    const { to, copy } = await stores(3);
-    jest.spyOn(to.bucket, 'listing').mockReturnValue([]);
-    await expect(copy()).rejects.toMatchObject({
-      code: 'store-failed',
-      hint: expect.stringContaining("the destination's settings"),
-    });
-  },
-);
+test.concurrent('a copy that the destination does not list fails, and says whose settings are meant', async () => {
+  const { to, copy } = await stores(3);
+  jest.spyOn(to.bucket, 'listing').mockReturnValue([]);
+  await expect(copy()).rejects.toMatchObject({
+    code: 'store-failed',
+    hint: expect.stringContaining("the destination's settings"),
+  });
+});
 
 test('a full destination applies its lower limits, and then catches up', async () => {
   const { from, to, keys, copy } = await stores(4);

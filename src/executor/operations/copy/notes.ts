@@ -1,10 +1,10 @@
 import type { Failure } from '../../../base/failure.ts';
+import { sentences, type Words, words } from '../../../base/words.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
 import { futureBackups, mayBeRunning } from '../../repository/unusable.ts';
-import { keyBelow, type CopyPlanning } from './plan.ts';
+import { type CopyPlanning, keyBelow } from './plan.ts';
 import type { Ends } from './records.ts';
-import { sentences, words, type Words } from '../../../base/words.ts';
 
 type Run = Ends & CopyPlanning;
 type Skipped = ReadonlyMap<string, Failure>;
@@ -20,11 +20,7 @@ export function notesOnCopy(run: Run, wanted: readonly ListedBackup[], skipped: 
 }
 
 /** A copy with `--as-of` is meant to bring backups back, but the destination's retention may not want them. */
-function unwantedNote(
-  { source, from, to, prefix }: Run,
-  wanted: readonly ListedBackup[],
-  skipped: Skipped,
-): string[] {
+function unwantedNote({ source, from, to, prefix }: Run, wanted: readonly ListedBackup[], skipped: Skipped): string[] {
   if (source.live === source) return [];
   const present = new Set([...to.backups, ...to.archived, ...to.orphans].map(({ key }) => key));
   const left = from.backups.filter(
@@ -33,7 +29,8 @@ function unwantedNote(
   const newest = left.at(-1);
   if (newest === undefined) return [];
   return [
-    `${left.length} backup(s) up to ${newest.key} are not copied: the destination's retention would delete them in favour of ` +
+    `${left.length} backup(s) up to ${newest.key} are not copied: ` +
+      "the destination's retention would delete them in favour of " +
       'later ones. To get all, copy to a new bucket or prefix without retention',
   ];
 }
@@ -71,7 +68,5 @@ function restoreNotes({ from, to, prefix, now, origin }: Run): string[] {
 function futureNote({ from, now }: Run): Words[] {
   return futureBackups(from.backups, now)
     .slice(-1)
-    .map(({ failure }) =>
-      sentences(words`${failure.words}, so latest may fail in both stores.`, failure.hintWords),
-    );
+    .map(({ failure }) => sentences(words`${failure.words}, so latest may fail in both stores.`, failure.hintWords));
 }

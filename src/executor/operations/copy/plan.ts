@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
-import { wantedInCopy, type RetentionPolicy } from '../../../history/retention.ts';
-import { timeOfRestore, type Past } from '../../../history/history.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
-import { endOfAges, type Catalogue } from '../../repository/catalogue.ts';
+import { type Past, timeOfRestore } from '../../../history/history.ts';
 import { latestBackup, newestBackup } from '../../../history/latest.ts';
+import { type RetentionPolicy, wantedInCopy } from '../../../history/retention.ts';
+import { type Catalogue, endOfAges } from '../../repository/catalogue.ts';
 
 /** What decides which backups a destination should have. */
 export interface CopyPlanning {
@@ -25,8 +25,9 @@ export function keyBelow(prefix: string, key: string): string {
 }
 
 /**
- * The source without the claims of its manifests that the destination contradicts. A backup that the destination lacks, although it
- * has later ones, gets the time of the source's own clock: a backdated one must not take over the period of a real one.
+ * The source without the claims of its manifests that the destination contradicts. A backup that the destination lacks,
+ * although it has later ones, gets the time of the source's own clock: a backdated one must not take over the period of
+ * a real one.
  */
 export function correctBackdatedTimes(from: Catalogue, to: Catalogue, prefix: string): Catalogue {
   const own = new Map(to.backups.map(({ key, stored }) => [key, stored]));
@@ -55,8 +56,8 @@ export function pastOfBoth({ from, to, prefix }: CopyPlanning): Past {
 }
 
 /**
- * The source's backups that the destination's retention would keep, whether or not it has them, in the order in which the source received them. Retention is
- * planned over both lists, so nothing is copied only to be deleted.
+ * The source's backups that the destination's retention would keep, whether or not it has them, in the order in which
+ * the source received them. Retention is planned over both lists, so nothing is copied only to be deleted.
  * @param skipped keys of the source's backups that cannot be copied. They displace no other.
  */
 export function wantedBackups(planning: CopyPlanning, skipped: ReadonlySet<string>): ListedBackup[] {

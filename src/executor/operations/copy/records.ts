@@ -1,22 +1,16 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import type { ListedBackup } from '../../../history/backup.ts';
-import {
-  isAfter,
-  startOfBackup,
-  timeOfRestore,
-  restoredSince,
-  type Restore,
-} from '../../../history/history.ts';
-import { latestBackup } from '../../../history/latest.ts';
 import { acceptedKey, endedKey, startedKey } from '../../../archive/keys.ts';
-import { ignoreRefusal } from '../../repository/small-objects.ts';
-import { keyBelow, type CopyPlanning } from './plan.ts';
+import type { ListedBackup } from '../../../history/backup.ts';
+import { isAfter, type Restore, restoredSince, startOfBackup, timeOfRestore } from '../../../history/history.ts';
+import { latestBackup } from '../../../history/latest.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
+import { ignoreRefusal } from '../../repository/small-objects.ts';
 import { markRestored } from '../restore/records.ts';
+import { type CopyPlanning, keyBelow } from './plan.ts';
 
 /** Both ends of a copy, and what they had when the run began. */
 export interface Ends extends Pick<CopyPlanning, 'now' | 'origin'> {
@@ -35,7 +29,10 @@ export function lacksSidecars(ends: Ends, backup: ListedBackup): boolean {
   return missingKinds(ends, backup).length > 0 || lacksMark(ends, backup);
 }
 
-/** Copies the sidecars of a backup that the destination lacks. A break is found after its last good backup may have been copied. */
+/**
+ * Copies the sidecars of a backup that the destination lacks. A break is found after its last good backup may have been
+ * copied.
+ */
 export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<void> {
   const { source, destination, signal } = ends;
   const key = keyBelow(destination.prefix, backup.key);
@@ -47,8 +44,8 @@ export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<vo
 }
 
 /**
- * Earlier executors go by the mark of a restore. It gets a new time in the copy, so it is only copied until either store has the cluster's next backup. The source
- * may be a copy that is behind, or a view of the past.
+ * Earlier executors go by the mark of a restore. It gets a new time in the copy, so it is only copied until either
+ * store has the cluster's next backup. The source may be a copy that is behind, or a view of the past.
  */
 function lacksMark({ destination, from, to, now, origin }: Ends, { key }: ListedBackup): boolean {
   const { prefix } = destination;
@@ -75,8 +72,9 @@ function missingKinds({ destination, from, to }: Ends, { key }: ListedBackup): (
 }
 
 /**
- * Gives the destination the restores and acceptances that the source knows, before any backup: a run that is interrupted must not leave a
- * backup without the restore that has discarded it. Restores that only marks show become records there.
+ * Gives the destination the restores and acceptances that the source knows, before any backup: a run that is
+ * interrupted must not leave a backup without the restore that has discarded it. Restores that only marks show become
+ * records there.
  * @param wanted the backups that the destination is to have
  * @returns whether it wrote anything
  */
@@ -90,8 +88,7 @@ export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): 
   const endings = new Set([...present, ...texts.keys()].map(endedKey));
   for (const record of from.records.filter((key) => key.endsWith('.ended'))) {
     const key = keyBelow(prefix, record);
-    if (endings.has(key) && !present.has(key))
-      texts.set(key, await source.readText(record, signal).catch(ignoreGone));
+    if (endings.has(key) && !present.has(key)) texts.set(key, await source.readText(record, signal).catch(ignoreGone));
   }
   const missing = [...texts].filter(([key]) => !present.has(key));
   for (const [key, text] of missing)
@@ -99,32 +96,21 @@ export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): 
   return missing.length > 0;
 }
 
-/** The records of the restores that are open, or that followed a backup of the destination: it would delete any other. */
+/**
+ * The records of the restores that are open, or that followed a backup of the destination: it would delete any other.
+ */
 function startsToCopy(
   { destination, from, to, now, origin }: Ends,
   wanted: readonly ListedBackup[],
 ): [string, string][] {
   const latest = latestBackup(from.backups, now, { origin });
-  const oldest = [...to.backups, ...wanted].reduce(
-    (time, each) => Math.min(time, each.started.getTime()),
-    Infinity,
-  );
+  const oldest = [...to.backups, ...wanted].reduce((time, each) => Math.min(time, each.started.getTime()), Infinity);
   return from.restores.flatMap((restore) => {
     const isOpen = latest === undefined || isAfter(restore, latest);
     if (!isOpen && (restore.time === undefined || timeOfRestore(restore) < oldest)) return [];
     // The store's own time does not travel, so what it has shown goes into the record.
     const time = new Date(Math.max(timeOfRestore(restore), isOpen && latest ? startOfBackup(latest) : 0));
-    const {
-      restored,
-      sha256,
-      origin: own,
-      takesOver,
-      shownBy,
-      servers,
-      target,
-      clusterId,
-      addresses,
-    } = restore;
+    const { restored, sha256, origin: own, takesOver, shownBy, servers, target, clusterId, addresses } = restore;
     const record = {
       restored,
       sha256,

@@ -1,21 +1,21 @@
+import { parseObjectKey } from '../../../archive/keys.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { byKey } from '../../../base/paths.ts';
-import { parseObjectKey } from '../../../archive/keys.ts';
+import { type Words, words } from '../../../base/words.ts';
+import type { ListedBackup } from '../../../history/backup.ts';
+import { latestBackup } from '../../../history/latest.ts';
 import type { Kept, RetentionPlan } from '../../../history/retention.ts';
 import { adoptOrphans } from '../../maintenance/adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
-import { planRefusal, PIN_MISSING } from '../../maintenance/refusals.ts';
-import { planMaintenance, previewPlan, type CheckedPlan } from '../../maintenance/plan.ts';
+import { type CheckedPlan, planMaintenance, previewPlan } from '../../maintenance/plan.ts';
 import { updateIndex } from '../../maintenance/plan-checks.ts';
-import type { ListedBackup } from '../../../history/backup.ts';
-import { endOfAges, type Catalogue } from '../../repository/catalogue.ts';
-import { latestBackup } from '../../../history/latest.ts';
+import { PIN_MISSING, planRefusal } from '../../maintenance/refusals.ts';
+import { type Catalogue, endOfAges } from '../../repository/catalogue.ts';
 import { snapshotKeyOf } from '../../repository/listing.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
 import { inDestination, type Transfer } from './copy-backup.ts';
-import { keyBelow, pastOfBoth, wantedBackups, type CopyPlanning } from './plan.ts';
-import { words, type Words } from '../../../base/words.ts';
+import { type CopyPlanning, keyBelow, pastOfBoth, wantedBackups } from './plan.ts';
 
 /** The setting for pins would be that of the source. */
 const PINS_OF_COPY = 'the retention of the copy';
@@ -45,11 +45,11 @@ export interface Copied {
   readonly isUnchanged: boolean;
 }
 
-/** What {@link retainCopy} would do once the backups are copied, if all checks pass. It reads no snapshot, and writes nothing. */
-export async function previewCopy(
-  run: Transfer & CopyPlanning,
-  { wanted, copied }: Copied,
-): Promise<Retained> {
+/**
+ * What {@link retainCopy} would do once the backups are copied, if all checks pass. It reads no snapshot, and writes
+ * nothing.
+ */
+export async function previewCopy(run: Transfer & CopyPlanning, { wanted, copied }: Copied): Promise<Retained> {
   const { destination: repository, to } = run;
   const catalogue = afterCopying(run, new Set(copied));
   const made = madeIn(run, catalogue, copied);
@@ -86,11 +86,7 @@ function afterCopying(run: CopyPlanning, copied: ReadonlySet<string>): Catalogue
 }
 
 /** The latest backup, if this run has copied it. */
-function madeIn(
-  run: CopyPlanning,
-  { backups }: Catalogue,
-  copied: readonly string[],
-): ListedBackup | undefined {
+function madeIn(run: CopyPlanning, { backups }: Catalogue, copied: readonly string[]): ListedBackup | undefined {
   const latest = latestBackup(backups, run.now, run);
   return latest !== undefined && copied.includes(latest.key) ? latest : undefined;
 }
@@ -145,9 +141,7 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
       failure = retentionFailure(ofPin ?? cause);
     }
   }
-  notes.push(
-    ...(await updateIndex(repository, checked.catalogue, { deleted, hasAdded: !done.isUnchanged }, signal)),
-  );
+  notes.push(...(await updateIndex(repository, checked.catalogue, { deleted, hasAdded: !done.isUnchanged }, signal)));
   const before = new Date(endOfAges(catalogue, now).getTime() - policy.abandonedAfter);
   await repository.abortStaleUploads(before, signal).catch((error: unknown) => {
     notes.push(words`abandoned uploads: ${asFailure(error).words}`);
@@ -168,7 +162,8 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
 }
 
 /**
- * Applies the retention of a full destination to what it has, as `prune` would. Otherwise lower limits would never take effect there.
+ * Applies the retention of a full destination to what it has, as `prune` would. Otherwise lower limits would never take
+ * effect there.
  * @returns keys of the deleted backups
  * @throws {Failure} that of the full store, if there are none
  */
@@ -206,7 +201,9 @@ function damageFailure({ destination }: Transfer, damaged: readonly Kept[]): Fai
   const newest = damaged.at(-1);
   if (newest === undefined) return undefined;
   return new Failure('snapshot-unproven', `${newest.key} in ${destination.url} ${newest.because}`, {
-    hint: 'Verify it there. If it is damaged, delete it with its manifest: the next run copies it again if the source has it.',
+    hint:
+      'Verify it there. If it is damaged, delete it with its manifest: ' +
+      'the next run copies it again if the source has it.',
   });
 }
 
@@ -231,11 +228,7 @@ function wantedKeys({ prefix }: CopyPlanning, wanted: readonly ListedBackup[]): 
 }
 
 /** A plan that removes none of the {@link wantedKeys}, nor a marker that the next run would bring back. */
-function keepBackupsStillCopied(
-  run: CopyPlanning,
-  checked: CheckedPlan,
-  wanted: readonly ListedBackup[],
-): CheckedPlan {
+function keepBackupsStillCopied(run: CopyPlanning, checked: CheckedPlan, wanted: readonly ListedBackup[]): CheckedPlan {
   const { plan, released } = checked;
   const keys = wantedKeys(run, wanted);
   const sidecars = sourceSidecars(run);

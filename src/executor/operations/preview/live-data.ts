@@ -3,10 +3,13 @@ import type { SnapshotFacts } from '../../../archive/facts.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { Failure } from '../../../base/failure.ts';
 import { unreadLiveData } from '../../../recovery/live/unread.ts';
-import { readFactsAndKeys, type CoreEntries } from '../../inspect/snapshot-facts.ts';
+import { type CoreEntries, readFactsAndKeys } from '../../inspect/snapshot-facts.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 
-/** Only the data of auth methods comes before the keys. This has room for several hundred thousand users, roles and secret IDs. */
+/**
+ * Only the data of auth methods comes before the keys. This has room for several hundred thousand users, roles and
+ * secret IDs.
+ */
 const MAX_HELD_MIB = 256;
 
 /** One snapshot of the live data, on its way. Disposing of it ends the request, which frees the server. */

@@ -1,7 +1,7 @@
 /** Finds the keys of the live data, without asking for any: its snapshot is already on its way. */
 import type { SnapshotFacts } from '../../../archive/facts.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
-import { byPlace, flag, words, type Words } from '../../../base/words.ts';
+import { byPlace, flag, type Words, words } from '../../../base/words.ts';
 import { Keyring, type Keys } from '../../../reader/keys.ts';
 import { ROOT_KEY_COPIES } from '../../inspect/snapshot-facts.ts';
 import type { BackupOpener, ProvenBackup } from '../open-backup.ts';
@@ -11,11 +11,7 @@ import type { LiveData } from './live-data.ts';
  * Tries the keyring of the backup, and then the unseal keys or the seal that were given.
  * @throws {Failure} `config` if none opens the live data
  */
-export async function findLiveKeys(
-  live: LiveData,
-  { keyring }: ProvenBackup,
-  opener: BackupOpener,
-): Promise<Keys> {
+export async function findLiveKeys(live: LiveData, { keyring }: ProvenBackup, opener: BackupOpener): Promise<Keys> {
   const opens = (keys: Keys): boolean => Keyring.open(live.stored, keys) !== undefined;
   const copies = [...live.stored].filter(([name]) => ROOT_KEY_COPIES.some((copy) => copy === name));
   const known = { rootKeys: keyring.rootKeysWith(copies) };

@@ -1,9 +1,9 @@
 /** What a restore would change: compares a backup with one snapshot of the live data. */
-import { LIVE, VIA_BACKUP, type Preview } from '../../../api/preview.ts';
+import { LIVE, type Preview, VIA_BACKUP } from '../../../api/preview.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { requireFacts } from '../../../archive/facts.ts';
 import { Failure } from '../../../base/failure.ts';
-import { words, type Words } from '../../../base/words.ts';
+import { type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
 import { readPairOnce } from '../../../reader/read-pair.ts';
 import { withLiveHint } from '../../../recovery/live/unread.ts';
@@ -25,7 +25,8 @@ export function requireReadable({ proven }: TriedKeys): ProvenBackup {
 /**
  * Reads both to their ends, and verifies them.
  * @returns also the archive of the backup
- * @throws {Failure} `config` if the live data cannot be opened; `rehearsal-failed` if only a sandbox could read either; or that of a snapshot
+ * @throws {Failure} `config` if the live data cannot be opened; `rehearsal-failed` if only a sandbox could read either;
+ * or that of a snapshot
  */
 export async function previewRestore(
   backup: ProvenBackup,

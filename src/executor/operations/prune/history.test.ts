@@ -1,18 +1,18 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, jest, test } from '@jest/globals';
-import { Failure } from '../../../base/failure.ts';
 import { clusterPrefix, indexKey, manifestKey } from '../../../archive/keys.ts';
-import { describeArchive, type BackupManifest } from '../../../archive/manifest.ts';
+import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
 import { pack, snapshotFiles } from '../../../archive/testing/generate.ts';
 import { readState } from '../../../archive/testing/read-state.ts';
-import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
-import { formatIndex, parseIndex } from '../../repository/manifest-index.ts';
+import { Failure } from '../../../base/failure.ts';
+import { type MaintenanceResult, runMaintenance } from '../../maintenance/maintenance.ts';
 import { listObjects } from '../../repository/listing.ts';
-import { LATEST, selectBackup, type BackupQuery } from '../../repository/select.ts';
+import { formatIndex, parseIndex } from '../../repository/manifest-index.ts';
+import { type BackupQuery, LATEST, selectBackup } from '../../repository/select.ts';
 import { readSmall } from '../../repository/small-objects.ts';
 import { ago, backup, emptyStore, LOCATION, NOW, repositoryIn } from '../../testing/backups.ts';
-import { prune, type PruneResult } from './prune.ts';
 import { markRestored, startRecord } from '../restore/records.ts';
+import { prune, type PruneResult } from './prune.ts';
 
 const HOUR = 3_600_000;
 const PREFIX = clusterPrefix(LOCATION);
@@ -39,11 +39,7 @@ class Bucket {
     const contents = { entries: 900, mounts: 1, certificates: 0, engines };
     const manifest = { ...backup((9_000 - this.backups.length) * HOUR), bytes, sha256, raft, contents };
     this.store.bucket.put(manifest.key, SNAPSHOT, manifest.finished);
-    this.store.bucket.put(
-      manifestKey(manifest.key),
-      Buffer.from(JSON.stringify(manifest)),
-      manifest.finished,
-    );
+    this.store.bucket.put(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
     this.backups.push(manifest);
     return manifest;
   }
@@ -95,23 +91,20 @@ test.each([
   [10, 5],
   [876, 5],
   [8_760, 1],
-])(
-  'with %i backups, backup, prune of one and restore latest make at most 30 requests',
-  async (count, runs) => {
-    const bucket = await Bucket.with(count - 1);
-    await bucket.backUp();
-    for (let run = 0; run < runs; run += 1) {
-      const backUp = async () => expect((await bucket.backUp(count)).deleted).toEqual([bucket.at(run).key]);
-      expect((await bucket.count(backUp)) + UPLOAD).toBeLessThanOrEqual(30);
-    }
-    const pruneOne = async () =>
-      expect((await bucket.prune(count - 1)).delete).toMatchObject([{ key: bucket.at(runs).key }]);
-    expect(await bucket.count(pruneOne)).toBeLessThanOrEqual(30);
-    const restore = async () => expect(await bucket.restore()).toBe(bucket.at(-1).key);
-    expect(await bucket.count(restore)).toBeLessThanOrEqual(30);
-    expect(await bucket.indexes()).toHaveLength(1);
-  },
-);
+])('with %i backups, backup, prune of one and restore latest make at most 30 requests', async (count, runs) => {
+  const bucket = await Bucket.with(count - 1);
+  await bucket.backUp();
+  for (let run = 0; run < runs; run += 1) {
+    const backUp = async () => expect((await bucket.backUp(count)).deleted).toEqual([bucket.at(run).key]);
+    expect((await bucket.count(backUp)) + UPLOAD).toBeLessThanOrEqual(30);
+  }
+  const pruneOne = async () =>
+    expect((await bucket.prune(count - 1)).delete).toMatchObject([{ key: bucket.at(runs).key }]);
+  expect(await bucket.count(pruneOne)).toBeLessThanOrEqual(30);
+  const restore = async () => expect(await bucket.restore()).toBe(bucket.at(-1).key);
+  expect(await bucket.count(restore)).toBeLessThanOrEqual(30);
+  expect(await bucket.indexes()).toHaveLength(1);
+});
 
 test('deletions run side by side, each with its snapshot first', async () => {
   const bucket = await Bucket.with(21);
@@ -147,10 +140,7 @@ test('100,000 foreign objects are neither kept in memory nor touched', async () 
 
 test('a backup in a subfolder is not adopted, not deleted, and not newer than the latest', async () => {
   const bucket = await Bucket.with(2);
-  const [orphan, whole] = [0, 1].map((at) => bucket.at(at).key.replace(PREFIX, `${PREFIX}keep/`)) as [
-    string,
-    string,
-  ];
+  const [orphan, whole] = [0, 1].map((at) => bucket.at(at).key.replace(PREFIX, `${PREFIX}keep/`)) as [string, string];
   for (const key of [orphan, whole]) bucket.store.bucket.put(key, SNAPSHOT, ago(HOUR));
   bucket.store.bucket.put(manifestKey(whole), Buffer.from(JSON.stringify(bucket.at(1))), ago(HOUR));
   expect(await bucket.backUp(1)).toMatchObject({
@@ -171,9 +161,7 @@ describe('the index', () => {
   function lock({ store }: Bucket, { key }: BackupManifest): void {
     const read = store.read.bind(store);
     store.read = (name) =>
-      name === manifestKey(key)
-        ? Promise.reject(new Failure('store-forbidden', `${name} is locked`))
-        : read(name);
+      name === manifestKey(key) ? Promise.reject(new Failure('store-forbidden', `${name} is locked`)) : read(name);
   }
 
   test('is not written for a few backups, nor by a dry run', async () => {

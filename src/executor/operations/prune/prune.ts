@@ -1,10 +1,10 @@
 import { asFailure } from '../../../base/failure.ts';
+import { type Words, words } from '../../../base/words.ts';
 import type { RetentionPlan } from '../../../history/retention.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
 import { planMaintenance, type Planning } from '../../maintenance/plan.ts';
 import { updateIndex } from '../../maintenance/plan-checks.ts';
 import { endOfAges } from '../../repository/catalogue.ts';
-import { words, type Words } from '../../../base/words.ts';
 import type { Repository } from '../../repository/repository.ts';
 
 /** What `prune` works with. */
@@ -37,31 +37,24 @@ export async function prune(input: PruneInput): Promise<PruneResult> {
     if (!isOnlyProtected(failure)) throw error;
     notes.push(words`retention: not permitted (${failure.words})`);
   }
-  notes.push(
-    ...(await updateIndex(repository, catalogue, { deleted: [...deleted], hasAdded: false }, signal)),
-  );
+  notes.push(...(await updateIndex(repository, catalogue, { deleted: [...deleted], hasAdded: false }, signal)));
   const abandoned = new Date(endOfAges(catalogue, input.now).getTime() - input.policy.abandonedAfter);
   notes.push(...(await sweepLeftovers(repository, abandoned, signal)));
   return { ...plan, delete: plan.delete.filter(({ key }) => deleted.has(key)), notes };
 }
 
 /**
- * Records the backups that `prune` is about to delete. Never rejects: without a record they are only reported as vanished.
+ * Records the backups that `prune` is about to delete. Never rejects: without a record they are only reported as
+ * vanished.
  * @returns notes about a failure
  */
-export async function recordPrune(
-  repository: Repository,
-  plan: RetentionPlan,
-  signal: AbortSignal,
-): Promise<Words[]> {
+export async function recordPrune(repository: Repository, plan: RetentionPlan, signal: AbortSignal): Promise<Words[]> {
   const keys = plan.delete.filter(({ newer }) => newer !== undefined).map(({ key }) => key);
   try {
     if (keys.length > 0) await repository.recordPrune(keys, signal);
     return [];
   } catch (error) {
-    return [
-      words`the deletions were not recorded, so monitoring may report them as a loss: ${asFailure(error).words}`,
-    ];
+    return [words`the deletions were not recorded, so monitoring may report them as a loss: ${asFailure(error).words}`];
   }
 }
 

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { manifestKey, objectKey } from '../../../archive/keys.ts';
-import { previewPlan } from '../../maintenance/plan.ts';
-import { evaluateLatest } from '../../../history/verdict.ts';
-import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { planWithMarks } from '../../../history/testing/past.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
+import { previewPlan } from '../../maintenance/plan.ts';
+import { ago, backup, LOCATION, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
 
 const { signal } = new AbortController();
 const policy = { maxCount: 1, abandonedAfter: 0 };
@@ -14,9 +14,7 @@ function recordOf({ key, cluster }: ReturnType<typeof backup>) {
 }
 
 async function alternativesIn(store: MemoryStore): Promise<unknown[]> {
-  return evaluateLatest(await repositoryIn(store).list(signal), { now: NOW }).doubts.map(
-    (doubt) => doubt.alternative,
-  );
+  return evaluateLatest(await repositoryIn(store).list(signal), { now: NOW }).doubts.map((doubt) => doubt.alternative);
 }
 
 async function deletedIn(store: MemoryStore): Promise<string[]> {
@@ -31,54 +29,42 @@ test.each([
   ['pre-restore', 'is truncated'],
   ['pre-restore', 'has no snapshot'],
   ['pre-restore', 'has no manifest'],
-] as const)(
-  'a restored backup stays until the next one if the %s backup with the record %s',
-  async (kind, fault) => {
-    const [restored, other, latest, made, next] = [backup(9), backup(8), backup(7), backup(6), backup(5)];
-    const clusterId = made.cluster.id;
-    const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
-    const store = storeWith(restored, other, latest);
-    const record = recordOf(restored);
-    store.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), made.finished);
-    if (fault !== 'has no snapshot') store.bucket.put(key, Buffer.from('s'), made.finished);
-    if (fault !== 'has no manifest')
-      store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind })), made.started);
-    expect(await deletedIn(store)).toEqual([other.key]);
-    expect(await alternativesIn(store)).toEqual([restored.key]);
+] as const)('a restored backup stays until the next one if the %s backup with the record %s', async (kind, fault) => {
+  const [restored, other, latest, made, next] = [backup(9), backup(8), backup(7), backup(6), backup(5)];
+  const clusterId = made.cluster.id;
+  const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
+  const store = storeWith(restored, other, latest);
+  const record = recordOf(restored);
+  store.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), made.finished);
+  if (fault !== 'has no snapshot') store.bucket.put(key, Buffer.from('s'), made.finished);
+  if (fault !== 'has no manifest')
+    store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind })), made.started);
+  expect(await deletedIn(store)).toEqual([other.key]);
+  expect(await alternativesIn(store)).toEqual([restored.key]);
 
-    store.bucket.put(next.key, Buffer.from('snap'), next.finished);
-    store.bucket.put(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
-    expect(await deletedIn(store)).toContain(restored.key);
-  },
-);
+  store.bucket.put(next.key, Buffer.from('snap'), next.finished);
+  store.bucket.put(manifestKey(next.key), Buffer.from(JSON.stringify(next)), next.finished);
+  expect(await deletedIn(store)).toContain(restored.key);
+});
 
-test.each(['failedChecks', 'damaged'] as const)(
-  'a restored backup stays if the only later one is in %s',
-  (fault) => {
-    const [restored, other, verified, made, next] = [backup(9), backup(8), backup(7), backup(6), backup(5)];
-    const replacedBy = recordOf(restored);
-    const manifests = [
-      restored,
-      other,
+test.each(['failedChecks', 'damaged'] as const)('a restored backup stays if the only later one is in %s', (fault) => {
+  const [restored, other, verified, made, next] = [backup(9), backup(8), backup(7), backup(6), backup(5)];
+  const replacedBy = recordOf(restored);
+  const manifests = [restored, other, verified, { ...made, kind: 'pre-restore' as const, replacedBy }, next];
+  const faults = { failedChecks: new Map([[next.key, 'is damaged']]), damaged: new Set([next.key]) };
+  const plan = planWithMarks(
+    {
       verified,
-      { ...made, kind: 'pre-restore' as const, replacedBy },
-      next,
-    ];
-    const faults = { failedChecks: new Map([[next.key, 'is damaged']]), damaged: new Set([next.key]) };
-    const plan = planWithMarks(
-      {
-        verified,
-        manifests,
-        restores: [{ record: '', restored: restored.key, time: made.finished, received: made.finished }],
-        withoutObject: [],
-        [fault]: faults[fault],
-      },
-      policy,
-      NOW,
-    );
-    expect(plan.delete.map(({ key }) => key)).toEqual([other.key]);
-  },
-);
+      manifests,
+      restores: [{ record: '', restored: restored.key, time: made.finished, received: made.finished }],
+      withoutObject: [],
+      [fault]: faults[fault],
+    },
+    policy,
+    NOW,
+  );
+  expect(plan.delete.map(({ key }) => key)).toEqual([other.key]);
+});
 
 test.each([
   ['replaced', 'snap'],
@@ -124,30 +110,27 @@ test.each([
   { when: 'with a higher Raft index', ahead: 1, received: 1, isAfter: true },
   { when: 'with a lower Raft index', ahead: -1, received: 1, isAfter: true },
   { when: 'before the latest', ahead: 0, received: 25, isAfter: false },
-])(
-  'a restore by a clock that is behind, whose backup is stored $when',
-  async ({ ahead, received, isAfter }) => {
-    const MINUTE = 60_000;
-    const [old, latest, made] = [backup(30 * MINUTE), backup(20 * MINUTE), backup(60 * MINUTE)];
-    const restored = { ...old, raft: { ...old.raft, index: old.raft.index - 2 } };
-    const [kind, clusterId] = ['pre-restore' as const, made.cluster.id];
-    const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
-    const raft = { ...made.raft, index: made.raft.index + ahead };
-    const record = {
-      key: restored.key,
-      raftIndex: 1,
-      clusterId,
-      addresses: ['here'],
-      proven: true,
-      time: made.finished,
-    };
-    const store = storeWith(restored, latest);
-    const stored = ago(received * MINUTE);
-    store.bucket.put(key, Buffer.from('snap'), stored);
-    store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind, raft })), stored);
-    store.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), stored);
+])('a restore by a clock that is behind, whose backup is stored $when', async ({ ahead, received, isAfter }) => {
+  const MINUTE = 60_000;
+  const [old, latest, made] = [backup(30 * MINUTE), backup(20 * MINUTE), backup(60 * MINUTE)];
+  const restored = { ...old, raft: { ...old.raft, index: old.raft.index - 2 } };
+  const [kind, clusterId] = ['pre-restore' as const, made.cluster.id];
+  const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
+  const raft = { ...made.raft, index: made.raft.index + ahead };
+  const record = {
+    key: restored.key,
+    raftIndex: 1,
+    clusterId,
+    addresses: ['here'],
+    proven: true,
+    time: made.finished,
+  };
+  const store = storeWith(restored, latest);
+  const stored = ago(received * MINUTE);
+  store.bucket.put(key, Buffer.from('snap'), stored);
+  store.bucket.put(manifestKey(key), Buffer.from(JSON.stringify({ ...made, key, kind, raft })), stored);
+  store.bucket.put(`${key}.replaced`, Buffer.from(JSON.stringify(record)), stored);
 
-    expect(await alternativesIn(store)).toEqual(isAfter ? [restored.key] : []);
-    expect((await deletedIn(store)).includes(restored.key)).toBe(!isAfter);
-  },
-);
+  expect(await alternativesIn(store)).toEqual(isAfter ? [restored.key] : []);
+  expect((await deletedIn(store)).includes(restored.key)).toBe(!isAfter);
+});

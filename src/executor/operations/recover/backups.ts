@@ -1,17 +1,20 @@
-import { Failure } from '../../../base/failure.ts';
+import { objectProblem } from '../../../archive/backup-names.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
-import type { Catalogue } from '../../repository/catalogue.ts';
-import { canBeLatest, type ListedBackup } from '../../../history/backup.ts';
-import { isAfter, type History } from '../../../history/history.ts';
-import { evaluateLatest } from '../../../history/verdict.ts';
-import { wasTest } from '../../../history/earlier-releases.ts';
-import type { Repository } from '../../repository/repository.ts';
-import { backupsToTry, LATEST, type BackupQuery, type BackupToTry } from '../../repository/select.ts';
+import { Failure } from '../../../base/failure.ts';
 import { words } from '../../../base/words.ts';
-import { objectProblem } from '../../../archive/backup-names.ts';
+import { canBeLatest, type ListedBackup } from '../../../history/backup.ts';
+import { wasTest } from '../../../history/earlier-releases.ts';
+import { type History, isAfter } from '../../../history/history.ts';
+import { evaluateLatest } from '../../../history/verdict.ts';
+import type { Catalogue } from '../../repository/catalogue.ts';
+import type { Repository } from '../../repository/repository.ts';
+import { type BackupQuery, backupsToTry, type BackupToTry, LATEST } from '../../repository/select.ts';
 
-/** The selected backup, all before it if that is the latest, and then `fallback` or else those that retention keeps for their data. */
+/**
+ * The selected backup, all before it if that is the latest, and then `fallback` or else those that retention keeps for
+ * their data.
+ */
 export async function* backupsToSearch(
   repository: Repository,
   selector: BackupQuery,
@@ -62,9 +65,7 @@ function keptForData(
   if (catalogue === undefined || selector.before !== undefined || latest === undefined) return [];
   const keys = new Set(evaluateLatest(catalogue, selector).breaks.flatMap(({ withData }) => withData));
   // Never continue with the backups of a predecessor.
-  return catalogue.backups
-    .filter(({ key, cluster }) => keys.has(key) && cluster.id === latest.cluster.id)
-    .reverse();
+  return catalogue.backups.filter(({ key, cluster }) => keys.has(key) && cluster.id === latest.cluster.id).reverse();
 }
 
 /** Key of the newest pre-restore backup of an origin. `latest` and `--before` never select those. */
@@ -89,19 +90,13 @@ export async function findPreRestore(
 
 /** Whether a restore came between a backup and the last ordinary one before it. */
 function followsRestore({ backups, restores }: History, backup: ListedBackup): boolean {
-  const last = backups.findLast(
-    (each) => canBeLatest(each) && each.origin === backup.origin && each.key < backup.key,
-  );
+  const last = backups.findLast((each) => canBeLatest(each) && each.origin === backup.origin && each.key < backup.key);
   return restores.some(
     (each) => (last === undefined || isAfter(each, last)) && !isAfter(each, backup) && !wasTest(each, backup),
   );
 }
 
-async function readFallback(
-  repository: Repository,
-  fallback: string,
-  signal: AbortSignal,
-): Promise<BackupManifest> {
+async function readFallback(repository: Repository, fallback: string, signal: AbortSignal): Promise<BackupManifest> {
   const manifest = await repository.readManifest(fallback, signal);
   if (manifest === undefined) {
     throw new Failure(

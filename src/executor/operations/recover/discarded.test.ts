@@ -23,7 +23,10 @@ function historyWith(restores: Record<number, number | string>, address = SERVER
   });
 }
 
-/** Each case: the backup that was restored after a backup, by their numbers; and what has discarded each of the backups 0 to 4. */
+/**
+ * Each case: the backup that was restored after a backup, by their numbers; and what has discarded each of the backups
+ * 0 to 4.
+ */
 test.each<[string, Record<number, number>, (number | undefined)[], string?]>([
   ['no restore', {}, []],
   ['a restore that backups have followed', { 2: 0 }, [undefined, 0, 0]],

@@ -1,20 +1,17 @@
 import { posix } from 'node:path';
+import { parseObjectKey } from '../../../archive/keys.ts';
 import { backupName } from '../../../history/acceptance.ts';
 import { wasTest } from '../../../history/earlier-releases.ts';
-import {
-  openRestores,
-  restoredKey,
-  timeOfRestore,
-  type History,
-  type Restore,
-} from '../../../history/history.ts';
-import { parseObjectKey } from '../../../archive/keys.ts';
+import { type History, openRestores, type Restore, restoredKey, timeOfRestore } from '../../../history/history.ts';
 
 /** A restore that has discarded the data of a backup. */
 export interface Rollback {
   /** Key of the restored backup, or the path of its file. */
   readonly key: string;
-  /** Both have the values from before this time. Absent unless the discarded backup is known to continue from the restored one. */
+  /**
+   * Both have the values from before this time. Absent unless the discarded backup is known to continue from the
+   * restored one.
+   */
   readonly sharedUntil?: Date | undefined;
 }
 
@@ -38,7 +35,10 @@ export function rollbackOf(history: Known, key: string): Rollback | undefined {
   return { key: restored, sharedUntil: continues ? parseObjectKey(restored)?.time : undefined };
 }
 
-/** The restore that has discarded a backup. A restore of a newer backup returns to that one's history, so only those before it count. */
+/**
+ * The restore that has discarded a backup. A restore of a newer backup returns to that one's history, so only those
+ * before it count.
+ */
 function discarding(history: Known, key: string, restores: readonly Restore[]): Restore | undefined {
   const last = restores.at(-1);
   if (last === undefined) return undefined;
@@ -57,7 +57,10 @@ function since({ restores }: Known, key: string): Restore[] {
   return restores.filter((each) => timeOfRestore(each) >= (parseObjectKey(key)?.time.getTime() ?? Infinity));
 }
 
-/** The key of a restored backup in the location of `key`. The name of any other file or backup says nothing about its data. */
+/**
+ * The key of a restored backup in the location of `key`. The name of any other file or backup says nothing about its
+ * data.
+ */
 function keyBeside({ backups }: Known, key: string, restore: Restore): string | undefined {
   const restored = restoredKey(backups, restore) ?? '';
   const isHere = posix.dirname(backupName(restored)) === posix.dirname(backupName(key));

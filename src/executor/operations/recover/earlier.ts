@@ -1,11 +1,13 @@
-/** What other backups have of one secret: a version that the newest one lacks, or the secret that had its path before. */
+/**
+ * What other backups have of one secret: a version that the newest one lacks, or the secret that had its path before.
+ */
 import type { RecoveredSecret, RecoveredVersion } from '../../../api/recovered.ts';
 import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
 import type { SecretInBackup } from '../../inspect/find-secret.ts';
 import type { NotInBackup } from '../../inspect/locate.ts';
 import type { ItemsInBackup } from '../../inspect/read-items.ts';
 import { lacksEngine, showsLoss } from './manifests.ts';
-import { unlessInterrupted, type BackupSearch, type Hit } from './search.ts';
+import { type BackupSearch, type Hit, unlessInterrupted } from './search.ts';
 
 type Secret = SecretInBackup['secret'];
 type Search = BackupSearch<SecretInBackup | ItemsInBackup>;
@@ -22,8 +24,8 @@ function isSameSecret(one: Secret, other: Secret): boolean {
 }
 
 /**
- * Reads the backups that follow `newest` until one has a version that it lacks. Another write with the same number does not count, as far as
- * `newest` knows the time of the right one.
+ * Reads the backups that follow `newest` until one has a version that it lacks. Another write with the same number does
+ * not count, as far as `newest` knows the time of the right one.
  * @returns that backup, or else the one with the latest version that is left
  */
 export async function findVersion(search: Search, newest: SecretHit, wanted: number): Promise<SecretHit> {
@@ -39,12 +41,11 @@ export async function findVersion(search: Search, newest: SecretHit, wanted: num
 
 const latestLeft = ({ found }: SecretHit): number => found.secret.versions[0]?.version ?? 0;
 
-/** Among the backups that no restore has discarded, a secret's numbers only rise. So one from before the write rules out the older ones. */
-async function* backupsOfSecret(
-  search: Search,
-  newest: SecretHit,
-  wanted: number,
-): AsyncGenerator<SecretHit> {
+/**
+ * Among the backups that no restore has discarded, a secret's numbers only rise. So one from before the write rules out
+ * the older ones.
+ */
+async function* backupsOfSecret(search: Search, newest: SecretHit, wanted: number): AsyncGenerator<SecretHit> {
   const { secret } = newest.found;
   let isPast = newest.found.latest < wanted;
   for (const backup of search.after(newest.backup)) {
@@ -58,19 +59,15 @@ async function* backupsOfSecret(
   }
 }
 
-function predates(
-  found: SecretInBackup | ItemsInBackup | NotInBackup,
-  secret: Secret,
-  wanted: number,
-): boolean {
+function predates(found: SecretInBackup | ItemsInBackup | NotInBackup, secret: Secret, wanted: number): boolean {
   if (!('secret' in found)) return 'miss' in found && found.miss.location?.mountId === secret.mountId;
   if (!isSameSecret(found.secret, secret)) return found.secret.mountId === secret.mountId;
   return found.latest < wanted && found.secret.versions.length > 0;
 }
 
 /**
- * Whether older backups have, or may have, a secret that had the path before this one or its engine was created. That is worth a second
- * read only if the manifests show that something was removed at the same time.
+ * Whether older backups have, or may have, a secret that had the path before this one or its engine was created. That
+ * is worth a second read only if the manifests show that something was removed at the same time.
  */
 export async function findEarlier(
   search: Search,
@@ -79,16 +76,13 @@ export async function findEarlier(
   const created = Date.parse(secret.created ?? '');
   const older = search.after(backup);
   const at = older.findIndex(
-    ({ manifest }) =>
-      manifest.started.getTime() < created || lacksEngine(manifest, secret.mountId, backup.manifest),
+    ({ manifest }) => manifest.started.getTime() < created || lacksEngine(manifest, secret.mountId, backup.manifest),
   );
   const [before, after = backup] = [older[at], older[at - 1]];
   if (before === undefined) return undefined;
   const unread = secret.created === undefined ? undefined : {};
   if (!showsLoss(before.manifest, after.manifest, secret.mountId, 1)) return unread;
-  const hit = await search
-    .read(before, 'looking for an earlier secret at this path in')
-    .catch(unlessInterrupted);
+  const hit = await search.read(before, 'looking for an earlier secret at this path in').catch(unlessInterrupted);
   if (hit === undefined) return unread;
   if ('secret' in hit.found)
     return hasOtherValues(hit.found.secret, secret) ? { backup: before.manifest.key } : undefined;

@@ -1,8 +1,11 @@
 /** What manifests show about a secrets engine. They have its ID and its counts, but not its path, and no names. */
-import { MAX_LISTED_ENGINES, parseEngineList, type EngineCounts } from '../../../archive/engine-list.ts';
-import { manifestIn, type BackupFacts } from '../../../archive/facts.ts';
+import { type EngineCounts, MAX_LISTED_ENGINES, parseEngineList } from '../../../archive/engine-list.ts';
+import { type BackupFacts, manifestIn } from '../../../archive/facts.ts';
 
-/** How many further backups are read when the result does not depend on them: those that come next, and those from before a loss. */
+/**
+ * How many further backups are read when the result does not depend on them: those that come next, and those from
+ * before a loss.
+ */
 const CHECKED = { next: 30, beforeLoss: 10 };
 
 /** The engines in a manifest by their short IDs; undefined if it does not list them all. */
@@ -26,16 +29,11 @@ export function lacksEngine(facts: BackupFacts, mountId: string | undefined, oth
 }
 
 /**
- * Whether two manifests prove that something was removed between them: secrets of this engine, or another engine that may have had
- * its path. Equal counts prove nothing.
+ * Whether two manifests prove that something was removed between them: secrets of this engine, or another engine that
+ * may have had its path. Equal counts prove nothing.
  * @param created secrets that are known to have been created between them
  */
-export function showsLoss(
-  before: BackupFacts,
-  after: BackupFacts,
-  mountId: string | undefined,
-  created = 0,
-): boolean {
+export function showsLoss(before: BackupFacts, after: BackupFacts, mountId: string | undefined, created = 0): boolean {
   const [had, has] = [countsOf(before, mountId), countsOf(after, mountId)];
   if (had !== undefined && has !== undefined)
     return had.secrets > 0 ? has.secrets < had.secrets + created : has.entries < had.entries;
@@ -49,9 +47,7 @@ interface Listed {
 
 /** The backups after which a manifest shows a loss. @param all the newest first */
 export function findBeforeLoss<T extends Listed>(all: readonly T[], mountId: string | undefined): Set<T> {
-  return new Set(
-    all.slice(1).filter((each, at) => showsLoss(each.manifest, (all[at] as T).manifest, mountId)),
-  );
+  return new Set(all.slice(1).filter((each, at) => showsLoss(each.manifest, (all[at] as T).manifest, mountId)));
 }
 
 /**

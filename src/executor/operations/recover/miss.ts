@@ -1,20 +1,21 @@
 /** Why a search has found nothing. */
 import type { Miss } from '../../../api/recovered.ts';
-import { Failure } from '../../../base/failure.ts';
+import { about, objectProblem, withKey } from '../../../archive/backup-names.ts';
 import { UnreadableEntry } from '../../../archive/opened-backup.ts';
+import { Failure } from '../../../base/failure.ts';
+import { words } from '../../../base/words.ts';
 import { apiPath } from '../../../recovery/kv-path.ts';
 import { describeUnread } from '../../../recovery/versions.ts';
 import type { SecretInBackup } from '../../inspect/find-secret.ts';
 import type { Backup, BackupSearch, Hit } from './search.ts';
-import { words } from '../../../base/words.ts';
-import { about, objectProblem, withKey } from '../../../archive/backup-names.ts';
 
 /** Backups that a failure names one by one. */
 const NAMED_BACKUPS = 3;
 
 /** The path is in a namespace that cannot be read in a backup. */
 export function closedIn({ manifest }: Backup, { code, message, hint }: Required<Miss['failure']>): Miss {
-  const older = `An older backup may have an outdated value: to look there, use --before=${manifest.started.toISOString()}`;
+  const older =
+    'An older backup may have an outdated value: to look there, ' + `use --before=${manifest.started.toISOString()}`;
   return { failure: { code, message: `${message} ${manifest.key}`, hint: `${hint} ${older}` } };
 }
 
@@ -24,7 +25,9 @@ export function withoutValues({ found: { secret }, backup }: Hit<SecretInBackup>
   const what = unreadableVersions === undefined ? 'destroyed' : 'destroyed or damaged';
   const failure = {
     code: unreadableVersions === undefined ? 'object-missing' : 'server-failed',
-    message: `${path}: all its versions are ${what} in ${backup.manifest.key}${isNamed ? '' : ', and no older backup has one'}`,
+    message:
+      `${path}: all its versions are ${what} in ` +
+      `${backup.manifest.key}${isNamed ? '' : ', and no older backup has one'}`,
     hint: isNamed
       ? 'Remove --backup to search the older backups.'
       : `To look for an earlier secret at this path, use --before=${created ?? ''}`,
@@ -38,7 +41,8 @@ export function withoutValues({ found: { secret }, backup }: Hit<SecretInBackup>
 
 /**
  * No backup has the path.
- * @throws {Failure} that of the first backup if all are damaged, or of the first one that has the path but cannot read it
+ * @throws {Failure} that of the first backup if all are damaged, or of the first one that has the path but cannot read
+ * it
  */
 export async function missOf(search: BackupSearch<object>, path: string): Promise<Miss> {
   const damaged = search.damaged();
@@ -56,21 +60,15 @@ export async function missOf(search: BackupSearch<object>, path: string): Promis
   return { ...miss, failure: miss.isFinal === true ? miss.failure : withUnread(search, miss.failure) };
 }
 
-function withUnread(
-  { order, misses, failures }: BackupSearch<object>,
-  failure: Miss['failure'],
-): Miss['failure'] {
-  const keys = order
-    .filter((each) => !misses.has(each) && !failures.has(each))
-    .map(({ manifest }) => manifest.key);
+function withUnread({ order, misses, failures }: BackupSearch<object>, failure: Miss['failure']): Miss['failure'] {
+  const keys = order.filter((each) => !misses.has(each) && !failures.has(each)).map(({ manifest }) => manifest.key);
   return keys.length === 0 ? failure : { ...failure, hint: `${failure.hint ?? ''}\n${describeUnread(keys)}` };
 }
 
 async function notFound(search: BackupSearch<object>, path: string): Promise<Miss['failure']> {
   const searched = search.backups.filter((each) => search.misses.has(each)).map(({ manifest }) => manifest);
   const keys = searched.map(({ key }) => key);
-  const where =
-    keys.length > NAMED_BACKUPS ? `any of ${keys.length} backups, back to ${keys.at(-1)}` : keys.join(', ');
+  const where = keys.length > NAMED_BACKUPS ? `any of ${keys.length} backups, back to ${keys.at(-1)}` : keys.join(', ');
   const damaged = [...search.damaged().keys()];
   const skipped = damaged.length === 0 ? '' : `; damaged and not searched: ${damaged.join(', ')}`;
   const message = `${path}: is not in ${where}${skipped}`;
@@ -86,7 +84,8 @@ async function notFound(search: BackupSearch<object>, path: string): Promise<Mis
   const isApiPath = /^v1\/|\/data\//.test(path);
   const only = searched.length === 1 ? searched[0] : undefined;
   const hints = [
-    `Check the path: write it as for bao kv get at the time of the backup${isApiPath ? ', without the v1/ and data/ of the API' : ''}.`,
+    'Check the path: write it as for bao kv get at the time of the ' +
+      `backup${isApiPath ? ', without the v1/ and data/ of the API' : ''}.`,
     'The command browse lists what a backup has.',
     replaced && `If a restore has removed it, look into the data from before that with --backup=${replaced}.`,
     only && `If it was deleted earlier, look into older backups with --before=${only.started.toISOString()}`,

@@ -1,14 +1,17 @@
-/** What older backups have besides the items that are recovered: further ones in a folder, and earlier ones of the same name. */
-import type { RecoveredItems } from '../../../api/recovered-items.ts';
+/**
+ * What older backups have besides the items that are recovered: further ones in a folder, and earlier ones of the same
+ * name.
+ */
 import type { OlderBackup } from '../../../api/recovered.ts';
+import type { RecoveredItems } from '../../../api/recovered-items.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import { itemKindOf } from '../../../recovery/items/kind-of.ts';
 import { pathInMount } from '../../../recovery/kinds/kinds.ts';
 import { isNamed, itemsIn, itemSourceOf } from '../../inspect/items.ts';
 import { findMount } from '../../inspect/locate.ts';
-import { isBelow, readContents, type ItemContents, type ItemsInBackup } from '../../inspect/read-items.ts';
+import { isBelow, type ItemContents, type ItemsInBackup, readContents } from '../../inspect/read-items.ts';
 import { chooseToCheck } from './manifests.ts';
-import { unlessInterrupted, type Backup, type BackupSearch, type Hit } from './search.ts';
+import { type Backup, type BackupSearch, type Hit, unlessInterrupted } from './search.ts';
 
 type Place = ItemsInBackup['place'];
 
@@ -21,7 +24,10 @@ interface Glance {
 /** A server stores the time of creation in whole seconds. */
 const SECOND = 1_000;
 
-/** Reads the backups that follow `hit`. The first one that has an item counts. For one item, only those from before its creation matter. */
+/**
+ * Reads the backups that follow `hit`. The first one that has an item counts. For one item, only those from before its
+ * creation matter.
+ */
 export async function findOlderItems(
   search: BackupSearch<object>,
   { backup: chosen, found: { place } }: Hit<ItemsInBackup>,
@@ -31,23 +37,17 @@ export async function findOlderItems(
   const seen = new Set([...items, ...unreadable].map(({ path }) => path));
   const created = creationTimes(place, items);
   const madeSince = ({ manifest }: Backup): Set<string> =>
-    new Set(
-      [...created].filter(([, time]) => manifest.started.getTime() < time + SECOND).map(([path]) => path),
-    );
+    new Set([...created].filter(([, time]) => manifest.started.getTime() < time + SECOND).map(([path]) => path));
   const rest = search.after(chosen).filter((backup) => isFolder || madeSince(backup).size > 0);
   const unread = new Set(rest);
   const [older, recreated]: [OlderBackup[], OlderBackup[]] = [[], []];
   for (const backup of chooseToCheck(search.backups, rest, place.mountId)) {
-    const look = (opened: OpenedBackup): Promise<Glance | undefined> =>
-      glance(opened, place, madeSince(backup));
-    const { found } =
-      (await search.readWith(look, backup, 'looking for more in').catch(unlessInterrupted)) ?? {};
+    const look = (opened: OpenedBackup): Promise<Glance | undefined> => glance(opened, place, madeSince(backup));
+    const { found } = (await search.readWith(look, backup, 'looking for more in').catch(unlessInterrupted)) ?? {};
     if (found === undefined) continue;
     unread.delete(backup);
     const more = found.paths.filter((path) => !seen.has(path));
-    const earlier = [...found.created]
-      .filter(([path, time]) => time !== created.get(path))
-      .map(([path]) => path);
+    const earlier = [...found.created].filter(([path, time]) => time !== created.get(path)).map(([path]) => path);
     for (const path of more) seen.add(path);
     for (const path of earlier) created.delete(path);
     older.push(...withNames(backup, more));
@@ -57,24 +57,15 @@ export async function findOlderItems(
   return { older, recreated, unread: Array.from(unread, ({ manifest }) => manifest.key) };
 }
 
-function withNames(
-  { manifest: { key, started }, rollback }: Backup,
-  names: readonly string[],
-): OlderBackup[] {
-  return names.length === 0
-    ? []
-    : [{ backup: key, made: started.toISOString(), names, rolledBackTo: rollback?.key }];
+function withNames({ manifest: { key, started }, rollback }: Backup, names: readonly string[]): OlderBackup[] {
+  return names.length === 0 ? [] : [{ backup: key, made: started.toISOString(), names, rolledBackTo: rollback?.key }];
 }
 
 /**
  * @param dated the items whose times of creation are wanted
  * @returns undefined if the namespace is sealed or locked
  */
-async function glance(
-  backup: OpenedBackup,
-  place: Place,
-  dated: ReadonlySet<string>,
-): Promise<Glance | undefined> {
+async function glance(backup: OpenedBackup, place: Place, dated: ReadonlySet<string>): Promise<Glance | undefined> {
   const isFolder = place.path.endsWith('/');
   const within = await findMount(backup, isFolder ? place.path.slice(0, -1) : place.path);
   if ('closed' in within) return undefined;
@@ -82,8 +73,7 @@ async function glance(
   const source = await itemSourceOf(backup, within.mount);
   const listed = (await itemsIn(source, within.mount)).filter(
     (item) =>
-      item.kind.expires !== true &&
-      (isFolder ? isBelow(pathInMount(item), within.rest) : isNamed(item, within.rest)),
+      item.kind.expires !== true && (isFolder ? isBelow(pathInMount(item), within.rest) : isNamed(item, within.rest)),
   );
   const { items } = await readContents(
     source,

@@ -1,12 +1,12 @@
 /** What other backups have of a folder, beyond the one that is recovered. */
-import type { FolderSecret, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import type { OlderBackup } from '../../../api/recovered.ts';
+import type { FolderSecret, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
-import type { NotInBackup, Deletions } from '../../inspect/locate.ts';
+import type { Deletions, NotInBackup } from '../../inspect/locate.ts';
 import type { FolderInBackup } from '../../inspect/read-folder.ts';
 import type { ItemsInBackup } from '../../inspect/read-items.ts';
 import { chooseToCheck, findBeforeLoss, listsEngine } from './manifests.ts';
-import { unlessInterrupted, type Backup, type BackupSearch, type Hit } from './search.ts';
+import { type Backup, type BackupSearch, type Hit, unlessInterrupted } from './search.ts';
 
 type Folder = FolderInBackup['folder'];
 type Search = BackupSearch<FolderInBackup | ItemsInBackup>;
@@ -58,7 +58,10 @@ export function hasOtherPath(
   return atPath !== mountId && listsEngine(manifest, mountId);
 }
 
-/** Collects the secrets that a folder lacks, or that have given way to others. The first backup that has one counts. It keeps no values. */
+/**
+ * Collects the secrets that a folder lacks, or that have given way to others. The first backup that has one counts. It
+ * keeps no values.
+ */
 class OtherSecrets {
   readonly older: OlderBackup[] = [];
   readonly recreated: OlderBackup[] = [];
@@ -77,8 +80,7 @@ class OtherSecrets {
     // KV version 1 has no times of creation, and may have been upgraded since.
     const others = secrets.filter(({ name, created }) => {
       const own = this.#own.get(name);
-      const isSame =
-        own !== undefined && mountId === this.#mountId && isSameTime(created ?? own.created, own.created);
+      const isSame = own !== undefined && mountId === this.#mountId && isSameTime(created ?? own.created, own.created);
       return !isSame && !this.#seen.has(name);
     });
     const [more, replaced]: [string[], string[]] = [[], []];
@@ -91,8 +93,7 @@ class OtherSecrets {
       } else if (!isSameValues(engine, own.data, data)) replaced.push(name);
     }
     const origin = { backup: manifest.key, made: manifest.started.toISOString() };
-    if (more.length > 0)
-      this.older.push({ ...origin, names: more, ...(rollback && { rolledBackTo: rollback.key }) });
+    if (more.length > 0) this.older.push({ ...origin, names: more, ...(rollback && { rolledBackTo: rollback.key }) });
     if (replaced.length > 0 && !rollback) this.recreated.push({ ...origin, names: replaced });
   }
 }
@@ -106,9 +107,7 @@ function findDeleted(
 ): Pick<More, 'outdated' | 'deletedLater' | 'shortLived'> {
   const all = search.backups
     .filter(({ rollback }) => rollback === undefined || chosen.rollback !== undefined)
-    .flatMap((backup) =>
-      [...(deletions.get(backup) ?? [])].map(([name, times]) => ({ backup, name, ...times })),
-    );
+    .flatMap((backup) => [...(deletions.get(backup) ?? [])].map(([name, times]) => ({ backup, name, ...times })));
   const byName = Map.groupBy(all, ({ name }) => name);
   const newer = new Set(search.newerThan(chosen));
   const live = new Set(found.folder.secrets.map(({ name }) => name));

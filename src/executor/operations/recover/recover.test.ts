@@ -1,19 +1,19 @@
 import { expect, test } from '@jest/globals';
+import type { BackupManifest } from '../../../archive/manifest.ts';
+import type { OpenedBackup } from '../../../archive/opened-backup.ts';
+import { Failure } from '../../../base/failure.ts';
+import type { Words } from '../../../base/words.ts';
 import { refused } from '../../../openbao/refusal.ts';
 import { describeCompared } from '../../../recovery/describe-compared.ts';
-import { Failure } from '../../../base/failure.ts';
-import type { BackupManifest } from '../../../archive/manifest.ts';
-import { LATEST } from '../../repository/select.ts';
 import type { CommandInput } from '../../cli/command.ts';
 import { runRecover } from '../../cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../../inspect/compare.ts';
 import { findSecret } from '../../inspect/find-secret.ts';
-import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import { sandboxBackup, type SandboxLogin } from '../../inspect/sandbox-backup.ts';
-import { searchSecret } from './recover.ts';
-import { backupsToSearch, findPreRestore } from './backups.ts';
+import { LATEST } from '../../repository/select.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
-import type { Words } from '../../../base/words.ts';
+import { backupsToSearch, findPreRestore } from './backups.ts';
+import { searchSecret } from './recover.ts';
 
 type Responses = Readonly<Record<string, unknown>>;
 
@@ -30,9 +30,7 @@ function sandboxWith(
       request: (method, path, options) => {
         if (options?.body !== undefined) changes.push({ path, body: options.body });
         const response =
-          responses[
-            `${method} ${path}${options?.query ? `?${new URLSearchParams(options.query).toString()}` : ''}`
-          ];
+          responses[`${method} ${path}${options?.query ? `?${new URLSearchParams(options.query).toString()}` : ''}`];
         return response instanceof Failure ? Promise.reject(response) : Promise.resolve(response);
       },
     },
@@ -132,9 +130,7 @@ test('a damaged backup is named, and the one before it is searched', async () =>
           skipped: [],
         })),
         withBackup: ({ key }, _scope, read) =>
-          key === 'bad'
-            ? Promise.reject(new Failure('snapshot-unproven', 'cut'))
-            : read(sandboxWith(RESPONSES)),
+          key === 'bad' ? Promise.reject(new Failure('snapshot-unproven', 'cut')) : read(sandboxWith(RESPONSES)),
         log: () => undefined,
       },
       'old/thing',
@@ -198,9 +194,7 @@ function recoverFrom(contents: (Responses | 'cut')[], path: string, fallback?: n
   const manifests = contents.map((_sandbox, index) => backup(index + 1));
   const keys = manifests.map(({ key }) => key);
   const store = storeWith(...manifests);
-  keys
-    .filter((_key, index) => contents[index] === 'cut')
-    .forEach((key) => store.bucket.put(key, Buffer.from('s')));
+  keys.filter((_key, index) => contents[index] === 'cut').forEach((key) => store.bucket.put(key, Buffer.from('s')));
   const selector = { wanted: LATEST, now: NOW, withoutManifest: false };
   const fallbackKey = fallback === undefined ? undefined : keys[fallback];
   const log: string[] = [];
@@ -287,9 +281,7 @@ test('an unusable backup is named that is older than all usable ones', async () 
       withoutManifest: false,
       warn: (line: Words) => warnings.push(String(line)),
     };
-    await Array.fromAsync(
-      backupsToSearch(repositoryIn(store), selector, undefined, new AbortController().signal),
-    );
+    await Array.fromAsync(backupsToSearch(repositoryIn(store), selector, undefined, new AbortController().signal));
     return warnings;
   };
   expect(await warningsFor(LATEST)).toEqual([expect.stringContaining(`the older ${cut.key} is skipped: `)]);

@@ -1,13 +1,13 @@
-import type { FolderSecret, Found } from '../../../api/recovered-folder.ts';
-import type { Origin, RecoveredSecret, SearchResult, SecretLocation } from '../../../api/recovered.ts';
-import type { RecoveredItems } from '../../../api/recovered-items.ts';
 import { isKv } from '../../../api/kv-engine.ts';
-import type { OpenedBackup } from '../../../archive/opened-backup.ts';
+import type { Origin, RecoveredSecret, SearchResult, SecretLocation } from '../../../api/recovered.ts';
+import type { FolderSecret, Found } from '../../../api/recovered-folder.ts';
+import type { RecoveredItems } from '../../../api/recovered-items.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
+import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import { findSecret, type SecretInBackup } from '../../inspect/find-secret.ts';
 import { findMount, type NotInBackup } from '../../inspect/locate.ts';
 import { readFolder } from '../../inspect/read-folder.ts';
-import { readItems, type ItemsInBackup } from '../../inspect/read-items.ts';
+import { type ItemsInBackup, readItems } from '../../inspect/read-items.ts';
 import type { Rollback } from './discarded.ts';
 import { findEarlier, findVersion, versionIn } from './earlier.ts';
 import { enginesIn } from './manifests.ts';
@@ -15,7 +15,7 @@ import { closedIn, missOf, withoutValues } from './miss.ts';
 import { findMore, hasOtherPath } from './older.ts';
 import { findOlderItems } from './older-items.ts';
 import { withSandboxItems } from './sandbox-items.ts';
-import { BackupSearch, unlessInterrupted, type Hit, type SearchInput } from './search.ts';
+import { BackupSearch, type Hit, type SearchInput, unlessInterrupted } from './search.ts';
 
 type SecretHit = Hit<SecretInBackup>;
 

@@ -3,7 +3,7 @@ import { nameOf } from '../../../archive/backup-names.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { warning, words } from '../../../base/words.ts';
 import { itemSourceOf } from '../../inspect/items.ts';
-import { nameOfItem, readContents, type ItemContents, type ItemsInBackup } from '../../inspect/read-items.ts';
+import { type ItemContents, type ItemsInBackup, nameOfItem, readContents } from '../../inspect/read-items.ts';
 import type { BackupSearch, Hit } from './search.ts';
 
 /**

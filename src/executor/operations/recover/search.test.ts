@@ -1,18 +1,18 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
 import { Random } from '../../../base/testing/oracle.ts';
-import { requireFolderFlags } from '../../../recovery/recover-folder.ts';
 import { describeEnd } from '../../../recovery/describe-folder.ts';
 import { doubtAboutFolder, flagsFor, withholdDoubtful } from '../../../recovery/doubts.ts';
 import { discardedNotice, outdatedFailure } from '../../../recovery/not-back.ts';
-import { warningsAboutVersions, warningsAboutBackup } from '../../../recovery/versions.ts';
+import { requireFolderFlags } from '../../../recovery/recover-folder.ts';
+import { warningsAboutBackup, warningsAboutVersions } from '../../../recovery/versions.ts';
 import { readFolder } from '../../inspect/read-folder.ts';
 import { LATEST } from '../../repository/select.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { FULL, historyOf, HOUR, sandboxOf, times } from '../../testing/kv-history.ts';
 import { findPreRestore } from './backups.ts';
-import type { SearchInput } from './search.ts';
 import { searchFolder, searchSecret } from './recover.ts';
+import type { SearchInput } from './search.ts';
 
 test.each([
   ['the folder was removed', { id: 'old', names: ['other'] }],
@@ -43,16 +43,11 @@ test('RECOVER-5: of hundreds of older backups, the next ones and those before a 
     unchecked: [],
     unread: history.keys.filter((_key, at) => !history.opened.includes(at)),
   });
-  expect(describeEnd(found.folder, 'it', 1)).toContain(
-    `268 other backups were not read, from ${history.keys[31]}`,
-  );
+  expect(describeEnd(found.folder, 'it', 1)).toContain(`268 other backups were not read, from ${history.keys[31]}`);
 });
 
 test('RECOVER-5: a loss that no count shows is found', async () => {
-  const history = historyOf([
-    ...times(20, { id: 'old', names: ['app/a', 'x', 'y', 'z'] }),
-    ...times(10, FULL),
-  ]);
+  const history = historyOf([...times(20, { id: 'old', names: ['app/a', 'x', 'y', 'z'] }), ...times(10, FULL)]);
   expect(await searchFolder(history, 'secret/app')).toMatchObject({
     folder: { older: [{ backup: history.keys[20], names: ['b', 'c'] }] },
   });
@@ -62,15 +57,12 @@ test.each([
   ['removed', { id: 'old', names: ['app/a', 'other'] }],
   ['deleted', { ...FULL, deleted: ['app/b', 'app/c'] }],
   ['lost with their engine', { id: 'new', names: ['app/a', 'x', 'y', 'z', 'zz'] }],
-])(
-  'RECOVER-5: an older backup is named that has secrets which were %s before the latest',
-  async (_what, after) => {
-    const history = historyOf([...times(30, after), ...times(5, FULL)]);
-    expect(await searchFolder(history, 'secret/app')).toMatchObject({
-      folder: { backup: history.keys[0], older: [{ backup: history.keys[30], names: ['b', 'c'] }] },
-    });
-  },
-);
+])('RECOVER-5: an older backup is named that has secrets which were %s before the latest', async (_what, after) => {
+  const history = historyOf([...times(30, after), ...times(5, FULL)]);
+  expect(await searchFolder(history, 'secret/app')).toMatchObject({
+    folder: { backup: history.keys[0], older: [{ backup: history.keys[30], names: ['b', 'c'] }] },
+  });
+});
 
 test('RECOVER-5: an older backup is named that has versions which were destroyed, which no count of secrets shows', async () => {
   const history = historyOf([...times(3, { ...FULL, destroyed: ['app/b', 'app/c'] }), FULL]);
@@ -361,9 +353,7 @@ test('RECOVER-5: the search for a secret ends where opening every backup would, 
   const random = new Random(32);
   for (let round = 0; round < 200; round += 1) {
     const length = random.list(1, 20, () => 0).length;
-    const [newest = 0, oldest = 0] = [0, 1]
-      .map(() => random.list(0, 24, () => 0).length)
-      .sort((a, b) => a - b);
+    const [newest = 0, oldest = 0] = [0, 1].map(() => random.list(0, 24, () => 0).length).sort((a, b) => a - b);
     const engines = Array.from({ length }, (_engine, at) => ({
       id: 'old',
       // Another secret takes its place, so that the counts stay the same.
@@ -419,9 +409,7 @@ test.each([
     message: expect.stringContaining(reason),
     hint: expect.stringContaining(`--backup=${history.keys[1]}`),
   };
-  expect('folder' in found && doubtAboutFolder(found.folder, ['b'], () => true, flagsFor)).toMatchObject(
-    failure,
-  );
+  expect('folder' in found && doubtAboutFolder(found.folder, ['b'], () => true, flagsFor)).toMatchObject(failure);
   expect(withholdDoubtful(found, {})).toEqual({
     miss: expect.objectContaining({ failure, listPath: 'secret/metadata/app/' }),
     withheld: found,

@@ -1,14 +1,14 @@
 import type { Miss } from '../../../api/recovered.ts';
-import { asFailure, type Failure } from '../../../base/failure.ts';
+import { nameOf, objectProblem, withKey } from '../../../archive/backup-names.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
-import { UnreadableEntry, type OpenedBackup, type ReadScope } from '../../../archive/opened-backup.ts';
+import { type OpenedBackup, type ReadScope, UnreadableEntry } from '../../../archive/opened-backup.ts';
+import { asFailure, type Failure } from '../../../base/failure.ts';
+import { warning, type Words, words } from '../../../base/words.ts';
 import type { NotInBackup } from '../../inspect/locate.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SearchedBackup, WithBackup } from '../open-backup.ts';
 import type { Rollback } from './discarded.ts';
 import { chooseToCheck } from './manifests.ts';
-import { words, warning, type Words } from '../../../base/words.ts';
-import { objectProblem, withKey, nameOf } from '../../../archive/backup-names.ts';
 
 /** What a search in backups works with. */
 export interface SearchInput {
@@ -90,8 +90,9 @@ export class BackupSearch<T extends object> {
   }
 
   /**
-   * Finds the first backup that has the path. A sealed or locked namespace ends the search too, since older backups could have outdated
-   * values. Once a backup has something else at the path, such as a folder, the others are read only if a sample has the path.
+   * Finds the first backup that has the path. A sealed or locked namespace ends the search too, since older backups
+   * could have outdated values. Once a backup has something else at the path, such as a folder, the others are read
+   * only if a sample has the path.
    */
   async first(): Promise<Hit<T | Exclude<NotInBackup, Missing>> | undefined> {
     const hit = await this.#firstOf(this.order, true);
@@ -159,8 +160,7 @@ export class BackupSearch<T extends object> {
       }));
     } catch (error) {
       const failure = asFailure(error);
-      if (!isDamage(error) && !(error instanceof UnreadableEntry))
-        throw number === 1 ? error : withKey(key, failure);
+      if (!isDamage(error) && !(error instanceof UnreadableEntry)) throw number === 1 ? error : withKey(key, failure);
       this.#warn(key, failure);
       this.failures.set(backup, failure);
       return undefined;
@@ -174,8 +174,7 @@ export class BackupSearch<T extends object> {
       newerThan !== undefined && newerThan.rollback === undefined && backup?.rollback !== undefined;
     for (const [at, backup] of this.backups.entries()) {
       // A restore that has discarded a backup has also discarded the unusable ones just before it.
-      if (!isOut(this.backups[at - 1]))
-        for (const { key, failure } of backup.skipped) found.set(key, failure);
+      if (!isOut(this.backups[at - 1])) for (const { key, failure } of backup.skipped) found.set(key, failure);
       if (backup === newerThan) break;
       const failure = this.failures.get(backup);
       if (failure !== undefined && !isOut(backup)) found.set(backup.manifest.key, failure);

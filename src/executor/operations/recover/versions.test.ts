@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import type { Found } from '../../../api/recovered-folder.ts';
-import { UnreadableEntry, type OpenedBackup } from '../../../archive/opened-backup.ts';
+import { type OpenedBackup, UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
 import { createOneTimeKey } from '../../../recovery/envelope.ts';
 import type { CommandInput } from '../../cli/command.ts';
@@ -19,7 +19,10 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 /** The secret `kv/db` in one backup. */
 interface State {
-  /** Each as `number=value`, followed by `!` if it is destroyed, or `?` if it is unreadable. The value is also its time, in years. */
+  /**
+   * Each as `number=value`, followed by `!` if it is destroyed, or `?` if it is unreadable. The value is also its time,
+   * in years.
+   */
   readonly versions?: string;
   /** Position of the backup whose restore has discarded this one, or the name of a file. */
   readonly discardedBy?: number | string;
@@ -148,27 +151,20 @@ test.each([
 test.each([
   ['2=2!', 'was destroyed'],
   ['2=2?', 'is damaged'],
-])(
-  'RECOVER-7: if no backup has the latest version %s, the one before it has to be named',
-  async (latest, what) => {
-    const states = [`1=1 ${latest}`, '1=1', '1=1'];
-    expect(await recover(states)).toMatchObject({
-      ...refused(new RegExp(`latest version, 2, ${what}, and no backup[^]*--backup=#0 --secret-version=1`)),
-      read: [0, 1],
-    });
-    expect(await recover(states, { secretVersion: '1' })).toMatchObject({ exit: 0, value: 1 });
-    expect(await recover(states.slice(0, 1), { backup: 'it' })).toMatchObject({ exit: 0, value: 1 });
-    expect(await recover(states, V2)).toMatchObject({ exit: 2, value: undefined });
-  },
-);
+])('RECOVER-7: if no backup has the latest version %s, the one before it has to be named', async (latest, what) => {
+  const states = [`1=1 ${latest}`, '1=1', '1=1'];
+  expect(await recover(states)).toMatchObject({
+    ...refused(new RegExp(`latest version, 2, ${what}, and no backup[^]*--backup=#0 --secret-version=1`)),
+    read: [0, 1],
+  });
+  expect(await recover(states, { secretVersion: '1' })).toMatchObject({ exit: 0, value: 1 });
+  expect(await recover(states.slice(0, 1), { backup: 'it' })).toMatchObject({ exit: 0, value: 1 });
+  expect(await recover(states, V2)).toMatchObject({ exit: 2, value: undefined });
+});
 
 test('RECOVER-7: the refusal offers the latest version that any backup still has', async () => {
-  expect(await recover(['1=1 2=2! 3=3!', '1=1 2=2'])).toMatchObject(
-    refused(/--backup=#1 --secret-version=2/),
-  );
-  expect(await recover(['1=1! 2=2!', '1=1!', '1=1'])).toMatchObject(
-    refused(/--backup=#2 --secret-version=1/),
-  );
+  expect(await recover(['1=1 2=2! 3=3!', '1=1 2=2'])).toMatchObject(refused(/--backup=#1 --secret-version=2/));
+  expect(await recover(['1=1! 2=2!', '1=1!', '1=1'])).toMatchObject(refused(/--backup=#2 --secret-version=1/));
   expect(await recover(['1=1!', ''])).toMatchObject(refused(/all its versions are destroyed in #0/));
 });
 
@@ -189,9 +185,7 @@ test.each(['snapshot', 'metadata'] as const)(
   'RECOVER-7: after a newer backup with a damaged %s, the older value has to be named',
   async (damage) => {
     const states = [{ damage }, '1=1 2=2'];
-    expect(await recover(states)).toMatchObject(
-      refused(/may have later values: #0[^]*--backup=#1 --secret-version=2/),
-    );
+    expect(await recover(states)).toMatchObject(refused(/may have later values: #0[^]*--backup=#1 --secret-version=2/));
     expect(await recover(states, V2)).toMatchObject({ exit: 0, value: 2 });
     expect(await recover(['1=1 2=2', { damage }])).toMatchObject({ exit: 0, value: 2 });
   },
@@ -251,10 +245,7 @@ test('RECOVER-7: an older plugin gets a miss in place of a doubtful value', asyn
       search,
     );
     // Released plugins take the first of these that fits, and drop all other fields.
-    const released = z.union([
-      z.object({ secret: z.looseObject({}) }),
-      z.object({ miss: z.looseObject({}) }),
-    ]);
+    const released = z.union([z.object({ secret: z.looseObject({}) }), z.object({ miss: z.looseObject({}) })]);
     return released.parse(await key.decrypt(data.envelope));
   };
   expect(await sent('1=1 2=2!')).toEqual({

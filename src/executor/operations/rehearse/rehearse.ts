@@ -1,8 +1,10 @@
 import { programName } from '../../../api/product.ts';
+import { nameOf, nameToRestore, withKey } from '../../../archive/backup-names.ts';
+import { type BackupFacts, requireFacts } from '../../../archive/facts.ts';
 import { asFailure, describeFailure, Failure } from '../../../base/failure.ts';
+import { sentences, type Words, words } from '../../../base/words.ts';
 import type { Sandbox } from '../../../sandbox/sandbox.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
-import { requireFacts, type BackupFacts } from '../../../archive/facts.ts';
 import { requireChecksumKey } from '../../inspect/checksum-key.ts';
 import { examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
 import { isDamage } from '../../repository/object-faults.ts';
@@ -10,8 +12,6 @@ import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import type { SearchedBackup } from '../open-backup.ts';
 import { openWithEitherSeal, warnOfForm } from '../open-sandbox.ts';
 import { disabledSealAdvice, type SandboxSettings, type SettingsFor } from '../open-settings.ts';
-import { sentences, words, type Words } from '../../../base/words.ts';
-import { withKey, nameOf, nameToRestore } from '../../../archive/backup-names.ts';
 
 export type { Rehearsal };
 
@@ -43,7 +43,10 @@ export interface RehearsalResult {
 /** Backups that are tried before the rehearsal gives up, and damaged ones that its report names. */
 const TRIES = 3;
 
-/** Restores the newest backup into a sandbox without a network, and checks it. If it is unusable, that is a failure, and older ones are tried. */
+/**
+ * Restores the newest backup into a sandbox without a network, and checks it. If it is unusable, that is a failure, and
+ * older ones are tried.
+ */
 export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> {
   const unusable: Unusable[] = [];
   const tried: RehearsalResult[] = [];
@@ -71,11 +74,7 @@ interface Unusable {
 }
 
 /** The result of a run, from those of the first and the last backup that it has tried. */
-function resultOf(
-  first: RehearsalResult,
-  last: RehearsalResult,
-  unusable: readonly Unusable[],
-): RehearsalResult {
+function resultOf(first: RehearsalResult, last: RehearsalResult, unusable: readonly Unusable[]): RehearsalResult {
   const [newest] = unusable;
   if (newest === undefined) return last;
   const failure = withKey(newest.key, newest.failure);
@@ -131,9 +130,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
     found = { program, ...(rootKeyId !== sealKeyId && { rootSealKeyId: rootKeyId }) };
     found = {
       ...found,
-      ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal }).catch(
-        sandbox.quoteLog,
-      )),
+      ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal }).catch(sandbox.quoteLog)),
     };
     found = addMigrationGap(found, used);
   } catch (error) {
@@ -156,10 +153,7 @@ function addMigrationGap(found: Partial<Rehearsal>, used: SandboxSettings): Part
   return { ...found, notTried: [gap, ...(found.notTried ?? [])] };
 }
 
-async function* counted(
-  chunks: AsyncIterable<Buffer>,
-  progress: (bytes: number) => void,
-): AsyncGenerator<Buffer> {
+async function* counted(chunks: AsyncIterable<Buffer>, progress: (bytes: number) => void): AsyncGenerator<Buffer> {
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;

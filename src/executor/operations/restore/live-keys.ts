@@ -4,22 +4,30 @@ import { LIVE } from '../../../api/preview.ts';
 import { asFailure, withoutStop } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { areOfDifferentClusters, type KeySides } from '../../inspect/key-changes.ts';
-import { readFactsAndKeys, type CoreEntries } from '../../inspect/snapshot-facts.ts';
+import { type CoreEntries, readFactsAndKeys } from '../../inspect/snapshot-facts.ts';
 import { liveSnapshot, type LiveSnapshotInput } from '../live-snapshot.ts';
 
-/** Milliseconds for the beginning of a live snapshot. The servers may be broken, and a restore must not wait long for them. */
+/**
+ * Milliseconds for the beginning of a live snapshot. The servers may be broken, and a restore must not wait long for
+ * them.
+ */
 const TIMEOUT_MS = 60_000;
 
 /** What reading the live keys needs. */
 export interface LiveKeysInput extends LiveSnapshotInput {
-  /** Whether the restore's own login has to be the only one. The secret ID of an AppRole may be good for a single login. */
+  /**
+   * Whether the restore's own login has to be the only one. The secret ID of an AppRole may be good for a single login.
+   */
   readonly logsInOnce: boolean;
   /** Those that a preview has already read. */
   readonly liveKeys?: CoreEntries | undefined;
   readonly signal: AbortSignal;
 }
 
-/** The encrypted keys of the live data, or why they were not read. Those of another cluster need not be: they all differ. */
+/**
+ * The encrypted keys of the live data, or why they were not read. Those of another cluster need not be: they all
+ * differ.
+ */
 export async function readLiveKeys(
   input: LiveKeysInput,
   sides: Omit<KeySides, 'isForced'>,
@@ -33,8 +41,7 @@ export async function readLiveKeys(
     return { entries: (await readFactsAndKeys(LIVE, chunks)).stored };
   } catch (error) {
     input.signal.throwIfAborted();
-    if (deadline.aborted)
-      return { notCompared: `the server sent no snapshot within ${formatDuration(TIMEOUT_MS)}` };
+    if (deadline.aborted) return { notCompared: `the server sent no snapshot within ${formatDuration(TIMEOUT_MS)}` };
     const { code, message } = asFailure(error);
     return {
       notCompared: code === 'server-forbidden' ? 'the login may not read a snapshot' : withoutStop(message),

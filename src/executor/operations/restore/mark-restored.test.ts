@@ -1,15 +1,15 @@
 import { expect, test } from '@jest/globals';
 import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { manifestKey } from '../../../archive/keys.ts';
+import { shortId } from '../../../archive/short-id.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
 import { applyPlan } from '../../maintenance/apply-plan.ts';
 import { planMaintenance } from '../../maintenance/plan.ts';
 import { selectBackup } from '../../repository/select.ts';
 import { addBackup, ago, NOW, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores, warningsIn, writes } from '../../testing/copies.ts';
-import { markRestored } from './records.ts';
 import { prune } from '../prune/prune.ts';
-import { shortId } from '../../../archive/short-id.ts';
+import { markRestored } from './records.ts';
 
 const policy = { maxCount: 1, abandonedAfter: 24 * HOUR };
 
@@ -65,9 +65,7 @@ test('latest warns of a marked backup, unless it is the latest itself or a backu
   expect(await warningsIn(from)).toEqual([]);
 
   mark(from, keys[0], 4 * HOUR);
-  expect(await warningsIn(from)).toEqual([
-    expect.stringContaining(`${shortId(keys[0])} has since been restored`),
-  ]);
+  expect(await warningsIn(from)).toEqual([expect.stringContaining(`${shortId(keys[0])} has since been restored`)]);
   const selector = { wanted: 'latest', withoutManifest: false, now: NOW };
   const { doubts } = await selectBackup(repositoryIn(from), selector, signal);
   expect(doubts).toMatchObject([{ reason: 'Restored', alternative: keys[0] }]);
@@ -102,9 +100,7 @@ test('a copy gets a marked backup with its mark, and writes that once', async ()
   mark(from, keys[0], 4 * HOUR);
   await copy({ maxCount: 1 });
   expect(await leftByPrune(to)).toEqual([keys[0], keys[2]]);
-  expect(await warningsIn(to)).toEqual([
-    expect.stringContaining(`${shortId(keys[0])} has since been restored`),
-  ]);
+  expect(await warningsIn(to)).toEqual([expect.stringContaining(`${shortId(keys[0])} has since been restored`)]);
   writes(to);
   await copy({ maxCount: 1 });
   expect(writes(to)).toEqual([]);

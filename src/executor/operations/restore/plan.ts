@@ -1,16 +1,16 @@
 import { describeKeyChanges, type KeyChanges } from '../../../api/key-changes.ts';
 import { programName } from '../../../api/product.ts';
 import type { RestoreStep } from '../../../api/restore.ts';
-import { formatBytes, formatDuration } from '../../../base/units.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import type { Misfit } from '../../../archive/fit.ts';
-import { hasOperatorOrigin } from '../../../history/backup.ts';
+import { formatBytes, formatDuration } from '../../../base/units.ts';
+import { flag, joinWords, paragraph, type Words, words } from '../../../base/words.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
+import { hasOperatorOrigin } from '../../../history/backup.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
 import type { ResolvedBackup } from '../../repository/select.ts';
-import { words, flag, joinWords, paragraph, type Words } from '../../../base/words.ts';
-import { nameOf } from '../../../archive/backup-names.ts';
 
 /** The active server of the cluster whose data is replaced. */
 export interface RestoreTarget {
@@ -69,9 +69,7 @@ export function describeRestorePlan(
 function describeBackup({ backup: { key, manifest }, facts, archive }: RestorePlan, now: Date): string[] {
   const age = formatDuration(Math.max(0, now.getTime() - facts.started.getTime()));
   const origin = [
-    ...(facts.openbao.version === undefined
-      ? []
-      : [`made by ${programName(facts.product, facts.openbao.version)}`]),
+    ...(facts.openbao.version === undefined ? [] : [`made by ${programName(facts.product, facts.openbao.version)}`]),
     ...(manifest?.source === undefined ? [] : [`read from ${manifest.source.address}`]),
   ];
   return [
@@ -94,15 +92,15 @@ export function listSteps(lines: readonly string[], indent = ''): string {
 }
 
 /** Warns if a backup with the target's cluster ID may be of a clone. Only the address shows that here. */
-export function cloneWarning(
-  { target, backup }: RestorePlan,
-  addresses: readonly string[],
-): Words | undefined {
+export function cloneWarning({ target, backup }: RestorePlan, addresses: readonly string[]): Words | undefined {
   const { key, manifest } = backup;
   if (manifest === undefined || hasOperatorOrigin(manifest) || manifest.cluster.id !== target.clusterId)
     return undefined;
   if (!isFromElsewhere(manifest, addresses)) return undefined;
-  return words`backup ${nameOf(key)} was read from ${manifest.source?.address ?? ''}, which ${flag('address')} does not name. If that is a clone of this cluster, more is lost than its age suggests`;
+  return joinWords([
+    words`backup ${nameOf(key)} was read from ${manifest.source?.address ?? ''}, which ${flag('address')} does not `,
+    'name. If that is a clone of this cluster, more is lost than its age suggests',
+  ]);
 }
 
 function lossOf({ clusterId }: RestoreTarget, { manifest }: ResolvedBackup): string {

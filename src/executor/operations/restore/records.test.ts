@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
+import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { Failure } from '../../../base/failure.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
-import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { addBackup, ago, emptyStore, NOW, repositoryIn, snapshotsIn } from '../../testing/backups.ts';
 import { HOUR, signal, stores, writes } from '../../testing/copies.ts';
 import { prune } from '../prune/prune.ts';
@@ -17,10 +17,7 @@ async function bucket() {
     await addBackup(store, 5 * HOUR, 3),
   ];
   /** @param wrong what the restoring machine's clock is ahead */
-  const restore = async (
-    restored: string,
-    { applied, wrong = 0 }: { applied?: boolean; wrong?: number } = {},
-  ) => {
+  const restore = async (restored: string, { applied, wrong = 0 }: { applied?: boolean; wrong?: number } = {}) => {
     age -= 60_000;
     const { end } = await startRecord(repositoryIn(store), { restored, time: ago(age - wrong) }, signal);
     if (applied !== undefined) await end({ time: ago(age - wrong), applied }, signal);

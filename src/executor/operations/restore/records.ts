@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { posix } from 'node:path';
+import { endedKey, startedKey } from '../../../archive/keys.ts';
 import { canBeLatest } from '../../../history/backup.ts';
 import { backupShowingTakeOver } from '../../../history/breaks.ts';
-import { EMPTY_PAST, openRestores, type History } from '../../../history/history.ts';
+import { EMPTY_PAST, type History, openRestores } from '../../../history/history.ts';
 import { newlyAccepted } from '../../../history/lineage.ts';
 import type { Ended, Started } from '../../../history/records.ts';
-import { endedKey, startedKey } from '../../../archive/keys.ts';
 import { storeAcceptance } from '../../repository/acceptances.ts';
 import type { Repository } from '../../repository/repository.ts';
 
@@ -23,7 +23,10 @@ export interface Recording {
   readonly replaced: LastBackup;
   /** Whether the store is a copy. The first store then has no record. */
   readonly isInCopy: boolean;
-  /** Records its end. Never rejects: without it, the restore counts from its start, and only the next backup can confirm a take-over. */
+  /**
+   * Records its end. Never rejects: without it, the restore counts from its start, and only the next backup can confirm
+   * a take-over.
+   */
   readonly end: (ended: Ended, signal: AbortSignal) => Promise<void>;
 }
 
@@ -51,12 +54,9 @@ export async function startRecord(
     .list(AbortSignal.timeout(LISTING_TIMEOUT_MS))
     .catch(() => ({ ...EMPTY_PAST, backups: [] }));
   const { backups } = history;
-  const later = (time: Date): Date =>
-    new Date(Math.max(time.getTime(), backups.at(-1)?.started.getTime() ?? 0));
+  const later = (time: Date): Date => new Date(Math.max(time.getTime(), backups.at(-1)?.started.getTime() ?? 0));
   const isStated = started.takesOver === true;
-  const shown = isStated
-    ? undefined
-    : backupShowingTakeOver(history, started.origin, target.clusterId, target);
+  const shown = isStated ? undefined : backupShowingTakeOver(history, started.origin, target.clusterId, target);
   const [time, takesOver] = [later(started.time), isStated || shown !== undefined];
   const key = startedKey(repository.prefix, time, randomBytes(4).toString('hex'));
   await repository.add(
@@ -68,17 +68,14 @@ export async function startRecord(
   // The restore is recorded, which a failure here must not hide. The next backup with the setting tries again.
   if (accepted !== undefined) await storeAcceptance(repository, accepted, signal).catch(() => undefined);
   const last = backups.findLast(
-    ({ origin, cluster, isTest }) =>
-      origin === started.origin && cluster.id === target.clusterId && isTest !== true,
+    ({ origin, cluster, isTest }) => origin === started.origin && cluster.id === target.clusterId && isTest !== true,
   );
   return {
     takesOver,
     replaced: { key: last?.key, isStale: openRestores(history, last).length > 0 },
     isInCopy: backups.findLast(canBeLatest)?.firstStored !== undefined,
     end: (ended, stop) =>
-      repository
-        .add(endedKey(key), JSON.stringify({ ...ended, time: later(ended.time) }), stop)
-        .catch(() => undefined),
+      repository.add(endedKey(key), JSON.stringify({ ...ended, time: later(ended.time) }), stop).catch(() => undefined),
   };
 }
 
@@ -88,11 +85,7 @@ const TEXT = 'This backup was restored. Retention keeps it until a newer backup 
  * Marks a backup as restored, if the repository has one of that name. It may have been read from a copy or a file.
  * @returns whether it was marked
  */
-export async function markRestored(
-  repository: Repository,
-  backup: string,
-  signal: AbortSignal,
-): Promise<boolean> {
+export async function markRestored(repository: Repository, backup: string, signal: AbortSignal): Promise<boolean> {
   const key = repository.prefix + posix.basename(backup);
   if (!(await repository.exists(key, signal))) return false;
   await repository.replaceSidecar({ key, kind: 'restored' }, TEXT, signal);

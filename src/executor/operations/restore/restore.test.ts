@@ -1,8 +1,8 @@
 import { expect, jest, test } from '@jest/globals';
-import { asFailure, sentence, type Failure } from '../../../base/failure.ts';
+import type { BackupSide } from '../../../archive/fit.ts';
+import { asFailure, type Failure, sentence } from '../../../base/failure.ts';
 import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/limits.ts';
 import { ReplayServer } from '../../../openbao/testing/replay-server.ts';
-import type { BackupSide } from '../../../archive/fit.ts';
 import { backup, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { planRestore } from './restore.ts';
 
@@ -50,12 +50,7 @@ test.each([
     'restore-refused',
     /^backup: was made by OpenBao 2\.6\.2, but the cluster runs 2\.4\.0 \(restore-refused\)\. Upgrade the servers first/,
   ],
-  [
-    'an OpenBao without Raft',
-    { ha_enabled: false },
-    'config',
-    /uses file storage.* an OpenBao with Raft storage/,
-  ],
+  ['an OpenBao without Raft', { ha_enabled: false }, 'config', /uses file storage.* an OpenBao with Raft storage/],
 ])('%s is refused as a target before the backup is read', async (_what, leader, code, description) => {
   const { failure, wasRead } = await restoreInto('2.4.0', leader);
   expect(failure.code).toBe(code);
@@ -71,9 +66,7 @@ test('a backup of a Vault goes into an OpenBao only by force', async () => {
 
 test.each([false, true])('a backup of OpenBao never goes into a Vault; forced: %s', async (force) => {
   const { failure, wasRead } = await restoreInto('1.14.8', RAFT, undefined, force);
-  expect(sentence(failure)).toMatch(
-    /made by OpenBao 2\.6\.2, but the cluster runs Vault.*\(restore-refused\)/,
-  );
+  expect(sentence(failure)).toMatch(/made by OpenBao 2\.6\.2, but the cluster runs Vault.*\(restore-refused\)/);
   expect(wasRead).toBe(false);
 });
 

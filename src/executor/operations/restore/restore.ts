@@ -1,44 +1,39 @@
 import { stepsForKeys } from '../../../api/key-changes.ts';
+import { about } from '../../../archive/backup-names.ts';
+import { describeMisfit, describeSteps, describeWaived, type FitSubject } from '../../../archive/describe-fit.ts';
+import type { BackupFacts } from '../../../archive/facts.ts';
+import {
+  type BackupSide,
+  type Fit,
+  fitOf,
+  needsUnsealing,
+  type ServerSide,
+  serverSideOf,
+} from '../../../archive/fit.ts';
+import { requireDescribed } from '../../../archive/manifest.ts';
+import { verifiedBytes } from '../../../archive/verify-stream.ts';
 import { Failure } from '../../../base/failure.ts';
 import { retry } from '../../../base/time.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
+import { warning, type Words, words } from '../../../base/words.ts';
 import { findLeader, withLeader } from '../../../openbao/leader.ts';
 import { login } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
 import {
   checkRestorePolicy,
   DEFAULT_READ_TIMEOUT,
+  type PostedSnapshot,
   postSnapshot,
   readTimeoutOf,
-  type PostedSnapshot,
 } from '../../../openbao/restore.ts';
-import { waitUntilRestored, type RestoredCluster } from '../../../openbao/wait-until-restored.ts';
-import {
-  describeMisfit,
-  describeSteps,
-  describeWaived,
-  type FitSubject,
-} from '../../../archive/describe-fit.ts';
-import type { BackupFacts } from '../../../archive/facts.ts';
-import {
-  fitOf,
-  needsUnsealing,
-  serverSideOf,
-  type BackupSide,
-  type Fit,
-  type ServerSide,
-} from '../../../archive/fit.ts';
-import { requireDescribed } from '../../../archive/manifest.ts';
-import { verifiedBytes } from '../../../archive/verify-stream.ts';
-import type { ResolvedBackup } from '../../repository/select.ts';
-import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
+import { type RestoredCluster, waitUntilRestored } from '../../../openbao/wait-until-restored.ts';
 import { hasSealableNamespaces, keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
+import type { ResolvedBackup } from '../../repository/select.ts';
+import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import { ADDRESSES, readAbsentees } from './absentees.ts';
-import { readLiveKeys, type LiveKeysInput } from './live-keys.ts';
+import { type LiveKeysInput, readLiveKeys } from './live-keys.ts';
 import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
-import { words, warning, type Words } from '../../../base/words.ts';
-import { about } from '../../../archive/backup-names.ts';
 
 /** What a restore works with. */
 export interface RestoreInput extends LiveKeysInput {
@@ -118,8 +113,7 @@ export async function requirePermission(input: RestoreInput): Promise<void> {
   try {
     const session = await login(leader, input.credentials(), input.signal);
     const isChecked = await checkRestorePolicy(leader, session.token, input).finally(() => session.end());
-    if (!isChecked)
-      input.log(warning('the login may not read its own capabilities, so its policy was not checked'));
+    if (!isChecked) input.log(warning('the login may not read its own capabilities, so its policy was not checked'));
   } finally {
     leader.close();
   }
@@ -129,8 +123,8 @@ export async function requirePermission(input: RestoreInput): Promise<void> {
  * Posts a verified backup to the active server, and waits until every server is back.
  *
  * The object is read a second time, so that not one byte of a damaged one reaches the server.
- * @throws {Failure} `restore-refused` or `snapshot-unproven` when the data is unchanged; `restore-dropped` when OpenBao has not
- *   applied it; `restore-unsettled` when the cluster is not healthy afterwards
+ * @throws {Failure} `restore-refused` or `snapshot-unproven` when the data is unchanged; `restore-dropped` when OpenBao
+ * has not applied it; `restore-unsettled` when the cluster is not healthy afterwards
  */
 export function restoreBackup(input: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
   const { signal, log } = input;
@@ -192,7 +186,8 @@ function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void 
   if (found.clusterId === planned.clusterId) return;
   throw new Failure(
     'restore-refused',
-    `${found.address}: belongs to cluster ${found.clusterId ?? ''}, but the restore began with ${planned.clusterId ?? ''}`,
+    `${found.address}: belongs to cluster ${found.clusterId ?? ''}, ` +
+      `but the restore began with ${planned.clusterId ?? ''}`,
     {
       hint: words`Nothing was sent. Check ${ADDRESSES}, and whether another restore ran meanwhile.`,
     },
@@ -233,13 +228,12 @@ function requireFit(
   throw new Failure('restore-refused', about(backup.key, message), { hint });
 }
 
-/** The address that the leader has as a member of Raft; undefined if it cannot be asked, which the restore itself then reports. */
-export async function raftAddressOf(
-  cluster: ClusterAccess,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  const ask = async (leader: OpenBaoNode): Promise<string | undefined> =>
-    (await leader.leadership(signal)).raftAddress;
+/**
+ * The address that the leader has as a member of Raft; undefined if it cannot be asked, which the restore itself then
+ * reports.
+ */
+export async function raftAddressOf(cluster: ClusterAccess, signal: AbortSignal): Promise<string | undefined> {
+  const ask = async (leader: OpenBaoNode): Promise<string | undefined> => (await leader.leadership(signal)).raftAddress;
   return withLeader(cluster, { signal, orStandby: true }, ask).catch(() => undefined);
 }
 
@@ -248,8 +242,7 @@ function findLeaderWithRetries({ cluster, signal }: RestoreInput): Promise<OpenB
   return retry(() => findLeader(cluster, { signal, mustBeOnly: true }), {
     attempts: 4,
     firstDelay: 2_000,
-    shouldRetry: (error) =>
-      error instanceof Failure && ['server-unreachable', 'no-leader'].includes(error.code),
+    shouldRetry: (error) => error instanceof Failure && ['server-unreachable', 'no-leader'].includes(error.code),
     signal,
   });
 }
@@ -267,7 +260,8 @@ async function warnOfTimeout(
   input.log(
     warning(
       `reading ${formatBytes(upload.bytes)} from the store took ${formatDuration(upload.readingTook)}, and ` +
-        `OpenBao limits an upload to ${formatDuration(limit)}${known === undefined ? ' unless configured otherwise' : ''}. ` +
+        'OpenBao limits an upload to ' +
+        `${formatDuration(limit)}${known === undefined ? ' unless configured otherwise' : ''}. ` +
         'If it fails with a timeout, raise http_read_timeout of the listener, or copy the backup closer first.',
     ),
   );

@@ -5,7 +5,8 @@ import type { RestoreInput } from './restore.ts';
 
 /**
  * Whether the token that made a restore is valid in the restored data. It never rejects.
- * @returns undefined without a clear response, and for any other login: trying that could use up a secret ID, or lock a user out
+ * @returns undefined without a clear response, and for any other login: trying that could use up a secret ID, or lock a
+ * user out
  */
 export async function isTokenValid({
   cluster,

@@ -1,20 +1,21 @@
+import { needsUnsealing } from '../../../archive/fit.ts';
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import { withoutPassword } from '../../../base/urls.ts';
-import { needsUnsealing } from '../../../archive/fit.ts';
-import { mayBeApplied } from '../../../openbao/restore.ts';
-import { STILL_SEALED, type RestoredCluster } from '../../../openbao/wait-until-restored.ts';
-import type { Repository } from '../../repository/repository.ts';
-import { markRestored, startRecord, type Recording, type LastBackup } from './records.ts';
-import type { RestorePlan } from './plan.ts';
-import { restoreBackup, type RestoreInput } from './restore.ts';
-import { words, warning, joinWords, type Words } from '../../../base/words.ts';
+import { joinWords, warning, type Words, words } from '../../../base/words.ts';
 import { backupName } from '../../../history/acceptance.ts';
+import { mayBeApplied } from '../../../openbao/restore.ts';
+import { type RestoredCluster, STILL_SEALED } from '../../../openbao/wait-until-restored.ts';
+import type { Repository } from '../../repository/repository.ts';
+import type { RestorePlan } from './plan.ts';
+import { type LastBackup, markRestored, type Recording, startRecord } from './records.ts';
+import { restoreBackup, type RestoreInput } from './restore.ts';
 
 /** Milliseconds for each record. A signal does not stop it. */
 const RECORD_TIMEOUT_MS = 20_000;
 
 const BACK_UP_NOW =
-  'Make a backup now: until then, latest there may select the replaced data, and retention may delete the restored backup';
+  'Make a backup now: until then, latest there may select the replaced data, ' +
+  'and retention may delete the restored backup';
 
 /** Where a restore is recorded, and how it is undone. */
 export interface Tracking {
@@ -38,23 +39,17 @@ export interface Tracked {
 }
 
 /**
- * Restores a backup, and records that before it is sent: a server applies a snapshot however the run ends. Later failures say that the
- * data is replaced.
+ * Restores a backup, and records that before it is sent: a server applies a snapshot however the run ends. Later
+ * failures say that the data is replaced.
  */
-export async function restoreAndRecord(
-  input: RestoreInput,
-  plan: RestorePlan,
-  tracking: Tracking,
-): Promise<Tracked> {
+export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, tracking: Tracking): Promise<Tracked> {
   const { repository, undo, now } = tracking;
   const recording = tracking.isTest ? undefined : await begin(input, plan, tracking);
   const outcome: { applied: boolean; clusterId?: string } = { applied: false };
   const onAccepted = async (wait: () => Promise<RestoredCluster>): Promise<RestoredCluster> => {
     // For earlier executors, and for a run of retention that has listed already.
     if (repository !== undefined)
-      await markRestored(repository, plan.backup.key, AbortSignal.timeout(RECORD_TIMEOUT_MS)).catch(
-        () => false,
-      );
+      await markRestored(repository, plan.backup.key, AbortSignal.timeout(RECORD_TIMEOUT_MS)).catch(() => false);
     return await wait().catch((error: unknown) => {
       const failure = asFailure(input.signal.aborted ? input.signal.reason : error);
       outcome.applied = failure.code !== 'restore-dropped';
@@ -112,7 +107,8 @@ async function begin(
 type Restored = Pick<RestorePlan, 'backup' | 'steps'>;
 
 const IF_SEALED =
-  'The undo needs unsealed servers. If they cannot be unsealed, initialize empty servers with the previous seal key, and restore there.';
+  'The undo needs unsealed servers. ' +
+  'If they cannot be unsealed, initialize empty servers with the previous seal key, and restore there.';
 
 /**
  * Adds how to undo a restore that OpenBao has accepted.
@@ -124,7 +120,8 @@ export function addUndoHint(
   last: LastBackup,
   { backup, steps }: Restored,
 ): Failure {
-  const replaced = `OpenBao has accepted the snapshot, so its data is replaced. ${howToUndo(command, last, backup.key)}`;
+  const replaced =
+    'OpenBao has accepted the snapshot, so its data is replaced. ' + `${howToUndo(command, last, backup.key)}`;
   // Sealed servers are expected then, and the steps say how they are unsealed.
   if (needsUnsealing(steps.kinds)) return appendHint(failure, replaced, '\n');
   const isSealed = failure.reason === STILL_SEALED || failure.code === 'server-sealed';

@@ -1,13 +1,13 @@
+import { manifestKey } from '../../../archive/keys.ts';
 import { Failure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
 import { byKey } from '../../../base/paths.ts';
-import { manifestKey } from '../../../archive/keys.ts';
+import { warning } from '../../../base/words.ts';
 import { markedBackups, type Unusable } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { hintForEmpty } from '../../repository/unlisted.ts';
 import { mayBeRunning } from '../../repository/unusable.ts';
 import { isFailed, verifyByKey, type VerifyOptions, type VerifyResult } from './stored.ts';
-import { warning } from '../../../base/words.ts';
 
 /** What `verify --all` has found. */
 export interface VerifyResults {
@@ -24,11 +24,7 @@ const NAMED = 3;
  * Verifies every backup of a cluster, one at a time, and continues after a damaged one.
  * @throws {Failure} if the store itself fails
  */
-export async function verifyAll(
-  repository: Repository,
-  now: Date,
-  reading: VerifyOptions,
-): Promise<VerifyResults> {
+export async function verifyAll(repository: Repository, now: Date, reading: VerifyOptions): Promise<VerifyResults> {
   const { log, signal } = reading;
   const { backups, unusable, shadowingObject } = await repository.list(signal);
   const results: VerifyResult[] = [];
@@ -75,11 +71,7 @@ function errorFor(failed: readonly VerifyResult[], total: number): Failure {
   const keys = failed.map(({ key }) => key);
   const isDamaged = failed.some(({ result }) => result === 'damaged');
   const code = isDamaged ? 'snapshot-unproven' : (failed[0]?.failure?.code ?? 'not-a-backup');
-  return new Failure(
-    code,
-    `${failed.length} of ${total} backups cannot be restored: ${firstNames(keys, NAMED)}`,
-    {
-      hint: 'Replace them with good copies if you have any, and check the disks of the store.',
-    },
-  );
+  return new Failure(code, `${failed.length} of ${total} backups cannot be restored: ${firstNames(keys, NAMED)}`, {
+    hint: 'Replace them with good copies if you have any, and check the disks of the store.',
+  });
 }

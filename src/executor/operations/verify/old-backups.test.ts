@@ -1,18 +1,18 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { Failure } from '../../../base/failure.ts';
 import { manifestKey } from '../../../archive/keys.ts';
-import { describeArchive, type BackupManifest } from '../../../archive/manifest.ts';
-import type { Limits } from '../../../history/retention-limits.ts';
+import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
 import { pack, snapshotFiles } from '../../../archive/testing/generate.ts';
 import { readState } from '../../../archive/testing/read-state.ts';
-import { runMaintenance, type MaintenanceResult } from '../../maintenance/maintenance.ts';
-import { summarizeBackups, neededSealKeys } from '../../repository/inventory.ts';
+import { Failure } from '../../../base/failure.ts';
+import type { Words } from '../../../base/words.ts';
+import type { Limits } from '../../../history/retention-limits.ts';
+import { type MaintenanceResult, runMaintenance } from '../../maintenance/maintenance.ts';
+import { neededSealKeys, summarizeBackups } from '../../repository/inventory.ts';
 import { LATEST, selectBackup } from '../../repository/select.ts';
 import { backup, emptyStore, NOW, repositoryIn } from '../../testing/backups.ts';
 import { verifyAll } from './all.ts';
 import { nextInTurn, verifyOlder } from './older.ts';
 import { verifyByKey } from './stored.ts';
-import type { Words } from '../../../base/words.ts';
 
 const HOUR = 3_600_000;
 const { signal } = new AbortController();
@@ -39,11 +39,7 @@ class Bucket {
     const contents = { entries: 900, mounts: 1, engines: 'kv:9' };
     const manifest = { ...backup((9_000 - this.backups.length) * HOUR), bytes, sha256, raft, contents };
     this.store.bucket.put(manifest.key, SNAPSHOT, manifest.finished);
-    this.store.bucket.put(
-      manifestKey(manifest.key),
-      Buffer.from(JSON.stringify(manifest)),
-      manifest.finished,
-    );
+    this.store.bucket.put(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
     this.backups.push(manifest);
     return manifest;
   }
@@ -197,9 +193,7 @@ describe('the mark of a damaged backup', () => {
 
   test('is ended and set again by credentials that may not delete, and all findings go with the backup', async () => {
     const bucket = await Bucket.with(2);
-    const refusal = jest
-      .spyOn(bucket.store, 'delete')
-      .mockRejectedValue(new Failure('store-forbidden', 'no'));
+    const refusal = jest.spyOn(bucket.store, 'delete').mockRejectedValue(new Failure('store-forbidden', 'no'));
     for (const body of [ROTTEN, ROTTEN, SNAPSHOT, SNAPSHOT, ROTTEN, SNAPSHOT]) {
       bucket.put(0, body);
       await bucket.verifyAll();
@@ -288,12 +282,7 @@ describe('the older backup of a rehearsal', () => {
 });
 
 test('OLD-3: the inventory has every seal key that a backup needs', () => {
-  const seals = [
-    { keyId: 'old' },
-    { keyId: 'new', rootKeyId: 'old' },
-    { keyId: 'new', rootKeyId: 'new' },
-    {},
-  ];
+  const seals = [{ keyId: 'old' }, { keyId: 'new', rootKeyId: 'old' }, { keyId: 'new', rootKeyId: 'new' }, {}];
   const backups = seals.map((ids, at) => ({ ...backup((3 - at) * HOUR), seal: { type: 'static', ...ids } }));
   expect(neededSealKeys(backups).sealKeys).toEqual([
     { id: 'old', count: 2, until: '2026-12-18T01:00:00.000Z' },

@@ -1,19 +1,12 @@
 import { posix } from 'node:path';
 import type { ReportedOlder } from '../../../api/report.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
+import { warning, words } from '../../../base/words.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import type { Unusable } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
-import {
-  isFailed,
-  markDamaged,
-  verifyByKey,
-  verifyMarked,
-  type VerifyOptions,
-  type VerifyResult,
-} from './stored.ts';
-import { words, warning } from '../../../base/words.ts';
-import { nameOf } from '../../../archive/backup-names.ts';
+import { isFailed, markDamaged, verifyByKey, verifyMarked, type VerifyOptions, type VerifyResult } from './stored.ts';
 
 /** Whose turn it is. */
 export interface Turn {
@@ -29,8 +22,8 @@ const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
 const DAY = 24 * 3_600_000;
 
 /**
- * The older backup whose turn it is. Turns go back in time and then begin again, so that new backups cannot keep a round from
- * ending. Without a previous turn, the date decides.
+ * The older backup whose turn it is. Turns go back in time and then begin again, so that new backups cannot keep a
+ * round from ending. Without a previous turn, the date decides.
  * @param backups oldest first
  */
 export function nextInTurn(
@@ -56,11 +49,7 @@ export interface OlderBackups {
 const MAX_MARKED = 5;
 
 /** Verifies one backup that is older than the rehearsed one, and the marked ones. Rejects only if it is aborted. */
-export async function verifyOlder(
-  repository: Repository,
-  turn: Turn,
-  reading: VerifyOptions,
-): Promise<OlderBackups> {
+export async function verifyOlder(repository: Repository, turn: Turn, reading: VerifyOptions): Promise<OlderBackups> {
   let found: OlderBackups = {};
   try {
     const { backups, unusable } = await repository.list(reading.signal);
@@ -78,7 +67,10 @@ export async function verifyOlder(
   }
 }
 
-/** The marked backups to verify again, preferably those that were stored again. One that is still damaged has been reported before. */
+/**
+ * The marked backups to verify again, preferably those that were stored again. One that is still damaged has been
+ * reported before.
+ */
 function dueMarked(unusable: readonly Unusable[]): Unusable[] {
   const marked = unusable.filter(({ mark, backup }) => mark && backup?.archived !== true);
   const order = ({ mark }: Unusable): number => Number(mark?.isStoredAgain);
@@ -90,7 +82,8 @@ function resultOf(checked: VerifyResult): OlderBackups {
   if (failure === undefined || !isFailed(checked)) return { older: { key, result } };
   const message = words`the latest backup passed, but an older one cannot be restored: ${failure.words}`;
   const hint =
-    'Run backup-executor verify --all, and replace what fails with good copies if you have any. The next rehearsal verifies those.';
+    'Run backup-executor verify --all, and replace what fails with good copies if you have any. ' +
+    'The next rehearsal verifies those.';
   return { older: { key, result }, failure: new Failure(failure.code, message, { hint, cause: failure }) };
 }
 

@@ -1,10 +1,10 @@
-import { asFailure, type Failure, type FailureCode } from '../../../base/failure.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
-import { requireDescribed, type BackupManifest } from '../../../archive/manifest.ts';
+import { withKey } from '../../../archive/backup-names.ts';
+import { type BackupManifest, requireDescribed } from '../../../archive/manifest.ts';
+import { asFailure, type Failure, type FailureCode } from '../../../base/failure.ts';
+import { warning, type Words, words } from '../../../base/words.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { endMark, startMark } from './update-mark.ts';
-import { words, warning, type Words } from '../../../base/words.ts';
-import { withKey } from '../../../archive/backup-names.ts';
 
 /** How a snapshot is read. */
 export interface VerifyOptions {
@@ -34,7 +34,8 @@ export function isFailed({ result }: Pick<VerifyResult, 'result'>): boolean {
 }
 
 /**
- * Reads a backup to its end and compares it with its manifest. A damaged one is marked, and one that passes loses its mark.
+ * Reads a backup to its end and compares it with its manifest. A damaged one is marked, and one that passes loses its
+ * mark.
  * @throws {Failure} why it failed
  */
 export async function verifyStored(
@@ -67,14 +68,11 @@ async function readWhole(
 const isBadContent = (error: unknown): boolean => RESULTS[asFailure(error).code] === 'damaged';
 
 /**
- * Like {@link verifyStored}, but a fault of this one backup is returned. Its manifest is read from the store, not from the index.
+ * Like {@link verifyStored}, but a fault of this one backup is returned. Its manifest is read from the store, not from
+ * the index.
  * @throws {Failure} if the store itself fails
  */
-export async function verifyByKey(
-  repository: Repository,
-  key: string,
-  reading: VerifyOptions,
-): Promise<VerifyResult> {
+export async function verifyByKey(repository: Repository, key: string, reading: VerifyOptions): Promise<VerifyResult> {
   try {
     const manifest = await repository.readManifest(key, reading.signal);
     if (manifest === undefined) return { key, result: 'gone' };
@@ -106,8 +104,8 @@ export async function verifyMarked(
 }
 
 /**
- * Marks a backup that has failed a verification, so that listings no longer show it as usable. It is read again first: the fault may
- * have been in transit, or the snapshot replaced since. A mark that cannot be written is a warning.
+ * Marks a backup that has failed a verification, so that listings no longer show it as usable. It is read again first:
+ * the fault may have been in transit, or the snapshot replaced since. A mark that cannot be written is a warning.
  */
 export async function markDamaged(
   repository: Repository,
@@ -120,8 +118,7 @@ export async function markDamaged(
   if (repository.live !== repository) return;
   try {
     const fault = await readWhole(repository, manifest, reading).then(() => undefined, asFailure);
-    if (fault === undefined)
-      log(warning(`${key} passed when it was read again, so it is not marked as damaged`));
+    if (fault === undefined) log(warning(`${key} passed when it was read again, so it is not marked as damaged`));
     else if (isBadContent(fault)) await startMark(repository, { key, reason: fault.message }, signal);
   } catch (error) {
     signal.throwIfAborted();
@@ -134,8 +131,6 @@ async function unmark(repository: Repository, key: string, { log, signal }: Veri
     await endMark(repository, key, signal);
   } catch (error) {
     signal.throwIfAborted();
-    log(
-      warning(words`${key} has passed, but a mark as damaged could not be ended: ${asFailure(error).words}`),
-    );
+    log(warning(words`${key} has passed, but a mark as damaged could not be ended: ${asFailure(error).words}`));
   }
 }

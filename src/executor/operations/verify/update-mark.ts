@@ -1,6 +1,6 @@
 import { asFailure } from '../../../base/failure.ts';
-import { findingsAt, saysDamaged, sidecarKey, type Sidecar } from '../../repository/sidecars.ts';
 import type { Repository } from '../../repository/repository.ts';
+import { findingsAt, saysDamaged, type Sidecar, sidecarKey } from '../../repository/sidecars.ts';
 
 /**
  * Marks a backup as damaged. An existing mark is renewed, so that its time is that of the last verification.
@@ -45,11 +45,7 @@ export async function endMark(repository: Repository, key: string, signal: Abort
 }
 
 /** Whether the store received a snapshot after a finding about it. */
-async function isStoredAfter(
-  repository: Repository,
-  finding: Sidecar,
-  signal: AbortSignal,
-): Promise<boolean> {
+async function isStoredAfter(repository: Repository, finding: Sidecar, signal: AbortSignal): Promise<boolean> {
   const snapshot = await repository.storedAt(finding.key, signal);
   return Number(snapshot) > Number(await repository.storedAt(sidecarKey(finding), signal));
 }
@@ -59,8 +55,7 @@ async function readFindings(repository: Repository, key: string, signal: AbortSi
   const findings: Sidecar[][] = [];
   for (;;) {
     const found: Sidecar[] = [];
-    for (const each of findingsAt(key, findings.length))
-      if (await exists(repository, each, signal)) found.push(each);
+    for (const each of findingsAt(key, findings.length)) if (await exists(repository, each, signal)) found.push(each);
     if (found.length === 0) return findings;
     findings.push(found);
   }
@@ -82,10 +77,6 @@ interface Added {
   readonly text: string;
 }
 
-function add(
-  repository: Repository,
-  { key, finding, after, text }: Added,
-  signal: AbortSignal,
-): Promise<void> {
+function add(repository: Repository, { key, finding, after, text }: Added, signal: AbortSignal): Promise<void> {
   return repository.replaceSidecar({ key, kind: `${finding}-${after}` }, text, signal);
 }

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from '@jest/globals';
-import { logIn } from './token.ts';
 import { splitOperands } from './command.ts';
+import { logIn } from './token.ts';
 
 test.each([
   [[], ['login'], undefined, []],
@@ -15,9 +15,7 @@ test.each([
 });
 
 test('a command without -- is refused, since its first word could be a cluster', () => {
-  expect(() => splitOperands(['bao', 'status'], ['login', 'bao', 'status'])).toThrow(
-    'login takes one cluster',
-  );
+  expect(() => splitOperands(['bao', 'status'], ['login', 'bao', 'status'])).toThrow('login takes one cluster');
 });
 
 test.each([
@@ -28,9 +26,7 @@ test.each([
   let requests = 0;
   await using server = createServer((_request, response) => {
     const isRefused = (requests += 1) <= refusals;
-    const body = isRefused
-      ? { errors: ['invalid username or password'] }
-      : { auth: { client_token: 'token' } };
+    const body = isRefused ? { errors: ['invalid username or password'] } : { auth: { client_token: 'token' } };
     response.writeHead(isRefused ? 400 : 200).end(JSON.stringify(body));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');

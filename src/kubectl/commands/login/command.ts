@@ -1,20 +1,20 @@
-import { Option, type Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { isExternal, type OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { findCondition } from '../../../api/condition.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
 import type { HelpText } from '../../../base/help.ts';
 import { printable } from '../../../base/layout.ts';
+import { toned, warning, words } from '../../../base/words.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { ADMIN } from '../../../model/administrator.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../../model/emergency-login.ts';
-import { warning, words, toned } from '../../../base/words.ts';
-import { kubectlCommand, type Access } from '../../connection/access.ts';
+import { type Access, kubectlCommand } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
-import { forwardTo, type Endpoint } from '../../live/port-forward.ts';
+import { type Endpoint, forwardTo } from '../../live/port-forward.ts';
 import { findCluster } from '../../state/find-cluster.ts';
-import { clusterArgument, newCommand, type Context } from '../context.ts';
-import { passwordAdvice } from './emergency-advice.ts';
+import { clusterArgument, type Context, newCommand } from '../context.ts';
 import { checkEmergencyLogin, requestEmergencyToken } from './emergency.ts';
+import { passwordAdvice } from './emergency-advice.ts';
 import { REVOKE_TIMEOUT_MS, revokeAdminToken, revokeEmergencyToken, senderTo } from './session.ts';
 import { runInSession, type ShellAccess } from './shell.ts';
 import { logIn, NeedsMfa, readPassword } from './token.ts';
@@ -22,8 +22,10 @@ import { openTunnel } from './tunnel.ts';
 
 const HELP: HelpText = {
   details:
-    'Forwards a port, logs in as the administrator, and starts your shell with BAO_ADDR, BAO_CACERT and BAO_TOKEN. When the shell ' +
-    `exits, the token is revoked and the port is closed. With --emergency, the operator gives you a token for ${EMERGENCY_MINUTES} minutes instead, and records an event ` +
+    'Forwards a port, logs in as the administrator, and starts your shell with BAO_ADDR, BAO_CACERT and BAO_TOKEN. ' +
+    'When the shell ' +
+    'exits, the token is revoked and the port is closed. With --emergency, ' +
+    `the operator gives you a token for ${EMERGENCY_MINUTES} minutes instead, and records an event ` +
     'with your name.',
   examples: [
     { comment: 'Start a shell', command: 'kubectl openbao login' },
@@ -46,9 +48,7 @@ export function loginCommand(context: Context): Command {
     .addArgument(clusterArgument())
     .argument('[COMMAND...]', 'after --: what to run instead of a shell')
     .addOption(
-      new Option('--secret <name>', 'Secret with the password; default: CLUSTER-admin').conflicts(
-        'connectOnly',
-      ),
+      new Option('--secret <name>', 'Secret with the password; default: CLUSTER-admin').conflicts('connectOnly'),
     )
     .option('--connect-only', 'set address and CA, but do not log in')
     .addOption(
@@ -130,8 +130,7 @@ async function login(
     token = password && (await logIn(tunnel, password, signal).catch(warnOfMfa));
     const state = token === undefined ? 'Not logged in: run bao login' : `Logged in as ${ADMIN.username}`;
     log(`${cluster.metadata.name} is at ${tunnel.address}. ${state}.`);
-    if (token === undefined && !connectOnly)
-      for (const line of adviceWithoutPassword(access, cluster)) log(line);
+    if (token === undefined && !connectOnly) for (const line of adviceWithoutPassword(access, cluster)) log(line);
     return await run(command, { ...tunnel, token }, context);
   } finally {
     const ifNotRevoked = token && (await revokeAdminToken(tunnel, token));
@@ -141,10 +140,7 @@ async function login(
 }
 
 /** What works for a cluster that has no Secret with a password, such as one that came back from a backup. */
-export function adviceWithoutPassword(
-  access: Pick<Access, 'typed'>,
-  { metadata, status }: OpenBaoCluster,
-): string[] {
+export function adviceWithoutPassword(access: Pick<Access, 'typed'>, { metadata, status }: OpenBaoCluster): string[] {
   const isOff = status?.conditions?.some((one) => one.type === EMERGENCY_LOGIN && one.status === 'False');
   const emergency = kubectlCommand(access, `openbao login ${metadata.name} --emergency`);
   return [
@@ -167,7 +163,8 @@ async function emergencyLogin(
   try {
     token = await requestEmergencyToken(access, cluster, context);
     log(
-      `${cluster.metadata.name} is at ${tunnel.address}. Logged in as an administrator for ${EMERGENCY_MINUTES} minutes, and recorded in an event.`,
+      `${cluster.metadata.name} is at ${tunnel.address}. ` +
+        `Logged in as an administrator for ${EMERGENCY_MINUTES} minutes, and recorded in an event.`,
     );
     for (const line of await passwordAdvice(access, cluster, senderTo(tunnel, token))) log(line);
     return await run(command, { ...tunnel, token }, context);
@@ -191,9 +188,7 @@ async function connect(
   const end = (): void => late.abort(signal.reason);
   let first: Endpoint | undefined;
   signal.throwIfAborted();
-  signal.addEventListener('abort', () =>
-    first === undefined ? end() : setTimeout(end, REVOKE_TIMEOUT_MS).unref(),
-  );
+  signal.addEventListener('abort', () => (first === undefined ? end() : setTimeout(end, REVOKE_TIMEOUT_MS).unref()));
   const forward = async (): Promise<Endpoint> => {
     // After an interruption there is no connection to Kubernetes to read the CA with.
     const endpoint = await forwardTo(access, cluster, late.signal, {

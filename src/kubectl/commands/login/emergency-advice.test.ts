@@ -14,8 +14,7 @@ const INTACT = {
   'identity/lookup/entity': { id: 'e1', disabled: false },
 };
 
-const adviceBy = async (send: SendRequest) =>
-  (await passwordAdvice({ typed: [] }, cluster, send)).map(String);
+const adviceBy = async (send: SendRequest) => (await passwordAdvice({ typed: [] }, cluster, send)).map(String);
 
 /** The lines after those for a new password. */
 async function furtherAdvice(changes: object): Promise<string[]> {
@@ -64,9 +63,7 @@ test.each([
     },
     [
       expect.stringContaining('second factor'),
-      ...['mount', 'type', 'entity', 'group'].map(
-        (name) => `  bao delete identity/mfa/login-enforcement/${name}`,
-      ),
+      ...['mount', 'type', 'entity', 'group'].map((name) => `  bao delete identity/mfa/login-enforcement/${name}`),
     ],
   ],
 ])('the advice names %s', async (_what, changes, lines) => {

@@ -3,12 +3,12 @@ import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { messageOf } from '../../../base/failure.ts';
 import { printable } from '../../../base/layout.ts';
 import { shellWord } from '../../../base/shell.ts';
+import { warning, type Words } from '../../../base/words.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { ADMIN } from '../../../model/administrator.ts';
 import { EMERGENCY_POLICY } from '../../../model/emergency-login.ts';
 import { namesOf } from '../../../model/names.ts';
-import { warning, type Words } from '../../../base/words.ts';
-import { kubectlCommand, type Access } from '../../connection/access.ts';
+import { type Access, kubectlCommand } from '../../connection/access.ts';
 
 /** Sends a request to OpenBao, and resolves with undefined if the path has nothing. */
 export type SendRequest = (
@@ -42,7 +42,10 @@ const userSchema = z.object({
   data: z.object({ token_policies: z.array(z.string()), token_bound_cidrs: z.array(z.string()) }),
 });
 
-/** The lines that explain how to repair the administrator's login. It never rejects: the session matters more than the advice. */
+/**
+ * The lines that explain how to repair the administrator's login. It never rejects: the session matters more than the
+ * advice.
+ */
 export async function passwordAdvice(
   access: Pick<Access, 'typed'>,
   cluster: Stored<OpenBaoCluster>,
@@ -84,7 +87,8 @@ function passwordCommands(accessor: string | undefined, hasPolicy: boolean): str
     ...(hasPolicy ? [] : [RESET_POLICY]),
     ...(accessor === undefined ? [] : [`bao write -force sys/locked-users/${accessor}/unlock/${username}`]),
     // Last, or a pasted line becomes the password. With an empty one, OpenBao reports success and keeps the old one.
-    `read -rs new && : "\${new:?is empty}" && printf %s "$new" | bao write ${USER_PATH} password=- token_policies=${policy}`,
+    `read -rs new && : "\${new:?is empty}" && printf %s "$new" | bao write ${USER_PATH} ` +
+      `password=- token_policies=${policy}`,
   ];
 }
 
@@ -96,9 +100,7 @@ async function adviceOnUser(send: SendRequest, accessor: string): Promise<string
   return [
     ...(others.length === 0
       ? []
-      : [
-          `The user loses these policies, unless you add them to token_policies: ${printable(others.join(','))}`,
-        ]),
+      : [`The user loses these policies, unless you add them to token_policies: ${printable(others.join(','))}`]),
     ...(cidrs.length === 0
       ? []
       : [
@@ -127,13 +129,8 @@ async function adviceOnEntity(send: SendRequest, accessor: string): Promise<stri
 async function adviceOnMfa(send: SendRequest, targets: readonly (string | undefined)[]): Promise<string[]> {
   const list = enforcementsSchema.safeParse(await send('GET', MFA_PATH, undefined, { list: 'true' }));
   const commands = Object.entries(list.data?.data.key_info ?? {})
-    .filter(([, enforcement]) =>
-      Object.values(enforcement).some((ids) => ids?.some((id) => targets.includes(id))),
-    )
+    .filter(([, enforcement]) => Object.values(enforcement).some((ids) => ids?.some((id) => targets.includes(id))))
     .map(([name]) => `  bao delete ${printable(shellWord(`${MFA_PATH}/${name}`))}`);
   if (commands.length === 0) return [];
-  return [
-    'The user needs a second factor. To remove that rule, for all users that it applies to:',
-    ...commands,
-  ];
+  return ['The user needs a second factor. To remove that rule, for all users that it applies to:', ...commands];
 }

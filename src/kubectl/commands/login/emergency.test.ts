@@ -1,4 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
+import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
@@ -6,14 +7,13 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import {
   decodeRequest,
   EMERGENCY_REQUEST,
+  type EmergencyResponse,
   encodeResponse,
   encryptToken,
-  type EmergencyResponse,
 } from '../../../model/emergency-login.ts';
-import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import type { Access } from '../../connection/access.ts';
-import { checkEmergencyLogin, requestEmergencyToken } from './emergency.ts';
 import { adviceWithoutPassword } from './command.ts';
+import { checkEmergencyLogin, requestEmergencyToken } from './emergency.ts';
 
 const metadata = { namespace: 'team', name: 'bao', uid: 'uid', generation: 1 };
 const cluster = { metadata, spec: {} } as Stored<OpenBaoCluster>;
@@ -78,9 +78,7 @@ test('takes no response to another request, and withdraws its own if the operato
 
 test('leaves the request of another user who came in between', async () => {
   const annotations = { [EMERGENCY_REQUEST]: 'other' };
-  const exchange = new Exchange((_, { api }) =>
-    api.patch(OpenBaoClusters, metadata, { metadata: { annotations } }),
-  );
+  const exchange = new Exchange((_, { api }) => api.patch(OpenBaoClusters, metadata, { metadata: { annotations } }));
   await expect(exchange.request()).rejects.toThrow('was changed');
   expect(exchange.state).toEqual({ request: 'other' });
 });
@@ -97,9 +95,7 @@ test('names the permissions for a user who may read Secrets, but not change the 
 test("refuses up front if a user's Secret has the name of the response", async () => {
   const exchange = new Exchange();
   exchange.respond({ password: 'mine' });
-  await expect(checkEmergencyLogin(exchange.access, cluster)).rejects.toThrow(
-    'does not belong to this cluster',
-  );
+  await expect(checkEmergencyLogin(exchange.access, cluster)).rejects.toThrow('does not belong to this cluster');
 });
 
 test.each([

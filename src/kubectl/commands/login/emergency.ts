@@ -10,15 +10,15 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import {
   decryptToken,
   EMERGENCY_REQUEST,
+  type EmergencyResponse,
   encodeRequest,
   KEY_BITS,
   refuseEmergencyLogin,
   requireOwnResponse,
   responseIn,
   responseRef,
-  type EmergencyResponse,
 } from '../../../model/emergency-login.ts';
-import { kubectlCommand, type Access } from '../../connection/access.ts';
+import { type Access, kubectlCommand } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 
 /** What `kubectl auth whoami` creates. */
@@ -31,7 +31,10 @@ const SelfSubjectReview: Kind<KubeObject> = {
 
 const reviewSchema = z.object({ status: z.object({ userInfo: z.object({ username: z.string() }) }) });
 
-/** Milliseconds between two checks for the response, and their number: a reconcile that is under way may take two minutes. */
+/**
+ * Milliseconds between two checks for the response, and their number: a reconcile that is under way may take two
+ * minutes.
+ */
 const WAITING = { interval: 500, polls: 300 };
 /** The check after which the user learns what takes the time. */
 const SLOW_POLL = 10;
@@ -40,10 +43,7 @@ const SLOW_POLL = 10;
  * Checks what can be known before a request, which leaves an event.
  * @throws {Failure} `config` if the login is switched off, `kubernetes-refused` if the user may not read the response
  */
-export async function checkEmergencyLogin(
-  { client }: Access,
-  cluster: Stored<OpenBaoCluster>,
-): Promise<void> {
+export async function checkEmergencyLogin({ client }: Access, cluster: Stored<OpenBaoCluster>): Promise<void> {
   refuseEmergencyLogin(cluster);
   requireOwnResponse(cluster, await client.get(Secret, responseRef(cluster)).catch(explainRefusal));
 }
@@ -87,7 +87,9 @@ function explainRefusal(error: unknown): never {
   if (!isRefusal(error, 'Forbidden')) throw error;
   throw new Failure('kubernetes-refused', `you may not use the emergency login: ${error.message}`, {
     cause: error,
-    hint: 'It takes patch of the OpenBaoCluster, get of Secrets and Services, and create of pods/portforward, as in the role edit.',
+    hint:
+      'It takes patch of the OpenBaoCluster, get of Secrets and Services, and create of pods/portforward, ' +
+      'as in the role edit.',
   });
 }
 
@@ -103,19 +105,16 @@ async function untilResponse(
     const response = responseIn(await client.get(Secret, responseRef(cluster)), request);
     if (response !== undefined) return response;
     if (requestIn(await client.get(OpenBaoClusters, cluster.metadata)) !== request) {
-      throw new Failure(
-        'config',
-        `the annotation ${EMERGENCY_REQUEST} was changed before the operator responded`,
-        {
-          hint: 'Another user may be logging in at the same time. Try again.',
-        },
-      );
+      throw new Failure('config', `the annotation ${EMERGENCY_REQUEST} was changed before the operator responded`, {
+        hint: 'Another user may be logging in at the same time. Try again.',
+      });
     }
     if (poll === SLOW_POLL) log('Waiting for the operator');
   }
   throw new Failure('config', 'the operator has not responded to the request for an emergency login', {
     hint:
-      'It has to be running, and as new as this plugin, and the clock of this machine has to be within five minutes of its own. ' +
+      'It has to be running, and as new as this plugin, ' +
+      'and the clock of this machine has to be within five minutes of its own. ' +
       `See: ${kubectlCommand(access, `openbao status ${cluster.metadata.name}`)}`,
   });
 }
@@ -124,7 +123,10 @@ function requestIn(cluster: Stored<OpenBaoCluster> | undefined): string | undefi
   return cluster?.metadata.annotations?.[EMERGENCY_REQUEST];
 }
 
-/** Removes our request and its response, and not those of another user. A request without a response would be served again. */
+/**
+ * Removes our request and its response, and not those of another user. A request without a response would be served
+ * again.
+ */
 async function cleanUp(
   { client }: Pick<Access, 'client'>,
   cluster: Stored<OpenBaoCluster>,

@@ -1,8 +1,8 @@
 import { messageOf } from '../../../base/failure.ts';
+import { warning, type Words } from '../../../base/words.ts';
 import { EMERGENCY_MINUTES } from '../../../model/emergency-login.ts';
 import { OpenBaoNode } from '../../../openbao/node.ts';
 import { ignoreForbidden } from '../../../recovery/live/permissions.ts';
-import { warning, type Words } from '../../../base/words.ts';
 import type { Endpoint } from '../../live/port-forward.ts';
 import type { SendRequest } from './emergency-advice.ts';
 
@@ -26,13 +26,15 @@ export async function revokeEmergencyToken(endpoint: Endpoint, token: string): P
     return 'The emergency token no longer works.';
   } catch (error) {
     return warning(
-      `cannot revoke the emergency token, which expires ${EMERGENCY_MINUTES} minutes after the login: ${messageOf(error)}`,
+      `cannot revoke the emergency token, which expires ${EMERGENCY_MINUTES} minutes after the login: ` +
+        `${messageOf(error)}`,
     );
   }
 }
 
 /**
- * Revokes the administrator's token. Tokens that were created with it stay valid: applications may use them. It never rejects.
+ * Revokes the administrator's token. Tokens that were created with it stay valid: applications may use them. It never
+ * rejects.
  * @returns a warning if the token may still work
  */
 export async function revokeAdminToken(endpoint: Endpoint, token: string): Promise<Words | undefined> {
@@ -44,9 +46,7 @@ export async function revokeAdminToken(endpoint: Endpoint, token: string): Promi
     });
     return undefined;
   } catch (error) {
-    return warning(
-      `cannot revoke the token of this login, which stays valid until it expires: ${messageOf(error)}`,
-    );
+    return warning(`cannot revoke the token of this login, which stays valid until it expires: ${messageOf(error)}`);
   }
 }
 

@@ -17,7 +17,10 @@ import type { Endpoint } from '../../live/port-forward.ts';
 
 /** Milliseconds for the login. */
 const TIMEOUT_MS = 30_000;
-/** Milliseconds between two looks for a Secret that the operator is about to recreate, and their number. It checks once a minute. */
+/**
+ * Milliseconds between two looks for a Secret that the operator is about to recreate, and their number. It checks once
+ * a minute.
+ */
 const [POLL_INTERVAL, POLLS] = [2_000, 45];
 
 /** Milliseconds before each further login with a new password. OpenBao locks a user out after five failures. */
@@ -85,7 +88,9 @@ async function untilRecreated(
     if (now?.status?.awaitsFirstLogin !== true) return undefined;
   }
   throw new NoAdminLogin('config', `Secret ${name} is missing, and the operator has not created it again`, {
-    hint: 'It needs a cluster that is ready and not paused: see kubectl openbao status. To log in without it, add --emergency.',
+    hint:
+      'It needs a cluster that is ready and not paused: see kubectl openbao status. ' +
+      'To log in without it, add --emergency.',
   });
 }
 
@@ -105,27 +110,21 @@ export async function logIn(
     try {
       return await logInOnce(endpoint, password, signal);
     } catch (error) {
-      if (!(error instanceof Failure) || error.code !== 'login-refused' || error instanceof NeedsMfa)
-        throw error;
+      if (!(error instanceof Failure) || error.code !== 'login-refused' || error instanceof NeedsMfa) throw error;
       await sleep(delay, signal);
     }
   }
   return logInOnce(endpoint, password, signal);
 }
 
-async function logInOnce(
-  { address, ca }: Endpoint,
-  password: Password,
-  signal: AbortSignal,
-): Promise<string> {
+async function logInOnce({ address, ca }: Endpoint, password: Password, signal: AbortSignal): Promise<string> {
   const node = new OpenBaoNode({ timeout: TIMEOUT_MS, ...(ca !== undefined && { ca }) }, address);
   try {
     const path = `auth/${ADMIN.mount}/login/${ADMIN.username}`;
     const response = await node.request('POST', path, { body: { password: password.value }, signal });
     const token = loginSchema.parse(response).auth.client_token;
     // OpenBao responds with 200 and an empty token.
-    if (token === '')
-      throw new NeedsMfa('login-refused', `OpenBao requires MFA of the user ${ADMIN.username}`);
+    if (token === '') throw new NeedsMfa('login-refused', `OpenBao requires MFA of the user ${ADMIN.username}`);
     return token;
   } catch (error) {
     if (error instanceof NeedsMfa || !(error instanceof Failure) || !isRejected(error)) throw error;
@@ -135,7 +134,8 @@ async function logInOnce(
       {
         cause: error,
         hint:
-          'It was changed, or a restore has brought back the password of its backup. For the backup of another cluster, add ' +
+          'It was changed, or a restore has brought back the password of its backup. ' +
+          'For the backup of another cluster, add ' +
           `--secret=<that cluster>-admin. ${WITHOUT_TOKEN}`,
       },
     );
@@ -146,7 +146,5 @@ async function logInOnce(
 
 /** A wrong password is a bad request. A user who is locked out, or an auth method that is missing, is forbidden. */
 function isRejected(failure: Failure): boolean {
-  return (
-    ['server-forbidden', 'login-refused'].includes(failure.code) || isRefusedFor(failure, 'wrong-password')
-  );
+  return ['server-forbidden', 'login-refused'].includes(failure.code) || isRefusedFor(failure, 'wrong-password');
 }

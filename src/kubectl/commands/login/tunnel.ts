@@ -1,13 +1,13 @@
 import { once } from 'node:events';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { Failure } from '../../../base/failure.ts';
 import type { Endpoint } from '../../live/port-forward.ts';
 
 const HOST = '127.0.0.1';
 
 /**
- * An address that stays valid for the life of a shell. `kubectl port-forward` exits when its pod is replaced or a connection is reset,
- * so it is started again when it is next needed.
+ * An address that stays valid for the life of a shell. `kubectl port-forward` exits when its pod is replaced or a
+ * connection is reset, so it is started again when it is next needed.
  * @param forward starts a port-forward
  * @param onFailure gets the error of a later start; the connection that needed it is closed
  */
@@ -56,8 +56,10 @@ function end(forward: Promise<Endpoint>): Promise<void> {
 }
 
 /**
- * Connects a client to a port-forward, and resolves with the first response. kubectl notices that its pod is gone only when it is used.
- * @param sent what the client has sent so far. Before a response that is only the start of TLS, so it is safe to send again
+ * Connects a client to a port-forward, and resolves with the first response. kubectl notices that its pod is gone only
+ * when it is used.
+ * @param sent what the client has sent so far. Before a response that is only the start of TLS, so it is safe to send
+ * again
  */
 function relay(client: Socket, sent: Buffer[], { address }: Endpoint): Promise<void> {
   if (client.destroyed) return Promise.resolve();
@@ -70,10 +72,7 @@ function relay(client: Socket, sent: Buffer[], { address }: Endpoint): Promise<v
     const fail = (): void => {
       client.pause().off('data', pass);
       if (client.destroyed) resolve();
-      else
-        reject(
-          new Failure('server-unreachable', 'kubectl port-forward closed the connection without a response'),
-        );
+      else reject(new Failure('server-unreachable', 'kubectl port-forward closed the connection without a response'));
     };
     upstream.write(Buffer.concat(sent));
     client

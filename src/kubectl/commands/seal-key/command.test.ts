@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
+import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
-import { dataOfKeys, keysInData, type KeyEntries } from '../../../seal-keys/key-file.ts';
 import { aSealKey } from '../../../api/testing/seal-keys.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { KubeFailure } from '../../../kube/failure.ts';
@@ -11,11 +11,11 @@ import { PersistentVolumeClaim, Pod, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { SERVER } from '../../../model/server-pod.ts';
+import { dataOfKeys, type KeyEntries, keysInData } from '../../../seal-keys/key-file.ts';
 import { OTHER_KEYS, SEALED_BY } from '../../../seal-keys/volume-keys.ts';
-import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import { describeLoad } from './describe-load.ts';
-import { readSealKeyState, readSealKeyFile, type ReadMemberKeys } from './read.ts';
 import { findKeyOwner, loadSealKeys, untilKeyNoticed } from './load.ts';
+import { type ReadMemberKeys, readSealKeyFile, readSealKeyState } from './read.ts';
 import { saveSealKeys } from './save.ts';
 
 const [right, wrong, newer] = [aSealKey('right'), aSealKey('wrong'), aSealKey('newer')];
@@ -149,11 +149,8 @@ describe('load', () => {
     expect(await load()).toMatchObject({ changed: true, verified: true, source: 'member bao-0' });
     const secret = kube.get(Secret, NAME);
     expect([keys(), secret?.immutable]).toEqual([{ key: right.key }, true]);
-    expect(kube.get(OpenBaoClusters, 'bao')?.metadata.annotations).toHaveProperty([
-      'openbao.org/seal-key-loaded',
-    ]);
-    for (const again of [undefined, { key: right.key }])
-      expect(await load(again)).toMatchObject({ changed: false });
+    expect(kube.get(OpenBaoClusters, 'bao')?.metadata.annotations).toHaveProperty(['openbao.org/seal-key-loaded']);
+    for (const again of [undefined, { key: right.key }]) expect(await load(again)).toMatchObject({ changed: false });
     expect(kube.get(Secret, NAME)).toBe(secret);
   });
 
@@ -173,23 +170,18 @@ describe('load', () => {
       { needed: [], status: { initFrom: { backup: 'a.snap', sealKeyIds: [right.id] } } },
       `but the backup a.snap needs ${right.id}`,
     ],
-  ])(
-    'KEYFILE-2: refuses a key that the data does not need, and writes nothing (%#)',
-    async (given, message) => {
-      const { kube, load } = scene(given);
-      kube.writesLeft = 0;
-      await expect(load({ key: wrong.key })).rejects.toThrow(message);
-    },
-  );
+  ])('KEYFILE-2: refuses a key that the data does not need, and writes nothing (%#)', async (given, message) => {
+    const { kube, load } = scene(given);
+    kube.writesLeft = 0;
+    await expect(load({ key: wrong.key })).rejects.toThrow(message);
+  });
 
   test('KEYFILE-2: no key is lost if the replacement of a wrong one is interrupted, and a second run ends it', async () => {
     for (let writes = 0; writes <= 4; writes += 1) {
       const { kube, keys, load } = scene({ secret: { key: wrong.key } });
       kube.writesLeft = writes;
       await expect(load({ key: right.key })).rejects.toBeInstanceOf(KubeFailure);
-      expect([keys(), keys(`${NAME}-aside`)].flatMap((each) => Object.values(each))).toContainEqual(
-        wrong.key,
-      );
+      expect([keys(), keys(`${NAME}-aside`)].flatMap((each) => Object.values(each))).toContainEqual(wrong.key);
       kube.writesLeft = Infinity;
       await load({ key: right.key });
       expect([keys(), keys(`${NAME}-aside`)]).toEqual([{ key: right.key, ...retired(wrong) }, {}]);
@@ -296,10 +288,7 @@ describe('load', () => {
 
   test('an old file does not undo a rotation, and completes a Secret that lacks the old key', async () => {
     const rotating = { key: newer.key, ...retired(right) };
-    for (const given of [
-      { secret: rotating },
-      { secret: { key: newer.key }, needed: [right.id, newer.id] },
-    ]) {
+    for (const given of [{ secret: rotating }, { secret: { key: newer.key }, needed: [right.id, newer.id] }]) {
       const { keys, load } = scene(given);
       await load({ key: right.key });
       expect(keys()).toEqual(rotating);
@@ -321,8 +310,7 @@ describe('load', () => {
     expect((await load({ key: wrong.key })).text).toMatch(
       new RegExp(`lacks the current key ${right.id}.*seal-key save bao --file=`),
     );
-    for (const keys of [{ key: right.key }, undefined])
-      expect((await load(keys)).text).not.toContain('WARNING');
+    for (const keys of [{ key: right.key }, undefined]) expect((await load(keys)).text).not.toContain('WARNING');
   });
 
   describe('into a cluster that came back empty', () => {
@@ -404,9 +392,7 @@ describe('load', () => {
   test('INIT-3: names the folder in which a cluster that started empty found no backup', async () => {
     const conditions = [{ type: 'Initialized', status: 'True', reason: 'StartedEmpty' }];
     const status = { initialized: true, conditions, initFrom: { location: 's3://own' } } as ClusterStatus;
-    await expect(
-      scene({ secret: { key: right.key }, status }).load({ key: wrong.key }),
-    ).rejects.toMatchObject({
+    await expect(scene({ secret: { key: right.key }, status }).load({ key: wrong.key })).rejects.toMatchObject({
       hint: expect.stringContaining('started EMPTY: there was no backup in s3://own'),
     });
   });
@@ -464,17 +450,14 @@ test('a key that is given in place of the file is not repeated', () => {
   expect(() => readSealKeyFile(content)).toThrow(/^cannot read the file \(\w+\)$/);
 });
 
-test.each(['hex', 'base64'] as const)(
-  'load takes a key that the Secret had in %s, and no other',
-  async (encoding) => {
-    const key = Buffer.from(right.key.toString(encoding));
-    const { load, keys } = scene({ needed: [digestOf(key)] });
-    await expect(load({ key: wrong.key })).rejects.toThrow(`has the key ${wrong.id}, but the data needs`);
-    expect(await load({ key: right.key })).toMatchObject({ verified: true, unsavedKeyId: undefined });
-    expect(keys()).toEqual({ key });
-    expect(await load({ key: right.key })).toMatchObject({ changed: false });
-  },
-);
+test.each(['hex', 'base64'] as const)('load takes a key that the Secret had in %s, and no other', async (encoding) => {
+  const key = Buffer.from(right.key.toString(encoding));
+  const { load, keys } = scene({ needed: [digestOf(key)] });
+  await expect(load({ key: wrong.key })).rejects.toThrow(`has the key ${wrong.id}, but the data needs`);
+  expect(await load({ key: right.key })).toMatchObject({ verified: true, unsavedKeyId: undefined });
+  expect(keys()).toEqual({ key });
+  expect(await load({ key: right.key })).toMatchObject({ changed: false });
+});
 
 test('load announces no restore for a paused cluster', async () => {
   const { load } = scene({

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { HelpText } from '../../../base/help.ts';
-import { newCommand, type Context } from '../context.ts';
+import { type Context, newCommand } from '../context.ts';
 import { sealKeyLoadCommand } from './load.ts';
 import { sealKeyRotateCommand } from './rotate.ts';
 import { sealKeySaveCommand } from './save.ts';
@@ -9,8 +9,7 @@ import { sealKeySaveCommand } from './save.ts';
 const SUBCOMMANDS = [sealKeySaveCommand, sealKeyLoadCommand, sealKeyRotateCommand];
 
 const HELP: HelpText = {
-  details:
-    'Backups do not contain the seal key, and without it neither members nor backups can be decrypted.',
+  details: 'Backups do not contain the seal key, and without it neither members nor backups can be decrypted.',
   examples: [{ comment: 'Save it', command: 'kubectl openbao seal-key save --file bao-seal-key.yaml' }],
 };
 

@@ -1,10 +1,10 @@
+import { emptyLocation, IF_DATA_EXPECTED } from '../../../advice/on-init.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { Failure } from '../../../base/failure.ts';
 import { breakCommand, wrap } from '../../../base/layout.ts';
 import { idsIn, RETIRED_PREFIX } from '../../../seal-keys/key-file.ts';
 import type { LoadRefusal } from '../../../seal-keys/load.ts';
 import type { FoundSealKeys, SealKeyState } from '../../../seal-keys/state.ts';
-import { emptyLocation, IF_DATA_EXPECTED } from '../../../advice/on-init.ts';
 
 /** The result of `seal-key load`, also as JSON. It has no key. */
 export interface LoadedKeys {
@@ -23,11 +23,7 @@ export interface LoadedKeys {
 }
 
 /** What a load has done, and what the cluster does next. */
-export function describeLoad(
-  loaded: LoadedKeys,
-  state: SealKeyState,
-  kubectl: (command: string) => string,
-): string {
+export function describeLoad(loaded: LoadedKeys, state: SealKeyState, kubectl: (command: string) => string): string {
   const { secret, source, changed, keyIds, replacedKeyId: replaced } = loaded;
   const [current = '', ...others] = keyIds;
   const keys = `the key ${current}${others.length === 0 ? '' : `, and also ${others.join(', ')}`}`;
@@ -46,7 +42,10 @@ export function describeLoad(
   ].join('\n');
 }
 
-/** The operator re-encrypts restored data with the current key, which it may have generated for a cluster that came back empty. */
+/**
+ * The operator re-encrypts restored data with the current key, which it may have generated for a cluster that came back
+ * empty.
+ */
 function saveStep(
   { source, unsavedKeyId: id }: LoadedKeys,
   { names, cluster }: SealKeyState,
@@ -54,7 +53,9 @@ function saveStep(
 ): string[] {
   if (id === undefined) return [];
   const when = cluster === undefined ? 'once the cluster exists' : 'now';
-  const text = `WARNING: ${source} lacks the current key ${id}, so it will NOT open new backups, not even after a restore. Unless you have a file with that key, save one ${when}:`;
+  const text =
+    `WARNING: ${source} lacks the current key ${id}, so it will NOT open new backups, not even after a restore. ` +
+    `Unless you have a file with that key, save one ${when}:`;
   const command = `openbao seal-key save ${names.cluster} --file=${names.cluster}-seal-key-${id}.yaml`;
   return [wrap(text, 0), breakCommand(kubectl(command), '  ')];
 }
@@ -71,11 +72,11 @@ function nextStep(
   if (!hasData) return beforeData(names.cluster, verified, spec?.paused === true);
   // Restart empty members too: one that started with a wrong key looks the same.
   const sealed = members.filter((member) => member.sealed === true).map(({ pod }) => pod);
-  if (!verified)
-    return ['It is not known which key the data needs. Restart no member that serves, and see:', status];
+  if (!verified) return ['It is not known which key the data needs. Restart no member that serves, and see:', status];
   if (!needed.includes(current))
     return [
-      `The operator re-encrypts the data with ${current}, and restarts the members. Keep this file: new backups need it. A restore waits some minutes for that. See:`,
+      `The operator re-encrypts the data with ${current}, and restarts the members. ` +
+        'Keep this file: new backups need it. A restore waits some minutes for that. See:',
       status,
     ];
   if (sealed.length > 0)
@@ -83,14 +84,9 @@ function nextStep(
   return ['It opens the data: members can restart, and backups can be restored.', status];
 }
 
-function beforeData(
-  cluster: string,
-  verified: boolean,
-  isPaused: boolean,
-): readonly [text: string, command: string] {
+function beforeData(cluster: string, verified: boolean, isPaused: boolean): readonly [text: string, command: string] {
   const status = `openbao status ${cluster}`;
-  if (isPaused)
-    return ['The cluster is paused: the operator continues only once you resume it. See:', status];
+  if (isPaused) return ['The cluster is paused: the operator continues only once you resume it. See:', status];
   const wait = `wait --for=condition=Ready openbaocluster/${cluster} --timeout=15m`;
   return verified
     ? ['The operator restores the backup now, unless status shows another obstacle:', wait]
@@ -98,11 +94,7 @@ function beforeData(
 }
 
 /** Words a refusal. The failure keeps its reason. */
-export function loadFailure(
-  refusal: LoadRefusal,
-  state: SealKeyState,
-  { keys, source }: FoundSealKeys,
-): Failure {
+export function loadFailure(refusal: LoadRefusal, state: SealKeyState, { keys, source }: FoundSealKeys): Failure {
   const { cluster, unsealKey } = state.names;
   const failure = (message: string, hint: string): Failure =>
     new Failure('config', message, { hint, reason: refusal.reason });
@@ -114,23 +106,29 @@ export function loadFailure(
       );
     case 'KeepsGeneratedKey':
       return failure(
-        `--add: ${cluster} has started empty with the new key ${refusal.current}, so ${source} would not open later backups`,
+        `--add: ${cluster} has started empty with the new key ${refusal.current}, ` +
+          `so ${source} would not open later backups`,
         'Nothing was changed. Repeat without --add.',
       );
     case 'KeyLacking':
       return failure(
-        `${source} has the key ${idsIn(keys).join(' and ')}, but ${nameOfData(state)} needs ${refusal.lacking.join(' and ')}`,
+        `${source} has the key ${idsIn(keys).join(' and ')}, ` +
+          `but ${nameOfData(state)} needs ${refusal.lacking.join(' and ')}`,
         `Nothing was changed. Find the file with that key: its first lines name the IDs.${ifMemberServes(state)}`,
       );
     case 'Undecidable':
       return failure(
-        `${source} has the key ${digestOf(keys.key)}, but the key ${refusal.current} was loaded before, and nothing shows yet which one ${cluster} needs`,
-        `Nothing was changed. With spec.initFrom, repeat once status asks for this key. Or, if the earlier file was wrong and you still have it, delete Secret ${unsealKey} first.`,
+        `${source} has the key ${digestOf(keys.key)}, but the key ${refusal.current} was loaded before, ` +
+          `and nothing shows yet which one ${cluster} needs`,
+        'Nothing was changed. With spec.initFrom, repeat once status asks for this key. ' +
+          `Or, if the earlier file was wrong and you still have it, delete Secret ${unsealKey} first.`,
       );
     case 'KeyNotNeeded':
       return failure(
-        `${source} has the key ${refusal.added.join(' and ')}, which ${cluster} does not need: it uses ${refusal.current} of Secret ${unsealKey}`,
-        `Nothing was changed. ${ifEmpty(state)} To restore a backup from elsewhere that needs this key, repeat with --add. To change the key, run seal-key rotate.`,
+        `${source} has the key ${refusal.added.join(' and ')}, which ${cluster} does not need: ` +
+          `it uses ${refusal.current} of Secret ${unsealKey}`,
+        `Nothing was changed. ${ifEmpty(state)} To restore a backup from elsewhere that needs this key, ` +
+          'repeat with --add. To change the key, run seal-key rotate.',
       );
   }
 }

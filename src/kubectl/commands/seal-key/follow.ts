@@ -1,17 +1,17 @@
-import { blockingStall } from '../../../api/condition.ts';
-import { specOf, type OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { action, commandOf } from '../../../advice/actions.ts';
+import { type OpenBaoCluster, specOf } from '../../../api/cluster/resource.ts';
 import type { RotationStatus } from '../../../api/cluster/unseal-rotation.ts';
+import { blockingStall } from '../../../api/condition.ts';
 import { Failure } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { namesOf } from '../../../model/names.ts';
-import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../../seal-keys/rotation.ts';
 import { keyIdIn, retiredKeysIn, rotationIn } from '../../../seal-keys/keys.ts';
-import { action, commandOf } from '../../../advice/actions.ts';
-import { kubectlCommand, type Access } from '../../connection/access.ts';
-import { warnIfInterrupted, type CommandProgress } from '../../jobs/wait-for-job.ts';
+import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../../seal-keys/rotation.ts';
+import { type Access, kubectlCommand } from '../../connection/access.ts';
+import { type CommandProgress, warnIfInterrupted } from '../../jobs/wait-for-job.ts';
 import { notifyOperator } from './secret.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
@@ -50,8 +50,8 @@ export async function readRotationState(
 }
 
 /**
- * The rotation whose state was lost when the Secret was replaced, until the operator has noticed. Members still mount the name of the
- * request, so a second request would replace their key.
+ * The rotation whose state was lost when the Secret was replaced, until the operator has noticed. Members still mount
+ * the name of the request, so a second request would replace their key.
  */
 function lostRotation({ status }: Cluster, secret: Stored<Secret> | undefined): RotationStatus | undefined {
   const reported = status?.sealKeyRotation;
@@ -60,10 +60,7 @@ function lostRotation({ status }: Cluster, secret: Stored<Secret> | undefined): 
 
 /** What a paused cluster waits for, with the command. */
 export function describePause(access: Pick<Access, 'typed'>, { metadata }: Cluster): string {
-  const resume = commandOf(
-    action('patchSpec', { cluster: metadata.name, spec: { paused: false } }),
-    access.typed,
-  );
+  const resume = commandOf(action('patchSpec', { cluster: metadata.name, spec: { paused: false } }), access.typed);
   return `spec.paused is true, and the old key is not replaced before you run: ${resume}`;
 }
 
@@ -95,9 +92,7 @@ async function logSteps(
     if (cluster === undefined) throw new Failure('interrupted', `the cluster ${metadata.name} was deleted`);
     const state = await readRotationState(access, cluster, signal);
     if (state.underWay !== to) return resultOf(cluster, state, to, log);
-    const line = specOf(cluster).paused
-      ? `Waiting: ${describePause(access, cluster)}`
-      : describeProgress(cluster, to);
+    const line = specOf(cluster).paused ? `Waiting: ${describePause(access, cluster)}` : describeProgress(cluster, to);
     if (line !== logged) log(line);
     logged = line;
     await sleep(1_000, signal);
@@ -133,7 +128,8 @@ function resultOf(
   if (unneeded.length > 0)
     log(`No backup in the main target needs the key ${unneeded.join(' or ')} any more. Copies may.`);
   log(
-    `Earlier backups still open with their own key, such as ${from}. If one has leaked, replace the secrets in them: see "What a leaked key has given away" in the manual.`,
+    `Earlier backups still open with their own key, such as ${from}. ` +
+      'If one has leaked, replace the secrets in them: see "What a leaked key has given away" in the manual.',
   );
   return { from, to, unneeded };
 }

@@ -1,45 +1,39 @@
 import type { Command } from 'commander';
+import { action, commandOf } from '../../../advice/actions.ts';
+import { reportsMissingKey } from '../../../advice/on-seal-keys.ts';
 import { backupListing } from '../../../api/backup-rows.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { HelpText } from '../../../base/help.ts';
 import { sleep } from '../../../base/time.ts';
+import { warning, words } from '../../../base/words.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
-import {
-  idsIn,
-  keysInData,
-  lacking,
-  type KeyEntries,
-  type SealKeyFile,
-} from '../../../seal-keys/key-file.ts';
+import { idsIn, type KeyEntries, keysInData, lacking, type SealKeyFile } from '../../../seal-keys/key-file.ts';
 import { LOADED } from '../../../seal-keys/keys.ts';
 import { inKnownEncoding, keysAfterLoad } from '../../../seal-keys/load.ts';
 import {
+  type FoundSealKeys,
   keysOfSecret,
   managerOf,
-  successorInBackups,
-  type FoundSealKeys,
   type SealKeyState,
+  successorInBackups,
 } from '../../../seal-keys/state.ts';
-import { warning, words } from '../../../base/words.ts';
-import { reportsMissingKey } from '../../../advice/on-seal-keys.ts';
-import { action, commandOf } from '../../../advice/actions.ts';
-import { kubectlCommand, type Access } from '../../connection/access.ts';
+import { type Access, kubectlCommand } from '../../connection/access.ts';
 import { listBackups } from '../../jobs/list.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { listClusters } from '../../state/find-cluster.ts';
-import { newCommand, type Context } from '../context.ts';
-import { describeLoad, loadFailure, type LoadedKeys } from './describe-load.ts';
+import { type Context, newCommand } from '../context.ts';
+import { describeLoad, type LoadedKeys, loadFailure } from './describe-load.ts';
 import {
+  type KeyOwner,
   keysOfMember,
   memberKeyReader,
+  type ReadMemberKeys,
   readSealKeyFile,
   readSealKeyState,
-  type KeyOwner,
-  type ReadMemberKeys,
 } from './read.ts';
 import { notifyOperator, storeForMembers, storeSealKeys } from './secret.ts';
 
@@ -51,7 +45,8 @@ interface LoadFlags {
 
 const HELP: HelpText = {
   details:
-    'Also works before the OpenBaoCluster exists. Refuses keys that do not open the data, and keeps every key that is in the Secret already.',
+    'Also works before the OpenBaoCluster exists. ' +
+    'Refuses keys that do not open the data, and keeps every key that is in the Secret already.',
   examples: [
     {
       comment: 'The Secret is deleted, and a member still runs',
@@ -68,10 +63,7 @@ const HELP: HelpText = {
 export function sealKeyLoadCommand({ connect, output, process, log, signal }: Context): Command {
   return newCommand('load', 'put the seal keys into their Secret, from a file or a running member', HELP)
     .argument('[FILE]', 'the file of seal-key save; without it, the keys are taken from a running member')
-    .option(
-      '--for <cluster>',
-      'name of the OpenBaoCluster; default: the name in the file, or the only cluster',
-    )
+    .option('--for <cluster>', 'name of the OpenBaoCluster; default: the name in the file, or the only cluster')
     .option('--add', 'keep the current key, and add those of the file for a restore from another cluster')
     .action(async (path: string | undefined, flags: LoadFlags) => {
       const file = path === undefined ? undefined : { ...readSealKeyFile(path), source: path };
@@ -92,9 +84,7 @@ export function sealKeyLoadCommand({ connect, output, process, log, signal }: Co
       for (const line of loaded.warnings) log(warning(line));
       output(loaded, () => describeLoad(loaded, state, (command) => kubectlCommand(access, command)));
       if (state.cluster !== undefined && !(await untilKeyNoticed(access, state.cluster, signal)))
-        log(
-          warning('the status of the cluster still reports a missing seal key: see kubectl openbao status'),
-        );
+        log(warning('the status of the cluster still reports a missing seal key: see kubectl openbao status'));
     });
 }
 
@@ -189,7 +179,8 @@ function outdatedWarnings(state: SealKeyState, keys: KeyEntries, source: string)
   if (successor === undefined) return [];
   const current = digestOf(keys.key);
   return [
-    `later backups need the seal key ${successor}, so ${source} may be from before a rotation. If ${current} was replaced because it has ` +
+    `later backups need the seal key ${successor}, so ${source} may be from before a rotation. ` +
+      `If ${current} was replaced because it has ` +
       'leaked, load the newer file. If that is lost, run seal-key rotate',
   ];
 }
@@ -207,7 +198,10 @@ function leaveToResync(error: unknown): void {
 /** Backups that are shown. */
 const SHOWN = 5;
 
-/** Shows the backups that a key file opens, to a user whose file lacks the key of the latest one. A failure is only noted. */
+/**
+ * Shows the backups that a key file opens, to a user whose file lacks the key of the latest one. A failure is only
+ * noted.
+ */
 async function showOlderBackups(
   access: Access,
   { cluster, hasData }: SealKeyState,
@@ -233,7 +227,8 @@ async function showOlderBackups(
   const shown = backupListing(opened.slice(-SHOWN), isTerminal);
   log(words`${source} opens ${opened.length} older backup(s). The newest:\n${shown}`);
   log(
-    'If the newer file is lost, start with one of them, without what was written since. Choose it, and then load this file again:',
+    'If the newer file is lost, start with one of them, without what was written since. ' +
+      'Choose it, and then load this file again:',
   );
   log(`  ${commandOf(choose, access.typed)}`);
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { specOf, type OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { type OpenBaoCluster, specOf } from '../../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../../api/cluster/spec.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -12,18 +12,18 @@ import { PATHS } from '../../../model/server-pod.ts';
 import {
   idsIn,
   isSealKey,
+  type KeyEntries,
   keysInData,
   lacking,
   parseSealKeyFile,
-  type KeyEntries,
   type SealKeyFile,
 } from '../../../seal-keys/key-file.ts';
 import {
   configuredIds,
   foreignKeyField,
+  type FoundSealKeys,
   keysInStatus,
   previousEntry,
-  type FoundSealKeys,
   type SealKeyState,
 } from '../../../seal-keys/state.ts';
 import { markedKeys } from '../../../seal-keys/volume-keys.ts';
@@ -92,8 +92,7 @@ async function neededKeys(
 
 function requireKeyInSecret(name: string, spec: ClusterSpec): ClusterSpec {
   const { external, unseal } = spec;
-  const refuse = (problem: string, hint: string): Failure =>
-    new Failure('config', `${name}: ${problem}`, { hint });
+  const refuse = (problem: string, hint: string): Failure => new Failure('config', `${name}: ${problem}`, { hint });
   if (external !== undefined)
     throw refuse('the operator has no seal key of external servers', 'Keep a copy of their seal yourself.');
   if (unseal.type !== 'static')
@@ -106,8 +105,7 @@ function requireKeyInSecret(name: string, spec: ClusterSpec): ClusterSpec {
 
 /** The keys that a member has, or why they cannot be read. */
 export type MemberKeys = { readonly pod: string } & (
-  | { readonly keys: KeyEntries; readonly problem?: undefined }
-  | { readonly keys?: undefined; readonly problem: string }
+  { readonly keys: KeyEntries; readonly problem?: undefined } | { readonly keys?: undefined; readonly problem: string }
 );
 
 /** Reads the keys of the member in a pod. */
@@ -121,9 +119,7 @@ export function memberKeyReader(access: Pick<Access, 'flags'>, signal: AbortSign
   return async (pod) => {
     const { code, output, errors } = await kubectlExec(access)(pod, ['sh', '-c', PRINT_KEYS], signal);
     if (code !== 0) return { pod, problem: kubectlError(errors) };
-    const files = [...output.matchAll(/^#(.+)\n([^#]*)/gm)].map(
-      ([, name = '', text = '']) => [name, text] as const,
-    );
+    const files = [...output.matchAll(/^#(.+)\n([^#]*)/gm)].map(([, name = '', text = '']) => [name, text] as const);
     const { key, ...others } = keysInData(Object.fromEntries(files));
     return key === undefined ? { pod, problem: 'it has no seal key' } : { pod, keys: { key, ...others } };
   };
@@ -149,9 +145,7 @@ export async function keysOfMember(
   }
   const key = wanted.length === 0 ? 'the seal key' : `the seal key ${wanted.join(' and ')}`;
   const cause =
-    secret === undefined
-      ? `you may not read Secret ${names.unsealKey}`
-      : `Secret ${names.unsealKey} lacks ${key}`;
+    secret === undefined ? `you may not read Secret ${names.unsealKey}` : `Secret ${names.unsealKey} lacks ${key}`;
   const details = problems.join('; ') || 'none is running';
   throw new Failure('config', `${cause}, and no member can provide it (${details})`, { hint });
 }

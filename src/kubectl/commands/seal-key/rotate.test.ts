@@ -2,17 +2,17 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
-import { dataOfKeys, formatSealKeyFile } from '../../../seal-keys/key-file.ts';
+import type { Words } from '../../../base/words.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
-import { ROTATION } from '../../../seal-keys/rotation.ts';
+import { dataOfKeys, formatSealKeyFile } from '../../../seal-keys/key-file.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
-import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
-import type { Words } from '../../../base/words.ts';
-import { readSealKeyFile } from './read.ts';
+import { ROTATION } from '../../../seal-keys/rotation.ts';
 import { readRotationState } from './follow.ts';
+import { readSealKeyFile } from './read.ts';
 import { requestRotation } from './rotate.ts';
 
 const [OLD, OTHER] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
@@ -33,7 +33,10 @@ class Session extends ApiFixture {
   /** The request of another command, which is created just before this one's. */
   rival: ((own: Data) => Data) | undefined;
   status: object = { initialized: true };
-  /** How the operator ends; `deleted` if a user cancels the request. `gone` and `replaced` happen to the Secret of the key. */
+  /**
+   * How the operator ends; `deleted` if a user cancels the request. `gone` and `replaced` happen to the Secret of the
+   * key.
+   */
   end: 'Completed' | 'Failed' | 'deleted' | 'gone' | 'replaced' = 'Completed';
 
   constructor() {
@@ -120,16 +123,13 @@ test('after a terminal was closed at the question, the same command uses the sav
   await expect(session.rotate()).rejects.toThrow(/exists, and has the current key/);
 });
 
-test.each([NEXT, 'bao-unseal-key'])(
-  'requests nothing if %s gets another key during the question',
-  async (name) => {
-    const session = new Session();
-    const data = dataOfKeys({ key: OTHER, [`retired-${digestOf(OLD)}`]: OLD });
-    const ask = () => Promise.resolve().then(() => session.putSecret(name, data));
-    await expect(session.rotate({ ask })).rejects.toThrow(/the key of .*new\.yaml is not used/);
-    expect(session.writes).toEqual([]);
-  },
-);
+test.each([NEXT, 'bao-unseal-key'])('requests nothing if %s gets another key during the question', async (name) => {
+  const session = new Session();
+  const data = dataOfKeys({ key: OTHER, [`retired-${digestOf(OLD)}`]: OLD });
+  const ask = () => Promise.resolve().then(() => session.putSecret(name, data));
+  await expect(session.rotate({ ask })).rejects.toThrow(/the key of .*new\.yaml is not used/);
+  expect(session.writes).toEqual([]);
+});
 
 test.each(['its file', 'no file', 'another file'])(
   'with %s it follows a rotation that is under way, and starts no second',

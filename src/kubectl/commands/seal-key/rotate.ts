@@ -1,39 +1,40 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
 import type { Command } from 'commander';
-import { specOf, type OpenBaoCluster } from '../../../api/cluster/resource.ts';
-import {
-  dataOfKeys,
-  formatSealKeyFile,
-  keysInData,
-  lacking,
-  withRetired,
-  type KeyEntries,
-} from '../../../seal-keys/key-file.ts';
+import { action, commandOf } from '../../../advice/actions.ts';
+import { type OpenBaoCluster, specOf } from '../../../api/cluster/resource.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { HelpText } from '../../../base/help.ts';
 import { writeNewFile } from '../../../base/new-file.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
+import { warning, type Words } from '../../../base/words.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { namesOf } from '../../../model/names.ts';
-import { manualKeyField, nextKeyName, REQUESTED } from '../../../seal-keys/rotation.ts';
+import {
+  dataOfKeys,
+  formatSealKeyFile,
+  type KeyEntries,
+  keysInData,
+  lacking,
+  withRetired,
+} from '../../../seal-keys/key-file.ts';
 import { digestOf, keyIdIn } from '../../../seal-keys/keys.ts';
+import { manualKeyField, nextKeyName, REQUESTED } from '../../../seal-keys/rotation.ts';
 import { isNextKeySet, keysOfBackups, managerOf } from '../../../seal-keys/state.ts';
-import { warning, type Words } from '../../../base/words.ts';
-import { action, commandOf } from '../../../advice/actions.ts';
-import { kubectlCommand, type Access } from '../../connection/access.ts';
+import { type Access, kubectlCommand } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { findCluster } from '../../state/find-cluster.ts';
 import { clusterCommand, type Context } from '../context.ts';
 import { describePause, followRotation, readRotationState, type RotationResult } from './follow.ts';
-import { notifyOperator } from './secret.ts';
 import { readSealKeyFile } from './read.ts';
+import { notifyOperator } from './secret.ts';
 
 const HELP: HelpText = {
   details:
-    'Writes the file, and waits until you have saved it. The operator does the rest, also if you close the terminal. Members restart twice.',
+    'Writes the file, and waits until you have saved it. ' +
+    'The operator does the rest, also if you close the terminal. Members restart twice.',
   examples: [
     {
       comment: 'Replace a key that has leaked',
@@ -45,19 +46,13 @@ const HELP: HelpText = {
 /** `kubectl openbao seal-key rotate`. */
 export function sealKeyRotateCommand({ connect, process, output, log, signal }: Context): Command {
   return clusterCommand('rotate', 'replace the seal key, and re-encrypt with the new one', HELP)
-    .option(
-      '--file <path>',
-      'new file for the new key and all earlier ones; without it, only follow a rotation',
-    )
+    .option('--file <path>', 'new file for the new key and all earlier ones; without it, only follow a rotation')
     .option('--yes', 'do not ask whether the file is saved')
-    .action(
-      async (name: string | undefined, { file, yes }: { readonly file?: string; readonly yes?: boolean }) => {
-        const access = await connect('change');
-        const ask = (question: Question) =>
-          yes === true ? Promise.resolve() : confirm(question, process, signal);
-        output(await requestRotation(access, await findCluster(access, name), { file, ask, log, signal }));
-      },
-    );
+    .action(async (name: string | undefined, { file, yes }: { readonly file?: string; readonly yes?: boolean }) => {
+      const access = await connect('change');
+      const ask = (question: Question) => (yes === true ? Promise.resolve() : confirm(question, process, signal));
+      output(await requestRotation(access, await findCluster(access, name), { file, ask, log, signal }));
+    });
 }
 
 /** How {@link requestRotation} talks to the user. */
@@ -92,7 +87,9 @@ export async function requestRotation(
       'config',
       `--file: ${file} was not written, since the rotation to ${underWay} had started before`,
       {
-        hint: `To save that key: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}. To replace it too, run this command again.`,
+        hint:
+          `To save that key: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}. ` +
+          'To replace it too, run this command again.',
       },
     );
   }
@@ -134,20 +131,12 @@ function requireOwnKey(cluster: Cluster): void {
   if (cluster.status?.initialized !== true) throw refuse('it has no data yet', 'Wait until it is ready.');
 }
 
-function requireKey(
-  access: Connection,
-  cluster: Cluster,
-  secret: Stored<Secret> | undefined,
-): Stored<Secret> {
+function requireKey(access: Connection, cluster: Cluster, secret: Stored<Secret> | undefined): Stored<Secret> {
   const isWrong = cluster.status?.unusableSecrets?.some(({ field }) => field === 'spec.unseal') === true;
   if (secret !== undefined && keyIdIn(secret) !== undefined && !isWrong) return secret;
-  throw new Failure(
-    'config',
-    `Secret ${namesOf(cluster).unsealKey} does not have the key that the data needs`,
-    {
-      hint: `Put it back first: ${commandOf(action('loadSealKey', { cluster: cluster.metadata.name }), access.typed)}`,
-    },
-  );
+  throw new Failure('config', `Secret ${namesOf(cluster).unsealKey} does not have the key that the data needs`, {
+    hint: `Put it back first: ${commandOf(action('loadSealKey', { cluster: cluster.metadata.name }), access.typed)}`,
+  });
 }
 
 /** A new key with all earlier ones, or those of a file that an interrupted run has written. */
@@ -156,8 +145,7 @@ function chooseKeys(secret: Stored<Secret>, file: string, saved: KeyEntries | un
   if (saved === undefined) return withRetired({ key: randomBytes(32) }, present);
   if (isNextKeySet(saved, present)) return saved;
   const id = digestOf(saved.key);
-  const content =
-    id === keyIdIn(secret) ? `has the current key ${id}, and no rotation is under way` : 'has other keys';
+  const content = id === keyIdIn(secret) ? `has the current key ${id}, and no rotation is under way` : 'has other keys';
   throw new Failure('config', `--file: ${file} exists, and ${content}`, {
     hint: 'For a new key, name a new file. No file is ever overwritten.',
   });
@@ -180,14 +168,14 @@ async function request(
       'config',
       `Secret ${names.unsealKey} is managed by ${manager}, which would put the old key back`,
       {
-        hint: `Save ${file}, and put all its entries into the source of that Secret. The operator then rotates the key.`,
+        hint:
+          `Save ${file}, and put all its entries into the source of that Secret. ` +
+          'The operator then rotates the key.',
       },
     );
   }
   if (specOf(cluster).paused) log(warning(describePause(access, cluster)));
-  log(
-    'Copy it to a safe place outside of Kubernetes now: from here on, the data and new backups are lost without it.',
-  );
+  log('Copy it to a safe place outside of Kubernetes now: from here on, the data and new backups are lost without it.');
   await ask({ prompt: 'Type yes when it is saved', expected: 'yes', otherwise: 'the key was not changed' });
   const now = await readRotationState(access, cluster, signal);
   if (now.underWay !== undefined || (now.secret && keyIdIn(now.secret)) !== (secret && keyIdIn(secret)))
@@ -218,11 +206,9 @@ function describeFile(cluster: Cluster, keys: KeyEntries, file: string): Words[]
 }
 
 function overtaken(access: Connection, file: string): Failure {
-  return new Failure(
-    'config',
-    `the seal key was changed in the meantime, so the key of ${file} is not used`,
-    {
-      hint: `That file will not open new backups. Save the right one: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}`,
-    },
-  );
+  return new Failure('config', `the seal key was changed in the meantime, so the key of ${file} is not used`, {
+    hint:
+      'That file will not open new backups. ' +
+      `Save the right one: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}`,
+  });
 }

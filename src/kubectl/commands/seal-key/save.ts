@@ -1,14 +1,10 @@
 import type { Command } from 'commander';
-import {
-  formatSealKeyFile,
-  keysInData,
-  idsIn,
-  lacking,
-  type KeyEntries,
-} from '../../../seal-keys/key-file.ts';
 import { digestOf } from '../../../base/digest.ts';
 import type { HelpText } from '../../../base/help.ts';
+import { wrap } from '../../../base/layout.ts';
 import { writeNewFile } from '../../../base/new-file.ts';
+import { warning } from '../../../base/words.ts';
+import { formatSealKeyFile, idsIn, type KeyEntries, keysInData, lacking } from '../../../seal-keys/key-file.ts';
 import { nextKeyName } from '../../../seal-keys/rotation.ts';
 import {
   configuredIds,
@@ -18,20 +14,17 @@ import {
   previousEntry,
   type SealKeyState,
 } from '../../../seal-keys/state.ts';
-import { warning } from '../../../base/words.ts';
-import { wrap } from '../../../base/layout.ts';
 import type { Access, ReadOnlyClient } from '../../connection/access.ts';
 import { findCluster } from '../../state/find-cluster.ts';
 import { readSecretIfAllowed } from '../../state/if-allowed.ts';
 import { clusterCommand, type Context } from '../context.ts';
-import { keysOfMember, memberKeyReader, readSealKeyState, type ReadMemberKeys } from './read.ts';
+import { keysOfMember, memberKeyReader, type ReadMemberKeys, readSealKeyState } from './read.ts';
 
 const HELP: HelpText = {
   details:
-    'Takes the keys from their Secret, or from a running member if that is gone or wrong. The file is a manifest of the Secret. Keep it outside of Kubernetes, and apart from the backups.',
-  examples: [
-    { comment: 'Save the seal key', command: 'kubectl openbao seal-key save --file bao-seal-key.yaml' },
-  ],
+    'Takes the keys from their Secret, or from a running member if that is gone or wrong. ' +
+    'The file is a manifest of the Secret. Keep it outside of Kubernetes, and apart from the backups.',
+  examples: [{ comment: 'Save the seal key', command: 'kubectl openbao seal-key save --file bao-seal-key.yaml' }],
 };
 
 /** `kubectl openbao seal-key save`. */
@@ -88,7 +81,9 @@ export async function saveSealKeys(
   ];
   return {
     ...{ file, source, keyIds: idsIn(keys), verified: needed.length > 0, warnings },
-    summary: `Saved ${describeKeys(keys)} from ${source} in ${file}. Keep this file outside of Kubernetes, and apart from the backups.`,
+    summary:
+      `Saved ${describeKeys(keys)} from ${source} in ${file}. ` +
+      'Keep this file outside of Kubernetes, and apart from the backups.',
   };
 }
 
@@ -103,8 +98,7 @@ function warningsOn(state: SealKeyState, keys: KeyEntries): string[] {
       `nothing confirms that the data needs the key ${digestOf(keys.key)}: keep earlier files too`,
     older.length > 0 &&
       `backups also need the key ${older.join(' and ')}, which the cluster does not have: keep its file too`,
-    isPreviousElsewhere &&
-      'the previous key of spec.unseal.config is not in the Secret: keep a copy of it too',
+    isPreviousElsewhere && 'the previous key of spec.unseal.config is not in the Secret: keep a copy of it too',
   ].filter((line) => line !== false);
 }
 

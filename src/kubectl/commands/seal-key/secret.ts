@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
-import { dataOfKeys, keysInData, withRetired, type KeyEntries } from '../../../seal-keys/key-file.ts';
+import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import type { KubeClient } from '../../../kube/client.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import type { Ref, Stored } from '../../../kube/object.ts';
-import { KEPT, labelsOf, type ClusterNames } from '../../../model/names.ts';
-import { nextKeyName } from '../../../seal-keys/rotation.ts';
+import { OpenBaoClusters } from '../../../model/clusters.ts';
+import { type ClusterNames, KEPT, labelsOf } from '../../../model/names.ts';
+import { dataOfKeys, type KeyEntries, keysInData, withRetired } from '../../../seal-keys/key-file.ts';
 import { LOADED } from '../../../seal-keys/keys.ts';
 import { dataAfterLoad } from '../../../seal-keys/load.ts';
+import { nextKeyName } from '../../../seal-keys/rotation.ts';
 import { managerOf } from '../../../seal-keys/state.ts';
-import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
-import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { Access } from '../../connection/access.ts';
 
 type Client = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
@@ -22,8 +22,8 @@ function asideName({ unsealKey }: Pick<ClusterNames, 'unsealKey'>): string {
 }
 
 /**
- * Writes the seal keys into their Secret. After each step, every key is in a Secret, and a repeated call completes the work. It takes no
- * signal: Ctrl-C should not stop it between two steps.
+ * Writes the seal keys into their Secret. After each step, every key is in a Secret, and a repeated call completes the
+ * work. It takes no signal: Ctrl-C should not stop it between two steps.
  * @param before the Secret from which the keys were planned. It fails if that has changed
  * @returns the keys of the Secret, and whether they have changed
  */
@@ -49,8 +49,8 @@ export async function storeSealKeys(
 }
 
 /**
- * Stores the keys under the name that members mount during a rotation, since a kubelet keeps serving a replaced immutable Secret. The
- * operator deletes it afterwards.
+ * Stores the keys under the name that members mount during a rotation, since a kubelet keeps serving a replaced
+ * immutable Secret. The operator deletes it afterwards.
  */
 export async function storeForMembers(client: Client, names: ClusterNames, keys: KeyEntries): Promise<void> {
   const { namespace, cluster } = names;
@@ -60,17 +60,15 @@ export async function storeForMembers(client: Client, names: ClusterNames, keys:
   });
 }
 
-/** Applying an earlier file overwrites a mutable Secret, in the running members too. A managed one has to follow its source. */
+/**
+ * Applying an earlier file overwrites a mutable Secret, in the running members too. A managed one has to follow its
+ * source.
+ */
 function needsFreezing(secret: Stored<Secret> | undefined): boolean {
   return secret !== undefined && secret.immutable !== true && managerOf(secret.metadata) === undefined;
 }
 
-function setAside(
-  client: Client,
-  ref: Ref,
-  aside: Stored<Secret> | undefined,
-  data: Data,
-): Promise<Stored<Secret>> {
+function setAside(client: Client, ref: Ref, aside: Stored<Secret> | undefined, data: Data): Promise<Stored<Secret>> {
   if (aside !== undefined) return client.replace(Secret, { ...aside, data });
   return client.create(Secret, { metadata: { ...ref, annotations: KEPT }, data });
 }

@@ -1,19 +1,19 @@
 import { createHash } from 'node:crypto';
+import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
+import { Refusal } from '../../../../simulation/kubernetes/objects.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import type { Words } from '../../../base/words.ts';
 import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf, memberNames, volumeOf } from '../../../model/names.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
 import { SEALED_BY } from '../../../seal-keys/volume-keys.ts';
-import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
-import { Refusal } from '../../../../simulation/kubernetes/objects.ts';
-import type { Words } from '../../../base/words.ts';
 import type { ListBucket } from '../bucket.ts';
 import type { RescueFlags } from '../plan.ts';
 import type { RaftFile } from '../raft-file.ts';
 import { rescue, type RescueContext, type Rescued } from '../rescue.ts';
-import { unreachable, type MemberProbe, type RaftPeer } from '../servers.ts';
+import { type MemberProbe, type RaftPeer, unreachable } from '../servers.ts';
 import { PersistentVolume } from '../survey.ts';
 
 const START = Date.parse('2026-12-18T10:00:00Z');
@@ -30,12 +30,7 @@ export interface MemberState extends Partial<MemberProbe> {
 }
 
 /** The state in the database of a member whose cluster consists of these voters. */
-export function raftFile(
-  term: number,
-  index: number,
-  voters: readonly string[],
-  membersIndex = 20,
-): RaftFile {
+export function raftFile(term: number, index: number, voters: readonly string[], membersIndex = 20): RaftFile {
   return { term, index, voters, members: voters.map((id) => `${id}@${id}:8201`), membersIndex };
 }
 
@@ -151,8 +146,7 @@ export class Scene {
       servers: {
         probe: (pod) => Promise.resolve(this.#probes.get(pod) as MemberProbe),
         copy: (pod, folder) => this.#write(`copy ${pod} ${folder}`),
-        restartWithPeers: (pod, _index, peers) =>
-          this.#write(`restart ${pod}`, () => this.peers.set(pod, peers)),
+        restartWithPeers: (pod, _index, peers) => this.#write(`restart ${pod}`, () => this.peers.set(pod, peers)),
         disablePeers: (pod) => this.#write(`disable peers.json of ${pod}`),
       },
       listBucket: (signal) => this.listBucket(signal),

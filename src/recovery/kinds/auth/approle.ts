@@ -3,10 +3,10 @@ import { ROLES } from '../../../archive/lasting-entries.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
 import { isRefusedFor } from '../../../openbao/refusal.ts';
-import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
 import type { Item, ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import { compareFields, differingFields, listRoles, readRole, requireWritten } from '../role-fields.ts';
+import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
 
 const ROLE_ID = '/role-id';
 /** A server refuses this field for a role that exists, even with the value that it has. */
@@ -40,7 +40,9 @@ async function isBesideOriginal(
 function explainRoleId(error: unknown, name: string): never {
   if (!isRefusedFor(error, 'role-id-in-use')) throw error;
   throw new Failure('config', `another role of the auth method has the role ID of ${name}`, {
-    hint: 'Give that role another role ID, and run the command again. Or add --file, remove role_id from the file, and write it with bao write.',
+    hint:
+      'Give that role another role ID, and run the command again. ' +
+      'Or add --file, remove role_id from the file, and write it with bao write.',
   });
 }
 
@@ -51,7 +53,8 @@ export const appRole: ItemKind<Values> = {
   types: ['auth/approle'],
   parts: [ROLE_ID],
   limits:
-    'Secret IDs do not come back with a deleted role. Create new ones with: bao write -force auth/METHOD/role/NAME/secret-id',
+    'Secret IDs do not come back with a deleted role. ' +
+    'Create new ones with: bao write -force auth/METHOD/role/NAME/secret-id',
   list: (source) => listRoles(source, storedSettings),
   read: async (source, name) => {
     const role = {
@@ -74,14 +77,9 @@ export const appRole: ItemKind<Values> = {
   },
   write: async (target, item, { found }) => {
     const { name, content } = item;
-    const leftOut = [
-      ...((await isBesideOriginal(target, item)) ? ['role_id'] : []),
-      ...(found ? [FIXED] : []),
-    ];
+    const leftOut = [...((await isBesideOriginal(target, item)) ? ['role_id'] : []), ...(found ? [FIXED] : [])];
     const body = without(replacingBody(content, found), ...leftOut);
-    await requestLive(target, 'POST', ROLES + name, body).catch((error: unknown) =>
-      explainRoleId(error, name),
-    );
+    await requestLive(target, 'POST', ROLES + name, body).catch((error: unknown) => explainRoleId(error, name));
     const live = await readLive(target, name);
     requireWritten(without(live ?? {}, ...leftOut), without(settingsOf(content), ...leftOut));
   },

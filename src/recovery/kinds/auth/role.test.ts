@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { UnreadableEntry, type OpenedBackup, type Values } from '../../../archive/opened-backup.ts';
+import { type OpenedBackup, UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
+import type { Item, ItemKind, ItemSource, ItemTarget } from '../kind.ts';
 import { appRole } from './approle.ts';
 import { jwtRole, kubernetesRole } from './role.ts';
-import type { Item, ItemKind, ItemSource, ItemTarget } from '../kind.ts';
 
 const PLACE = { namespace: '', mount: 'auth/method/' };
 
@@ -10,9 +10,7 @@ const PLACE = { namespace: '', mount: 'auth/method/' };
 function stored(roles: Readonly<Record<string, object | undefined>>): ItemSource {
   const read = (key: string): Promise<Buffer> => {
     const role = roles[key.slice('role/'.length)];
-    return role
-      ? Promise.resolve(Buffer.from(JSON.stringify(role)))
-      : Promise.reject(new UnreadableEntry('damaged'));
+    return role ? Promise.resolve(Buffer.from(JSON.stringify(role))) : Promise.reject(new UnreadableEntry('damaged'));
   };
   const keys = Object.keys(roles).map((name) => `role/${name}`);
   return { ...PLACE, backup: {} as OpenedBackup, storage: { keys, read } };

@@ -7,7 +7,10 @@ import type { ItemKind, ItemTarget } from '../kind.ts';
 import { PLAIN_NAME, requestLive } from '../requests.ts';
 import { compareFields, isEmpty, listRoles, readRole, requireWritten, withoutEmpty } from '../role-fields.ts';
 
-/** Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the deprecated one. */
+/**
+ * Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the
+ * deprecated one.
+ */
 const DEPRECATED: Readonly<Record<string, string>> = {
   policies: 'token_policies',
   period: 'token_period',
@@ -22,7 +25,8 @@ const DEPRECATED: Readonly<Record<string, string>> = {
 
 /**
  * A stored role or a body, without the differences that do not affect a login.
- * @param defaults what empty fields mean. Old roles and those of the other product lack these, and a write refuses them empty.
+ * @param defaults what empty fields mean. Old roles and those of the other product lack these, and a write refuses them
+ * empty.
  */
 export function settingsOf(role: Values, defaults: Values = {}): Values {
   const settings = new Map(Object.entries(role));
@@ -74,7 +78,8 @@ function roleKind(noun: string, types: readonly string[], defaults: Values): Ite
     noun: [noun, `${noun}s`],
     types,
     limits:
-      'The configuration of the auth method is not recovered. If the method was enabled again, logins fail until you write its config.',
+      'The configuration of the auth method is not recovered. ' +
+      'If the method was enabled again, logins fail until you write its config.',
     list: (source) => listRoles(source, (stored) => settingsOf(stored, defaults)),
     read: (source, name) => readRole(source, ROLES + name),
     compare: async (target, { name, content }) =>

@@ -13,7 +13,7 @@ import { liveCrlConfig, withoutRebuilds } from './rebuilds.ts';
 import { storedSetting } from './setting.ts';
 import { displayName, readEntry, requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 import { storedRevocations } from './stored-revocations.ts';
-import { parseCrl, type Crl } from './x509.ts';
+import { type Crl, parseCrl } from './x509.ts';
 
 const schema = z.object({
   certificate: z.string(),
@@ -35,7 +35,9 @@ const numbersSchema = z.object({
 
 /** No request sets the number of a CRL: it rises by one for each that is built. So many take about four minutes. */
 const MAX_NUMBER = 20_000;
-/** Up to this distance, complete CRLs are built. A delta CRL needs other settings, but takes the same time for any size. */
+/**
+ * Up to this distance, complete CRLs are built. A delta CRL needs other settings, but takes the same time for any size.
+ */
 const NEAR = 20;
 /** In milliseconds: how far the server's clock may be ahead. It does not revoke a certificate that has expired. */
 const CLOCK_SKEW = 60_000;
@@ -49,7 +51,8 @@ export const crl: ItemKind<Expected> = {
   schema,
   limitsOf: ({ name, content: { lastNumber } }) =>
     lastNumber > MAX_NUMBER
-      ? `The number of the CRL ${name} was ${lastNumber}, and begins at 1 again. Clients that compare numbers may keep their old CRL until you clear their cache.`
+      ? `The number of the CRL ${name} was ${lastNumber}, and begins at 1 again. ` +
+        'Clients that compare numbers may keep their old CRL until you clear their cache.'
       : undefined,
   list: async ({ storage }) => new Map(Array.from((await crlSigners(storage)).keys(), (name) => [name, {}])),
   read: async ({ storage }, name) => {
@@ -75,10 +78,7 @@ export const crl: ItemKind<Expected> = {
     await requestLive(target, 'GET', 'crl/rotate');
     const live = await liveCrl(target, content);
     if (live === undefined)
-      throw new Failure(
-        'server-failed',
-        `${name} was not built: its issuer lacks its key, or the usage crl-signing`,
-      );
+      throw new Failure('server-failed', `${name} was not built: its issuer lacks its key, or the usage crl-signing`);
     if (content.lastNumber <= MAX_NUMBER) await raiseNumber(target, content.nextNumber - live.number);
     const serials = lacking(live, content);
     if (serials.length > 0) throw new Failure('server-failed', `${name} lacks ${firstNames(serials, 3)}`);
@@ -120,9 +120,7 @@ async function liveCrl(target: ItemTarget, { certificate }: Expected): Promise<C
 
 function lacking({ serials }: Crl, { revoked }: Expected): string[] {
   const now = Date.now() + CLOCK_SKEW;
-  return revoked
-    .filter(([serial, expires]) => expires > now && !serials.has(serial))
-    .map(([serial]) => serial);
+  return revoked.filter(([serial, expires]) => expires > now && !serials.has(serial)).map(([serial]) => serial);
 }
 
 /** Some clients ignore a CRL whose number is lower than that of one they have. */

@@ -6,14 +6,14 @@ import { requestLive } from '../requests.ts';
 import {
   issuerWith,
   liveDefault,
+  type LiveIssuer,
   liveIssuers,
   liveKeys,
   requireIssuer,
   uninterrupted,
-  type LiveIssuer,
 } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
-import { displayName, requireIntact, storedCa, type StoredCa } from './stored-ca.ts';
+import { displayName, requireIntact, type StoredCa, storedCa } from './stored-ca.ts';
 import { subjectKeyIdOf } from './x509.ts';
 
 const schema = z.object({ certificate: z.string(), followsLatest: z.boolean() });
@@ -38,9 +38,7 @@ export const defaultIssuer: ItemKind<z.output<typeof schema>> = {
   list: async ({ storage }) => {
     const { defaultIssuer: issuer, followsLatest } = await storedCa(storage);
     if (issuer === undefined) return new Map();
-    return new Map([
-      ['default', { default: displayName(issuer), default_follows_latest_issuer: followsLatest }],
-    ]);
+    return new Map([['default', { default: displayName(issuer), default_follows_latest_issuer: followsLatest }]]);
   },
   read: async ({ storage }) => {
     const { defaultIssuer: issuer, followsLatest } = await storedCa(storage);
@@ -78,26 +76,17 @@ export async function requireDefault(target: ItemTarget, { hasDefault }: Default
  * Imports a certificate that the engine lacks, and leaves the default as it is.
  * @throws {Failure} `config` if that is not certain
  */
-export async function importIssuer(
-  target: ItemTarget,
-  certificate: string,
-  defaults: Defaults,
-): Promise<LiveIssuer> {
+export async function importIssuer(target: ItemTarget, certificate: string, defaults: Defaults): Promise<LiveIssuer> {
   await requireDefault(target, defaults);
   const live = await liveDefault(target);
   // The default follows only an issuer that has a key when it is imported.
-  const wouldFollow =
-    live.default !== '' && live.default_follows_latest_issuer && (await hasKey(target, certificate));
+  const wouldFollow = live.default !== '' && live.default_follows_latest_issuer && (await hasKey(target, certificate));
   if (!wouldFollow) return importCertificate(target, certificate);
   // After a killed run, only a backup that has the setting turns it on again.
   if (!defaults.followsLatest) {
-    throw new Failure(
-      'config',
-      'an issuer would become the default, since default_follows_latest_issuer is on',
-      {
-        hint: `Turn that off in ${target.namespace}${target.mount}config/issuers, run the command again, and turn it on.`,
-      },
-    );
+    throw new Failure('config', 'an issuer would become the default, since default_follows_latest_issuer is on', {
+      hint: `Turn that off in ${target.namespace}${target.mount}config/issuers, run the command again, and turn it on.`,
+    });
   }
   await setDefault(target, live.default, false);
   try {

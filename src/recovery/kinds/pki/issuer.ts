@@ -6,7 +6,7 @@ import type { Values } from '../../../archive/opened-backup.ts';
 import type { ItemKind } from '../kind.ts';
 import { compareFields, isEmpty, withoutEmpty } from '../role-fields.ts';
 import { defaultsOf, defaultsSchema, importIssuer } from './default-issuer.ts';
-import { issuerWith, liveIssuers, updateIssuer, type LiveIssuer } from './live-ca.ts';
+import { issuerWith, type LiveIssuer, liveIssuers, updateIssuer } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 
@@ -38,16 +38,15 @@ export const issuer: ItemKind<Issuer> = {
     const { id, name, certificate, settings } = requireIntact(ca.issuers.get(label));
     return { id, name, certificate, settings, defaults: defaultsOf(ca) };
   },
-  // A certificate can be backdated or imported. Its end is after the time at which it came, and differs for a new one too.
+  // A certificate can be backdated or imported. Its end is after the time at which it came, and differs for a new one
+  // too.
   createdAt: ({ certificate }) => new X509Certificate(certificate).validToDate.getTime(),
   compare: async (target, { content }) => {
     const all = await liveIssuers(target);
     const live = issuerWith(all, content.certificate);
     const name = nameFor(content, all, live);
     const details =
-      content.name === '' || name === content.name
-        ? []
-        : [`Another issuer has its name now, so it is named ${name}.`];
+      content.name === '' || name === content.name ? [] : [`Another issuer has its name now, so it is named ${name}.`];
     if (live === undefined) return { state: 'missing', details };
     const wanted = wantedOf(content, all, live);
     const found = Object.fromEntries(Object.keys(wanted).map((field) => [field, live[field]]));
@@ -59,8 +58,7 @@ export const issuer: ItemKind<Issuer> = {
   write: async (target, { content }) => {
     const all = await liveIssuers(target);
     const live =
-      issuerWith(all, content.certificate) ??
-      (await importIssuer(target, content.certificate, content.defaults));
+      issuerWith(all, content.certificate) ?? (await importIssuer(target, content.certificate, content.defaults));
     await updateIssuer(target, live, wantedOf(content, all, live));
   },
 };

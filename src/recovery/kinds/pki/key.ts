@@ -14,7 +14,9 @@ const schema = z.object({
   defaults: defaultsSchema,
 });
 
-/** The private keys of an engine, also those that have no issuer yet. A server joins a key and its issuers by itself. */
+/**
+ * The private keys of an engine, also those that have no issuer yet. A server joins a key and its issuers by itself.
+ */
 export const issuerKey: ItemKind<z.output<typeof schema>> = {
   ...PART_OF_CA,
   noun: ['issuer key', 'issuer keys'],
@@ -23,7 +25,8 @@ export const issuerKey: ItemKind<z.output<typeof schema>> = {
   schema,
   hasPrivateKeys: true,
   limits:
-    'Certificates that were revoked after the backup are valid again. The list of issued certificates did not come back, so revoke one with certificate=@FILE instead of its serial number.',
+    'Certificates that were revoked after the backup are valid again. The list of issued certificates did not come ' +
+    'back, so revoke one with certificate=@FILE instead of its serial number.',
   list: async ({ storage }) =>
     new Map(Array.from((await storedCa(storage)).keys, ([label, key]) => [label, fieldsOf(key)])),
   read: async ({ storage }, label) => {

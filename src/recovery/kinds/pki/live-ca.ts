@@ -1,4 +1,7 @@
-/** The issuers and keys of a live PKI engine. They get new IDs when they come back, so they are recognised by their content. */
+/**
+ * The issuers and keys of a live PKI engine. They get new IDs when they come back, so they are recognised by their
+ * content.
+ */
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { Values } from '../../../archive/opened-backup.ts';

@@ -3,13 +3,7 @@ import type { MountStorage, Values } from '../../../archive/opened-backup.ts';
 import type { ItemKind } from '../kind.ts';
 import { issuerWith, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
-import {
-  compareReferring,
-  referringSchema,
-  withCertificates,
-  withLabels,
-  withLiveIds,
-} from './references.ts';
+import { compareReferring, referringSchema, withCertificates, withLabels, withLiveIds } from './references.ts';
 import { displayName, requireIntact, storedCa } from './stored-ca.ts';
 
 const schema = referringSchema.extend({ certificate: z.string() });
@@ -23,9 +17,7 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
   schema,
   list: async ({ storage }) => {
     const ca = await storedCa(storage);
-    return new Map(
-      Array.from(await chainsIn(storage), ([name, { fields }]) => [name, withLabels(ca, fields)]),
-    );
+    return new Map(Array.from(await chainsIn(storage), ([name, { fields }]) => [name, withLabels(ca, fields)]));
   },
   read: async ({ storage }, name) => {
     const { certificate, fields } = requireIntact((await chainsIn(storage)).get(name));
@@ -33,9 +25,7 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
   },
   compare: async (target, { content }) => {
     const chain = issuerWith(await liveIssuers(target), content.certificate)?.manual_chain ?? [];
-    return chain.length === 0
-      ? { state: 'missing' }
-      : compareReferring(target, { manual_chain: chain }, content);
+    return chain.length === 0 ? { state: 'missing' } : compareReferring(target, { manual_chain: chain }, content);
   },
   write: async (target, { content }) => {
     const live = requireIssuer(await liveIssuers(target), content.certificate);
@@ -43,18 +33,14 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
   },
 };
 
-async function chainsIn(
-  storage: MountStorage,
-): Promise<Map<string, { certificate: string; fields: Values }>> {
+async function chainsIn(storage: MountStorage): Promise<Map<string, { certificate: string; fields: Values }>> {
   const { byId } = await storedCa(storage);
   return new Map(
     [...byId.values()].flatMap((issuer) => {
       // A chain keeps the ID of an issuer that was deleted, but no write accepts it.
       const fields = { manual_chain: issuer.manualChain.filter((id) => byId.has(id)) };
       const name = `${displayName(issuer)}/manual_chain`;
-      return fields.manual_chain.length === 0
-        ? []
-        : [[name, { certificate: issuer.certificate, fields }] as const];
+      return fields.manual_chain.length === 0 ? [] : [[name, { certificate: issuer.certificate, fields }] as const];
     }),
   );
 }

@@ -1,6 +1,9 @@
 import type { ItemKind, Right } from '../kind.ts';
 
-/** A token that could bring back a key but not the revocations would make revoked certificates valid, so each part needs all. */
+/**
+ * A token that could bring back a key but not the revocations would make revoked certificates valid, so each part needs
+ * all.
+ */
 const RIGHTS: readonly Right[] = [
   ['update', 'issuers/import/cert'],
   ['read', 'issuer/*'],

@@ -9,8 +9,9 @@ import { celRole, pkiRole } from './role.ts';
 import { pkiSetting } from './setting.ts';
 
 /**
- * The kinds of a PKI engine, in the order of writing. Keys come after the revocations: a server revokes with an issuer's certificate
- * alone, and signs no CRL without the key. So a run that is killed leaves no CRL that lacks a revocation.
+ * The kinds of a PKI engine, in the order of writing. Keys come after the revocations: a server revokes with an
+ * issuer's certificate alone, and signs no CRL without the key. So a run that is killed leaves no CRL that lacks a
+ * revocation.
  */
 export const PKI_KINDS: readonly ItemKind[] = [
   defaultIssuer,

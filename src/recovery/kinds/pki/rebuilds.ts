@@ -1,8 +1,9 @@
 /**
- * By default a server builds the whole CRL after each revocation, so the time for many grows with the square of their number. With
- * `auto_rebuild` it does not. So a run turns that on for a while, with a grace period that is almost the CRL's lifetime: if the run is
- * killed, the server then rebuilds the CRL each minute, and it never gets stale. The settings from before are digits of that grace period,
- * below a nanosecond. The server ignores and keeps them, so any later run can put the settings back.
+ * By default a server builds the whole CRL after each revocation, so the time for many grows with the square of their
+ * number. With `auto_rebuild` it does not. So a run turns that on for a while, with a grace period that is almost the
+ * CRL's lifetime: if the run is killed, the server then rebuilds the CRL each minute, and it never gets stale. The
+ * settings from before are digits of that grace period, below a nanosecond. The server ignores and keeps them, so any
+ * later run can put the settings back.
  */
 import * as z from 'zod';
 import type { Values } from '../../../archive/opened-backup.ts';
@@ -30,9 +31,7 @@ export async function liveCrlConfig(target: ItemTarget): Promise<z.output<typeof
 /** The settings that {@link withoutRebuilds} has replaced in a `config/crl`; undefined if it has not. */
 export function replacedSettings(config: Values): Values | undefined {
   const digits = MARKED.exec(String(config['auto_rebuild_grace_period']))?.[1] ?? '0';
-  const saved = savedSchema.safeParse(
-    parseJson(Buffer.from(BigInt(digits).toString(16), 'hex').toString()),
-  ).data;
+  const saved = savedSchema.safeParse(parseJson(Buffer.from(BigInt(digits).toString(16), 'hex').toString())).data;
   if (saved === undefined) return undefined;
   const [auto_rebuild, enable_delta, auto_rebuild_grace_period, delta_rebuild_interval] = saved;
   return { auto_rebuild, enable_delta, auto_rebuild_grace_period, delta_rebuild_interval };
@@ -56,12 +55,7 @@ export async function withoutRebuilds(
   const config = await liveCrlConfig(target);
   if (config.disable || (needsDelta ? config.enable_delta : config.auto_rebuild)) return task();
   const own = { ...config, ...replacedSettings(config) };
-  const saved = [
-    own.auto_rebuild,
-    own.enable_delta,
-    own.auto_rebuild_grace_period,
-    own['delta_rebuild_interval'],
-  ];
+  const saved = [own.auto_rebuild, own.enable_delta, own.auto_rebuild_grace_period, own['delta_rebuild_interval']];
   const digits = BigInt(`0x${Buffer.from(JSON.stringify(saved)).toString('hex')}`);
   const lifetime = parseDuration(config.expiry.replace(/^\d+$/, '$&s'), 'the expiry of the CRL');
   // A server demands that both periods are shorter than the lifetime.

@@ -5,7 +5,7 @@ import type { Values } from '../../../archive/opened-backup.ts';
 import { mapValues } from '../../../base/map-values.ts';
 import type { ItemComparison, ItemTarget } from '../kind.ts';
 import { compareFields } from '../role-fields.ts';
-import { issuerWith, liveIssuers, requireIssuer, type LiveIssuer } from './live-ca.ts';
+import { issuerWith, type LiveIssuer, liveIssuers, requireIssuer } from './live-ca.ts';
 import { displayName, type StoredCa } from './stored-ca.ts';
 
 const REFERRING = new Set(['manual_chain', 'issuer_ref', 'allowed_issuers']);
@@ -43,12 +43,11 @@ async function issuersFor(target: ItemTarget, { issuers }: Referring): Promise<L
   return Object.keys(issuers).length === 0 ? [] : liveIssuers(target);
 }
 
-/** Compares live fields with those of the backup. An issuer's new ID is no change, and an ID that leads nowhere is to be repaired. */
-export async function compareReferring(
-  target: ItemTarget,
-  live: Values,
-  backup: Referring,
-): Promise<ItemComparison> {
+/**
+ * Compares live fields with those of the backup. An issuer's new ID is no change, and an ID that leads nowhere is to be
+ * repaired.
+ */
+export async function compareReferring(target: ItemTarget, live: Values, backup: Referring): Promise<ItemComparison> {
   const issuers = await issuersFor(target, backup);
   const oldIds = Object.entries(backup.issuers).flatMap(([id, certificate]) => {
     const issuer = issuerWith(issuers, certificate);
@@ -63,7 +62,8 @@ export async function compareReferring(
 }
 
 /**
- * The fields for a write, with the IDs that the issuers have now. An old ID stays where it has become the issuer's name.
+ * The fields for a write, with the IDs that the issuers have now. An old ID stays where it has become the issuer's
+ * name.
  * @throws {Failure} `config` if the engine lacks one of the issuers
  */
 export async function withLiveIds(target: ItemTarget, backup: Referring): Promise<Values> {

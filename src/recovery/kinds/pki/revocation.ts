@@ -37,9 +37,7 @@ export const revocation: ItemKind<z.output<typeof schema>> = {
   list: async ({ storage }) =>
     new Map(Array.from((await findRevocations(storage)).keys(), (serial) => [serial, { revoked: true }])),
   read: async ({ storage }, serial) => {
-    const { certificate, expires, signers, issuer } = requireIntact(
-      (await storedRevocations(storage)).get(serial),
-    );
+    const { certificate, expires, signers, issuer } = requireIntact((await storedRevocations(storage)).get(serial));
     const keepsExpired = (await storedSetting(storage, 'crl'))?.['allow_expired_cert_revocation'] === true;
     return {
       certificate,
@@ -49,13 +47,11 @@ export const revocation: ItemKind<z.output<typeof schema>> = {
     };
   },
   compare: async (target, { name, content: { certificate, until = Infinity, hasSigner, issuer } }) => {
-    if (issuer?.isRevoked)
-      return { state: (await isRevokedIssuer(target, certificate)) ? 'same' : 'missing' };
+    if (issuer?.isRevoked) return { state: (await isRevokedIssuer(target, certificate)) ? 'same' : 'missing' };
     if (await isRevoked(target, name)) return { state: 'same' };
     // A server does not revoke an expired certificate, and no client accepts one.
     if (until < Date.now()) return { state: 'kept' };
-    if (hasSigner || issuer !== undefined || (await hasLiveSigner(target, certificate)))
-      return { state: 'missing' };
+    if (hasSigner || issuer !== undefined || (await hasLiveSigner(target, certificate))) return { state: 'missing' };
     return {
       state: 'kept',
       details: ['Its issuer was deleted before the backup, so there is no CRL for it.'],
@@ -84,14 +80,13 @@ async function isRevokedIssuer(target: ItemTarget, certificate: string): Promise
 
 async function hasLiveSigner(target: ItemTarget, certificate: string): Promise<boolean> {
   const parsed = new X509Certificate(certificate);
-  return (await liveIssuers(target)).some((issuer) =>
-    isSignedBy(parsed, new X509Certificate(issuer.certificate)),
-  );
+  return (await liveIssuers(target)).some((issuer) => isSignedBy(parsed, new X509Certificate(issuer.certificate)));
 }
 
 async function revokeIssuer(target: ItemTarget, certificate: string): Promise<void> {
   const { issuer_id: id } = requireIssuer(await liveIssuers(target), certificate);
-  // An issuer without a key gets on its parent's CRL only if the engine lists its certificate as issued. This request is refused, but does that.
+  // An issuer without a key gets on its parent's CRL only if the engine lists its certificate as issued. This request
+  // is refused, but does that.
   await requestLive(target, 'POST', 'revoke', { certificate }).catch((error: unknown) => {
     if (!(error instanceof Refused && error.httpStatus === 400)) throw error;
   });

@@ -5,18 +5,20 @@ import { listRoles, readRole, requireWritten } from '../role-fields.ts';
 import { liveDefault, liveIssuers } from './live-ca.ts';
 import {
   compareReferring,
+  type Referring,
   referringSchema,
   withCertificates,
   withLabels,
   withLiveIds,
-  type Referring,
 } from './references.ts';
 import { storedCa } from './stored-ca.ts';
 
 /** No write sets these fields of a response, and they have no effect. */
 const READ_ONLY = new Set(['name', 'allow_token_displayname', 'max_path_length']);
 
-/** The defaults of fields that only one product or version has. Left out, they make no difference between two servers. */
+/**
+ * The defaults of fields that only one product or version has. Left out, they make no difference between two servers.
+ */
 const UNSHARED_DEFAULTS = new Map([
   ['not_after_bound', 'permit'],
   ['not_before_bound', 'permit'],
@@ -79,10 +81,7 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
     list: async (source) => {
       const ca = await storedCa(source.storage);
       const fieldsOf = (stored: Values): Values =>
-        withLabels(
-          ca,
-          writable(withApiNames(isDefaultBits(stored) ? { ...stored, signature_bits: 0 } : stored)),
-        );
+        withLabels(ca, writable(withApiNames(isDefaultBits(stored) ? { ...stored, signature_bits: 0 } : stored)));
       return listRoles(source, fieldsOf, storedIn);
     },
     read: async (source, name) =>
@@ -92,8 +91,7 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
       const live = await readLive(target, name, content.fields);
       if (live === undefined) return { state: 'missing' };
       // While the issuer of a role is missing, Vault shows the default whatever is stored.
-      const isHidden =
-        isDefaultBits(live) && !isDefaultBits(content.fields) && !(await hasIssuerOf(target, live));
+      const isHidden = isDefaultBits(live) && !isDefaultBits(content.fields) && !(await hasIssuerOf(target, live));
       return compareReferring(target, isHidden ? withBitsOf(live, content.fields) : live, content);
     },
     write: async (target, { name, content }) => {

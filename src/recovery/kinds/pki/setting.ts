@@ -10,11 +10,11 @@ import { withoutEmpty } from '../role-fields.ts';
 import { replacedSettings, resumeRebuilds } from './rebuilds.ts';
 import {
   compareReferring,
+  type Referring,
   referringSchema,
   withCertificates,
   withLabels,
   withLiveIds,
-  type Referring,
 } from './references.ts';
 import { readEntry, requireIntact, storedCa } from './stored-ca.ts';
 
@@ -57,15 +57,10 @@ function withoutDefaults(fields: Values): Values {
 function fromStored(stored: Values): Values {
   const toApi = (field: string, value: unknown): unknown => {
     if (field === 'pause_duration') return `${Math.round(Number(value) / 1e6)}ms`;
-    if (field === 'revoked_safety_buffer' && value === null)
-      return toApi('safety_buffer', stored['safety_buffer']);
-    return typeof value === 'number' && /_(duration|buffer|ttl)$/.test(field)
-      ? Math.round(value / 1e9)
-      : value;
+    if (field === 'revoked_safety_buffer' && value === null) return toApi('safety_buffer', stored['safety_buffer']);
+    return typeof value === 'number' && /_(duration|buffer|ttl)$/.test(field) ? Math.round(value / 1e9) : value;
   };
-  const entries = Object.entries({ ...stored, ...replacedSettings(stored) }).filter(
-    ([field]) => field !== 'version',
-  );
+  const entries = Object.entries({ ...stored, ...replacedSettings(stored) }).filter(([field]) => field !== 'version');
   return withoutDefaults(
     Object.fromEntries(entries.map(([field, value]) => [RENAMED.get(field) ?? field, toApi(field, value)])),
   );
@@ -74,8 +69,7 @@ function fromStored(stored: Values): Values {
 async function liveSetting(target: ItemTarget, name: string): Promise<Values> {
   const live = (await requestLive(target, 'GET', `config/${name}`).catch(ifMissing)) ?? {};
   const { pause_duration: pause } = live;
-  const inMilliseconds =
-    typeof pause === 'string' && `${Math.round(parseDuration(pause, 'pause_duration'))}ms`;
+  const inMilliseconds = typeof pause === 'string' && `${Math.round(parseDuration(pause, 'pause_duration'))}ms`;
   return withoutDefaults({ ...live, pause_duration: inMilliseconds });
 }
 
@@ -108,9 +102,7 @@ export const pkiSetting: ItemKind<Referring> = {
   names: /(?!)/,
   schema: referringSchema,
   limitsOf: ({ name }) =>
-    name === 'acme'
-      ? 'ACME accounts and their EAB keys did not come back. Clients have to register again.'
-      : undefined,
+    name === 'acme' ? 'ACME accounts and their EAB keys did not come back. Clients have to register again.' : undefined,
   list: async ({ storage }) => {
     const ca = await storedCa(storage);
     const listed = new Map<string, Values>();
@@ -142,9 +134,7 @@ export const pkiSetting: ItemKind<Referring> = {
     const live = await liveSetting(target, name);
     if (replacedSettings(live) !== undefined) return resumeRebuilds(target);
     // A write leaves the fields that it does not have.
-    const reset = Object.fromEntries(
-      Object.entries(live).map(([field, value]) => [field, defaultOf(field, value)]),
-    );
+    const reset = Object.fromEntries(Object.entries(live).map(([field, value]) => [field, defaultOf(field, value)]));
     await requestLive(target, 'POST', `config/${name}`, {
       ...reset,
       ...(await withLiveIds(target, content)),

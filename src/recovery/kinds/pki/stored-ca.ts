@@ -1,6 +1,6 @@
 /** The issuers and keys of a PKI engine in a backup. */
 import * as z from 'zod';
-import { UnreadableEntry, type MountStorage, type Values } from '../../../archive/opened-backup.ts';
+import { type MountStorage, UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
 import { oncePer } from '../once-per.ts';
 import { textOf } from '../stored-text.ts';
@@ -86,21 +86,19 @@ const issuerSchema = z
       })
       .prefault({}),
   })
-  .transform(
-    ({ id, name, certificate, aia_uris: { enable_templating, ...urls }, ...stored }): StoredIssuer => {
-      const usage = USAGES.filter((_name, index) => (stored.usage & (2 << index)) !== 0);
-      const settings = {
-        usage: [...usage, 'read-only'].sort().join(','),
-        leaf_not_after_behavior: NOT_AFTER_BEHAVIORS[stored.not_after_behavior] ?? 'err',
-        revocation_signature_algorithm: ALGORITHMS[stored.revocation_signature_algorithm] ?? '',
-        enable_aia_url_templating: enable_templating,
-        ...urls,
-      };
-      const signsCrls = usage.includes('crl-signing');
-      const { key_id: keyId, revoked: isRevoked, manual_chain: manualChain } = stored;
-      return { id, name, certificate, keyId, isRevoked, signsCrls, settings, manualChain };
-    },
-  );
+  .transform(({ id, name, certificate, aia_uris: { enable_templating, ...urls }, ...stored }): StoredIssuer => {
+    const usage = USAGES.filter((_name, index) => (stored.usage & (2 << index)) !== 0);
+    const settings = {
+      usage: [...usage, 'read-only'].sort().join(','),
+      leaf_not_after_behavior: NOT_AFTER_BEHAVIORS[stored.not_after_behavior] ?? 'err',
+      revocation_signature_algorithm: ALGORITHMS[stored.revocation_signature_algorithm] ?? '',
+      enable_aia_url_templating: enable_templating,
+      ...urls,
+    };
+    const signsCrls = usage.includes('crl-signing');
+    const { key_id: keyId, revoked: isRevoked, manual_chain: manualChain } = stored;
+    return { id, name, certificate, keyId, isRevoked, signsCrls, settings, manualChain };
+  });
 
 const keySchema = z
   .object({
@@ -109,13 +107,11 @@ const keySchema = z
     private_key_type: z.string(),
     private_key: z.string(),
   })
-  .transform(
-    ({ id, name, private_key_type: type, private_key: privateKey }): StoredPrivateKey | undefined => {
-      if (type === 'ManagedPrivateKey') return { id, name };
-      const subjectKeyId = subjectKeyIdOf(privateKey);
-      return subjectKeyId === undefined ? undefined : { id, name, material: { privateKey, subjectKeyId } };
-    },
-  );
+  .transform(({ id, name, private_key_type: type, private_key: privateKey }): StoredPrivateKey | undefined => {
+    if (type === 'ManagedPrivateKey') return { id, name };
+    const subjectKeyId = subjectKeyIdOf(privateKey);
+    return subjectKeyId === undefined ? undefined : { id, name, material: { privateKey, subjectKeyId } };
+  });
 
 /** The entries `config/issuers` and `config/keys`. The API shows them as they are stored. */
 export const defaultSchema = z.object({
@@ -128,17 +124,16 @@ const bundleSchema = z.looseObject({
   ca_chain: listSchema,
 });
 
-/** What a user calls an issuer or a key. One without a name gets its ID as its name when it comes back, so this stays the same. */
+/**
+ * What a user calls an issuer or a key. One without a name gets its ID as its name when it comes back, so this stays
+ * the same.
+ */
 export function displayName({ id, name }: { readonly id: string; readonly name: string }): string {
   return name === '' ? id : name;
 }
 
 /** An entry in JSON; undefined if it is absent or damaged. */
-export async function readEntry<T>(
-  storage: MountStorage,
-  key: string,
-  schema: z.ZodType<T>,
-): Promise<T | undefined> {
+export async function readEntry<T>(storage: MountStorage, key: string, schema: z.ZodType<T>): Promise<T | undefined> {
   return schema.safeParse(parseJson(await textOf(storage, key))).data;
 }
 
@@ -154,9 +149,7 @@ export const storedCa = oncePer(async (storage: MountStorage): Promise<StoredCa>
   const isLegacy =
     storage.keys.includes('config/ca_bundle') && !storage.keys.includes('config/legacyMigrationBundleLog');
   const { issuers, keys, defaults } = await (isLegacy ? readBundle(storage) : readFolders(storage));
-  const byId = new Map(
-    issuers.flatMap(([id, issuer]) => (issuer === undefined ? [] : [[id, issuer] as const])),
-  );
+  const byId = new Map(issuers.flatMap(([id, issuer]) => (issuer === undefined ? [] : [[id, issuer] as const])));
   return {
     issuers: byLabel(issuers),
     keys: byLabel(keys),

@@ -13,7 +13,10 @@ export interface StoredRevocation {
   readonly expires: number;
   /** The issuers of the backup whose CRL has it. */
   readonly signers: readonly StoredIssuer[];
-  /** The issuer of the backup that has this certificate, if any. It is not marked as revoked if it was imported afterwards. */
+  /**
+   * The issuer of the backup that has this certificate, if any. It is not marked as revoked if it was imported
+   * afterwards.
+   */
   readonly issuer: StoredIssuer | undefined;
 }
 
@@ -43,17 +46,13 @@ export const storedRevocations = oncePer(async (storage: MountStorage) => {
     return {
       certificate,
       expires: parsed.validToDate.getTime(),
-      signers: issuers
-        .filter(([, signer]) => isOnCrl && isSignedBy(parsed, signer))
-        .map(([signer]) => signer),
+      signers: issuers.filter(([, signer]) => isOnCrl && isSignedBy(parsed, signer)).map(([signer]) => signer),
       issuer,
     };
   };
   const revocations = new Map<string, StoredRevocation | undefined>();
   for (const [serial, where] of await findRevocations(storage)) {
-    const parsed = parseCertificate(
-      typeof where === 'string' ? await readDer(storage, where) : where.certificate,
-    );
+    const parsed = parseCertificate(typeof where === 'string' ? await readDer(storage, where) : where.certificate);
     revocations.set(serial, parsed && describe(parsed));
   }
   return revocations;

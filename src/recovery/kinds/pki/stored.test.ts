@@ -1,6 +1,6 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { UnreadableEntry, type OpenedBackup } from '../../../archive/opened-backup.ts';
+import { type OpenedBackup, UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { authority } from '../../../base/testing/certificates.ts';
 import type { ItemSource } from '../kind.ts';
 import { crl } from './crl.ts';
@@ -38,20 +38,14 @@ const BUNDLE = { private_key_type: 'ec', private_key: leaf.key, certificate: lea
 
 describe('a CA in a backup', () => {
   test('an engine that was never used has no items', async () => {
-    expect(
-      await pathsIn(engine({ 'config/legacyMigrationBundleLog': {}, urls: { ocsp_servers: [] } })),
-    ).toEqual([]);
+    expect(await pathsIn(engine({ 'config/legacyMigrationBundleLog': {}, urls: { ocsp_servers: [] } }))).toEqual([]);
   });
 
   test('a key is listed by the hash of its public part, and by its ID if it has no name', async () => {
-    const point = new X509Certificate(leaf.cert).publicKey
-      .export({ type: 'spki', format: 'der' })
-      .subarray(-65);
+    const point = new X509Certificate(leaf.cert).publicKey.export({ type: 'spki', format: 'der' }).subarray(-65);
     const hash = createHash('sha1').update(point).digest('hex').match(/../g)?.join(':');
 
-    expect(await issuerKey.list(engine({ 'config/key/k': KEY }))).toEqual(
-      new Map([['k', { subject_key_id: hash }]]),
-    );
+    expect(await issuerKey.list(engine({ 'config/key/k': KEY }))).toEqual(new Map([['k', { subject_key_id: hash }]]));
   });
 
   test('a managed key cannot come back, but its issuer can, without a CRL', async () => {
@@ -70,17 +64,12 @@ describe('a CA in a backup', () => {
     [issuerKey, 'config/key/x', 'x', { ...KEY, private_key: leaf.key.slice(0, 80) }],
     [revocation, 'revoked/0a-0b', '0a:0b', { certificate_bytes: 'AAAA' }],
     [pkiSetting, 'urls', 'urls', null],
-  ])(
-    'a damaged entry is listed, and its failure has none of its content: %#',
-    async (kind, key, name, entry) => {
-      const source = engine({ [key]: entry });
+  ])('a damaged entry is listed, and its failure has none of its content: %#', async (kind, key, name, entry) => {
+    const source = engine({ [key]: entry });
 
-      expect([...(await kind.list(source)).keys()]).toContain(name);
-      await expect(kind.read(source, name)).rejects.toEqual(
-        new UnreadableEntry('its entry in the backup is damaged'),
-      );
-    },
-  );
+    expect([...(await kind.list(source)).keys()]).toContain(name);
+    await expect(kind.read(source, name)).rejects.toEqual(new UnreadableEntry('its entry in the backup is damaged'));
+  });
 
   test('the bundle of an engine from before Vault 1.11 is a default issuer with its key and its chain', async () => {
     const source = engine({ 'config/ca_bundle': BUNDLE });
@@ -96,12 +85,10 @@ describe('a CA in a backup', () => {
   });
 
   test('such a bundle has only a key while its CSR is pending, and does not count after the migration', async () => {
-    expect(
-      await pathsIn(engine({ 'config/ca_bundle': { ...BUNDLE, certificate: '', ca_chain: null } })),
-    ).toEqual(['key/current']);
-    expect(
-      await pathsIn(engine({ 'config/ca_bundle': BUNDLE, 'config/legacyMigrationBundleLog': {} })),
-    ).toEqual([]);
+    expect(await pathsIn(engine({ 'config/ca_bundle': { ...BUNDLE, certificate: '', ca_chain: null } }))).toEqual([
+      'key/current',
+    ]);
+    expect(await pathsIn(engine({ 'config/ca_bundle': BUNDLE, 'config/legacyMigrationBundleLog': {} }))).toEqual([]);
   });
 
   test('a manual chain loses an issuer that was deleted', async () => {

@@ -28,7 +28,9 @@ export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate
   return certificate.issuer === issuer.subject && certificate.verify(issuer.publicKey);
 }
 
-/** The API's `subject_key_id` (RFC 5280, 4.2.1.2) of a private key or a certificate in PEM; undefined for anything else. */
+/**
+ * The API's `subject_key_id` (RFC 5280, 4.2.1.2) of a private key or a certificate in PEM; undefined for anything else.
+ */
 export function subjectKeyIdOf(pem: string): string | undefined {
   try {
     const [, bits] = partsOf(createPublicKey(pem).export({ type: 'spki', format: 'der' }));

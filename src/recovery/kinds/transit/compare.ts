@@ -1,6 +1,6 @@
 /**
- * Whether a live transit key is the key of a backup. The API shows no key material, and times only to the second, so the server is asked to
- * verify an HMAC that was made with each version in the backup.
+ * Whether a live transit key is the key of a backup. The API shows no key material, and times only to the second, so
+ * the server is asked to verify an HMAC that was made with each version in the backup.
  */
 import { createHmac } from 'node:crypto';
 import * as z from 'zod';
@@ -17,9 +17,7 @@ const BATCH = 200;
 
 const createdSchema = z.union([
   z.number(),
-  z
-    .object({ creation_time: z.string() })
-    .transform((key) => Math.floor(Date.parse(key.creation_time) / 1_000)),
+  z.object({ creation_time: z.string() }).transform((key) => Math.floor(Date.parse(key.creation_time) / 1_000)),
 ]);
 const liveSchema = z.object({
   type: z.string(),
@@ -47,11 +45,7 @@ interface Pair {
 const taken = (...details: string[]): ItemComparison => ({ state: 'taken', details });
 
 /** See `Kind.compare`. It returns `same` only if the live key is proven to have all versions of the backup's. */
-export async function compareKey(
-  target: ItemTarget,
-  name: string,
-  key: StoredTransitKey,
-): Promise<ItemComparison> {
+export async function compareKey(target: ItemTarget, name: string, key: StoredTransitKey): Promise<ItemComparison> {
   const live = liveSchema.optional().parse(await requestLive(target, 'GET', `keys/${name}`));
   if (live === undefined) {
     const undo = `It was soft-deleted, and comes back so. To use it: ${undoCommand(target, name)}`;
@@ -86,8 +80,7 @@ async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promi
   const lack = lacking.length === 0 ? [] : [`The live key lacks ${describeVersions(lacking)} of the backup.`];
   const disabled = key.versions.filter(
     ({ number }) =>
-      number >= Math.max(key.minDecryptionVersion, live.min_available_version) &&
-      number < live.min_decryption_version,
+      number >= Math.max(key.minDecryptionVersion, live.min_available_version) && number < live.min_decryption_version,
   );
   const disabling = describeDisabled(pair, disabled);
   const provable = usable.filter(({ hmacKey }) => hmacKey !== undefined);

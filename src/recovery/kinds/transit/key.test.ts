@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { UnreadableEntry, type OpenedBackup } from '../../../archive/opened-backup.ts';
+import { type OpenedBackup, UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { refused } from '../../../openbao/refusal.ts';
 import type { ItemSource, ItemTarget } from '../kind.ts';
@@ -71,14 +71,12 @@ async function restore(
 
 /** The number of each version in the restored archive, by its time. */
 function archivedIn(restored: string): number[] {
-  const { keys } = (JSON.parse(restored) as { archived_keys: { keys: { creation_time?: number }[] } })
-    .archived_keys;
+  const { keys } = (JSON.parse(restored) as { archived_keys: { keys: { creation_time?: number }[] } }).archived_keys;
   return keys.map(({ creation_time: time = 0 }) => time % 100);
 }
 
 describe('the list of transit keys', () => {
-  const fields = async (stored: string) =>
-    (await transitKey.list(source({ 'policy/app': stored }))).get('app');
+  const fields = async (stored: string) => (await transitKey.list(source({ 'policy/app': stored }))).get('app');
 
   test('has a damaged key, and neither the wrapping key nor an archive without its key', async () => {
     const entries = {
@@ -124,13 +122,10 @@ describe('a transit key that is written', () => {
     ['is damaged, but not needed', policy([2, 3], trimmed), DAMAGED, [2, 3]],
     ['was trimmed', policy([3], trimmed), archive(2, 3), [2, 3]],
     ['is ahead in the middle of a rotation', policy([3]), archive(0, 1, 2, 3, 4), [0, 1, 2, 3]],
-  ] as const)(
-    'has each version in its place if the archive %s',
-    async (_what, stored, archived, expected) => {
-      const entries = { 'policy/app': stored, ...(archived && { 'archive/app': archived }) };
-      expect(archivedIn(await restore(entries))).toEqual(expected);
-    },
-  );
+  ] as const)('has each version in its place if the archive %s', async (_what, stored, archived, expected) => {
+    const entries = { 'policy/app': stored, ...(archived && { 'archive/app': archived }) };
+    expect(archivedIn(await restore(entries))).toEqual(expected);
+  });
 
   const ofVault = { soft_deleted: undefined };
   test.each([
@@ -146,12 +141,9 @@ describe('a transit key that is written', () => {
   test.each([
     [{ type: 11 }, 'vault', 'its type, xchacha20-poly1305, does not exist in Vault'],
     [{ type: 12, ...ofVault }, 'openbao', 'its type, number 12, does not exist in OpenBao'],
-  ] as const)(
-    'is refused with %j by %s, which would take it for another type',
-    async (type, server, message) => {
-      await expect(restore({ 'policy/app': policy([1, 2, 3], type) }, server)).rejects.toThrow(message);
-    },
-  );
+  ] as const)('is refused with %j by %s, which would take it for another type', async (type, server, message) => {
+    await expect(restore({ 'policy/app': policy([1, 2, 3], type) }, server)).rejects.toThrow(message);
+  });
 
   const errors = (error: string): string => JSON.stringify({ errors: [error] });
   test.each([
@@ -159,11 +151,7 @@ describe('a transit key that is written', () => {
     [403, errors(`permission denied: ${PRIVATE}`), /403 .*\n.*needs: path "transit\/restore\/app"/],
     [400, `<html>Blocked: ${PRIVATE}</html>`, /400 .*\n.*a proxy/],
     [500, errors('key "upgrade" already exists'), /created meanwhile, and it stays/],
-    [
-      500,
-      errors('JSON string value exceeds allowed length'),
-      /more versions .*\n.*max_json_string_value_length/,
-    ],
+    [500, errors('JSON string value exceeds allowed length'), /more versions .*\n.*max_json_string_value_length/],
   ])('is refused with %i in words that quote nothing of: %s', async (status, body, expected) => {
     const failure = asFailure(
       await restore({ 'policy/app': policy() }, 'openbao', { status, body }).catch((error: unknown) => error),
@@ -180,18 +168,8 @@ test.each([
   ['lacks its latest version', policy([1, 2]), archive(0, 1, 2, 3), /stored entry is damaged/],
   ['needs a damaged archive', policy([3]), DAMAGED, /archive that has its version 1 is missing or damaged/],
   ['is in the middle of a trim', policy([3]), archive(2, 3), /archive that has its version 1/],
-  [
-    'is managed',
-    policy([3], { keys: { 3: version(3, { managed_key_id: 'id' }) } }),
-    archive(0, 1, 2, 3),
-    /outside/,
-  ],
-  [
-    'is external',
-    policy([3], { keys: { 3: version(3, { external_key_ref: 'a' }) } }),
-    archive(0, 1, 2, 3),
-    /outside/,
-  ],
+  ['is managed', policy([3], { keys: { 3: version(3, { managed_key_id: 'id' }) } }), archive(0, 1, 2, 3), /outside/],
+  ['is external', policy([3], { keys: { 3: version(3, { external_key_ref: 'a' }) } }), archive(0, 1, 2, 3), /outside/],
 ] as const)('a transit key that %s cannot come back', async (_what, stored, archived, reason) => {
   const reading = transitKey.read(source({ 'policy/app': stored, 'archive/app': archived }), 'app');
   await expect(reading).rejects.toThrow(UnreadableEntry);
@@ -202,9 +180,6 @@ test.each([
   [{}, []],
   [{ 'config/keys': '{"disable_upsert":false}' }, []],
   [{ 'config/keys': '{"disable_upsert":true}' }, ['keys']],
-])(
-  'the settings %j of a transit engine are an item only if they are not the default',
-  async (entries, names) => {
-    expect([...(await transitConfig.list(source(entries))).keys()]).toEqual(names);
-  },
-);
+])('the settings %j of a transit engine are an item only if they are not the default', async (entries, names) => {
+  expect([...(await transitConfig.list(source(entries))).keys()]).toEqual(names);
+});

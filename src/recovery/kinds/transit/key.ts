@@ -9,7 +9,7 @@ import type { ItemKind } from '../kind.ts';
 import { hideServerText, PLAIN_NAME, requestLive } from '../requests.ts';
 import { textOf } from '../stored-text.ts';
 import { compareKey } from './compare.ts';
-import { entriesSchema, apiFields, parseKey, restorable, type Entries } from './stored.ts';
+import { apiFields, type Entries, entriesSchema, parseKey, restorable } from './stored.ts';
 
 const POLICY = 'policy/';
 
@@ -23,7 +23,8 @@ export const transitKey: ItemKind<Entries> = {
   schema: entriesSchema,
   hasPrivateKeys: true,
   limits:
-    'Versions of a transit key that were made after the backup are not back, and a rotation gives their numbers to other versions.',
+    'Versions of a transit key that were made after the backup are not back, ' +
+    'and a rotation gives their numbers to other versions.',
   list: async ({ storage }) => {
     const keys = new Map<string, Values>();
     for (const entry of storage.keys.filter((each) => each.startsWith(POLICY))) {
@@ -58,7 +59,10 @@ export const transitKey: ItemKind<Entries> = {
 
 const configSchema = z.object({ disable_upsert: z.boolean() });
 
-/** `config/keys`, unless it is the default. It keeps `encrypt` from creating a key in the place of one that is not back yet. */
+/**
+ * `config/keys`, unless it is the default. It keeps `encrypt` from creating a key in the place of one that is not back
+ * yet.
+ */
 export const transitConfig: ItemKind<z.output<typeof configSchema>> = {
   noun: ['transit setting', 'transit settings'],
   types: ['transit'],
@@ -87,10 +91,7 @@ export const transitConfig: ItemKind<z.output<typeof configSchema>> = {
 
 function explainRefusal(error: unknown): never {
   if (isRefusedFor(error, 'key-exists'))
-    hideServerText(error, [
-      'a key of this name was created meanwhile, and it stays',
-      'Run the command again.',
-    ]);
+    hideServerText(error, ['a key of this name was created meanwhile, and it stays', 'Run the command again.']);
   if (isRefusedFor(error, 'string-too-long') || (error instanceof Refused && error.httpStatus === 413))
     hideServerText(error, [
       'the key has more versions than fit into one request',

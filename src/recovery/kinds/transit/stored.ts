@@ -1,4 +1,7 @@
-/** How a transit engine stores a key: its settings and usable versions in `policy/NAME`, and all its versions in `archive/NAME`. */
+/**
+ * How a transit engine stores a key: its settings and usable versions in `policy/NAME`, and all its versions in
+ * `archive/NAME`.
+ */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
@@ -8,7 +11,9 @@ import { parseExactJson, parseJson } from '../../../base/json.ts';
 import { mapValues } from '../../../base/map-values.ts';
 import type { ServerHealth } from '../../../openbao/node.ts';
 
-/** Both entries as text, since JavaScript would round the numbers of an asymmetric key. An unreadable entry is empty. */
+/**
+ * Both entries as text, since JavaScript would round the numbers of an asymmetric key. An unreadable entry is empty.
+ */
 export const entriesSchema = z.object({ policy: z.string(), archive: z.string() });
 /** See {@link entriesSchema}. */
 export type Entries = z.output<typeof entriesSchema>;
@@ -71,7 +76,10 @@ export interface KeyVersion {
   readonly number: number;
   /** In seconds since 1970. */
   readonly created: number;
-  /** What the server makes HMACs with. Each version has its own, whatever the type; only the oldest releases of Vault made none. */
+  /**
+   * What the server makes HMACs with. Each version has its own, whatever the type; only the oldest releases of Vault
+   * made none.
+   */
   readonly hmacKey: Buffer | undefined;
 }
 
@@ -91,8 +99,8 @@ const productOf = (policy: Policy): Product => (policy.soft_deleted === undefine
 const typeOf = (policy: Policy): string | undefined => TYPES[productOf(policy)][policy.type];
 
 /**
- * The fields of a key by their names in the API, with a digest for each version. A restore changes only the name and `restore_info`,
- * and reading `backup/NAME` changes `backup_info`, so those are left out.
+ * The fields of a key by their names in the API, with a digest for each version. A restore changes only the name and
+ * `restore_info`, and reading `backup/NAME` changes `backup_info`, so those are left out.
  * @returns undefined if the policy is damaged
  */
 export function apiFields(text: string): Values | undefined {
@@ -122,9 +130,7 @@ export function parseKey(entries: Entries): StoredTransitKey {
   const type = typeOf(policy);
   const versions = Array.from(versionsOf(policy, entries.archive), ([number, version]): KeyVersion => {
     if (version.managed_key_id || version.external_key_ref)
-      throw new UnreadableEntry(
-        'it is held outside the server: create it again from the same managed or external key',
-      );
+      throw new UnreadableEntry('it is held outside the server: create it again from the same managed or external key');
     const hmacKey = type === 'hmac' ? version.key : version.hmac_key;
     return {
       number,
@@ -154,7 +160,8 @@ function versionsOf(policy: Policy, archiveText: string): Map<number, StoredVers
   const archive = archiveSchema.safeParse(parseJson(archiveText)).data?.keys ?? [];
   const archived = (number: number): StoredVersion | undefined =>
     versionSchema.safeParse(archive[number - offset]).data;
-  // An archive does not number its versions. A snapshot in the middle of a trim has one that begins later than the policy says.
+  // An archive does not number its versions. A snapshot in the middle of a trim has one that begins later than the
+  // policy says.
   const isAligned = archived(latest)?.hmac_key === keys[latest]?.hmac_key;
   const versions = new Map<number, StoredVersion>();
   for (let number = Math.max(offset, 1); number <= latest; number++) {
@@ -167,8 +174,9 @@ function versionsOf(policy: Policy, archiveText: string): Map<number, StoredVers
 }
 
 /**
- * The parameter `backup` of the endpoint `restore`, for entries that {@link parseKey} accepts. The archive is put together again: a
- * server would accept one that lacks versions, and lose them when `min_decryption_version` is next raised.
+ * The parameter `backup` of the endpoint `restore`, for entries that {@link parseKey} accepts. The archive is put
+ * together again: a server would accept one that lacks versions, and lose them when `min_decryption_version` is next
+ * raised.
  * @param product that of the live server
  * @throws {Failure} `config` if that product does not have the type of the key
  */

@@ -1,14 +1,14 @@
+import { isSelected } from '../../../../../simulation/kubernetes/selectors.ts';
+import type { Disk } from '../../../../../simulation/openbao/disk.ts';
 import { wordAdvice, type WordedAdvice } from '../../../../advice/advice.ts';
 import { attentionFor, hintsFor } from '../../../../advice/attention.ts';
 import { adviceSubject } from '../../../../advice/subject.ts';
-import { findCondition, type Condition } from '../../../../api/condition.ts';
+import { type Condition, findCondition } from '../../../../api/condition.ts';
 import type { ConditionType } from '../../../../api/reasons.ts';
 import { CronJob, Job, PersistentVolumeClaim, Pod, Service, StatefulSet } from '../../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
 import { jobFromCronJob } from '../../../../model/job-from-cron-job.ts';
 import { OpenBaoRestores } from '../../../../model/restores.ts';
-import { isSelected } from '../../../../../simulation/kubernetes/selectors.ts';
-import type { Disk } from '../../../../../simulation/openbao/disk.ts';
 import { reconcileRestore } from '../../../restore/reconcile.ts';
 import { RunningCluster, type SpecFields } from '../../../testing/running-cluster.ts';
 
@@ -54,8 +54,7 @@ export class RebuiltCluster extends RunningCluster {
   /** Enables an engine, and writes more entries into it than an election does. */
   write(name: string): void {
     this.openbao.request('POST', `sys/mounts/kv-${name}`, { type: 'kv' });
-    for (let entry = 0; entry < 10; entry += 1)
-      this.openbao.request('POST', `kv-${name}/${entry}`, { entry });
+    for (let entry = 0; entry < 10; entry += 1) this.openbao.request('POST', `kv-${name}/${entry}`, { entry });
   }
 
   /** Makes a backup with the real executor. */
@@ -67,7 +66,9 @@ export class RebuiltCluster extends RunningCluster {
     await this.run(1);
   }
 
-  /** Loses the cluster with its claims, and creates it again with other fields in its spec. Only these disks are kept. */
+  /**
+   * Loses the cluster with its claims, and creates it again with other fields in its spec. Only these disks are kept.
+   */
   async rebuild(disks: Disks, spec: SpecFields = {}): Promise<void> {
     const { api, namespace, cluster } = this;
     api.remove(OpenBaoClusters, cluster.metadata);
@@ -91,8 +92,7 @@ export class RebuiltCluster extends RunningCluster {
       const selector = this.get(Service, 'bao')?.spec?.selector;
       const labels = Object.entries(selector ?? {}).map((label) => label.join('='));
       this.hasServed ||=
-        selector !== undefined &&
-        this.api.list(Pod).some((pod) => isSelected(pod, { labels: labels.join() }));
+        selector !== undefined && this.api.list(Pod).some((pod) => isSelected(pod, { labels: labels.join() }));
     }
   }
 }

@@ -54,8 +54,7 @@ export function serve(kube: OperatorFixture, data: 'placeholder' | 'real'): void
   if (kube.get(PersistentVolumeClaim, 'data-bao-0') === undefined) kube.putVolume('bao', 'bao-0');
   kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
   kube.openbao.serve(['bao-0']);
-  if (data === 'placeholder')
-    kube.openbao.request('POST', `sys/auth/${PLACEHOLDER_MOUNT}`, { type: 'userpass' });
+  if (data === 'placeholder') kube.openbao.request('POST', `sys/auth/${PLACEHOLDER_MOUNT}`, { type: 'userpass' });
   kube.openbao.override('bao-0', 'sys/health', { cluster_id: data });
 }
 

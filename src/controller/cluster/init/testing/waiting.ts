@@ -13,10 +13,7 @@ export function failure(code: string): object {
 }
 
 /** A condition of the cluster. */
-export function condition(
-  kube: OperatorFixture,
-  wanted: ConditionType = 'Initialized',
-): Condition | undefined {
+export function condition(kube: OperatorFixture, wanted: ConditionType = 'Initialized'): Condition | undefined {
   return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
 }
 
