@@ -1,5 +1,7 @@
 import js from '@eslint/js';
+import stylistic from '@stylistic/eslint-plugin';
 import jsdoc from 'eslint-plugin-jsdoc';
+import importSort from 'eslint-plugin-simple-import-sort';
 import tseslint from 'typescript-eslint';
 import { noImportCycles } from './scripts/import-cycles.ts';
 
@@ -138,14 +140,24 @@ const boundaries = [
 /** The files that must have docstrings, and no import cycles. */
 const PRODUCT_AND_SIMULATION = '{src,simulation}/**/*.ts';
 
+/**
+ * The only lines that may be longer, apart from regular expressions: the titles of tests, which the list of promises
+ * reads as one literal.
+ */
+const TEST_TITLE = /^ *(test|describe|\]?\))\(['"`]/;
+
 export default tseslint.config(
   { ignores: ['node_modules', 'dist', 'coverage'] },
   js.configs.recommended,
   tseslint.configs.strictTypeChecked,
   {
     languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
-    plugins: { jsdoc },
+    plugins: { jsdoc, '@stylistic': stylistic, 'simple-import-sort': importSort },
     rules: {
+      // Prettier keeps code within that width, but not comments and strings.
+      '@stylistic/max-len': ['error', { code: 120, ignoreRegExpLiterals: true, ignorePattern: TEST_TITLE.source }],
+      // One group, without blank lines: side effects, Node, packages, and then our files from far to near.
+      'simple-import-sort/imports': ['error', { groups: [['^\\u0000', '^node:', '^@?\\w', '^\\.']] }],
       complexity: ['error', 10],
       'max-depth': ['error', 3],
       'max-params': ['error', 4],

@@ -37,7 +37,8 @@ test.each([
     token_url: `https://sts.test:${port}/v1/token`,
     credential_source: { url: `https://sts.test:${port}/subject` },
     ...(impersonates && {
-      service_account_impersonation_url: `https://iam.test:${port}/v1/projects/-/serviceAccounts/a@b.test:generateAccessToken`,
+      service_account_impersonation_url:
+        `https://iam.test:${port}/v1/projects/-/` + 'serviceAccounts/a@b.test:generateAccessToken',
     }),
   });
   const isAmbient = from === 'GOOGLE_APPLICATION_CREDENTIALS';

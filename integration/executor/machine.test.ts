@@ -67,7 +67,8 @@ class Host implements AsyncDisposable {
 
 /** The labels of the alert that a missing store leads to. */
 const ALERT =
-  'alertname="OpenBaoBackupStoreUnreachable",cause="bucket-missing",namespace="default",name="production",severity="warning"';
+  'alertname="OpenBaoBackupStoreUnreachable",cause="bucket-missing",' +
+  'namespace="default",name="production",severity="warning"';
 
 /**
  * A Prometheus that has been restarted. Before, it had seen the alert for eleven minutes: one has to last for ten

@@ -27,7 +27,8 @@ const AS_SERVICE_USER = `setpriv --reuid=$(id -u ${inUnit('User')} 2>/dev/null |
  */
 const SYSTEMCTL = `#!/bin/sh
 [ "$*" = 'start backup-executor.service' ] &&
-  env -i sh -ac '. ${inUnit('EnvironmentFile')}; ${AS_SERVICE_USER} ${inUnit('ExecStart')}' </dev/null >/var/tmp/journal 2>&1 || exit 1`;
+  env -i sh -ac '. ${inUnit('EnvironmentFile')}; ${AS_SERVICE_USER} ${inUnit('ExecStart')}' \
+    </dev/null >/var/tmp/journal 2>&1 || exit 1`;
 
 const STORE_PORT = 9000;
 /** The address of the store on the machine, after {@link PageMachine.forwardStore}. */

@@ -100,7 +100,8 @@ describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pr
   const refusal = { code: 'restore-refused', message: expect.stringContaining(`made by OpenBao ${openbao}`) };
 
   test.each(keys.map((key, index) => [index + 1, key] as const))(
-    `backup %i is verified, and restored into a fresh OpenBao${needsForce ? ', which is older, only with --force' : ''}`,
+    `backup %i is verified, and restored into a fresh OpenBao` +
+      (needsForce ? ', which is older, only with --force' : ''),
     async (number, key) => {
       expect(await run(['verify', key])).toMatchObject({ exitCode: 0, report: { verified: { key } } });
       await using fresh = await serverFor(commit);

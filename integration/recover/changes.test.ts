@@ -247,7 +247,7 @@ test('CHANGES-1: with a Shamir seal, changes asks for the unseal keys once for a
   const command = [pinnedNode(), EXECUTOR, 'changes', 'secret/db', ...store].map(shellWord).join(' ');
   const shown = (text: string): string => `until grep -qsE '${text}' /tmp/screen; do sleep 0.1; done`;
   const type =
-    `${shown('hidden|error')}; printf '%s\\r' ${server.keys.join(' ')}; ` + `${shown('changed|error|backup 3 of 3')}`;
+    `${shown('hidden|error')}; printf '%s\\r' ${server.keys.join(' ')}; ` + shown('changed|error|backup 3 of 3');
 
   const screen = await server.shell(
     `(${type}) | script --quiet --flush --return --command ${shellWord(command)} /tmp/screen`,

@@ -28,7 +28,12 @@ describe.each([
       for name in app ci ops team/web; do bao policy write $name ${at('APP')}; done
       bao write sys/policies/password/pin policy=@${at('PIN')}
       bao secrets enable totp; bao write totp/keys/a generate=true issuer=a account_name=a
-      ${program === 'bao' ? `bao namespace create team; bao policy write -namespace=team app ${at('APP')}; bao secrets enable -namespace=team totp` : ''}
+      ${
+        program === 'bao'
+          ? `bao namespace create team; bao policy write -namespace=team app ${at('APP')}; ` +
+            'bao secrets enable -namespace=team totp'
+          : ''
+      }
       bao operator raft snapshot save ${snapshot()}`);
     return started;
   });

@@ -169,7 +169,8 @@ test('a file with bytes appended, or packed again, is taken as the server takes 
     'bao',
     `cp bao.snap appended.snap; echo 'pod "x" deleted' >> appended.snap
      mkdir unpacked; tar -xzf bao.snap -C unpacked; cd unpacked
-     tar --format=posix -cf ../packed.tar *; gzip ../packed.tar; cat ../packed.tar.gz /dev/zero | head -c 200000 > ../packed.snap
+     tar --format=posix -cf ../packed.tar *; gzip ../packed.tar
+     cat ../packed.tar.gz /dev/zero | head -c 200000 > ../packed.snap
      tar -czf ../dotted.snap .`,
   );
   const env = { PATH, ...PREVIOUS_KEY, BAO_ADDR: addressOf('bao'), BAO_TOKEN: tokens.bao };

@@ -172,7 +172,9 @@ describe('assumeRole', () => {
     const given =
       `<AccessKeyId>${accessKeyId}</AccessKeyId><SecretAccessKey>${secretAccessKey}</SecretAccessKey>` +
       `<SessionToken>${sessionToken}</SessionToken><Expiration>2099-01-01T00:00:00Z</Expiration>`;
-    const good = `<AssumeRoleResponse><AssumeRoleResult><Credentials>${given}</Credentials></AssumeRoleResult></AssumeRoleResponse>`;
+    const good =
+      `<AssumeRoleResponse><AssumeRoleResult><Credentials>${given}</Credentials>` +
+      '</AssumeRoleResult></AssumeRoleResponse>';
     const bad =
       '<ErrorResponse><Error><Code>AccessDenied</Code><Message>not authorized to perform: ' +
       'sts:AssumeRole</Message></Error></ErrorResponse>';

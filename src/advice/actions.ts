@@ -84,6 +84,7 @@ function commandsWith(flags: readonly string[]) {
     get: ({ kind, name }: { kind: string; name?: string | undefined }) => kubectl`get ${kind} ${name}`,
     describe: ({ kind, name }: Named) => kubectl`describe ${kind} ${name}`,
     describeComponent: ({ kind, cluster, component }: OfCluster & { kind: string; component: Component }) =>
+      // eslint-disable-next-line @stylistic/max-len -- The tag quotes each value, so the command stays one template.
       kubectl`describe ${kind} --selector=app.kubernetes.io/instance=${cluster},app.kubernetes.io/component=${component}`,
     describeOperator: ({ deployment, namespace }: { deployment: string; namespace: string }) => {
       const others = flags.filter((flag) => !flag.startsWith('--namespace='));
@@ -172,7 +173,8 @@ function commandsWith(flags: readonly string[]) {
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
     /** With `source`, which replaces `spec.initFrom.source`, for a backup in another store. */
     chooseFirstBackup: ({ cluster, uid, backup, source }: OfCluster & FirstBackup) => {
-      const choose = kubectl`annotate openbaocluster ${cluster} --overwrite ${`${choiceAnnotation({ uid })}=${backup}`}`;
+      const annotation = `${choiceAnnotation({ uid })}=${backup}`;
+      const choose = kubectl`annotate openbaocluster ${cluster} --overwrite ${annotation}`;
       if (source === undefined) return choose;
       const patch = JSON.stringify([{ op: 'add', path: '/spec/initFrom/source', value: source }]);
       return `${kubectl`patch openbaocluster ${cluster} --type=json --patch=${patch}`} && ${choose}`;
@@ -190,7 +192,7 @@ function commandsWith(flags: readonly string[]) {
       kubectl`openbao login ${{ emergency }} ${cluster}`,
     giveAdminToken: ({ cluster }: OfCluster) =>
       'bao token create -orphan -ttl=1h -field=token | ' +
-      `${createSecret(adminTokenSecret(cluster), `--from-file=${ADMIN_TOKEN}=/dev/stdin`)}`,
+      createSecret(adminTokenSecret(cluster), `--from-file=${ADMIN_TOKEN}=/dev/stdin`),
     deleteLogin: ({ policy, role }: { policy: string; role: string }) =>
       `${bao('policy', 'delete', policy)} && ${bao('delete', role)}`,
     writeBackupPolicy: () => `echo '${SNAPSHOT_POLICY}' | bao policy write backup -`,

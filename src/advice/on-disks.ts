@@ -19,7 +19,9 @@ export function describeBackupAhead(
       : `a backup of other members may be ahead of the disks: ${facts}`;
   return (
     `${finding}. ` +
-    `${hasServed === true ? 'They were compared only after they had begun to serve' : 'They serve no client and make no backup'}`
+    (hasServed === true
+      ? 'They were compared only after they had begun to serve'
+      : 'They serve no client and make no backup')
   );
 }
 

@@ -60,7 +60,8 @@ export function ageWarnings(ages: Ages = {}): [name: keyof Ages, warning: string
 export function ageSchema(description: string, asMinutes = AMBIGUOUS): z.ZodString {
   const number = "int(self.split('m')[0])";
   return withRules(duration(description), {
-    rule: `${asMinutes.length === 0 ? '' : `self in ${JSON.stringify(asMinutes)} || `}!self.matches(r"${MONTHS.source}")`,
+    rule:
+      (asMinutes.length === 0 ? '' : `self in ${JSON.stringify(asMinutes)} || `) + `!self.matches(r"${MONTHS.source}")`,
     messageExpression:
       `'${NOT_MONTHS}: ${spellings('%d', '%d')}'.format([${number}, ${number} * 30, ` + `${number}, ${number}])`,
     message: `${NOT_MONTHS}: write months in days, and minutes after the hours, which may be 0h`,

@@ -23,8 +23,7 @@ export function retentionProblem(
 ): string | undefined {
   if (executorImage !== undefined && isAmbiguousAge(maxAge))
     return (
-      `${path}maxAge: "${maxAge}" may mean months, which a pinned executorImage may not check: ` +
-      `${spellingsOf(maxAge)}`
+      `${path}maxAge: "${maxAge}" may mean months, which a pinned executorImage may not check: ` + spellingsOf(maxAge)
     );
   return (
     ageProblem(maxAge, `${path}maxAge`) ??

@@ -104,7 +104,7 @@ export function addTopics(program: Command, topics: readonly HelpTopic[]): void 
     const page = program.command(name, { hidden: true }).action(() => page.help());
     const formatHelp = (): string =>
       (
-        `${introduction(summary, details)}\n\n${formatItems(items())}\n` + `${examplesAndTopics(rest, program.name())}`
+        `${introduction(summary, details)}\n\n${formatItems(items())}\n` + examplesAndTopics(rest, program.name())
       ).trimEnd() + '\n';
     page.configureHelp({ formatHelp });
   }

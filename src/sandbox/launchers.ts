@@ -24,7 +24,10 @@ const PRCTL: Readonly<Record<string, number>> = { x64: 157, arm64: 167 };
 // filter.
 const PERL = String.raw`
 my ($prctl, $file, @command) = @ARGV;
-sub prctl { my ($option, $first, $second) = @_; syscall($prctl + 0, $option, $first, $second, 0, 0) == 0 or die "prctl $option: $!\n" }
+sub prctl {
+  my ($option, $first, $second) = @_;
+  syscall($prctl + 0, $option, $first, $second, 0, 0) == 0 or die "prctl $option: $!\n"
+}
 prctl(38, 1, 0);
 prctl(1, 9, 0);
 if ($file ne '') {

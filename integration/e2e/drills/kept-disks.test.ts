@@ -40,7 +40,8 @@ test('DRILL-16: three kept disks start again after the loss of the namespace, wi
 
 test('INIT-7: without the first disk, the others do not serve beside restored data, and the printed command continues with them', async () => {
   const volumes = await loseNamespace(space(), [1, 2]);
-  const start = `kubectl patch pv ${volumes.join(' ')} --type=json --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
+  const start = `kubectl patch pv ${volumes.join(' ')} --type=json \
+    --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
     kubectl apply --filename=manifests/
     kubectl openbao seal-key load bao-seal-key.yaml`;
   expect(await terminal().type(start)).toEqual(succeeds());
@@ -58,7 +59,8 @@ test('INIT-7: without the first disk, the others do not serve beside restored da
 test('kept disks that came back before their key ask for it, and start with it', async () => {
   const volumes = await loseNamespace(space(), [0, 1, 2]);
   await manifest();
-  const start = `kubectl patch pv ${volumes.join(' ')} --type=json --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
+  const start = `kubectl patch pv ${volumes.join(' ')} --type=json \
+    --patch='[{"op":"remove","path":"/spec/claimRef/uid"}]'
     kubectl apply --filename=manifests/`;
   expect(await terminal().type(start)).toEqual(succeeds());
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'NeedsAttention' });

@@ -8,7 +8,8 @@ import { Scene, secondsSince, TEST_TIMEOUT_MS } from './scene.ts';
 const scene = shared(() => Scene.start('dead-node'));
 
 test(
-  "NODE-1, NODE-2: the leader's node dies: another member leads, a backup is made at once, and the member returns with its node",
+  "NODE-1, NODE-2: the leader's node dies: another member leads, a backup is made at once, " +
+    'and the member returns with its node',
   async () => {
     const { workers, terminal } = scene();
     const { pod, node } = await scene().leader('apart from the operator');

@@ -48,7 +48,8 @@ async function untouched(name: string): Promise<unknown> {
 }
 
 test(
-  'LOGIN-3: the data of another server is restored into one that others run, which asks for its unseal keys and a new token for backups',
+  'LOGIN-3: the data of another server is restored into one that others run, ' +
+    'which asks for its unseal keys and a new token for backups',
   async () => {
     await space().apply(s3().secret('s3'));
     const bucket = await s3().newBucket();

@@ -158,7 +158,8 @@ test('a running cluster gets audit volumes, on which a log is rotated and outliv
   const rotate = `
     const fs = require('node:fs');
     fs.renameSync('/openbao/audit/audit.log', '/openbao/audit/audit.log.1');
-    const isServer = (id) => /^\\d+$/.test(id) && fs.readFileSync('/proc/' + id + '/cmdline', 'utf8').startsWith('bao\\0server');
+    const isServer = (id) =>
+      /^\\d+$/.test(id) && fs.readFileSync('/proc/' + id + '/cmdline', 'utf8').startsWith('bao\\0server');
     process.kill(Number(fs.readdirSync('/proc').find(isServer)), 'SIGHUP');`;
   const has = async (file: string) =>
     (await inside(`test -s /openbao/audit/${file} && echo yes || true`)).includes('yes');

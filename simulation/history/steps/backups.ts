@@ -72,7 +72,8 @@ export const BACKUP_STEPS = [
   step('changePrefix', {
     weight: 1,
     run({ site }) {
-      const prefix = `${site.settings.prefix.replace(/-\d+$/, '')}-${Number(site.settings.prefix.split('-').at(-1)) + 1}`;
+      const number = Number(site.settings.prefix.split('-').at(-1)) + 1;
+      const prefix = `${site.settings.prefix.replace(/-\d+$/, '')}-${number}`;
       site.configure({ prefix });
       return `A person changes the prefix to ${prefix}.`;
     },

@@ -59,8 +59,8 @@ export const SERVER_STEPS = [
       if (besideBackup) site.startBackup(site.production);
       site.startOn(site.production, ['prune'], { diesAfterWrites: diesAfter || undefined, latency: 7 });
       return (
-        'prune ' +
-        `runs${besideBackup ? ' beside a backup' : ''}${diesAfter ? `, and is killed after ${counted(diesAfter, 'write')}` : ''}.`
+        `prune runs${besideBackup ? ' beside a backup' : ''}` +
+        `${diesAfter ? `, and is killed after ${counted(diesAfter, 'write')}` : ''}.`
       );
     },
   }),

@@ -16,8 +16,8 @@ const name = (of: string) => nonEmptyText(`Name of the ${of}.`).max(63);
 /** Variables of OpenBao in a pod. */
 export const serverVariables = variables({
   rule:
-    '!self.matches(r"^(POD_NAME|DOCKER_CONFIG|(BAO|VAULT)_(API_ADDR|CLUSTER_ADDR|REDIRECT_ADDR|ADVERTISE_ADDR|RAFT_NODE_ID|' +
-    'RAFT_PATH|RAFT_RETRY_JOIN_AS_NON_VOTER|K8S_POD_NAME|K8S_NAMESPACE|SEAL_TYPE|STATIC_SEAL_.*))$")',
+    '!self.matches(r"^(POD_NAME|DOCKER_CONFIG|(BAO|VAULT)_(API_ADDR|CLUSTER_ADDR|REDIRECT_ADDR|ADVERTISE_ADDR|' +
+    'RAFT_NODE_ID|RAFT_PATH|RAFT_RETRY_JOIN_AS_NON_VOTER|K8S_POD_NAME|K8S_NAMESPACE|SEAL_TYPE|STATIC_SEAL_.*))$")',
   message: 'the operator sets this variable itself: leave it out. Each member has its own name, addresses and seal',
 });
 

@@ -62,7 +62,7 @@ function howToSave({ names, spec }: ClusterContext): string {
   const then = 'Then set spec.replicas to 3: the others copy the data, and this member gets a new volume';
   return (
     `${first}: ${backup}. ` +
-    `${spec.replicas === 1 ? then : 'The operator replaces this member once the others have all the data'}`
+    (spec.replicas === 1 ? then : 'The operator replaces this member once the others have all the data')
   );
 }
 

@@ -73,7 +73,7 @@ export async function growVolumes(ctx: ClusterContext): Promise<Finding[]> {
     } catch (error) {
       if (!(error instanceof KubeFailure) || error.retryable) throw error;
       const message =
-        `${field}: cannot expand ${claim.metadata.name} from ${sizeOf(claim) ?? ''} to ${size}: ` + `${error.message}`;
+        `${field}: cannot expand ${claim.metadata.name} from ${sizeOf(claim) ?? ''} to ${size}: ` + error.message;
       return [{ type: 'Stalled', status: 'True', reason: 'StorageCannotGrow', message }];
     }
   }

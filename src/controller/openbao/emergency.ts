@@ -73,7 +73,7 @@ async function explain(logins: Logins, error: unknown): Promise<unknown> {
 function repairHint({ names }: Logins): string {
   return (
     'If no administrator has a token, see the manual under "Locked out". Otherwise the operator can repair it. ' +
-    `${adminTokenHint(names)}`
+    adminTokenHint(names)
   );
 }
 

@@ -57,7 +57,7 @@ function unreachedIn(devices: readonly AuditDevice[]): string | undefined {
   if (remote.length === 0) return undefined;
   return (
     'whether members reach these audit devices of the backup, which stay enabled: ' +
-    `${remote.map(describeAuditDevice).join(', ')}`
+    remote.map(describeAuditDevice).join(', ')
   );
 }
 

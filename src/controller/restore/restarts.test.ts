@@ -49,7 +49,8 @@ test.each([
   // The first leader loses its majority when the third member restarts.
   [5, 'another cluster', [1, 2, 3, 0, 4]],
 ])(
-  'a restore restarts %d members one by one and the leader last, also while they cannot reach each other: a backup of %s',
+  'a restore restarts %d members one by one and the leader last, ' +
+    'also while they cannot reach each other: a backup of %s',
   async (replicas, origin, order) => {
     const source = origin === 'the same cluster' ? underSealKey(SEAL_KEY) : undefined;
     const kube = await RestoringCluster.prepare({ replicas, source });

@@ -100,7 +100,7 @@ function howToAccept(key: string, { config, jobName, namespace = 'default', clus
   if (jobName !== undefined)
     return (
       `run: kubectl annotate openbaocluster ${cluster} --namespace=${namespace} --overwrite ` +
-      `${shellWord(`openbao.org/${flag}=${key}`)}`
+      shellWord(`openbao.org/${flag}=${key}`)
     );
   if (config !== undefined) return `write into ${config}: ${flag}: ${key}`;
   return `add ${shellWord(`--${flag}=${key}`)} to the next backup, or set ${env} for it`;

@@ -88,7 +88,7 @@ export function cannotRecover(path: string, { mount: { namespace, mount, type, t
       : (BUILT_IN[type] ?? `${namespace}${mount} is a secrets engine of type ${entry.type}`);
   const can = kindsOf(type).map(({ noun, folder }) => `${noun[1]} (${mount}${folder})`);
   const hint =
-    `${can.length === 0 ? 'Nothing of it can be recovered' : `Only these can be recovered there: ${can.join(', ')}`}. ` +
+    (can.length === 0 ? 'Nothing of it can be recovered. ' : `Only these can be recovered there: ${can.join(', ')}. `) +
     'To read it, restore a backup into a second, isolated server: ' +
     'see docs/outage/restore.md#isolate-a-second-cluster. ' +
     'To get it back, restore a whole backup, which undoes all later changes.';

@@ -1,5 +1,6 @@
 /*
- * Shell scripts that run in a member's container, as its user. `$1` is the data folder. They need only BusyBox or coreutils.
+ * Shell scripts that run in a member's container, as its user. `$1` is the data folder. They need only BusyBox or
+ * coreutils.
  */
 
 /** Name of a copy in the data folder, followed by its Raft index. */

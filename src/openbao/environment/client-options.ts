@@ -97,7 +97,11 @@ function clientCertificateIn(env: NodeJS.ProcessEnv, given: GivenOptions): Clien
     throw new Failure('config', words`${half.name} is set without ${cert ? 'its key' : 'its certificate'}`, {
       hint: joinWords([
         'Set both ',
-        words`${byPlace({ kubernetes: 'BAO_CLIENT_CERT and BAO_CLIENT_KEY', machine: words`${flag('client-cert')} and ${flag('client-key')}` })}, or neither.`,
+        byPlace({
+          kubernetes: 'BAO_CLIENT_CERT and BAO_CLIENT_KEY',
+          machine: words`${flag('client-cert')} and ${flag('client-key')}`,
+        }),
+        ', or neither.',
       ]),
     });
   }

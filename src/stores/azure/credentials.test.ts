@@ -5,7 +5,8 @@ import { contextFor } from '../testing/context.ts';
 import { type Account, accountFor, blobService } from './credentials.ts';
 
 const accountKey = Buffer.from('a key').toString('base64');
-const connectionString = `DefaultEndpointsProtocol=https;AccountName=acct;AccountKey=${accountKey};EndpointSuffix=core.windows.net`;
+const connectionString =
+  `DefaultEndpointsProtocol=https;AccountName=acct;AccountKey=${accountKey};` + 'EndpointSuffix=core.windows.net';
 
 const account = (credentials: Record<string, string>, endpoint?: string): Account => {
   const target = parseTarget({ provider: 'azure', bucket: 'b', endpoint, azure: { storageAccount: 'acct' } });

@@ -1,6 +1,5 @@
-/**
- * slint-disable @typescript-eslint/no-non-null-assertion -- each index is in range: masked to a byte, or below a length
- */
+// Each index is in range: it is masked to a byte, or below a length.
+/* eslint-disable @typescript-eslint/no-non-null-assertion */
 
 /** A CRC of 32 bits as stores write it: base64 of its four bytes, the highest first. */
 export function encodeCrc(crc: number): string {

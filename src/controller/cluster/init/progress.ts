@@ -278,7 +278,7 @@ function wrongKey(names: ReadContext['names'], backup: FoundBackup, ids: readonl
   const lacking = neededKeys(backup).filter((id) => !ids.includes(id));
   const message =
     `${backup.key} needs seal key ${lacking.join(' and ')}, but Secret ${names.unsealKey} has ${ids.join(' and ')}. ` +
-    `${loadHint(names)}`;
+    loadHint(names);
   return { reason: 'WrongSealKey', message };
 }
 

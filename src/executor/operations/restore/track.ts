@@ -121,7 +121,7 @@ export function addUndoHint(
   { backup, steps }: Restored,
 ): Failure {
   const replaced =
-    'OpenBao has accepted the snapshot, so its data is replaced. ' + `${howToUndo(command, last, backup.key)}`;
+    'OpenBao has accepted the snapshot, so its data is replaced. ' + howToUndo(command, last, backup.key);
   // Sealed servers are expected then, and the steps say how they are unsealed.
   if (needsUnsealing(steps.kinds)) return appendHint(failure, replaced, '\n');
   const isSealed = failure.reason === STILL_SEALED || failure.code === 'server-sealed';

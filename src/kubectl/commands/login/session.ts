@@ -27,7 +27,7 @@ export async function revokeEmergencyToken(endpoint: Endpoint, token: string): P
   } catch (error) {
     return warning(
       `cannot revoke the emergency token, which expires ${EMERGENCY_MINUTES} minutes after the login: ` +
-        `${messageOf(error)}`,
+        messageOf(error),
     );
   }
 }

@@ -6,7 +6,8 @@ test('Ctrl-\\ ends the command, and leaves the plugin to close the session', () 
     import { runInSession } from './src/kubectl/commands/login/shell.ts';
     const command = ['sh', '-c', 'ulimit -c 0; kill -QUIT $PPID $$'];
     const { signal } = new AbortController();
-    console.log(await runInSession(command, { address: '' }, { env: process.env, signal }), process.listenerCount('SIGQUIT'));`;
+    const code = await runInSession(command, { address: '' }, { env: process.env, signal });
+    console.log(code, process.listenerCount('SIGQUIT'));`;
   const args = ['--input-type=module', '--eval', script];
   expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({
     status: 0,
