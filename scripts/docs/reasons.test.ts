@@ -36,7 +36,7 @@ test('every link to a heading resolves', () => {
 
 test('every section of the manual that a message names exists', () => {
   const code = globSync('src/**/*.ts', { cwd: ROOT }).map(read).join('\n');
-  const named = [...code.matchAll(/manual shows[^"]* under \\?"(.*?)\\?"/g)];
+  const named = [...code.matchAll(/manual[^"\n]* under \\?"(.*?)\\?"/g)];
   expect(named).not.toHaveLength(0);
   const manual = globSync('docs/**/*.md', { cwd: ROOT }).map(read).join('\n');
   for (const [, section = ''] of named) expect(manual).toContain(`# ${section}\n`);
@@ -54,6 +54,7 @@ const RELEASED_LINKS = [
   'docs/disasters.md',
   'docs/reference/conditions.md',
   'docs/restore.md#isolate-a-second-cluster',
+  'docs/restore.md#the-cluster-does-not-come-back',
   'docs/stolen-key.md',
 ];
 
