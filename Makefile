@@ -49,7 +49,7 @@ long-files: packages ## Lists the long test files of today's turn; LONG=1 to 8, 
 simulation: packages ## The simulation's fixed seeds, and each case that has ever failed
 	node scripts/run-tests.ts simulation $(call selected,all)
 simulate: packages ## Looks for faults in simulated histories: SEED=1 DURATION=10m; REPLAY=… plays one again
-	@node scripts/simulate.ts --seed="$$SEED" --duration="$$DURATION" --shrink="$$SHRINK" --histories="$$HISTORIES" --site="$$SITE" --replay="$$REPLAY" --verbose="$$VERBOSE"
+	@node simulation/cli/simulate.ts --seed="$$SEED" --duration="$$DURATION" --shrink="$$SHRINK" --histories="$$HISTORIES" --site="$$SITE" --replay="$$REPLAY" --verbose="$$VERBOSE"
 oracles: packages ## Property tests with fresh seeds, for ORACLE_SECONDS=30 each
 	ORACLE_SECONDS=$${ORACLE_SECONDS:-30} node scripts/run-tests.ts unit --files="$$(grep -rl --include='*.test.ts' 'forAll(' src | grep -v /testing/)"
 

@@ -1,4 +1,4 @@
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import semver from 'semver';
@@ -62,6 +62,12 @@ describe.each(globSync('*.yml', { cwd: join(ROOT, '.github/workflows') }))('%s',
         .match(/(?<=\bmake )[a-z\d-]+/g) ?? [];
     expect(called.filter((target) => !targets.includes(target))).toEqual([]);
   });
+});
+
+test('each script that the Makefile runs exists', () => {
+  const scripts = read('Makefile').match(/[\w/-]+\/[\w-]+\.(ts|sh)\b/g) ?? [];
+  expect(scripts.length).toBeGreaterThan(20);
+  expect(scripts.filter((script) => !existsSync(join(ROOT, `./${script}`)))).toEqual([]);
 });
 
 test('a release is built, then tested, then published', () => {
