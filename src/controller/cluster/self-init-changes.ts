@@ -1,4 +1,5 @@
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
+import { findCondition } from '../../api/condition.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
 import type { ReadContext } from '../model/context.ts';
@@ -21,7 +22,7 @@ export function reportSelfInit(
   const applied = isSetUp && stored !== undefined ? stored : requests.map(requestDigest);
   const fields = { selfInitDigests: applied };
   const late = requests.filter((request) => !applied.includes(requestDigest(request)));
-  const before = conditions.find(({ type }) => type === TYPE);
+  const before = findCondition(conditions, TYPE);
   if (late.length === 0) {
     const message = 'spec.selfInit has no request that came too late';
     return {

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { command } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { Finding } from '../../api/condition.ts';
+import { findCondition, type Finding } from '../../api/condition.ts';
 import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../model/emergency-login.ts';
 import type { SendToLeader } from '../model/openbao.ts';
@@ -180,7 +180,7 @@ async function prepare(
 
 /** Since when the condition asks for the token of an administrator; undefined if it does not. */
 export function tokenWantedSince({ status }: OpenBaoCluster): Date | undefined {
-  const condition = status?.conditions?.find((one) => one.type === type);
+  const condition = findCondition(status?.conditions, type);
   return condition === undefined || condition.status === 'True' ? undefined : new Date(condition.lastTransitionTime);
 }
 

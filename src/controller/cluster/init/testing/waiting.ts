@@ -1,5 +1,5 @@
 import { expect } from '@jest/globals';
-import type { Condition } from '../../../../api/condition.ts';
+import { type Condition, findCondition } from '../../../../api/condition.ts';
 import type { ConditionType } from '../../../../api/reasons.ts';
 import { OpenBaoClusters } from '../../../../model/clusters.ts';
 import type { OperatorFixture } from '../../../testing/operator-fixture.ts';
@@ -14,7 +14,7 @@ export function failure(code: string): object {
 
 /** A condition of the cluster. */
 export function condition(kube: OperatorFixture, wanted: ConditionType = 'Initialized'): Condition | undefined {
-  return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
+  return findCondition(kube.get(OpenBaoClusters, 'bao')?.status?.conditions, wanted);
 }
 
 /** The reason of the condition `Initialized`. */
