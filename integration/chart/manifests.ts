@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import { parse, parseAllDocuments } from 'yaml';
+import { codeBlocksIn } from '../../scripts/docs/examples.ts';
 import { run } from '../../scripts/run.ts';
 import { ensureTool } from '../../scripts/tools.ts';
 import { guideExamples, merge, SMALLEST } from '../../src/api/testing/examples.ts';
@@ -38,8 +39,8 @@ export async function template(release: string, chart: string, ...options: strin
 
 /** Every manifest in a page. Fragments are merged into a minimal cluster. */
 function manifestsIn(page: string): KubeObject[] {
-  return [...read(page).matchAll(/^( *)```yaml\n([^]*?)^ *```$/gm)].map(([, indent = '', block = '']) => {
-    const found = parse(block.replaceAll(new RegExp(`^${indent}`, 'gm'), '')) as Record<string, unknown>;
+  return codeBlocksIn(page, 'yaml').map((block) => {
+    const found = parse(block) as Record<string, unknown>;
     const { target, backup = target && { target }, spec = { backup } } = found;
     return found.kind === undefined ? merge(SMALLEST, { spec }) : found;
   });

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import {
   type BucketLifecycleConfiguration,
   HeadObjectCommand,
@@ -8,15 +7,15 @@ import {
   PutObjectCommand,
 } from '@aws-sdk/client-s3';
 import { expect, test } from '@jest/globals';
+import { codeBlocksIn } from '../../scripts/docs/examples.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 
 const server = shared(() => MinioServer.start());
 
 /** The example in docs/back-up/stores.md that has this field at its top. */
-async function example(field: string): Promise<unknown> {
-  const page = await readFile('docs/back-up/stores.md', 'utf8');
-  const blocks = [...page.matchAll(/```json\n(.*?)```/gs)].map(([, text = '']) => JSON.parse(text) as object);
+function example(field: string): unknown {
+  const blocks = codeBlocksIn('docs/back-up/stores.md', 'json').map((text) => JSON.parse(text) as object);
   return blocks.find((block) => field in block);
 }
 
@@ -32,8 +31,8 @@ async function ruleFor(Bucket: string, Key: string): Promise<string | undefined>
 test('the lifecycle rule of the manual deletes old versions below the path prefix of the policy, and no others', async () => {
   const { client } = server();
   const Bucket = await server().newBucket();
-  const LifecycleConfiguration = (await example('Rules')) as BucketLifecycleConfiguration;
-  expect(JSON.stringify(await example('Statement'))).toContain('arn:aws:s3:::backups/clusters/a/prod/bao/*');
+  const LifecycleConfiguration = example('Rules') as BucketLifecycleConfiguration;
+  expect(JSON.stringify(example('Statement'))).toContain('arn:aws:s3:::backups/clusters/a/prod/bao/*');
   const VersioningConfiguration = { Status: 'Enabled' } as const;
   await client.send(new PutBucketVersioningCommand({ Bucket, VersioningConfiguration }));
   await client.send(new PutBucketLifecycleConfigurationCommand({ Bucket, LifecycleConfiguration }));

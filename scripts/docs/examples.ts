@@ -89,9 +89,18 @@ function addOutput(examples: Example[], section: string, shown: readonly string[
   if (last?.section === section && last.shown.length === 0) examples.splice(-1, 1, { ...last, shown });
 }
 
+const readPage = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
+
 /** The examples of a page, given by its path in the project. */
 export function examplesIn(page: string): Example[] {
-  return parseExamples(page, readFileSync(join(ROOT, page), 'utf8'));
+  return parseExamples(page, readPage(page));
+}
+
+/** The text of each code block of a page in one language, such as `yaml`, without the indentation of a list. */
+export function codeBlocksIn(page: string, language: string): string[] {
+  return [...readPage(page).matchAll(PARTS)].flatMap(({ groups: part = {} }) =>
+    part.language === language ? `${linesOf(part).join('\n')}\n` : [],
+  );
 }
 
 /** The examples that the manual assigns to one test file. */

@@ -3,18 +3,14 @@ import { expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 import type { ClusterManifest } from '../../src/api/testing/examples.ts';
 import { hasDefaultLogins } from '../../src/controller/model/default-logins.ts';
+import { codeBlocksIn } from './examples.ts';
 
 /** Its data comes from a backup, and all logins with it. */
 const RESTORED = 'docs/samples/restore.yaml';
 
 /** Every whole OpenBaoCluster that a page or a sample shows. */
 function clustersIn(file: string): ClusterManifest[] {
-  const text = readFileSync(file, 'utf8');
-  const blocks = file.endsWith('.md')
-    ? [...text.matchAll(/^( *)```yaml\n([^]*?)^ *```$/gm)].map(([, indent = '', block = '']) =>
-        block.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
-      )
-    : [text];
+  const blocks = file.endsWith('.md') ? codeBlocksIn(file, 'yaml') : [readFileSync(file, 'utf8')];
   return blocks
     .flatMap((block) => parseAllDocuments(block))
     .map((document) => document.toJS() as ClusterManifest)

@@ -1,9 +1,9 @@
 /** Types the manual's examples of backups, rehearsals and copies in Kubernetes, with one cluster of one member. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { examplesFor } from '../../../scripts/docs/examples.ts';
+import { codeBlocksIn, examplesFor } from '../../../scripts/docs/examples.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import { type ClusterManifest, merge } from '../../../src/api/testing/examples.ts';
 import { Job, Secret } from '../../../src/kube/kinds.ts';
@@ -33,11 +33,7 @@ const type = (page: string, section: string, differences?: Differences): Promise
   typeExample(terminal(), space().name, examples.take(page, section), differences);
 
 /** The first block of a page in this language. */
-async function firstBlock(page: string, language: string): Promise<unknown> {
-  const [, , block = ''] =
-    new RegExp(`^( *)\`{3}${language}\n([^]*?)^\\1\`{3}$`, 'm').exec(await readFile(page, 'utf8')) ?? [];
-  return parse(block);
-}
+const firstBlock = (page: string, language: string): unknown => parse(codeBlocksIn(page, language)[0] ?? '');
 
 const change = (spec: unknown): Promise<string> =>
   space().kubectl('patch', 'openbaocluster/bao', '--type=merge', `--patch=${JSON.stringify({ spec })}`);
@@ -66,7 +62,7 @@ test('the first backup starts by itself, and further ones on request', async () 
   // This also adds the CA of the store to the Secret.
   const { target } = await s3().backupFrom(space());
   const spec = { replicas: 1, resources: CPU_SHARE, backup: { target } };
-  const manifest = merge((await firstBlock(BACKUPS, 'yaml')) as ClusterManifest, { spec });
+  const manifest = merge(firstBlock(BACKUPS, 'yaml') as ClusterManifest, { spec });
   await writeFile(join(terminal().folder, 'cluster.yaml'), JSON.stringify(manifest));
   await type(BACKUPS, 'The first backup');
 
@@ -85,14 +81,14 @@ test('doctor, status and the logs describe the backups', async () => {
 }, 300_000);
 
 test('a rehearsal reads the known secret', async () => {
-  await change(await firstBlock(REHEARSALS, 'yaml'));
+  await change(firstBlock(REHEARSALS, 'yaml'));
   await untilCondition(space(), 'bao', { type: 'BackupRestorable', status: 'Unknown' });
   await space().kubectl('wait', '--for=create', 'cronjob/bao-rehearsal');
   await type(REHEARSALS, 'Rehearse every week');
 }, 300_000);
 
 test('the Secret with the seal of existing servers has the files that its stanza names', async () => {
-  const seal = JSON.stringify(await firstBlock(REHEARSALS, 'json'));
+  const seal = JSON.stringify(firstBlock(REHEARSALS, 'json'));
   await writeFile(join(terminal().folder, 'seal.json'), seal);
   await writeFile(join(terminal().folder, 'key'), 'a seal key');
   await type(REHEARSALS, 'The seal of existing servers');
@@ -101,7 +97,7 @@ test('the Secret with the seal of existing servers has the files that its stanza
 });
 
 test('a copy is listed, and runs again when its Job is deleted', async () => {
-  const { backup } = (await firstBlock(PROTECT, 'yaml')) as { backup: { copies: object[] } };
+  const { backup } = firstBlock(PROTECT, 'yaml') as { backup: { copies: object[] } };
   const { target } = await gcs().backupFrom(space());
   await change({ backup: { copies: backup.copies.map((copy) => ({ ...copy, target })) } });
   await type(PROTECT, 'Copies');

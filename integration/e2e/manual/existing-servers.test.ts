@@ -1,11 +1,11 @@
 /**
  * Types docs/run/existing-servers.md for a server with a Shamir seal: it is backed up, and then moves into a cluster.
  */
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse, stringify } from 'yaml';
-import { examplesFor } from '../../../scripts/docs/examples.ts';
+import { codeBlocksIn, examplesFor } from '../../../scripts/docs/examples.ts';
 import { run } from '../../../scripts/run.ts';
 import { type ClusterManifest, merge } from '../../../src/api/testing/examples.ts';
 import { OpenBaoRestores } from '../../../src/model/restores.ts';
@@ -49,8 +49,7 @@ test('a server of the official chart gets its first backup', async () => {
   const section = 'The first backup';
   await type(section, { replace: { 'namespaces=openbao': `namespaces=${name}` } });
 
-  const page = await readFile(join(import.meta.dirname, '../../..', PAGE), 'utf8');
-  const manifest = parse(/```yaml\n([^]*?)```/.exec(page)?.[1] ?? '') as ClusterManifest;
+  const manifest = parse(codeBlocksIn(PAGE, 'yaml')[0] ?? '') as ClusterManifest;
   const target = store().target(await store().newBucket());
   const ours = merge(manifest, { metadata: { namespace: name }, spec: { backup: { target } } });
   await writeFile(join(terminal().folder, 'backups.yaml'), stringify(ours));
