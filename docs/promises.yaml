@@ -8,6 +8,7 @@ AUTH-2: That token is for the audience in OPENBAO_JWT_AUDIENCE of the operator, 
 AUTH-3: The chart's controller.extraEnv and provisioner.extraEnv set the audience, and backups work with another one.
 AUTH-4: spec.backup.tokenSecretRef logs backups in with the token of a Secret.
 AUTH-5: A Secret of another namespace is never read, and a reference to one is reported as an error.
+AUTH-6: A login of backups that was taken over, narrowed or purged is reported and repaired, and the auth/jwt of another issuer is never overwritten.
 SELF-1: spec.selfInit.requests enables an auth method.
 SELF-2: spec.selfInit.requests writes configuration, such as issuer and keys of the JWT auth method.
 SELF-3: spec.selfInit.requests writes a policy.
@@ -38,6 +39,14 @@ RET-3: Retention deletes nothing while the newest backups seem to have lost data
 RET-4: retention.keep keeps the first backup of each period, also after gaps, restores and a wrong clock.
 RET-5: Retention deletes no pinned backup and none that is younger than minAge, and nothing while a pin names no backup.
 RET-6: An earlier executor deletes nothing that keep, minAge or pinned keep, and a condition reports that it is too old.
+RET-7: With keepLostFor, a loss within an engine needs no acceptance and does not refuse latest, and its last good backup stays for that long, in copies too.
+RET-8: The age 60m is minutes, with a warning, and as maxAge deletes nothing beside a backup of ten times that age.
+HISTORY-1: What the server removes by itself opens no break, and neither does an engine or namespace that never had user data.
+HISTORY-2: An offer to accept lists each loss, and after a recovery or restore the break ends or the command that ends it is printed.
+HISTORY-3: Where a person has to choose a backup, each candidate has a command that works as it is printed. A dry run prints dry runs.
+HISTORY-4: A clone that has grown is never latest for production and deletes none of its backups, and a drill with --test opens no break.
+HISTORY-5: A take-over holds although the key holders unseal only after the restore has given up.
+HISTORY-6: The records, acceptances and open breaks that an earlier release has stored keep their meaning.
 OLD-1: verify --all reads every backup, and one that fails no longer counts as usable.
 OLD-2: Each rehearsal also verifies one older backup in turn, and a damaged one reaches the status.
 OLD-3: The status and the recovery card name the seal keys that the kept backups need.
@@ -47,6 +56,8 @@ UPG-1: With upgrade.preUpgradeSnapshot a backup comes before a rolling update, a
 UPG-2: The same applies before a blue/green update.
 UPG-3: upgrade.preUpgradeSnapshot without spec.backup is refused.
 OPS-1: .status.backup of an OpenBaoCluster reports the state of its backups.
+OPS-2: Each alert of backups turns the dashboard red, for its cluster and no other.
+OPS-3: kubectl openbao report has objects, events and logs, and no secret of theirs.
 NET-1: In the Hardened profile backups reach the store and its token service if spec.network allows it; if not, they fail and report why.
 RST-1: A backup is restored into the same and into a fresh cluster by a documented procedure.
 RST-2: A restore names every key that it puts back, in its plan and its result, and its steps after --force have a restart.
@@ -62,7 +73,12 @@ REH-8: A rehearsal unseals backups with a seal that needs a network, although it
 REH-9: A snapshot that bao or vault has saved is rehearsed from its file, with the server's own HCL, as any user on Debian 12.
 REH-10: A rehearsal that is given keys fails if the backup stays sealed.
 IMG-1: spec.backup.executorImage names the image that makes backups.
+IMG-2: A pinned executor image that cannot be pulled shows within two minutes, with the patch that removes the pin.
 HELM-1: helm install brings the controller, the provisioner, and the name of the backup executor's image.
+HELM-2: An upgrade from an earlier release restarts no member, keeps the state of backups, and lets a running backup finish.
+HELM-3: The tables of SECURITY.md have exactly the permissions that the chart grants.
+CLONE-1: make quickstart gets a deleted secret back without a cluster, never uses the user's server or token, and leaves nothing running.
+CLONE-2: make push pushes our two images for amd64 or arm64, and prints the helm command that redirects only those.
 KIT-1: Tests get a cluster of kind with OpenBao, MinIO, fake-gcs-server and Azurite from a TypeScript harness.
 KIT-2: make e2e shows backups, retention and snapshots before updates with every provider.
 KIT-3: make conformance gives each promise here a verdict, for people and for programs, and fails if one is not kept.
@@ -132,9 +148,11 @@ NODE-4: After the loss of two nodes, rescue continues from the survivor, and nod
 AUDIT-1: A restore and initFrom replace nothing while no member could lead with the backup's audit devices, name the fix, and continue after it.
 AUDIT-2: BackupRestorable is False while no member could lead with the audit devices of the latest backup.
 AUDIT-3: With keys, the plan of a restore lists the backup's audit devices, and no credential of theirs. Without keys, it says that there are some.
+AUDIT-4: An audit log on the audit volume of a member outlives its pod.
 READY-1: A leader that fails requests shows in Ready and in status within two minutes, with the server's error.
 READY-2: A change of audit devices that cannot work is refused before a member is replaced.
 READY-3: A hand-over that fails stops the rollout, leaves the working member running, and names the change to undo.
+READY-4: A certificate without the members' names reaches no member.
 KEYFILE-1: seal-key save writes all keys, refuses keys that the data is known not to open with, and never overwrites a file.
 KEYFILE-2: seal-key load refuses a key that the data does not need, loses no key of the Secret even if it is interrupted, and is harmless twice.
 KEYFILE-3: A key file is read as people save it, or is refused without showing a key.

@@ -98,7 +98,7 @@ function granted(objects: readonly Rendered[]): string[] {
 }
 
 describe.each(MODES)('with %s', (mode, option) => {
-  test('the table has exactly the permissions of the chart', async () => {
+  test('HELM-3: the table has exactly the permissions of the chart', async () => {
     expect(sorted(documented(mode))).toEqual(sorted(granted(await render(option))));
   });
 

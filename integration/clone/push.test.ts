@@ -39,7 +39,7 @@ test.each([
   // The number of the processor in an ELF file.
   ['amd64', '3e00'],
   ['arm64', 'b700'],
-])('the printed command redirects our two images for %s, and no other', async (architecture, processor) => {
+])('CLONE-2: the printed command redirects our two images for %s, and no other', async (architecture, processor) => {
   const { host, folder } = machine();
   const command = await push(`${host}/team`, `linux-${architecture}`);
   const render = command.replace('upgrade --install', 'template').replace('--reset-then-reuse-values', '');

@@ -63,7 +63,7 @@ async function usersServer() {
   return Object.assign(server, { requests });
 }
 
-test("a Vault on the PATH gets the secret back, and the user's server, token and settings are not used", async () => {
+test("CLONE-1: a Vault on the PATH gets the secret back, and the user's server, token and settings are not used", async () => {
   await using machine = await machineWith('docker');
   await using own = await usersServer();
   await copyProgram('vault', machine.bin);
@@ -113,16 +113,19 @@ test('without any server it names what each source lacks', async () => {
   expect([exitCode, await machine.leftovers()]).toEqual([1, []]);
 });
 
-test.each(['Using OpenBao', '$ backup-executor rehearse'])('Ctrl-C after "%s" leaves nothing', async (line) => {
-  await using machine = await machineWith('docker');
-  const { group, ended, untilPrinted } = machine.start();
-  await untilPrinted(line);
-  process.kill(group, 'SIGINT');
-  expect(await ended).toEqual({ exitCode: 1, output: expect.stringMatching(/Interrupted by SIGINT\.\n$/) });
-  expect(await machine.leftovers()).toEqual([]);
-});
+test.each(['Using OpenBao', '$ backup-executor rehearse'])(
+  'CLONE-1: Ctrl-C after "%s" leaves nothing',
+  async (line) => {
+    await using machine = await machineWith('docker');
+    const { group, ended, untilPrinted } = machine.start();
+    await untilPrinted(line);
+    process.kill(group, 'SIGINT');
+    expect(await ended).toEqual({ exitCode: 1, output: expect.stringMatching(/Interrupted by SIGINT\.\n$/) });
+    expect(await machine.leftovers()).toEqual([]);
+  },
+);
 
-test('the server ends also if the script is killed', async () => {
+test('CLONE-1: the server ends also if the script is killed', async () => {
   await using machine = await machineWith('docker');
   const { group, untilPrinted } = machine.start();
   await untilPrinted('listens on http://127.0.0.1:');

@@ -268,7 +268,7 @@ test('read-only commands work for a reader without Secrets; the others name the 
   });
 });
 
-test('a report has objects, events and logs, and none of the secrets that were planted', async () => {
+test('OPS-3: a report has objects, events and logs, and none of the secrets that were planted', async () => {
   // selfInit runs only once, but stays readable in the spec.
   const admin = { name: 'admin', path: 'auth/userpass/users/admin', data: { password: PLANTED.password } };
   await bao().change({ selfInit: { requests: [{ ...admin, operation: 'update' }] } });

@@ -90,7 +90,7 @@ test('recover needs no rehearsal to be turned on', async () => {
   });
 }, 300_000);
 
-test("backups need no auth/jwt, and an administrator's token brings back purged policies", async () => {
+test("AUTH-6: backups need no auth/jwt, and an administrator's token brings back purged policies", async () => {
   const purge = `set -e
     bao auth enable jwt
     for name in $(bao policy list | grep ^openbao-operator); do bao policy delete $name; done`;

@@ -49,7 +49,7 @@ beforeAll(async () => {
   await server.shell(repeat(20, 'bao write secret/s$n v=$n'));
 });
 
-describe('between two backups', () => {
+describe('HISTORY-1, RET-7: between two backups', () => {
   const otpRole = 'bao write ssh/roles/otp key_type=otp default_user=u cidr_list=127.0.0.0/8';
   test.each([
     ['an engine with three secrets is removed', kv2With('three', 3), 'bao secrets disable three', true],
@@ -112,7 +112,7 @@ describe('between two backups', () => {
   });
 });
 
-test('of two losses in a night both are listed, compare names their paths, and after a recovery the printed command ends the break', async () => {
+test('HISTORY-2: of two losses in a night both are listed, compare names their paths, and after a recovery the printed command ends the break', async () => {
   await server.shell(`${kv2With('branch', 4)}; bao secrets enable transit; bao write -f transit/keys/orders`);
   const good = await backUp(server, 'night');
   await server.shell('bao secrets disable branch; bao secrets disable transit');
@@ -137,7 +137,7 @@ test('of two losses in a night both are listed, compare names their paths, and a
   expect((await dryRun(server, 'night')).exitCode).toBe(0);
 });
 
-test('a refused dry run prints dry runs, and a scripted restore of the lost KV 1 engine ends the break', async () => {
+test('HISTORY-2, HISTORY-3: a refused dry run prints dry runs, and a scripted restore of the lost KV 1 engine ends the break', async () => {
   await server.shell(`bao secrets enable -path=apps kv; ${repeat(3, 'bao write apps/s$n v=$n')}`);
   const good = await backUp(server, 'script');
   await server.shell('bao secrets disable apps');
@@ -162,7 +162,7 @@ test('a refused dry run prints dry runs, and a scripted restore of the lost KV 1
   expect((await backUp(server, 'script')).held).toBeUndefined();
 });
 
-test('with keepLostFor the last good backup outlasts the limits for that long, in a copy too', async () => {
+test('RET-7: with keepLostFor the last good backup outlasts the limits for that long, in a copy too', async () => {
   const copy = `${folder().address}/offsite`;
   await server.shell(
     `${kv2With('short', 2)}; mkdir ${copy}; printf 'provider: file\\nbucket: ${copy}\\nmax-count: 1' >${copy}.yaml`,
@@ -190,7 +190,7 @@ test('with keepLostFor the last good backup outlasts the limits for that long, i
   expect(await isKept()).toEqual([false, false]);
 });
 
-test('a clone that has grown is not latest for production, and deletes none of its backups', async () => {
+test('HISTORY-4: a clone that has grown is not latest for production, and deletes none of its backups', async () => {
   const own = [await backUp(server, 'clone'), await backUp(server, 'clone')];
   await using clone = await start({ port: 8300, id: 'clone-1', seal });
   expect((await clone.execute('restore', '--test', ...storeOf('clone'))).exitCode).toBe(0);
@@ -215,7 +215,7 @@ test('a clone that has grown is not latest for production, and deletes none of i
   expect(output.trim().split('\n').slice(0, -1)).toEqual(own.map(({ key }) => key));
 });
 
-test('a take-over holds although the key holders unseal only after the restore has given up', async () => {
+test('HISTORY-5: a take-over holds although the key holders unseal only after the restore has given up', async () => {
   await using lost = await start({ port: 8400, shares: [2, 3] });
   await lost.shell('bao write secret/db value=kept');
   await backUp(lost, 'shamir');

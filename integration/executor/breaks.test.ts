@@ -84,7 +84,7 @@ test.concurrent('a quiet backup prints its alarm about an earlier cluster in the
   });
 });
 
-test.concurrent('the pre-restore backup of a drill with --test opens no break', async () => {
+test.concurrent('HISTORY-4: the pre-restore backup of a drill with --test opens no break', async () => {
   await using openbao = await OpenBaoServer.start();
   await using spare = await OpenBaoServer.start({ sealKey: openbao.sealKey });
   await withEngine(openbao, 6);

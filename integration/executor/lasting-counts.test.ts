@@ -56,7 +56,7 @@ describe.each([
   ['OpenBao', openbao],
   ['Vault', vault],
 ])('on %s', (_product, server) => {
-  test('engines and auth methods that were only enabled count 0', async () => {
+  test('HISTORY-1: engines and auth methods that were only enabled count 0', async () => {
     const before = await countsOf(server());
     // The set-up of the tests has two policies and two roles. The rest is the entity of the login.
     expect(before.lasting).toEqual({ entries: 4 + (before.engines.identity?.entries ?? 0), mounts: 1 });
@@ -132,7 +132,7 @@ describe.each([
     });
   });
 
-  test('secret IDs that expire and one-time passwords that are used change no lasting count', async () => {
+  test('HISTORY-1: secret IDs that expire and one-time passwords that are used change no lasting count', async () => {
     await writeAll(server(), [
       mount('otp', 'ssh'),
       ['otp/roles/a', OTP_ROLE],
@@ -158,7 +158,7 @@ describe.each([
     expect(after).toEqual(before);
   });
 
-  test('a tidy of certificates and issuers, and a rotation of OIDC keys, change no lasting count', async () => {
+  test('HISTORY-1: a tidy of certificates and issuers, and a rotation of OIDC keys, change no lasting count', async () => {
     await writeAll(server(), [
       mount('tidied', 'pki'),
       ['tidied/roles/a', { allow_any_name: true, key_type: 'ec' }],
@@ -194,7 +194,7 @@ describe.each([
   });
 });
 
-test('a namespace counts 0 until it has user data', async () => {
+test('HISTORY-1: a namespace counts 0 until it has user data', async () => {
   const before = await countsOf(openbao());
   await openbao().write('sys/namespaces/team', {});
   await openbao().write('team/sys/mounts/apps', { type: 'kv' });

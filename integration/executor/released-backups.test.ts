@@ -151,7 +151,7 @@ describe.each(['store', 'copy'])('the %s of release f4e0ad1, after two restores 
   });
 });
 
-describe('the store of release 8ef6ae12, with a record, an acceptance and an open break', () => {
+describe('HISTORY-6: the store of release 8ef6ae12, with a record, an acceptance and an open break', () => {
   const commit = '8ef6ae12';
   const store = shared(() => copyStore(commit));
   const [beforeAccepted, accepted, withEngine, live = '', discarded] = keysOf(commit);

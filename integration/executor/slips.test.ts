@@ -41,7 +41,7 @@ test('a retention rule that cannot be meant deletes nothing, and stops no backup
   expect(await countIn(harness)).toBe(2);
 });
 
-test('60m is minutes with a warning, and deletes nothing beside a backup of ten times that age', async () => {
+test('RET-8: 60m is minutes with a warning, and deletes nothing beside a backup of ten times that age', async () => {
   const harness = await ExecutorHarness.on(openbao(), folder());
   const run = (...args: string[]) =>
     harness.run([...args, '--path-prefix=clusters/one', '--namespace=vault', '--cluster=bao', '--max-count=1']);

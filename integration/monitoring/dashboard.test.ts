@@ -31,22 +31,25 @@ function historiesWith(counterparts: (expected: QueryTest) => QueryTest[]): Rule
   })).filter((history) => history.promql_expr_test.length > 0);
 }
 
-test.each(alerts(BACKUP_GROUP))('$alert turns the dashboard red, for its cluster and no other', async ({ alert }) => {
-  const histories = historiesWith(({ exp_samples: samples, eval_time: time }) =>
-    samples
-      .filter(({ labels }) => labels.includes(`alertname="${alert}"`))
-      .flatMap(({ labels }) => {
-        const [, cluster = ''] = /\bname="(.+?)"/.exec(labels) ?? [];
-        return [TILE, ATTENTION].flatMap((title) => [
-          showsRed(panel(title), true, time),
-          showsRed(panel(title, cluster), true, time),
-          showsRed(panel(title, 'another'), false, time),
-        ]);
-      }),
-  );
-  expect(histories).not.toHaveLength(0);
-  await testRules(histories);
-});
+test.each(alerts(BACKUP_GROUP))(
+  'OPS-2: $alert turns the dashboard red, for its cluster and no other',
+  async ({ alert }) => {
+    const histories = historiesWith(({ exp_samples: samples, eval_time: time }) =>
+      samples
+        .filter(({ labels }) => labels.includes(`alertname="${alert}"`))
+        .flatMap(({ labels }) => {
+          const [, cluster = ''] = /\bname="(.+?)"/.exec(labels) ?? [];
+          return [TILE, ATTENTION].flatMap((title) => [
+            showsRed(panel(title), true, time),
+            showsRed(panel(title, cluster), true, time),
+            showsRed(panel(title, 'another'), false, time),
+          ]);
+        }),
+    );
+    expect(histories).not.toHaveLength(0);
+    await testRules(histories);
+  },
+);
 
 test('the dashboard is not red before an alert has its cause, or after', async () => {
   const histories = historiesWith(({ expr, exp_samples: samples, eval_time: time }) =>

@@ -76,7 +76,7 @@ test("a repair leaves the contract's login in use, and the operator sees when it
   expect(await check()).toEqual(['jwt', 'RoleFits', true]);
 });
 
-test('an auth/jwt that CI has taken over is reported, and the repair leaves it to CI', async () => {
+test('AUTH-6: an auth/jwt that CI has taken over is reported, and the repair leaves it to CI', async () => {
   const ci = {
     bound_issuer: 'https://ci.example.com',
     jwt_validation_pubkeys: [new TokenIssuer().publicKey],
@@ -92,7 +92,7 @@ test('an auth/jwt that CI has taken over is reported, and the repair leaves it t
   expect(own.map(([, { description }]) => description)).toEqual(Array(3).fill(expect.stringContaining('operator')));
 });
 
-test('a role that was narrowed is written anew', async () => {
+test('AUTH-6: a role that was narrowed is written anew', async () => {
   await repair(true);
   const narrowed = { role_type: 'jwt', bound_claims: { team: 'other' }, token_bound_cidrs: ['192.0.2.0/24'] };
   await admin('POST', `auth/${OWN_AUTH_PATH}/role/backup`, narrowed);
@@ -101,7 +101,7 @@ test('a role that was narrowed is written anew', async () => {
   expect(await check()).toEqual([OWN_AUTH_PATH, 'RoleFits', true]);
 });
 
-test('purged policies and roles are found, and all come back', async () => {
+test('AUTH-6: purged policies and roles are found, and all come back', async () => {
   await repair(true);
   await admin('DELETE', 'sys/policies/acl/openbao-operator-restore');
   await admin('DELETE', 'auth/openbao-operator-recovery/role/recovery');

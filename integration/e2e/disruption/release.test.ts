@@ -104,7 +104,7 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     }
   };
 
-  test('an upgrade brings new fields of the CRDs, restarts no member, and forgets nothing of backups', async () => {
+  test('HELM-2: an upgrade brings new fields of the CRDs, restarts no member, and forgets nothing of backups', async () => {
     await untilSettled(images);
     const first = await backUp('first');
     const before = { members: await members(), metrics: await metrics() };
@@ -133,7 +133,7 @@ describe.each(RELEASES.slice(-1))('while a backup of release $version is uploade
     return SlowBackups.of(space(), 'bao', 1);
   });
 
-  test('an upgrade with --reuse-values lets it finish, and the new operator counts it', async () => {
+  test('HELM-2: an upgrade with --reuse-values lets it finish, and the new operator counts it', async () => {
     await backups().fill();
     const member = await space().client.get(Pod, { namespace: space().name, name: 'bao-0' });
     const running = await backups().begin('across');

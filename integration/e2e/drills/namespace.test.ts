@@ -105,7 +105,7 @@ test('INIT-2: a cluster that is created again keeps what its volume has, even wi
 /** The commands of the candidates in an output, newest first. */
 const commandsIn = (output: string): string[] => output.match(/(?<=^ {2})kubectl .*/gm) ?? [];
 
-test('a refused restore and initFrom print a command for each candidate, which works as it is printed', async () => {
+test('HISTORY-3: a refused restore and initFrom print a command for each candidate, which works as it is printed', async () => {
   await asAdmin('bao secrets enable -path=spare kv; for n in 1 2 3 4; do bao write spare/$n value=spare; done');
   await backUp('with-spare');
   await asAdmin('bao secrets disable spare');

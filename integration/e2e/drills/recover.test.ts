@@ -116,7 +116,7 @@ test(
 );
 
 test(
-  'with keepLostFor, an engine that is removed raises no alarm, shows in the status, and can be recovered',
+  'RET-7: with keepLostFor, an engine that is removed raises no alarm, shows in the status, and can be recovered',
   async () => {
     const patch = (keepLostFor: string) =>
       space().kubectl(

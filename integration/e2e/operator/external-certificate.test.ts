@@ -45,7 +45,7 @@ test('a certificate that cert-manager has renewed is served, and the data stays'
   expect(await bao.read('secret/kept')).toEqual({ value: 'yes' });
 });
 
-test('a certificate for only an outside name reaches no member, whichever Secret it is written to', async () => {
+test('READY-4: a certificate for only an outside name reaches no member, whichever Secret it is written to', async () => {
   const ca = await authority();
   const refTo = (name: string) => ({ namespace: space().name, name });
   const textOf = async (key: string) => {

@@ -141,7 +141,7 @@ test('a backup runs with the placement and settings of spec.backup', async () =>
   expect(pod?.spec?.containers[0]?.env).toEqual(expect.arrayContaining(env));
 });
 
-test('a running cluster gets audit volumes, on which a log is rotated and outlives its pod', async () => {
+test('AUDIT-4: a running cluster gets audit volumes, on which a log is rotated and outlives its pod', async () => {
   await bao().change({
     auditStorage: { size: '100Mi' },
     shareProcessNamespace: true,

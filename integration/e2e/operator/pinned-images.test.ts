@@ -35,9 +35,12 @@ async function followStatus(): Promise<void> {
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
 }
 
-test('a new cluster whose executor cannot be pulled says so, and the printed patch leads to a backup', followStatus);
+test(
+  'IMG-2: a new cluster whose executor cannot be pulled says so, and the printed patch leads to a backup',
+  followStatus,
+);
 
-test('so does a healthy cluster that gets such a pin, although no backup is due', async () => {
+test('IMG-2: so does a healthy cluster that gets such a pin, although no backup is due', async () => {
   const patch = JSON.stringify({ spec: { backup: { executorImage } } });
   await space().kubectl('patch', 'obc', bao().names.cluster, '--type=merge', `--patch=${patch}`);
   await followStatus();
