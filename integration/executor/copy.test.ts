@@ -1,10 +1,11 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { parseTarget } from '../../src/api/parse-target.ts';
 import type { TargetInput } from '../../src/api/target.ts';
 import { configFrom } from '../../src/api/target-settings.ts';
+import { manifestKey } from '../../src/archive/keys.ts';
 import { AzuriteServer } from '../servers/azurite.ts';
 import { FakeGcsServer } from '../servers/fake-gcs.ts';
 import { Folder } from '../servers/folder.ts';
@@ -71,6 +72,40 @@ test('COPY-1: a backup is copied between every pair of providers, and the last c
   expect(restore).toMatchObject({ exitCode: 0 });
   expect(await openbao().secret('copied')).toBe('before');
 }, 240_000);
+
+/** Three backups in a folder, the oldest first, and a copy in MinIO that has none of them yet. */
+async function threeBackups() {
+  const [from, to] = [await newLocation(files()), await newLocation(SERVERS.s3())];
+  for (let run = 0; run < 3; run += 1) await from.harness.run(['backup']);
+  const keysIn = async ({ harness }: typeof from) =>
+    (await harness.objects()).map(({ key }) => key).filter((key) => key.endsWith('.snap'));
+  return {
+    keys: (await keysIn(from)).sort(),
+    pathOf: (key: string) => join(from.harness.bucket, key),
+    copy: () => runExecutor({ args: ['copy', '--config', from.config, '--to', to.config] }),
+    copiedKeys: () => keysIn(to),
+    verifyCopy: () => to.harness.run(['verify', '--all']),
+  };
+}
+
+test('COPY-2: backups that are deleted or overwritten in the first store stay whole in the copy', async () => {
+  const { keys, pathOf, copy, copiedKeys, verifyCopy } = await threeBackups();
+  expect(await copy()).toMatchObject({ exitCode: 0, report: { copy: { copied: 3 } } });
+  const [deleted = '', overwritten = ''] = keys;
+  for (const key of [deleted, manifestKey(deleted)]) await rm(pathOf(key));
+  await writeFile(pathOf(overwritten), 'encrypted by ransomware');
+  expect(await copy()).toMatchObject({ report: { copy: { copied: 0, count: 3 } } });
+  expect(await copiedKeys()).toEqual(keys);
+  expect(await verifyCopy()).toMatchObject({ exitCode: 0 });
+});
+
+test('COPY-3: a damaged backup is reported and not copied, and the others are', async () => {
+  const { keys, pathOf, copy, copiedKeys } = await threeBackups();
+  const [oldest, damaged = '', newest] = keys;
+  await writeFile(pathOf(damaged), (await readFile(pathOf(damaged))).fill(0, 1_000, 1_100));
+  expect(await copy()).toMatchObject({ report: { ok: false, copy: { copied: 2, skipped: [damaged] } } });
+  expect(await copiedKeys()).toEqual([oldest, newest]);
+});
 
 test('each side has its own proxy, CA and retention, whatever the variables of the source are', async () => {
   await using proxy = await ForwardProxy.start();

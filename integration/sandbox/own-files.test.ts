@@ -138,6 +138,19 @@ test.concurrent('KEYFILE-4: a key file opens a snapshot', async () => {
   });
 });
 
+test.concurrent('KEYFILE-3: a key file that PowerShell has saved opens a snapshot, and a typo is refused', async () => {
+  const key = Buffer.alloc(32, 0x33);
+  const [file, encoded] = [formatSealKeyFile('bao-unseal-key', { key }), key.toString('base64')];
+  await writeFile(at('windows.yaml'), Buffer.from(`\uFEFF${file.replaceAll('\n', '\r\n')}`, 'utf16le'));
+  await writeFile(at('typo.yaml'), file.replace(encoded, `A${encoded.slice(1)}`));
+  const browse = (name: string) =>
+    debian().execute(['browse', 'secret/', '--backup=bao.snap', '--seal-file', name], { PATH }, { cwd: at() });
+  expect(await browse('windows.yaml')).toMatchObject({ exitCode: 0, output: expect.stringContaining('canary') });
+  const refused = await browse('typo.yaml');
+  expect(refused).toMatchObject({ exitCode: 2, output: expect.stringContaining('its comment names') });
+  expect(refused.output).not.toContain(encoded.slice(1, 17));
+});
+
 test.concurrent('recover and compare take files', async () => {
   const run = (...args: string[]) =>
     debian().execute([...args, '--seal-file=etc bao'], { PATH, ...PREVIOUS_KEY }, { cwd: at() });
