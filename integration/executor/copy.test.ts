@@ -41,7 +41,7 @@ async function newLocation(server: StoreServer, target: Partial<TargetInput> = {
 }
 
 async function snapshotIn(harness: ExecutorHarness): Promise<Buffer> {
-  const { key = '' } = (await harness.objects()).find((object) => object.key.endsWith('.snap')) ?? {};
+  const [key = ''] = await harness.snapshotKeys();
   await using store = await openFor(harness.store.target(harness.bucket), harness.store.credentials);
   return await buffer((await store.read(key, neverAborted)).chunks);
 }
@@ -77,13 +77,11 @@ test('COPY-1: a backup is copied between every pair of providers, and the last c
 async function threeBackups() {
   const [from, to] = [await newLocation(files()), await newLocation(SERVERS.s3())];
   for (let run = 0; run < 3; run += 1) await from.harness.run(['backup']);
-  const keysIn = async ({ harness }: typeof from) =>
-    (await harness.objects()).map(({ key }) => key).filter((key) => key.endsWith('.snap'));
   return {
-    keys: (await keysIn(from)).sort(),
+    keys: (await from.harness.snapshotKeys()).sort(),
     pathOf: (key: string) => join(from.harness.bucket, key),
     copy: () => runExecutor({ args: ['copy', '--config', from.config, '--to', to.config] }),
-    copiedKeys: () => keysIn(to),
+    copiedKeys: () => to.harness.snapshotKeys(),
     verifyCopy: () => to.harness.run(['verify', '--all']),
   };
 }

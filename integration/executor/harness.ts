@@ -81,4 +81,9 @@ export class ExecutorHarness {
       store.close();
     }
   }
+
+  /** The keys of the snapshots among those objects. */
+  async snapshotKeys(): Promise<string[]> {
+    return (await this.objects()).map(({ key }) => key).filter((key) => key.endsWith('.snap'));
+  }
 }

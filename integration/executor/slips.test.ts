@@ -9,8 +9,7 @@ import { ExecutorHarness } from './harness.ts';
 const openbao = shared(() => OpenBaoServer.start());
 const folder = shared(() => Folder.start());
 
-const countIn = async (harness: ExecutorHarness): Promise<number> =>
-  (await harness.objects()).filter(({ key }) => key.endsWith('.snap')).length;
+const countIn = async (harness: ExecutorHarness): Promise<number> => (await harness.snapshotKeys()).length;
 
 async function configFile(content: string): Promise<string> {
   const path = join(folder().target(await folder().newBucket()).bucket, 'config.yaml');
