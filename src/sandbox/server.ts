@@ -57,6 +57,12 @@ const REQUEST_TIMEOUT_MS = 60_000;
 /** Milliseconds that OpenBao may need to open the data that it took. */
 const UNSEAL_TIMEOUT_MS = 5 * 60_000;
 
+/**
+ * A single server needs no autopilot, and OpenBao before 2.5.4 crashes if a restore stops it during one of its rounds
+ * (openbao/openbao#3053). OpenBao reads this variable too.
+ */
+const WITHOUT_AUTOPILOT = { VAULT_RAFT_AUTOPILOT_DISABLE: 'true' };
+
 /** What Raft logs when a snapshot has replaced the database. */
 const RESTORED = /\[INFO\] +storage\.raft: restored user snapshot/;
 
@@ -103,7 +109,7 @@ async function spawnServer({
   // It runs in our working directory, so that relative paths mean what they do for the user.
   const child = spawn(command, args, {
     // Not the variables of this program: they have the credentials of the store.
-    env: { PATH: process.env.PATH, HOME: folder, TMPDIR: temporary, ...env },
+    env: { PATH: process.env.PATH, HOME: folder, TMPDIR: temporary, ...WITHOUT_AUTOPILOT, ...env },
     stdio: ['ignore', 'pipe', 'pipe', file.fd],
     // A process group of its own, so that its plugins end with it.
     detached: true,
