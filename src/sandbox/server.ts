@@ -59,7 +59,7 @@ const UNSEAL_TIMEOUT_MS = 5 * 60_000;
 
 /**
  * A single server needs no autopilot, and OpenBao before 2.5.4 crashes if a restore stops it during one of its rounds
- * (openbao/openbao#3053). OpenBao reads this variable too.
+ * (openbao/openbao#3053). Both OpenBao and Vault read this variable.
  */
 const WITHOUT_AUTOPILOT = { VAULT_RAFT_AUTOPILOT_DISABLE: 'true' };
 
