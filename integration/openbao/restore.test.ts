@@ -89,6 +89,17 @@ describe('a snapshot', () => {
       message: expect.stringMatching(/the cluster still has the data from before the restore/),
     });
   });
+
+  test('that a server took just before it crashed may not be applied, and the error says so', async () => {
+    await using crashing = await OpenBaoServer.start();
+    const access = accessTo(crashing);
+    const posted = await post(crashing, await snapshotOf(crashing));
+    await crashing.nodes[0]?.kill();
+    await expect(waitUntilRestored(access, posted, { timeout: 1_000, signal: testTimeout() })).rejects.toMatchObject({
+      code: 'restore-unsettled',
+      hint: expect.stringMatching(/If the leader has crashed, .*old data.*restore again/),
+    });
+  });
 });
 
 test('the time that a listener gives an upload is known beforehand', async () => {

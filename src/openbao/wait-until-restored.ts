@@ -203,6 +203,7 @@ function nextStep(states: readonly ServerState[], missing: string): string {
   }
   return (
     'Check the log of each server that is not back, and restart it if it is stuck. ' +
-    'One that bao operator raft list-peers does not show is no member, and never gets the data: remove its address.'
+    'One that bao operator raft list-peers does not show is no member, and never gets the data: remove its address. ' +
+    'If the leader has crashed, the cluster may have kept its old data: check that, and restore again if it has.'
   );
 }
