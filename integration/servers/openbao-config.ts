@@ -49,14 +49,16 @@ function nodeConfig({ name, names, sealKey, certificate, ca, listener, config }:
   const isFirst = name === names[0];
   // Autopilot belongs to Raft.
   const requests = selfInit(testTrust()).filter((one) => one.name !== 'autopilot' || !config.storage);
+  // OpenBao before 2.5.4 crashes if a restore begins during a round of autopilot. A single node needs no rounds.
+  const autopilotInterval = names.length > 1 ? '1s' : '24h';
   return {
     storage: {
       raft: {
         path: '/test/data',
         node_id: name,
         performance_multiplier: 1,
-        autopilot_reconcile_interval: '1s',
-        autopilot_update_interval: '1s',
+        autopilot_reconcile_interval: autopilotInterval,
+        autopilot_update_interval: autopilotInterval,
         ...(!isFirst && {
           retry_join: names
             .filter((other) => other !== name)
