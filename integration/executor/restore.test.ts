@@ -59,19 +59,17 @@ test('a restore that does not settle is recorded, says how to undo it, and later
 
 test('a restore with another origin keeps its backup from prune, and latest warns', async () => {
   const harness = await ExecutorHarness.on(openbao(), minio());
-  const snapshots = async (): Promise<string[]> =>
-    (await harness.objects()).map(({ key }) => key).filter((key) => key.endsWith('.snap'));
   for (let count = 0; count < 3; count += 1) await harness.run(['backup']);
-  const [restored = '', , latest] = await snapshots();
+  const [restored = '', , latest] = await harness.snapshotKeys();
   const token = await openbao().adminToken();
   const run = await harness.run(['restore', restored, '--origin=another'], { token });
   expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('If this was a test') });
 
   expect(await harness.run(['prune', '--max-count=1'])).toMatchObject({ exitCode: 0 });
-  expect(await snapshots()).toEqual([restored, latest]);
+  expect(await harness.snapshotKeys()).toEqual([restored, latest]);
   expect((await harness.run(['verify'])).stderr).toContain(`${shortId(restored)} has since been restored`);
   await harness.run(['backup', '--max-count=1']);
-  expect(await snapshots()).not.toContain(restored);
+  expect(await harness.snapshotKeys()).not.toContain(restored);
 });
 
 test('a restore with an unknown outcome says how to undo it', async () => {

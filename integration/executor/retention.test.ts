@@ -208,7 +208,6 @@ describe('retention', () => {
       expect(run.exitCode).toBe(0);
       return [keyOf(run.report), run.report as ExecutorReport];
     };
-    const stored = async (): Promise<string[]> => (await keysOf(harness)).filter((key) => key.endsWith('.snap'));
     const fill = async (count: number): Promise<void> => {
       await server.write('sys/mounts/team', { type: 'kv' });
       for (let at = 0; at < count; at += 1) await server.write(`team/${at}`, { value: 'x' });
@@ -220,7 +219,7 @@ describe('retention', () => {
     await fill(3);
     const since = [await backUp(harness), await backUp(harness), await backUp(harness)];
     const keys = since.map(([key]) => key);
-    expect(await stored()).toEqual([...good, ...keys]);
+    expect(await harness.snapshotKeys()).toEqual([...good, ...keys]);
     const newest = keys.at(-1) ?? '';
     expect(since.at(-1)?.[1].held).toEqual({
       reason: 'EntriesLost',
@@ -234,16 +233,16 @@ describe('retention', () => {
     });
     const prune = await harness.run(['prune', '--max-count=2']);
     expect(prune.stdout).toContain(`--accepted-backup=${newest}`);
-    expect(await stored()).toHaveLength(5);
+    expect(await harness.snapshotKeys()).toHaveLength(5);
     expect((await harness.run(['prune', '--max-count=2', `--accepted-backup=${newest}`])).exitCode).toBe(0);
-    expect(await stored()).toEqual(keys.slice(-2));
+    expect(await harness.snapshotKeys()).toEqual(keys.slice(-2));
 
     await using rebuilt = await OpenBaoServer.start({ tls: true });
     const next = harness.with(rebuilt);
     const [first, { held }] = await backUp(next, { BACKUP_ACCEPTED: newest });
     expect(held).toMatchObject({ reason: 'OtherCluster', key: first });
     const others = [await backUp(next), await backUp(next, { BACKUP_ACCEPTED: first })].map(([key]) => key);
-    expect(await stored()).toEqual([...keys.slice(-2), ...others]);
+    expect(await harness.snapshotKeys()).toEqual([...keys.slice(-2), ...others]);
   });
 });
 
