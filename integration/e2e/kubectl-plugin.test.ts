@@ -114,7 +114,7 @@ test('backs up, waits for the verification, and then shows a healthy cluster', a
   expect(shown.stdout).toContain(key);
 });
 
-test('REC-2: the commands of the card restore the latest backup without Kubernetes, and it has no secret', async () => {
+test('REC-2, KEYFILE-6: the commands of the card restore the latest backup without Kubernetes, and it has no secret', async () => {
   await bao().setSecret('in-the-safe', 'as it was');
   const token = await bao().adminToken();
   const { key } = JSON.parse((await plugin('backup', '--wait', '--output=json')).stdout) as {

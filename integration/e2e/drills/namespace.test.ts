@@ -133,7 +133,7 @@ test('HISTORY-3: a refused restore and initFrom print a command for each candida
   expect(await asAdmin('bao read -field=value spare/1')).toBe('spare');
 }, 900_000);
 
-test('DRILL-18: a cluster that came back empty gets its data with the commands that status prints', async () => {
+test('DRILL-18, KEYFILE-5: a cluster that came back empty gets its data with the commands that status prints', async () => {
   await backUp('last');
   const { spec } = (await space().client.get(OpenBaoClusters, { namespace: space().name, name: 'bao' })) ?? {};
   (await TestNamespace.create(space().name, { exactName: true })).client.close();

@@ -34,7 +34,7 @@ async function restartAndRead(): Promise<void> {
   expect(await until('the secret is read', () => bao().secret('precious'))).toBe('kept');
 }
 
-test('DRILL-10, KEYFILE-1: the key of a deleted Secret comes back from a running member, which can then restart', async () => {
+test('DRILL-10, KEYFILE-1, KEYFILE-5: the key of a deleted Secret comes back from a running member, which can then restart', async () => {
   await bao().setSecret('precious', 'kept');
   const { key } = await keysOf('bao-unseal-key');
   await space().kubectl('delete', 'secret', 'bao-unseal-key');

@@ -56,6 +56,21 @@ async function rehearseWith(key: Buffer) {
   return endOf(space(), 'leaked');
 }
 
+test('ROTATE-5: the key stays as it is unless the user confirms that the new one is saved', async () => {
+  const secrets = () => space().kubectl('get', 'secrets', '--output=jsonpath={.items[*].data.key}');
+  const before = await secrets();
+  const { code, output } = await terminal().type('kubectl openbao seal-key rotate --file=unconfirmed.yaml', {
+    replies: [[/Type yes when it is saved/, 'no']],
+  });
+  expect({ isRefused: code !== 0, output }).toEqual({
+    isRefused: true,
+    output: expect.stringContaining('the key was not changed'),
+  });
+  const { keys } = parseSealKeyFile(await readFile(join(terminal().folder, 'unconfirmed.yaml')), 'file');
+  expect([...keysById(keys).keys()]).toEqual([digestOf(keys.key), digestOf(known.leaked)]);
+  expect(await secrets()).toBe(before);
+});
+
 test('DRILL-11, ROTATE-1: after a rotation the leaked key neither logs in nor opens a new backup', async () => {
   await bao().setSecret('precious', 'after');
   const { auth } = jsonOf(await logIn(known.leaked), 'login') as { auth: { accessor: string } };

@@ -3,7 +3,7 @@ import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { Condition } from '../../../src/api/condition.ts';
 import type { JobOutcome } from '../../../src/health/job-outcome.ts';
 import { desired } from '../../../src/kube/apply.ts';
-import { CronJob, Secret } from '../../../src/kube/kinds.ts';
+import { CronJob, Pod, Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { endOf } from '../harness/job.ts';
@@ -66,6 +66,13 @@ test('REH-1, REH-3: a rehearsal on demand opens the latest backup, and reports h
   const labels = `{namespace="${space().name}",name="bao"}`;
   expect(metrics).toContain(`openbao_cluster_rehearsal_level${labels} 4`);
   expect(metrics).toContain(`openbao_cluster_rehearsal_duration_seconds${labels} ${rehearsal?.recoverySeconds}`);
+});
+
+test('REH-2: the pod of that rehearsal had no token of Kubernetes, and no address of the cluster', async () => {
+  const labels = 'batch.kubernetes.io/job-name=on-demand';
+  const pods = await space().client.list(Pod, { namespace: space().name, labels });
+  expect(pods).toHaveLength(1);
+  expect(JSON.stringify(pods[0]?.spec)).not.toMatch(/serviceAccountToken|"BAO_/);
 });
 
 test('REH-1, REH-5: the second backup after it starts one, and another waits for its end', async () => {
