@@ -42,19 +42,19 @@ test('one that it drops again is not called restored', async () => {
 test('a restore that does not settle is recorded, says how to undo it, and later ones do not displace its backup', async () => {
   const harness = await ExecutorHarness.on(openbao(), minio());
   const token = await openbao().adminToken();
-  const keys = async (): Promise<string[]> => (await harness.objects()).map(({ key }) => key);
   await harness.run(['backup']);
   const stopped = await FaultProxy.start(openbao().addresses.join());
   const addresses = [...openbao().addresses, stopped.address];
   await stopped[Symbol.asyncDispose]();
 
   const run = await harness.run(['restore', '--yes', '--wait=8s'], { token, addresses, typed: [] });
-  const saved = (await keys()).find((key) => key.endsWith('.snap') && key.includes('pre-restore'));
+  const saved = (await harness.snapshotKeys()).find((key) => key.includes('pre-restore'));
   expect(run.exitCode).toBe(42);
   expect(run.stdout).toContain(`its data is replaced. To undo: backup-executor restore ${shortId(saved ?? '')}`);
   for (let more = 0; more < 3; more += 1) await harness.run(['backup', '--kind=pre-restore']);
   expect(await harness.run(['backup', '--max-count=1'])).toMatchObject({ exitCode: 0 });
-  expect(await keys()).toEqual(expect.arrayContaining([saved, expect.stringMatching(/restore-.*\.started$/)]));
+  const keys = (await harness.objects()).map(({ key }) => key);
+  expect(keys).toEqual(expect.arrayContaining([saved, expect.stringMatching(/restore-.*\.started$/)]));
 });
 
 test('a restore with another origin keeps its backup from prune, and latest warns', async () => {

@@ -6,6 +6,7 @@ import { executorJob } from '../../../src/controller/manifests/executor-pod.ts';
 import { type JobOutcome, outcomeOf } from '../../../src/health/job-outcome.ts';
 import { type Desired, desired } from '../../../src/kube/apply.ts';
 import { Job, Pod, ServiceAccount } from '../../../src/kube/kinds.ts';
+import type { Stored } from '../../../src/kube/object.ts';
 import type { ClusterNames } from '../../../src/model/names.ts';
 import { ADMIN_AUDIENCE } from '../../servers/openbao-config.ts';
 import type { NamespaceAccess } from './access.ts';
@@ -29,12 +30,15 @@ export function restoreJob(name: string, from: string, to: Destination, backup: 
   ];
 }
 
+/** Lists the pods that a Job has at this moment. */
+export function podsOfJob(space: NamespaceAccess, name: string): Promise<readonly Stored<Pod>[]> {
+  return space.client.list(Pod, { namespace: space.name, labels: `batch.kubernetes.io/job-name=${name}` });
+}
+
 /** Waits until a Job of the executor has succeeded or failed, and returns its outcome. */
 export async function endOf(space: NamespaceAccess, name: string): Promise<JobOutcome> {
   const job = await space.until(Job, name, 'has ended', (object) => outcomeOf(object, [], new Date()) !== undefined);
-  const labels = `batch.kubernetes.io/job-name=${name}`;
-  const pods = await space.client.list(Pod, { namespace: space.name, labels });
-  const outcome = outcomeOf(job, pods, new Date());
+  const outcome = outcomeOf(job, await podsOfJob(space, name), new Date());
   if (outcome === undefined) throw new Error(`the Job ${name} has started again`);
   return outcome;
 }

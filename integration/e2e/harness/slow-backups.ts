@@ -10,7 +10,7 @@ import type { Stored } from '../../../src/kube/object.ts';
 import { selectorOf } from '../../../src/model/names.ts';
 import { until } from '../../servers/until.ts';
 import type { NamespaceAccess } from './access.ts';
-import { endOf } from './job.ts';
+import { endOf, podsOfJob } from './job.ts';
 import { ManagedCluster, type SpecInput, type SpecPatch, untilCondition } from './managed.ts';
 import { StoreInCluster } from './stores/store.ts';
 
@@ -85,11 +85,10 @@ export class SlowBackups implements AsyncDisposable {
   async #untilUploading(job: string, within: number, start: () => Promise<void>): Promise<Stored<Pod>> {
     const before = await this.#store.looseParts(this.#bucket);
     await start();
-    const selection = { namespace: this.#space.name, labels: `batch.kubernetes.io/job-name=${job}` };
     const pod = await until(
       `${job} has uploaded a part`,
       async () => {
-        const [found] = await this.#space.client.list(Pod, selection);
+        const [found] = await podsOfJob(this.#space, job);
         const now = await this.#store.looseParts(this.#bucket);
         const hasPart = [...now].some(([upload, parts]) => parts > 0 && !before.has(upload));
         return found !== undefined && (hasPart || terminatedOf(found) !== undefined) && found;

@@ -4,10 +4,10 @@ import { expect, test } from '@jest/globals';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
 import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
 import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
-import { CronJob, Pod } from '../../../src/kube/kinds.ts';
+import { CronJob, type Pod } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { shared } from '../../servers/shared.ts';
-import { endOf } from '../harness/job.ts';
+import { endOf, podsOfJob } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { nodeOf, onNode } from '../harness/node.ts';
@@ -48,8 +48,7 @@ async function backUp(job: string, tries = 5): Promise<{ key: string | undefined
   const isElection = failure?.code === 'no-leader' || failure?.message.includes('answer to sys/leader') === true;
   if (tries > 1 && isElection) return backUp(`${job}-again`, tries - 1);
   expect({ succeeded, failure }).toEqual({ succeeded: true, failure: undefined });
-  const labels = `batch.kubernetes.io/job-name=${job}`;
-  const [pod] = await space().client.list(Pod, { namespace: NAMED.namespace, labels });
+  const [pod] = await podsOfJob(space(), job);
   if (pod === undefined) throw new Error(`the Job ${job} has no pod`);
   return { key: report?.backup?.key, pod };
 }

@@ -3,7 +3,7 @@ import { Job, Pod } from '../../../src/kube/kinds.ts';
 import { OpenBaoRestores } from '../../../src/model/restores.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
-import { endOf } from '../harness/job.ts';
+import { endOf, podsOfJob } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { createRestore, restore, untilPhase } from '../harness/restored.ts';
@@ -21,9 +21,6 @@ const bao = shared(async () => {
   await space().kubectl('create', 'secret', 'generic', 'token', `--from-literal=token=${await cluster.adminToken()}`);
   return cluster;
 });
-
-const podsOf = (job: string) =>
-  space().client.list(Pod, { namespace: space().name, labels: `batch.kubernetes.io/job-name=${job}` });
 
 async function backUp(job: string) {
   await space().kubectl('create', 'job', '--from=cronjob/bao-backup', job);
@@ -55,7 +52,7 @@ test('copies of a restore, of its Job and of its pod replace nothing', async () 
   const { client, name: namespace } = space();
   const original = await client.get(OpenBaoRestores, { namespace, name: 'first' });
   const { spec: job } = { ...(await client.get(Job, { namespace, name: 'first-restore' })) };
-  const [pod] = await podsOf('first-restore');
+  const [pod] = await podsOfJob(space(), 'first-restore');
   const copyOf = (object?: { metadata: { annotations?: unknown } }) => ({
     namespace,
     name: 'copy',
@@ -69,7 +66,7 @@ test('copies of a restore, of its Job and of its pod replace nothing', async () 
   expect((await untilPhase(space(), 'copy', 'Failed')).status?.message).toContain('is a copy');
   await space().until(Pod, 'copy', 'has failed', ({ status }) => status?.phase === 'Failed');
   expect(await space().kubectl('logs', 'pod/copy')).toContain('it is a copy');
-  expect(await podsOf('copy')).toMatchObject([{ status: { conditions: [{ reason: 'SchedulingGated' }] } }]);
+  expect(await podsOfJob(space(), 'copy')).toMatchObject([{ status: { conditions: [{ reason: 'SchedulingGated' }] } }]);
   expect(await bao().secret('greeting')).toBe('later');
 });
 

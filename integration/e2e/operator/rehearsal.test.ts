@@ -3,10 +3,10 @@ import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
 import type { Condition } from '../../../src/api/condition.ts';
 import type { JobOutcome } from '../../../src/health/job-outcome.ts';
 import { desired } from '../../../src/kube/apply.ts';
-import { CronJob, Pod, Secret } from '../../../src/kube/kinds.ts';
+import { CronJob, Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
-import { endOf } from '../harness/job.ts';
+import { endOf, podsOfJob } from '../harness/job.ts';
 import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CONTROLLER, operatorSpace } from '../harness/release.ts';
@@ -69,8 +69,7 @@ test('REH-1, REH-3: a rehearsal on demand opens the latest backup, and reports h
 });
 
 test('REH-2: the pod of that rehearsal had no token of Kubernetes, and no address of the cluster', async () => {
-  const labels = 'batch.kubernetes.io/job-name=on-demand';
-  const pods = await space().client.list(Pod, { namespace: space().name, labels });
+  const pods = await podsOfJob(space(), 'on-demand');
   expect(pods).toHaveLength(1);
   expect(JSON.stringify(pods[0]?.spec)).not.toMatch(/serviceAccountToken|"BAO_/);
 });
@@ -88,11 +87,8 @@ test('REH-1, REH-5: the second backup after it starts one, and another waits for
   const [first, second] = await Promise.all([endOf(space(), own.replace(/.*\//, '')), endOf(space(), 'waits')]);
   const { rehearsal } = await counted(first);
   expect(rehearsal?.backup).toBe(lastSuccess?.key);
-  const started = await space().kubectl(
-    ...['get', 'pods', '--selector=batch.kubernetes.io/job-name=waits'],
-    '--output=jsonpath={.items[0].status.startTime}',
-  );
-  expect(Date.parse(started)).toBeGreaterThanOrEqual(first.ended.getTime());
+  const [pod] = await podsOfJob(space(), 'waits');
+  expect(Date.parse(pod?.status?.startTime ?? '')).toBeGreaterThanOrEqual(first.ended.getTime());
   expect(second.succeeded).toBe(true);
 });
 
@@ -184,9 +180,6 @@ test('REH-8: a rehearsal uses a transit seal as the members do, under a ServiceA
   }
   const { status } = await sealed.until('was rehearsed', (now) => now.backup?.rehearsal?.level !== undefined);
   expect(status?.backup?.rehearsal?.level).toBe(4);
-  const account = await space().kubectl(
-    ...['get', 'pods', '--selector=batch.kubernetes.io/job-name=transit-rehearsal'],
-    '--output=jsonpath={.items[0].spec.serviceAccountName}',
-  );
-  expect(account).toBe('sealed-rehearsal-serviceaccount');
+  const [pod] = await podsOfJob(space(), 'transit-rehearsal');
+  expect(pod?.spec?.serviceAccountName).toBe('sealed-rehearsal-serviceaccount');
 });

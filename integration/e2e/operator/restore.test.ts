@@ -2,10 +2,10 @@ import { expect, test } from '@jest/globals';
 import type { RestoreStatus } from '../../../src/api/restore.ts';
 import { loginAudience } from '../../../src/controller/openbao/operator-login.ts';
 import { desired } from '../../../src/kube/apply.ts';
-import { Job, Pod, Secret } from '../../../src/kube/kinds.ts';
+import { Job, Secret } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
-import { endOf } from '../harness/job.ts';
+import { endOf, podsOfJob } from '../harness/job.ts';
 import { ManagedCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { killProgram } from '../harness/node.ts';
@@ -162,10 +162,7 @@ test('a restore whose program is killed after the data was sent is found to be c
   await prod().setSecret('greeting', 'later');
   await createRestore(space(), 'killed', { cluster: 'prod', preRestoreSnapshot: false });
   await untilSent('killed');
-  const [pod] = await space().client.list(Pod, {
-    namespace: space().name,
-    labels: 'batch.kubernetes.io/job-name=killed-restore',
-  });
+  const [pod] = await podsOfJob(space(), 'killed-restore');
   if (pod === undefined) throw new Error('the restore has no pod');
   await killProgram(pod);
   const { status } = await untilPhase(space(), 'killed', 'Completed', 'Failed', 'Unknown');
