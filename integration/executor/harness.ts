@@ -82,8 +82,13 @@ export class ExecutorHarness {
     }
   }
 
+  /** The keys of those objects. */
+  async keys(): Promise<string[]> {
+    return (await this.objects()).map(({ key }) => key);
+  }
+
   /** The keys of the snapshots among those objects. */
   async snapshotKeys(): Promise<string[]> {
-    return (await this.objects()).map(({ key }) => key).filter((key) => key.endsWith('.snap'));
+    return (await this.keys()).filter((key) => key.endsWith('.snap'));
   }
 }

@@ -54,7 +54,7 @@ test.each([10, 60])('with %i backups, backup, prune of one and restore make at m
   for (let runs = 0; runs < (count > 10 ? 4 : 1); runs += 1)
     expect((await run(['backup', `--max-count=${count}`]))?.inventory).toMatchObject({ count, deleted: 1 });
   expect((await run(['prune', `--max-count=${count - 1}`]))?.delete).toHaveLength(1);
-  const keys = (await harness.objects()).map(({ key }) => key);
+  const keys = await harness.keys();
   expect((await run(['restore'], await openbao().adminToken()))?.restored?.key).toBe(
     keys.findLast((key) => key.endsWith('.snap')),
   );

@@ -53,7 +53,7 @@ test('a restore that does not settle is recorded, says how to undo it, and later
   expect(run.stdout).toContain(`its data is replaced. To undo: backup-executor restore ${shortId(saved ?? '')}`);
   for (let more = 0; more < 3; more += 1) await harness.run(['backup', '--kind=pre-restore']);
   expect(await harness.run(['backup', '--max-count=1'])).toMatchObject({ exitCode: 0 });
-  const keys = (await harness.objects()).map(({ key }) => key);
+  const keys = await harness.keys();
   expect(keys).toEqual(expect.arrayContaining([saved, expect.stringMatching(/restore-.*\.started$/)]));
 });
 

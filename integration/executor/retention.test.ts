@@ -22,7 +22,6 @@ const folder = shared(() => Folder.start());
 
 const PRUNE_RECORD = 'default/tested/pruned-0000000001.json';
 
-const keysOf = async (harness: ExecutorHarness): Promise<string[]> => (await harness.objects()).map(({ key }) => key);
 const keyOf = (report: Awaited<ReturnType<ExecutorHarness['run']>>['report']): string =>
   (report?.backup as { key: string }).key;
 
@@ -49,7 +48,7 @@ describe('retention', () => {
     const made: string[] = [];
     for (let run = 0; run < 4; run += 1) made.push(keyOf((await harness.run(['backup'], { env })).report));
     const kept = [...made.slice(-2), upgrade].flatMap((key) => [key, `${key}.json`]);
-    expect(await keysOf(harness)).toEqual([...kept, ...foreign, orphan].sort());
+    expect(await harness.keys()).toEqual([...kept, ...foreign, orphan].sort());
     expect(await Array.fromAsync(store.list('nothing', neverAborted))).toEqual([]);
   });
 
@@ -58,9 +57,9 @@ describe('retention', () => {
     const env = { BACKUP_RETENTION_MAX_AGE: '1ms' };
     await harness.run(['backup']);
     await harness.run(['backup'], { env: { BACKUP_RETENTION_MAX_AGE: '168h' } });
-    expect(await keysOf(harness)).toHaveLength(4);
+    expect(await harness.keys()).toHaveLength(4);
     const last = keyOf((await harness.run(['backup'], { env })).report);
-    expect(await keysOf(harness)).toEqual([last, `${last}.json`]);
+    expect(await harness.keys()).toEqual([last, `${last}.json`]);
     const prune = await harness.run(['prune'], { env });
     expect(prune).toMatchObject({ exitCode: 0, report: { keep: [{ key: last }], delete: [] } });
   });
@@ -69,15 +68,15 @@ describe('retention', () => {
     const harness = await ExecutorHarness.on(openbao(), folder());
     const first = keyOf((await harness.run(['backup'])).report);
     await harness.run(['backup']);
-    const before = await keysOf(harness);
+    const before = await harness.keys();
     const plan = await harness.run(['prune', '--dry-run', '--max-count', '1']);
     expect(plan.stdout).toContain(`would delete  ${first}`);
-    expect(await keysOf(harness)).toEqual(before);
+    expect(await harness.keys()).toEqual(before);
     expect(await harness.run(['prune'])).toMatchObject({ exitCode: 2 });
     expect((await harness.run(['prune', '--max-count', '1'])).report).toMatchObject({
       delete: [{ key: first }],
     });
-    expect(await keysOf(harness)).toEqual([...before.slice(2), PRUNE_RECORD]);
+    expect(await harness.keys()).toEqual([...before.slice(2), PRUNE_RECORD]);
   });
 
   test('RET-4, RET-5: the calendar and a pin keep backups beyond the limit, and list and prune give the reasons', async () => {
@@ -94,7 +93,7 @@ describe('retention', () => {
     const rules = { maxCount: 1, keep: { yearly: 2 }, pinned: [second] };
     const env = { BACKUP_RETENTION: String(retentionSettings(rules).retention) };
     const last = keyOf((await harness.run(['backup'], { env })).report);
-    expect(await keysOf(harness)).not.toContain(third);
+    expect(await harness.keys()).not.toContain(third);
     const { stdout } = await harness.run(['list'], { env });
     expect(stdout).toContain(`${first}  (kept: first of 20`);
     expect(stdout).toContain(`${second}  (kept: pinned)`);
@@ -124,7 +123,7 @@ describe('retention', () => {
     expect((await harness.run(['verify', '--all', first])).exitCode).toBe(2);
     await writeFile(file, whole);
     expect((await harness.run(['verify', first])).exitCode).toBe(0);
-    expect(await keysOf(harness)).not.toContain(`${first}.damaged`);
+    expect(await harness.keys()).not.toContain(`${first}.damaged`);
   });
 
   test('the last backup with a small engine stays, and cubbyholes and certificates are no data', async () => {
@@ -164,7 +163,7 @@ describe('retention', () => {
       inventory: { count: 2, deleted: 1 },
     });
     await harness.run(['prune', '--max-count=1', `--accepted-backup=${keyOf(last)}`]);
-    expect(await keysOf(harness)).toEqual([keyOf(last), `${keyOf(last)}.json`, acceptedKey(keyOf(last)), PRUNE_RECORD]);
+    expect(await harness.keys()).toEqual([keyOf(last), `${keyOf(last)}.json`, acceptedKey(keyOf(last)), PRUNE_RECORD]);
   });
 
   test('backups of an earlier release are counted again: cubbyholes are no loss, and an emptied engine is one', async () => {
@@ -193,7 +192,7 @@ describe('retention', () => {
     await server.request('DELETE', 'old/one');
     await backUpAsBefore(0);
     expect((await backUp()).held).toMatchObject({ lastGood: good });
-    expect(await keysOf(harness)).toContain(`${good}.counts`);
+    expect(await harness.keys()).toContain(`${good}.counts`);
     expect((await backUp()).held).toMatchObject({ lastGood: good });
   });
 

@@ -61,7 +61,7 @@ test('KEY-4: each command works with the printed policy, without a warning or a 
   await openbao().setSecret('greeting', 'lost');
   await succeed(['restore', '--yes'], { token });
   expect(await openbao().secret('greeting')).toBe('backed up');
-  expect((await harness.objects()).map(({ key }) => key)).toContainEqual(expect.stringMatching(/\.ended$/));
+  expect(await harness.keys()).toContainEqual(expect.stringMatching(/\.ended$/));
 });
 
 describe('the folder of a neighbour', () => {

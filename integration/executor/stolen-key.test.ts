@@ -44,7 +44,6 @@ async function backUp(harness: ExecutorHarness, options: HarnessOptions, ...flag
 }
 
 const keyOf = ({ report }: Run): string => report?.backup?.key ?? '';
-const keysOf = async (harness: ExecutorHarness): Promise<string[]> => (await harness.objects()).map(({ key }) => key);
 const bodyOf = async (store: ObjectStore, key: string): Promise<Buffer> =>
   buffer((await store.read(key, neverAborted)).chunks);
 
@@ -62,7 +61,7 @@ async function ruin(harness: ExecutorHarness, credentials: Record<string, string
     ...{ endpoint: minio().address, region: 'us-east-1', forcePathStyle: true },
     credentials: { ...KEYS, ...credentials },
   });
-  for (const Key of await keysOf(harness)) {
+  for (const Key of await harness.keys()) {
     await client.send(new PutObjectCommand({ Bucket: harness.bucket, Key, Body: 'other content' }));
     await store.delete(Key, neverAborted);
   }
@@ -117,8 +116,8 @@ test('KEY-1, KEY-2: after the key of backups has ruined a locked bucket, the ale
   expect(performance.now() - started).toBeLessThan(60_000);
 
   // The backup of the replaced data and the record of the restore are in the live bucket.
-  const undo = (await keysOf(harness)).find((key) => /pre-restore.*\.snap$/.test(key)) ?? '';
-  expect(await keysOf(harness)).toEqual(expect.arrayContaining([undo, expect.stringMatching(/restore-.*\.ended$/)]));
+  const undo = (await harness.keys()).find((key) => /pre-restore.*\.snap$/.test(key)) ?? '';
+  expect(await harness.keys()).toEqual(expect.arrayContaining([undo, expect.stringMatching(/restore-.*\.ended$/)]));
   expect(restore.stdout).toContain(`to undo: backup-executor restore ${shortId(undo)}`);
   expect(restore.stdout).not.toMatch(/to undo: .*--as-of/);
 });
@@ -134,7 +133,7 @@ describe('a bucket with versions', () => {
     expect(second.report?.inventory?.overwritten).toBeUndefined();
     await using store = await openFor(minio().target(harness.bucket), minio().credentials);
     const third = keyOf(await backUp(harness, options));
-    for (const key of await keysOf(harness)) await store.delete(key, neverAborted);
+    for (const key of await harness.keys()) await store.delete(key, neverAborted);
 
     const missing = await harness.run(['verify', '--namespace=default'], options);
     expect(missing).toMatchObject({
@@ -161,7 +160,7 @@ describe('a bucket with versions', () => {
 
     const tooEarly = await harness.run(['verify', '--as-of=2020-01-01'], options);
     expect(tooEarly).toMatchObject({ exitCode: 25, stderr: expect.stringContaining('as of 2020-01-01') });
-    expect(await keysOf(harness)).toEqual([]);
+    expect(await harness.keys()).toEqual([]);
   });
 
   test('cannot be read as of a time without the permission, which backups do not need', async () => {
@@ -230,7 +229,7 @@ test('KEY-3: with the printed policies, backups cannot delete, prune cleans up, 
   const pruner = { target, credentials: await minio().credentialsWith(policies?.prune ?? '') };
   const prune = await harness.run(['prune', '--max-count=1', '--abandoned-after=1ms'], pruner);
   expect(prune).toMatchObject({ exitCode: 0, stdout: expect.not.stringContaining('note:') });
-  expect(await keysOf(harness)).toEqual([
+  expect(await harness.keys()).toEqual([
     ...[last, manifestKey(last), `${PREFIX}check-list.txt`],
     ...[expect.stringContaining('manifest-index-'), pruneRecordKey(PREFIX, 1)],
   ]);
