@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { cp, readFile } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
@@ -65,6 +65,13 @@ function fieldsOf(value: unknown, path = ''): string[] {
   return Object.entries(value).flatMap(([name, inner]) =>
     fieldsOf(inner, Array.isArray(value) ? `${path}[]` : `${path}.${name}`),
   );
+}
+
+/** The fields that a release has printed into its file `output/<name>.json`, and that some JSON lacks. */
+async function fieldsLacking(json: string, commit: string, name: string): Promise<string[]> {
+  const released = await readFile(join(RELEASED, commit, `output/${name}.json`), 'utf8');
+  const current = new Set(fieldsOf(JSON.parse(json)));
+  return fieldsOf(JSON.parse(released)).filter((field) => !current.has(field));
 }
 
 async function copyStore(commit: string, name = 'store'): Promise<Folder> {
@@ -158,10 +165,8 @@ describe('HISTORY-6: the store of release 8ef6ae12, with a record, an acceptance
   const prune = ['prune', '--dry-run', '--max-count=1'];
 
   test.each([['list'], ['verify', 'latest'], prune])('the JSON of %s has every field that it had', async (...args) => {
-    const released = await readFile(join(RELEASED, commit, `output/${args[0]}.json`), 'utf8');
     const { stdout } = await runIn(store(), [...args, '--output=json']);
-    const current = new Set(fieldsOf(JSON.parse(stdout)));
-    expect(fieldsOf(JSON.parse(released)).filter((field) => !current.has(field))).toEqual([]);
+    expect(await fieldsLacking(stdout, commit, args[0])).toEqual([]);
   });
 
   test('each backup is verified', async () => {
@@ -193,5 +198,48 @@ describe('HISTORY-6: the store of release 8ef6ae12, with a record, an acceptance
     expect(await greetingOf(fresh, 'only-for-tests', 'secret/data/greeting')).toMatchObject({
       data: { value: 'number 4' },
     });
+  });
+});
+
+describe('HISTORY-6: the store of release 79596cbd, with a loss that keepLostFor covers', () => {
+  const commit = '79596cbd';
+  const store = shared(() => copyStore(commit));
+  const [first = '', withEngine, withoutEngine, last = ''] = keysOf(commit);
+  const prune = ['prune', '--dry-run', '--max-count=1'];
+
+  async function sealIn({ address }: Folder): Promise<Record<string, string>> {
+    const key = (await readFile(join(RELEASED, commit, 'seal-key.txt'), 'utf8')).trim();
+    await writeFile(`${address}/seal.hcl`, `seal "static" { current_key_id = "test-key", current_key = "${key}" }`);
+    return { REHEARSAL_SEAL_FILE: `${address}/seal.hcl` };
+  }
+
+  test.each([['list'], prune, ['browse'], ['changes', 'secret/greeting'], ['compare', first, last]])(
+    'the JSON of %s has every field that it had',
+    async (...args) => {
+      const { stdout } = await runIn(store(), [...args, '--output=json'], await sealIn(store()));
+      expect(await fieldsLacking(stdout, commit, args[0])).toEqual([]);
+    },
+  );
+
+  test('retention keeps the last backup with the lost engine, and raises no alarm', async () => {
+    const plan: unknown = JSON.parse((await runIn(store(), [...prune, '--output=json'])).stdout);
+    expect(plan).toMatchObject({
+      keep: [withEngine, withoutEngine, last].map((key) => ({ key })),
+      delete: [{ key: first }],
+    });
+    expect(plan).not.toHaveProperty('held');
+  });
+
+  test('a secret and a policy come back, and latest is restored', async () => {
+    await using untouched = await copyStore(commit);
+    await using fresh = await serverFor(commit);
+    const env = { BAO_ADDR: fresh.addresses.join(), BAO_TOKEN: await fresh.adminToken(), ...(await sealIn(untouched)) };
+    const file = `${untouched.address}/greeting.json`;
+    await runIn(untouched, ['recover', 'secret/greeting', `--file=${file}`], env);
+    expect(await readFile(file, 'utf8')).toContain('number 4');
+    const policy = ['recover', 'sys/policies/acl/reader', '--other-cluster', '--yes', '--output=json'];
+    expect(await fieldsLacking((await runIn(untouched, policy, env)).stdout, commit, 'recover-policy')).toEqual([]);
+    // The server may be older than the one that made the backup.
+    expect(await runIn(untouched, ['restore', 'latest', '--force'], env)).toMatchObject({ exitCode: 0 });
   });
 });

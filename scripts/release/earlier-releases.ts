@@ -10,4 +10,5 @@ export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: 'c0d98c8' },
   { version: '0.2.0', commit: 'f4e0ad1' },
   { version: '0.3.0', commit: '8ef6ae12' },
+  { version: '0.4.0', commit: '79596cbd' },
 ];
