@@ -233,6 +233,37 @@ test('RST-2: a backup from before a migration between two transit keys comes bac
   expect(await readSecret(server)).toBe('old');
 });
 
+test('RST-3: a configured seal stops a restore only if it was asked, and then the error names its line', async () => {
+  const seal = await transitSeal('configured');
+  const server = await start({ port: 8450, seal });
+  await backUp(server);
+  const restoreWith = async (stanza: string) => {
+    const config = await fileWith('rehearsals.yaml', `seal-file: ${await fileWith('rehearsals.hcl', stanza)}`);
+    return server.execute('restore', ...storeOf(server), `--config=${config}`);
+  };
+  expect(await restoreWith(await transitSeal('unrelated'))).toMatchObject({
+    exitCode: 41,
+    output: expect.stringMatching(/without this test, remove seal-file in .*rehearsals\.yaml/),
+  });
+  expect(await readSecret(server)).toBe('new');
+
+  const other = await keeper!;
+  await other.shell(`echo 'path "configured/encrypt/*" { capabilities = ["update"] }' | bao policy write encrypt -`);
+  const onlyEncrypts = await other.shell('bao token create -policy=encrypt -field=token');
+  for (const unusable of [
+    seal.replace(other.token, 'revoked'),
+    seal.replace(other.token, onlyEncrypts.trim()),
+    seal.replace(other.address, 'http://127.0.0.1:8459'),
+  ]) {
+    await until('the secret is changed', () => server.shell('bao write secret/db value=new'));
+    expect(await restoreWith(unusable)).toMatchObject({
+      exitCode: 0,
+      output: expect.stringContaining('warning: No keys were tried: the transit seal'),
+    });
+    expect(await readSecret(server)).toBe('old');
+  }
+});
+
 let keeper: Promise<OwnServer> | undefined;
 
 /** A seal with a new key. Its server ends with the machine. */
@@ -276,6 +307,14 @@ describe('a static seal without recovery keys, as self-initialization leaves it'
     expect(await restore(config, '--dry-run')).toMatchObject({
       exitCode: 0,
       output: expect.stringMatching(/No keys were tried: seal-file in .*missing\.hcl/),
+    });
+    const withSeal = async (stanza: string) =>
+      `--config=${await fileWith('config.yaml', `seal-file: ${await fileWith('configured.hcl', stanza)}`)}`;
+    const unreadable = 'seal "static" { current_key_id = "k1", current_key = "file:///missing.key" }';
+    expect(await restore(await withSeal(unreadable), '--dry-run')).toMatchObject({ exitCode: 0 });
+    expect(await restore(await withSeal(staticSeal('2')))).toMatchObject({
+      exitCode: 41,
+      output: expect.stringMatching(/remove seal-file in .*config\.yaml/),
     });
   });
 

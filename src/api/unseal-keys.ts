@@ -18,7 +18,7 @@ const MAX_PLACES = 30;
 const OTHER_KEYS_HINT =
   'Give the keys that this cluster had when the backup was made: a rekey since does not change old backups.';
 
-/** The `reason` of a failure if keys were tried, and do not open a backup. */
+/** The `reason` of a failure if keys or a seal were tried, and do not open a backup. */
 export const WRONG_KEYS = 'wrong-keys';
 /** The `reason` of a failure if a backup needs keys or a seal that were not given. */
 export const NO_KEYS = 'no-keys';

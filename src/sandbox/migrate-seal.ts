@@ -10,6 +10,8 @@ import { initializeWithSeal, sendSnapshot, takeSandboxSnapshot } from './request
 import { snapshotOf } from './rewrite-backup.ts';
 import { type Seal, sealStanzas } from './seal-configuration.ts';
 import { quoteLogOf, type Server, type ServerInput, startServer, waitUntilActive, waitUntilStored } from './server.ts';
+import { WRONG_KEYS } from '../api/unseal-keys.ts';
+import { ANY_KEY_HINT } from './wrong-key.ts';
 
 /** The encrypted root key, and the type of its seal. */
 const SEAL_ENTRIES = ['hsm/barrier-unseal-keys', 'seal-config'];
@@ -32,8 +34,8 @@ export interface MigrationInput extends Omit<ServerInput, 'stanzas'> {
 /**
  * Decrypts a backup's root key with the cluster's seal, and encrypts it with a new Shamir key. This uses OpenBao's own
  * seal migration, so it works for every built-in or plugin seal. The cluster and the backup do not change.
- * @throws {Failure} `rehearsal-failed` if the seal cannot be reached, or does not decrypt the key; or a failure of the
- * store or backup
+ * @throws {Failure} `rehearsal-failed` if the seal cannot be reached, and with the reason {@link WRONG_KEYS} if it
+ * does not decrypt the key; or a failure of the store or backup
  */
 export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> {
   const { folder, signal } = input;
@@ -51,20 +53,23 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
     return { entries, unsealKey };
   } catch (error) {
     signal.throwIfAborted();
-    throw new Failure(
-      'rehearsal-failed',
-      words`the ${seal.type} seal did not unseal the backup: ${asFailure(error).words}`,
-      {
-        cause: error,
-        hint:
-          'Check that the rehearsal reaches the seal, ' +
-          'that its credentials or workload identity may encrypt and decrypt with the seal key, ' +
-          'and that this is the seal key under which the backup was made. ' +
-          'The seal does not get the login to the store or to the cluster: give it a variable with a prefix, ' +
-          `such as ${SERVER_ENV}VAULT_TOKEN.`,
-      },
-    );
+    throw sealFailure(seal, asFailure(error));
   }
+}
+
+/** The failure of a migration. It distinguishes a seal with another key from one that could not be asked. */
+function sealFailure({ type }: Seal, cause: Failure): Failure {
+  const message = words`the ${type} seal did not unseal the backup: ${cause.words}`;
+  if (cause.reason === WRONG_KEYS)
+    return new Failure('rehearsal-failed', message, { cause, reason: WRONG_KEYS, hint: ANY_KEY_HINT });
+  return new Failure('rehearsal-failed', message, {
+    cause,
+    hint:
+      'Check that the executor reaches the seal, ' +
+      'and that its credentials or workload identity may encrypt and decrypt with the seal key. ' +
+      'The seal does not get the login to the store or to the cluster: give it a variable with a prefix, ' +
+      `such as ${SERVER_ENV}VAULT_TOKEN.`,
+  });
 }
 
 /** OpenBao needs an existing folder for plugin downloads. The configured one may exist only on the members' volumes. */
@@ -88,7 +93,11 @@ async function restoreKeys(server: Server, keys: Buffer, { isQuick, signal }: Mi
 
 /** Makes the recovery key of a server whose seal is disabled its unseal key. */
 async function migrate(server: Server, key: string, signal: AbortSignal): Promise<Buffer> {
-  await server.node.request('PUT', 'sys/unseal', { body: { key, migrate: true }, signal });
+  await server.node.request('PUT', 'sys/unseal', { body: { key, migrate: true }, signal }).catch((error: unknown) => {
+    // The seal has just decrypted the empty server's root key, so a refusal is about the root key of the backup.
+    const failure = asFailure(error);
+    throw failure.httpStatus === undefined ? error : failure.with({ reason: WRONG_KEYS });
+  });
   await waitUntilActive(server, undefined, signal);
   const token = await makeRootToken(server.node, [key], signal);
   return await readCoreEntries(await takeSandboxSnapshot(server.node, token, signal), SEAL_ENTRIES);

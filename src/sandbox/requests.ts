@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import * as z from 'zod';
-import { Failure } from '../base/failure.ts';
+import { Failure, asFailure } from '../base/failure.ts';
 import { responseTo } from '../openbao/connection.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import { refused } from '../openbao/refusal.ts';
@@ -51,7 +51,11 @@ export async function initializeWithSeal(
   readonly recovery: Buffer;
 }> {
   const { token, key } = await initialize(server.node, 'auto', signal);
-  const clusterId = await waitUntilActive(server, undefined, signal);
+  const clusterId = await waitUntilActive(server, undefined, signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    // The server has no backup yet. If it stays sealed, the seal refuses to decrypt, which shows no wrong key.
+    throw asFailure(error).with({ reason: undefined });
+  });
   const recovery = await readCoreEntries(await takeSandboxSnapshot(server.node, token, signal), RECOVERY_ENTRIES);
   return { token, key, clusterId, recovery };
 }

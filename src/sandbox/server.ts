@@ -18,6 +18,7 @@ import { MAX_ERROR_LENGTH, ServerLog } from './server-log.ts';
 import { UNLOADABLE } from './unloadable.ts';
 import { socketIn } from './work-folder.ts';
 import { ANY_KEY_HINT, otherKeyBytes } from './wrong-key.ts';
+import { WRONG_KEYS } from '../api/unseal-keys.ts';
 
 /** A temporary OpenBao or Vault server. */
 export interface ServerInput {
@@ -234,7 +235,7 @@ function unloadable(server: Server, { product, version }: ServerHealth, { maker 
 function stayedSealed(server: Server, { keyHint, rootKeyId }: BackupHints): Failure {
   return rootKeyId !== undefined && WRONG_KEY_BYTES.test(server.errors())
     ? otherKeyBytes(rootKeyId)
-    : serverFailure(server, 'stayed sealed', keyHint ?? ANY_KEY_HINT);
+    : serverFailure(server, 'stayed sealed', keyHint ?? ANY_KEY_HINT).with({ reason: WRONG_KEYS });
 }
 
 /**

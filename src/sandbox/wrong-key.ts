@@ -1,6 +1,7 @@
 /** What is said of a static seal that does not open a backup, in a sandbox or without one. */
 import { Failure } from '../base/failure.ts';
 import { byPlace, flag, words } from '../base/words.ts';
+import { WRONG_KEYS } from '../api/unseal-keys.ts';
 
 /** The IDs of the seal keys of a backup: that of its checksums, and that of its root key. */
 interface KeyIds {
@@ -27,7 +28,7 @@ export function otherKeyBytes(id: string): Failure {
   return new Failure(
     'rehearsal-failed',
     words`the seal key${WHERE} has the ID ${id}, but does not decrypt this backup`,
-    { hint: 'Two seal keys have that ID. Use the one of the servers that made the backup.' },
+    { hint: 'Two seal keys have that ID. Use the one of the servers that made the backup.', reason: WRONG_KEYS },
   );
 }
 
@@ -40,5 +41,6 @@ export function wrongStaticKey(archive: KeyIds, ids: readonly string[]): Failure
   if (needed !== undefined && ids.includes(needed)) return otherKeyBytes(needed);
   return new Failure('rehearsal-failed', words`no seal key${WHERE} decrypts this backup`, {
     hint: keyHint(archive) ?? ANY_KEY_HINT,
+    reason: WRONG_KEYS,
   });
 }

@@ -46,7 +46,9 @@ export async function withEitherSeal<S extends SealSettings, T>(
       signal.throwIfAborted();
       if (isUnloadable(other)) throw other;
       const both = words`${failure.words}. Nor did the disabled seal open it: ${asFailure(other).words}`;
-      throw failure.with({ message: both, cause: error });
+      // The seals are known to be wrong only if both were asked.
+      const reason = asFailure(other).reason === failure.reason ? failure.reason : undefined;
+      throw failure.with({ message: both, reason, cause: error });
     });
   }
 }

@@ -33,7 +33,7 @@ function auditOf({ restore, plan, trial }: Prepared): Words[] {
 /** What a run without a terminal logs of its plan. A Job cannot be given keys. */
 export function logLines({ settings }: CommandInput, prepared: Prepared): Words[] {
   const { restore, plan, trial } = prepared;
-  const lacksKeys = restore.force && settings.jobName === undefined;
+  const lacksKeys = (restore.force || trial.isUnavailable === true) && settings.jobName === undefined;
   return [
     ...plan.waived.lines.map((line) => warning(`--force: ${line}`)),
     ...describeKeyChanges(plan.keys).map((line) => note(line)),

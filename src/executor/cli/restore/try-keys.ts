@@ -7,11 +7,14 @@ import type { RestoreInput } from '../../operations/restore/restore.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import { backupOpener } from '../backup-opener.ts';
 import type { CommandInput } from '../command.ts';
+import { isUnloadable } from '../../../sandbox/unloadable.ts';
 
 /** What became of the keys of a restore. */
 export interface KeyTrial {
   /** Present if they open the backup. The opener keeps them, and does not ask again. */
   readonly opened?: TriedKeys & { readonly opener: BackupOpener };
+  /** Set if a variable or the configuration file names keys that could not be tried. */
+  readonly isUnavailable?: true;
   /** The result in a sentence. */
   readonly words: Words;
 }
@@ -37,28 +40,26 @@ export async function tryKeys(
     };
   } catch (error) {
     signal.throwIfAborted();
-    return { words: whyNotTried(input, asFailure(error), isShamir) };
+    return withoutTrial(input, asFailure(error), isShamir);
   }
 }
 
 /**
- * Variables and the configuration file also have the keys of rehearsals, which need not be at hand for a restore.
+ * The result for keys that have not opened the backup. Variables and the configuration file also have the keys of
+ * rehearsals, which need not be at hand for a restore. So those keys stop it only if they were tried.
  * @throws {Failure} if the failure has to stop the restore
  */
-function whyNotTried(input: CommandInput, failure: Failure, isShamir: boolean): Words {
+function withoutTrial(input: CommandInput, failure: Failure, isShamir: boolean): KeyTrial {
   if (isDamage(failure) || failure.code === 'interrupted') throw failure;
-  if (isWrong(failure) || hasKeyFlag(input) || wasEntered(input, failure)) throw refusal(failure);
-  if (failure.reason !== NO_KEYS) return words`No keys were tried: ${failure.words}.`;
   const [keys, setting] = isShamir ? ['unseal keys', 'unseal-keys-file'] : ['seal', 'seal-file'];
-  return words`No keys were tried. To try your ${keys} on the backup first, add ${flag(setting)}.`;
+  const wasTried = failure.reason === WRONG_KEYS || isUnloadable(failure);
+  if (wasTried || hasKeyFlag(input) || wasEntered(input, failure)) throw refusal(failure, howToSkip(input, isShamir));
+  if (failure.reason !== NO_KEYS) return { isUnavailable: true, words: words`No keys were tried: ${failure.words}.` };
+  return { words: words`No keys were tried. To try your ${keys} on the backup first, add ${flag(setting)}.` };
 }
 
 function hasKeyFlag({ flags = {} }: CommandInput): boolean {
   return (flags.sealFile ?? flags.unsealKeysFile) !== undefined;
-}
-
-function isWrong({ code, reason }: Failure): boolean {
-  return code === 'rehearsal-failed' || reason === WRONG_KEYS;
 }
 
 /** Without any setting, only what was typed at the prompt can be at fault. */
@@ -66,11 +67,19 @@ function wasEntered({ settings }: CommandInput, { reason }: Failure): boolean {
   return reason !== NO_KEYS && (settings.sealFile ?? settings.unsealKeysFile) === undefined;
 }
 
-function refusal(failure: Failure): Failure {
+/** Names the setting that has led to the trial, where the user has written it. */
+function howToSkip({ settings: { sealFile, unsealKeysFile } }: CommandInput, isShamir: boolean): Words {
+  if ((sealFile ?? unsealKeysFile) === undefined) return 'A restore without any keys does not try them.';
+  const usesKeys = unsealKeysFile !== undefined && (isShamir || sealFile === undefined);
+  return words`To restore without this test, remove ${flag(usesKeys ? 'unseal-keys-file' : 'seal-file')}.`;
+}
+
+function refusal(failure: Failure, wayToSkip: Words): Failure {
+  const { code, reason } = failure;
   return failure.with({
-    code: isWrong(failure) ? 'restore-refused' : failure.code,
+    code: code === 'rehearsal-failed' || reason === WRONG_KEYS ? 'restore-refused' : code,
     message: words`nothing was restored: ${failure.words}`,
-    hint: sentences(failure.hintWords, 'A restore without any keys does not try them.'),
+    hint: sentences(failure.hintWords, wayToSkip),
     cause: failure,
   });
 }
