@@ -2117,3 +2117,17 @@
       - { do: backUp }
       - { do: accept }
       - { do: disableEngine, engine: secret }
+
+- id: full-offer/outdated-backup
+  says: For an engine that shrinks, changes and then goes, the alarm names the backup in which it was largest.
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUp }
+      - { do: shrinkEngine, engine: apps }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }

@@ -137,6 +137,53 @@ test('HISTORY-2: of two losses in a night both are listed, compare names their p
   expect((await dryRun(server, 'night')).exitCode).toBe(0);
 });
 
+test('HISTORY-2: for an engine that shrank, changed and went, the advised backup has the current password', async () => {
+  await server.shell(kv2With('shrunk', 5));
+  const largest = await backUp(server, 'shrunk', '--max-count=2');
+  await server.shell('bao kv metadata delete shrunk/s5; bao kv put shrunk/s1 v=current');
+  const last = await backUp(server, 'shrunk', '--max-count=2');
+  await server.shell('bao secrets disable shrunk');
+  const { output } = await server.execute('backup', '--max-count=2', ...storeOf('shrunk'));
+  expect(output).toContain(`last in backup ${last.id} (the older ${largest.id} has 1 secret more)`);
+
+  const advised = /recover it from (\w+)/.exec(output)?.[1];
+  const flags = ['--recursive', '--yes', `--backup=${advised}`, `--seal-file=${server.file}`, ...storeOf('shrunk')];
+  expect((await server.execute('recover', 'shrunk/', ...flags)).exitCode).toBe(0);
+  expect(await server.shell('bao kv get -field=v shrunk/s1')).toBe('current');
+  expect(await server.shell('bao kv list shrunk')).not.toContain('s5');
+});
+
+test('HISTORY-2: the acceptance of a backup that retention has deleted is needed only once', async () => {
+  const night = (...flags: string[]) => backUp(server, 'late', '--max-count=2', '--keep-monthly=12', ...flags);
+  await server.shell(kv2With('late', 2));
+  await night();
+  await server.shell('bao secrets disable late');
+  const [first] = [await night(), await night(), await night()];
+  expect((await server.execute('list', '--quiet', ...storeOf('late'))).output).not.toContain(first.key);
+  expect((await night(`--accepted-backup=${first.key}`)).held).toBeUndefined();
+  expect((await night()).held).toBeUndefined();
+  const withId = await server.execute(
+    'backup',
+    '--kind=scheduled',
+    `--accepted-backup=${first.id}`,
+    ...storeOf('late'),
+  );
+  expect(withId.output).not.toContain('accepts nothing');
+});
+
+test('HISTORY-2: after one secret is recovered, the offer says that it is back, and the printed command ends the break', async () => {
+  await server.shell(kv2With('single', 1));
+  await backUp(server, 'single');
+  await server.shell('bao kv metadata delete single/s1');
+  await backUp(server, 'single');
+  const flags = ['--to=single/s1', '--yes', `--seal-file=${server.file}`, ...storeOf('single')];
+  const [accept = []] = printed((await server.execute('recover', 'single/s1', ...flags)).output, 'backup');
+  expect((await backUp(server, 'single')).held?.losses).toMatchObject([
+    { what: expect.stringContaining('has 1 secret again') },
+  ]);
+  expect(await reportOf(server, ...accept)).not.toHaveProperty('held');
+});
+
 test('HISTORY-2, HISTORY-3: a refused dry run prints dry runs, and a scripted restore of the lost KV 1 engine ends the break', async () => {
   await server.shell(`bao secrets enable -path=apps kv; ${repeat(3, 'bao write apps/s$n v=$n')}`);
   const good = await backUp(server, 'script');

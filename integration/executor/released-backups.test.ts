@@ -68,7 +68,7 @@ function fieldsOf(value: unknown, path = ''): string[] {
 }
 
 /** The fields that a release has printed into its file `output/<name>.json`, and that some JSON lacks. */
-async function fieldsLacking(json: string, commit: string, name: string): Promise<string[]> {
+async function fieldsLacking(json: string, commit: string, name = ''): Promise<string[]> {
   const released = await readFile(join(RELEASED, commit, `output/${name}.json`), 'utf8');
   const current = new Set(fieldsOf(JSON.parse(json)));
   return fieldsOf(JSON.parse(released)).filter((field) => !current.has(field));

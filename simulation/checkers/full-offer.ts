@@ -1,10 +1,14 @@
+import { shortId } from '../../src/archive/short-id.ts';
 import type { Snapshot } from '../model/backups.ts';
 import type { Scene } from '../model/scene.ts';
 import type { Run } from '../world/observations.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 import { couldCompare } from './green-backup.ts';
 
-/** An offer to accept a backup names each lost engine once, or counts it among those that did not fit. */
+/**
+ * An offer to accept a backup names each lost engine once, or counts it among those that did not fit. For each it names
+ * the newest backup with that engine's secrets.
+ */
 export const fullOffer: Checker = {
   name: 'full-offer',
   start: (scene, violated) => ({
@@ -26,6 +30,7 @@ function checkOffer(scene: Scene, { report }: Run, violated: Violated): void {
   const named = losses.flatMap(({ engine }) => engine ?? []);
   if (new Set(named).size < named.length)
     violated('named-twice-in-offer', `the offer to accept ${key} names an engine twice: ${some(named)}`);
+  for (const loss of losses) checkAdvisedBackup(scene, offered, loss, violated);
   const { listed, more } = listedIn(report);
   const unnamed = [...enginesGivenUp(scene, offered)].filter(([id]) => !listed.has(id));
   if (unnamed.length > more)
@@ -33,6 +38,22 @@ function checkOffer(scene: Scene, { report }: Run, violated: Violated): void {
       'unnamed-in-offer',
       `the offer to accept ${key} does not name ${some(unnamed.map(([id, path]) => `${path}/ (${id})`))}`,
     );
+}
+
+function checkAdvisedBackup(
+  { model }: Scene,
+  offered: Snapshot,
+  { engine, backup }: { readonly engine?: string; readonly backup?: string },
+  violated: Violated,
+): void {
+  const secretsOf = ({ engines, secrets }: Snapshot): Set<string> =>
+    new Set(secrets.values().filter((secret) => engines.get(secret.replace(/\/.*/, '')) === engine));
+  const earlier = model.comparableWith(offered).filter(({ snapshot }) => secretsOf(snapshot).size > 0);
+  const [advised, newest] = [earlier.find(({ key }) => shortId(key) === backup), earlier.at(-1)];
+  if (advised === undefined || newest === undefined || secretsOf(offered).size > 0) return;
+  const missed = secretsOf(newest.snapshot).difference(secretsOf(advised.snapshot));
+  if (missed.size > 0)
+    violated('outdated-backup', `the offer names ${advised.key}, but the newer ${newest.key} has ${some(missed)}`);
 }
 
 /** The engines that a report lists, as held or as kept for a time, and how many did not fit. */

@@ -121,6 +121,24 @@ export class Model {
     return [...this.lost].filter((secret) => !this.keptLosses.covers(secret));
   }
 
+  /** The live secrets of the engine at a path. */
+  liveIn(engine: string): string[] {
+    return [...this.live.keys()].filter((secret) => secret.startsWith(`${engine}/`));
+  }
+
+  /**
+   * The backups that the present executor must compare a snapshot of production with, oldest first: its own earlier
+   * ones since the last acceptance or restore. There are none once dates are wrong or snapshots are damaged.
+   */
+  comparableWith({ taken, clusterId, origin }: Snapshot, backups = this.backups()): Backup[] {
+    if (this.hasWrongDates || this.damaged.size > 0) return [];
+    const since = Math.max(this.acceptedAt, this.lastRestore?.time ?? 0, this.takenOverAt ?? 0);
+    return backups
+      .filter(({ key, snapshot }) => snapshot.taken > since && snapshot.taken < taken && !key.includes('-pre-restore-'))
+      .filter(({ snapshot }) => snapshot.clusterId === clusterId && snapshot.origin === origin)
+      .filter(({ snapshot }) => snapshot.isOfProduction && snapshot.release === undefined);
+  }
+
   /** A name that no secret has had. */
   newSecret(engine: string): string {
     const name = `${engine}/w${this.#since.size + 1}`;

@@ -32,6 +32,12 @@ export function writeSecrets(scene: Scene, leader: Server, engine: string, count
   );
 }
 
+/** Deletes secrets of production with all their versions. */
+export function deleteSecrets(scene: Scene, leader: Server, secrets: readonly string[]): void {
+  for (const secret of secrets) administer(scene, leader, `DELETE ${secret.replace('/', '/metadata/')}`);
+  scene.model.remove(secrets);
+}
+
 /** Notes those of these secrets that a `recover` has brought back, and returns how many. */
 export function noteRecovered(scene: Scene, secrets: Iterable<string>): number {
   const present = secretsIn(scene.site.leader()?.replica?.entries ?? new Map());

@@ -118,7 +118,7 @@ export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
   const [from, repairs] =
     withData.length > 1
       ? [
-          'the backup that has it',
+          'the last backup that has it',
           [...withData.map((id) => action('recoverFolder', { cluster, backup: id })), action('restore', { cluster })],
         ]
       : [lastGood ?? 'a backup before the loss', [action('recoverFolder', source), action('restore', source)]];

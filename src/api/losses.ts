@@ -8,6 +8,15 @@ const lossSchema = z.object({
   what: z.string().describe('What is lost, with its kind and size.'),
   engine: z.string().optional().describe('Start of the UUID of the secrets engine, if the loss is within one.'),
   backup: z.string().optional().describe('ID of the last backup that has the data, if that still exists.'),
+  older: z
+    .array(
+      z.object({
+        backup: z.string().describe('ID of the backup.'),
+        more: z.string().optional().describe('How much more it has than the last backup, such as 1 secret.'),
+      }),
+    )
+    .optional()
+    .describe('Older backups that are kept for this loss too, newest first. Their values may be outdated.'),
   until: z
     .string()
     .meta({ format: 'date-time' })
@@ -41,10 +50,12 @@ export function mayBeRoutine({ losses: [first] = [] }: LossList): boolean {
   return first?.engine !== undefined && first.until === undefined;
 }
 
-/** One loss in words, with the backup that has its data. */
-export function describeLostData({ what, backup, until }: ReportedLoss): string {
+/** One loss in words, with the backups that have its data. */
+export function describeLostData({ what, backup, older = [], until }: ReportedLoss): string {
   const kept = until === undefined ? '' : `, which is kept until ${formatTime(new Date(until))}`;
-  return printable(backup === undefined ? what : `${what}, last in backup ${backup}${kept}`);
+  const others = older.map(({ backup: id, more }) => `the older ${id} has ${more ? `${more} more` : 'some of it too'}`);
+  const besides = others.length === 0 ? '' : ` (${others.join(', ')})`;
+  return printable(backup === undefined ? what : `${what}, last in backup ${backup}${kept}${besides}`);
 }
 
 /** The losses for a sentence: `a; b; and 3 more`. */
@@ -52,9 +63,14 @@ export function lossesInOneLine({ losses = [], moreLosses = 0 }: LossList): stri
   return [...losses.map(describeLostData), ...(moreLosses > 0 ? [`and ${moreLosses} more`] : [])].join('; ');
 }
 
-/** The backups with lost data, each once. `compare` of one with the newest backup names the paths of the engines. */
+/**
+ * The backups with lost data, each once. The last backup of a loss comes before its older ones, whose values may be
+ * outdated. `compare` of one with the newest backup names the paths of the engines.
+ */
 export function backupsWithLostData({ losses = [] }: LossList): string[] {
-  return [...new Set(losses.flatMap(({ backup }) => backup ?? []))];
+  const older = new Set(losses.flatMap((loss) => loss.older?.map(({ backup }) => backup) ?? []));
+  const last = new Set(losses.flatMap(({ backup }) => backup ?? []));
+  return [...last.difference(older), ...older];
 }
 
 /**

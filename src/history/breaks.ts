@@ -11,13 +11,13 @@ import { canBeLatest, type ListedBackup } from './backup.ts';
 import {
   breakWithEvidence,
   type ContentLoss,
-  describeLackedEngine,
   findLosses,
   hasReturned,
   isBack,
   isFalseAlarm,
   isUndone,
 } from './content-breaks.ts';
+import { describeLackedEngine } from './describe-engines.ts';
 import { wasTest } from './earlier-releases.ts';
 import { type Break, type BreakMark, byScope, type History, type StoredBreak } from './history.ts';
 import { describeLackedData, findIdentityBreaks } from './identity-breaks.ts';
@@ -149,10 +149,14 @@ function breakFromMark(
 ): Break {
   // A copied mark has the key from the first store, whose prefix may sort anywhere, so only the file name is used.
   const firstBad = named && folderOf(lastGood) + posix.basename(named);
-  const what = kind === 'EntriesLost' ? 'lacks data of' : 'does not continue';
+  // Retention may delete the first bad backup of a loss, so the message does not name it.
+  const message =
+    kind === 'EntriesLost'
+      ? `a later backup lacks data of the older ${nameOf(lastGood)}`
+      : `backup ${nameOf(firstBad ?? newest.key)} does not continue the older ${nameOf(lastGood)}`;
   return {
     kind,
-    message: `backup ${nameOf(firstBad ?? newest.key)} ${what} the older ${nameOf(lastGood)}`,
+    message,
     lacks: engine ? describeLackedEngine(engine.id, good) : describeLackedData(kind, lastGood, firstBad),
     lastGood,
     firstBad,

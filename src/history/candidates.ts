@@ -12,7 +12,7 @@ import { isFromElsewhere } from './addresses.ts';
 import type { ListedBackup } from './backup.ts';
 import { type Break, type History, type Restore, restoredKey, timeOfRestore } from './history.ts';
 import { byFinish } from './latest.ts';
-import { oncePerEngine } from './losses.ts';
+import { advisedBackup, listLosses, oncePerEngine } from './losses.ts';
 import { continues, isOtherLog, sharesNoMember } from './raft-log.ts';
 import { type Doubt, type LatestVerdict, seemsEmpty } from './verdict.ts';
 
@@ -123,13 +123,24 @@ function describeRestore(restore: Restore): string {
 const isLoss = ({ kind }: Break): boolean => kind === 'EntriesLost';
 
 /** Returns the backups that still have data which `latest` has lost. */
-function beforeLosses({ against }: LatestVerdict): Reason[] {
-  const holders = against.filter(isLoss).flatMap((loss) => loss.withData.map((key) => ({ key, loss })));
-  return [...Map.groupBy(holders, ({ key }) => key)].map(([key, all]) => {
-    const lost = oncePerEngine(all.map(({ loss }) => loss)).map(({ lacks }) => lacks);
-    const verb = all.some(({ loss }) => loss.lastGood === key) ? 'with' : 'with a part of';
-    return { key, about: `the last backup ${verb} ${firstNames(lost, 2)}` };
+function beforeLosses({ against, latest, lineage }: VerdictWithLatest): Reason[] {
+  const losses = against.filter(isLoss);
+  const holders = losses.flatMap((loss) => {
+    const last = advisedBackup(loss, losses, { newest: latest, lineage });
+    return loss.withData.map((key) => ({ key, loss, role: roleOf(key, last, loss) }));
   });
+  return [...Map.groupBy(holders, ({ key }) => key)].flatMap(([key, ofBackup]) =>
+    [...Map.groupBy(ofBackup, ({ role }) => role)].map(([role, all]) => {
+      const lost = oncePerEngine(all.map(({ loss }) => loss)).map(({ lacks }) => lacks);
+      return { key, about: `${role} ${firstNames(lost, 2)}` };
+    }),
+  );
+}
+
+/** Says what a backup is to a loss. Only `last`, the newest one with any of the data, is called the last. */
+function roleOf(key: string, last: string, { lastGood }: Break): string {
+  if (key !== last) return 'an older backup with more of';
+  return key === lastGood ? 'the last backup with' : 'the last backup with a part of';
 }
 
 /** Finds the rivals of `latest`: the newest backup of each other cluster, and of each other set of servers. */
@@ -201,18 +212,21 @@ function describeLosses(
   verdict: VerdictWithLatest,
 ): string[] {
   const { key, backup, isRival } = option;
-  const { latest, against, restores } = verdict;
+  const { latest, lineage, against, restores } = verdict;
   const ofRivals = all
     .filter((other) => other !== option && (other.isRival || (isRival && other.key === latest.key)))
     .map((other) => {
       const difference = backup && other.backup ? classifyDifference(backup, other.backup) : 'servers';
       return RIVALS[difference].loses(nameOf(other.key, latest.key));
     });
-  const lacked = oncePerEngine(against.filter((loss) => isLoss(loss) && isLackedBy(option, loss, latest)));
+  const lacked = listLosses(
+    against.filter((loss) => isLoss(loss) && isLackedBy(option, loss, latest)),
+    { newest: backup ?? latest, lineage },
+  );
   const more = lacked.length - NAMED_LOSSES;
   const ownRestore = restores.findLastIndex((restore) => restoredKey(history.backups, restore) === key);
   const loses = [
-    ...lacked.slice(0, NAMED_LOSSES).map(({ lacks }) => lacks),
+    ...lacked.slice(0, NAMED_LOSSES).map(({ what }) => what),
     ...(more > 0 ? [`data of ${more} more secrets engines, which list shows`] : []),
     ...restores.slice(ownRestore + 1).map((restore) => {
       const name = nameOf(restoredKey(history.backups, restore) ?? 'an unknown backup', latest.key);

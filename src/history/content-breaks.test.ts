@@ -57,6 +57,7 @@ test('an engine that is lost between a restore and the next backup is held until
 test('a hold names a backup that is kept', () => {
   const { kept, held } = run(['a:9', ...repeatDay(3, '')]);
   expect([kept, held?.lastGood, held?.key]).toEqual([[0, 2, 3], dayKey(0), dayKey(3)]);
+  expect(held?.message.match(/ns\/bao\/\d+/g)).toEqual([dayKey(3), dayKey(0)]);
 });
 
 test("a clone without an origin keeps the last backup of the cluster's own server, until that is accepted", () => {
@@ -125,7 +126,8 @@ test.each<[string, Day[]]>([
 test('secrets that are deleted over several backups are compared with the largest kept one', () => {
   const { kept, held } = run([200, 110, 55, 20, 0, 0, 0].map((secrets) => `b:900 ${kv(secrets)}`));
   expect(kept).toContain(0);
-  expect(held?.lastGood).toBe(dayKey(0));
+  expect(held?.lastGood).toBe(dayKey(3));
+  expect(held?.losses[0]?.older?.at(-1)).toEqual({ backup: dayKey(0), more: '180 secrets' });
 });
 
 test.each<[string, Day[]]>([

@@ -3,28 +3,26 @@
  * undoes such a loss. A count that grows again does not, because new entries are not the lost ones.
  */
 import { nameOf } from '../archive/backup-names.ts';
-import { type EngineCounts, MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
+import { MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
-import { type Basis, commonBasis, comparableTotals, type CountChange, keepsShare, listedEngines } from './counts.ts';
-import type { Break } from './history.ts';
+import { commonBasis, comparableTotals, type CountChange, keepsShare, listedEngines } from './counts.ts';
+import { describeLostEngine, engineLossMessage } from './describe-engines.ts';
+import {
+  changeOfEngine,
+  compareSamples,
+  type EngineSample,
+  hasVanished,
+  type Measure,
+  MEASURES,
+  takeSample,
+} from './engine-changes.ts';
+import { type Break, newestWithData } from './history.ts';
 import { type BackupInLineage, keyJustAfter, restoresBefore, type TakeOver } from './lineage.ts';
-import { describeLostEngine, type Measure } from './losses.ts';
 
 /** A count that falls below this share of an earlier count is a loss. */
 const LOST = 0.5;
 /** A count that reaches this share of an earlier count stands for about the same data. */
 const REGAINED = 0.9;
-
-/** The counts that are compared for each engine. The one that is most useful in a message comes first. */
-const MEASURES = ['secrets', 'versions', 'entries'] as const satisfies Measure[];
-
-/** One count of one engine in one backup. */
-interface Sample {
-  readonly backup: ListedBackup;
-  readonly counts: Readonly<Record<Basis, number>>;
-  readonly isListed: boolean;
-  readonly kind: EngineCounts['kind'];
-}
 
 /** A content break, with the facts that are needed to find out whether it has ended. */
 export interface ContentLoss {
@@ -35,6 +33,8 @@ export interface ContentLoss {
   readonly at: number;
   /** How many entries were lost. */
   readonly size: number;
+  /** The count that has fallen, if the loss is within one engine. */
+  readonly measure?: Measure;
 }
 
 /**
@@ -45,7 +45,7 @@ export interface ContentLoss {
  */
 export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] {
   const losses: ContentLoss[] = [];
-  let peaks = new Map<string, Map<Measure, Sample>>();
+  let peaks = new Map<string, Map<Measure, EngineSample>>();
   let previous: ListedBackup | undefined;
   for (const [at, { backup, takeOver }] of compared.entries()) {
     // After a take-over, the comparison starts again from the restored backup. Data that the restore has replaced on
@@ -91,7 +91,7 @@ function makeLoss(
  * peak where its count is at least as large, and also where it shows a loss, so that each loss is found once.
  */
 function compareEngines(
-  peaks: Map<string, Map<Measure, Sample>>,
+  peaks: Map<string, Map<Measure, EngineSample>>,
   previous: ListedBackup | undefined,
   backup: ListedBackup,
 ): DetectedLoss[] {
@@ -121,79 +121,28 @@ function compareEngines(
   });
 }
 
-/** Returns the counts of two samples on the basis that both backups have. */
-function compareSamples(older: Sample, newer: Sample): CountChange {
-  const basis = commonBasis(older.backup, newer.backup);
-  // A transit engine without keys still has settings, which look like secrets of KV version 1 and must not count.
-  const hasNoKeys = basis === 'lasting' && older.kind === 'transit' && newer.isListed && newer.kind === undefined;
-  return { had: older.counts[basis], left: hasNoKeys ? 0 : newer.counts[basis] };
-}
-
-/**
- * Reads one count of one engine from a backup.
- * @param unlisted gives the count to assume if the backup does not list the engine
- */
-function takeSample(
-  backup: ListedBackup,
-  id: string,
-  measure: Measure,
-  unlisted: (basis: Basis) => number = () => 0,
-): Sample {
-  const [all, lasting] = [listedEngines(backup)?.get(id), listedEngines(backup, 'lasting')?.get(id)];
-  const counts = {
-    all: all?.[measure] ?? unlisted('all'),
-    lasting: lasting?.[measure] ?? unlisted('lasting'),
-  };
-  return { backup, counts, isListed: all !== undefined, kind: lasting?.kind };
-}
-
 /**
  * Builds the loss of one engine, and chooses its last good backup. After a sudden loss, that is the previous backup.
  * After a slow loss it is the peak, which has the most data, and the previous backup is kept too for the newest data.
  */
 function engineLoss(
   { id, measure }: { readonly id: string; readonly measure: Measure },
-  peak: Sample,
+  peak: EngineSample,
   previous: ListedBackup,
-  bad: Sample,
+  bad: EngineSample,
 ): DetectedLoss {
   const last = takeSample(previous, id, measure);
   const [decline, drop] = [compareSamples(peak, last), compareSamples(last, bad)];
   const good = decline.left >= decline.had * REGAINED && drop.left < drop.had * LOST ? last : peak;
-  const { isListed } = bad;
-  // Only KV version 2 is known to have vanished. It always stores its configuration, so it is listed while it exists.
-  const hasVanished = !isListed && takeSample(good.backup, id, 'secrets').counts.all > 0;
-  const withData = [...new Set([good.backup.key, ...(drop.had > 0 ? [previous.key] : [])])];
-  const change = compareSamples(good, bad);
-  const kind = engineKind(good.backup, id, commonBasis(good.backup, bad.backup));
-  const lacks = describeLostEngine({ id, kind, measure, ...change });
-  const [older, newer] = [good, bad].map(({ backup }) => nameOf(backup.key));
-  const state = hasVanished ? 'gone' : isListed ? 'empty' : 'empty or gone';
-  const message =
-    change.left === 0
-      ? `${lacks} is ${state} in backup ${newer}, but the older ${older} still has it`
-      : `backup ${newer} lacks ${lacks}, which the older ${older} still has`;
-  const more = { withData, engine: { id, hasVanished }, message, lacks };
-  const entries = compareSamples(takeSample(good.backup, id, 'entries'), takeSample(bad.backup, id, 'entries'));
-  return makeLoss([good.backup, bad.backup], entries, measure, more);
-}
-
-/**
- * Returns the kind of an engine. Only the lasting counts name kinds, but an engine that counts secrets is KV version 2.
- */
-function engineKind(backup: ListedBackup, id: string, basis: Basis): EngineCounts['kind'] {
-  const { kind, secrets = 0 } = listedEngines(backup, basis)?.get(id) ?? {};
-  return secrets > 0 ? 'kv2' : kind;
-}
-
-/** Describes the lost data of an engine, for a break that only a mark shows. */
-export function describeLackedEngine(id: string, good: ListedBackup | undefined): string {
-  const counts = good && listedEngines(good, commonBasis(good))?.get(id);
-  const measure = MEASURES.find((name) => (counts?.[name] ?? 0) > 0);
-  if (good === undefined || counts === undefined || measure === undefined)
-    return `data of the secrets engine with UUID ${id}`;
-  const kind = engineKind(good, id, commonBasis(good));
-  return `data of ${describeLostEngine({ id, kind, measure, had: counts[measure], left: 0 })}`;
+  const newest = drop.had > 0 ? previous : good.backup;
+  const pair = { id, older: good.backup, newer: bad.backup };
+  const loss = makeLoss([good.backup, bad.backup], changeOfEngine(pair, 'entries'), measure, {
+    withData: [...new Set([good.backup.key, newest.key])],
+    engine: { id, hasVanished: hasVanished(pair) },
+    message: engineLossMessage(pair, measure, newest.key),
+    lacks: describeLostEngine(pair, measure),
+  });
+  return { ...loss, measure };
 }
 
 /**
@@ -269,9 +218,7 @@ export function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
  */
 function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share: number): boolean {
   if (engine !== undefined && listedEngines(good)?.has(engine.id) === true) {
-    const changes = MEASURES.map((measure) =>
-      compareSamples(takeSample(good, engine.id, measure), takeSample(backup, engine.id, measure)),
-    );
+    const changes = MEASURES.map((measure) => changeOfEngine({ id: engine.id, older: good, newer: backup }, measure));
     return changes.every(({ had, left }) => left >= had * share);
   }
   const totals = comparableTotals(good, backup);
@@ -280,11 +227,17 @@ function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, 
 
 /**
  * Returns the break of an open loss, with the last backup that still shows the loss as its `evidence`. Earlier
- * executors read no marks, and need that backup to see the loss.
+ * executors read no marks, and need that backup to see the loss. The message names that backup too, because retention
+ * may be about to delete the first bad one.
  */
-export function breakWithEvidence({ found, good, at }: ContentLoss, compared: readonly BackupInLineage[]): Break {
+export function breakWithEvidence(loss: ContentLoss, compared: readonly BackupInLineage[]): Break {
+  const { found, good, at, measure } = loss;
+  const id = found.engine?.id;
+  if (id === undefined || measure === undefined) return { ...found, evidence: found.firstBad };
   const since = compared.slice(at).map(({ backup }) => backup);
   const end = since.findIndex((backup, position) => position > 0 && hasDataOf(good, backup, found, LOST));
-  const low = found.engine === undefined ? since[0] : since.at(end < 0 ? -1 : end - 1);
-  return { ...found, evidence: low?.key };
+  const pair = { id, older: good, newer: since.at(end < 0 ? -1 : end - 1) ?? good };
+  // A manifest of 0.1.0 lists no engines, and so shows nothing about this one.
+  const message = listedEngines(pair.newer) && engineLossMessage(pair, measure, newestWithData(found));
+  return { ...found, evidence: pair.newer.key, message: message ?? found.message };
 }

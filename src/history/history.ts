@@ -19,19 +19,22 @@ export interface Break {
    * - `EntriesLost`: a secrets engine, or the data as a whole, has vanished or halved.
    */
   readonly kind: (typeof BREAK_KINDS)[number];
-  /** A sentence for people that names the first affected backup, what it lacks, and the last good backup. */
+  /** A sentence for people that names an affected backup, what it lacks, and the last good backup. */
   readonly message: string;
   /** What the later backups lack, as a noun phrase: `the KV 2 engine with 10 secrets (UUID eb33d05a)`. */
   readonly lacks: string;
-  /** The key of the last good backup, which is the last one before the break. */
+  /**
+   * The key of the last good backup, which is the last one before the break. After a slow loss, a later backup has
+   * newer values, so advice begins with {@link newestWithData}.
+   */
   readonly lastGood: string;
   /** The key of the first backup after the break. Absent if only a mark of an earlier release shows the break. */
   readonly firstBad?: string | undefined;
   /** Whether the break concerns the whole cluster. Retention then keeps all backups, since any may be the good one. */
   readonly keepsAll: boolean;
   /**
-   * The keys of the backups that have the lost data. Each of them gets a mark, which keeps the break open whatever else
-   * is deleted.
+   * The keys of the backups that have the lost data, oldest first. Each of them gets a mark, which keeps the break open
+   * whatever else is deleted.
    */
   readonly withData: readonly string[];
   /** The key of the last backup that still shows the loss. Retention keeps it for executors that read no marks. */
@@ -55,6 +58,11 @@ export interface Break {
    * causes no hold.
    */
   readonly isOfPredecessor?: boolean;
+}
+
+/** Returns the key of the newest backup that has any of the data that a break has lost. */
+export function newestWithData({ withData, lastGood }: Break): string {
+  return withData.at(-1) ?? lastGood;
 }
 
 /** Sorts the breaks that concern the whole cluster before the others. */

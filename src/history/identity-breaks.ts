@@ -57,6 +57,28 @@ export function describeLackedData(kind: Break['kind'], lastGood: string, firstB
   }[kind];
 }
 
+/**
+ * Returns an identity break with the data that `newest` lacks, which is that of the side that it does not belong to.
+ * If the first bad backup came from a clone, and the cluster has backed up since, that is the clone's side.
+ * @param lineage oldest first
+ */
+export function seenFrom(newest: ListedBackup, found: Break, lineage: readonly ListedBackup[]): Break {
+  if (found.kind === 'EntriesLost' || found.withData.length === 0) return found;
+  const [good, bad] = [found.lastGood, found.firstBad].map((key) => lineage.find((backup) => backup.key === key));
+  if (good === undefined || bad === undefined) return found;
+  const side = [good, bad].find((backup) => areApart(backup, newest));
+  const last =
+    side && lineage.findLast((backup) => canBeLatest(backup) && !areApart(backup, side) && areApart(backup, newest));
+  if (last === undefined || !areApart(good, bad)) return found;
+  const kind = last.cluster.id === newest.cluster.id ? 'OtherServers' : 'OtherCluster';
+  return { ...found, lacks: describeLackedData(kind, last.key, newest.key), withData: [last.key] };
+}
+
+/** Whether two backups are known to come from different clusters or servers. */
+function areApart(one: ListedBackup, other: ListedBackup): boolean {
+  return one.cluster.id !== other.cluster.id || isOtherLog(one, other) || sharesNoMember(one, other);
+}
+
 /** Returns a break if the first backup after a take-over does not have the cluster ID that the take-over left. */
 function breakAfterTakeOver(takeOver: TakeOver | undefined, first: ListedBackup | undefined): Break[] {
   const { key, clusterId } = takeOver ?? {};

@@ -57,6 +57,7 @@ test('a break of the whole cluster stays an alarm, with the engines that went wi
   expect(held?.losses.map(({ engine, until }) => [engine, until])).toEqual([
     [undefined, undefined],
     ['a', undefined],
+    [undefined, undefined],
   ]);
 });
 

@@ -3,12 +3,14 @@
  * can also hold the backups of clones and of other clusters, so breaks are searched only along a lineage.
  */
 import { posix } from 'node:path';
-import { backupName } from './acceptance.ts';
+import { parseObjectKey } from '../archive/keys.ts';
+import { folderOf } from '../base/paths.ts';
+import { acceptedName, backupName } from './acceptance.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
 import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
-import { type History, isAfter, type Restore, restoredKey } from './history.ts';
-import { inOrder, sinceAccepted } from './order.ts';
+import { type Acceptance, type History, isAfter, type Restore, restoredKey } from './history.ts';
+import { acceptanceContext, inOrder, sinceAccepted } from './order.ts';
 import { hasMemberAt, isOtherLog } from './raft-log.ts';
 
 /** A restore whose servers continue the cluster. Later backups are compared with the backup that it restored. */
@@ -258,8 +260,27 @@ export function sinceTakeOver(compared: readonly BackupInLineage[]): readonly Ba
   );
 }
 
-/** Returns the backup that the setting `acceptedBackup` names, if the store has no record of that acceptance yet. */
-export function newlyAccepted({ backups, acceptances }: History, accepted = ''): ListedBackup | undefined {
-  const isNamed = ({ key }: { readonly key: string }): boolean => backupName(key) === backupName(accepted);
-  return acceptances.some(isNamed) ? undefined : backups.find(isNamed);
+/**
+ * Returns the acceptance that the setting `acceptedBackup` makes, if the store has no record of it yet. Retention may
+ * have deleted the accepted backup since an alarm has named it.
+ * @param newest the backup whose lineage the run has compared
+ */
+export function newlyAccepted(
+  history: History,
+  accepted = '',
+  newest = history.backups.at(-1),
+): Acceptance | undefined {
+  const isNamed = ({ key }: Acceptance): boolean => backupName(key) === backupName(accepted);
+  if (accepted === '' || newest === undefined || history.acceptances.some(isNamed)) return undefined;
+  return history.backups.find(isNamed) ?? acceptanceOfDeleted(findLineage(history, newest, { accepted }), accepted);
+}
+
+function acceptanceOfDeleted({ backups, compared, accepted: last }: Lineage, accepted: string): Acceptance | undefined {
+  const next = compared[0]?.backup;
+  if (next === undefined || last !== accepted || acceptedName(acceptanceContext(backups, accepted)) === undefined)
+    return undefined;
+  const previous = backups[backups.indexOf(next) - 1];
+  // A record needs a whole name. One that was cut off has the effect of accepting the next backup.
+  if (parseObjectKey(accepted) === undefined) return previous && next;
+  return { key: folderOf(next.key) + posix.basename(accepted), origin: (previous ?? next).origin };
 }

@@ -1,13 +1,23 @@
 /**
- * Describes in words what breaks have lost. Every offer to accept a backup lists all losses, because a person can only
- * consent to what was shown.
+ * Lists what breaks have lost, and which backups have it. Every offer to accept a backup lists all losses, because a
+ * person can only consent to what was shown.
  */
 import type { LossList, ReportedLoss } from '../api/losses.ts';
 import { nameOf } from '../archive/backup-names.ts';
-import { describeEngine, type EngineKind } from '../archive/engine-kinds.ts';
 import type { ListedBackup } from './backup.ts';
-import type { Break } from './history.ts';
+import { describeRegained, describeSurplus } from './describe-engines.ts';
+import { type Break, newestWithData } from './history.ts';
+import { seenFrom } from './identity-breaks.ts';
 import { isAlarm } from './kept-losses.ts';
+
+/** The backup whose losses are listed. */
+export interface OfferedBackup {
+  readonly newest: ListedBackup;
+  /** The backups that lead to it, in the order in which they were made. */
+  readonly lineage: readonly ListedBackup[];
+}
+
+const subjectOf = ({ engine, lacks }: Break): string => engine?.id ?? lacks;
 
 /**
  * Returns the earliest break of each engine, and of each other thing that is lost. An engine can have several breaks if
@@ -18,58 +28,78 @@ export function oncePerEngine(breaks: readonly Break[]): Break[] {
 }
 
 function groupByEngine(breaks: readonly Break[]): Break[][] {
-  const groups = Map.groupBy(breaks, ({ engine, lacks }) => engine?.id ?? lacks);
+  const groups = Map.groupBy(breaks, subjectOf);
   return [...groups.values()].map((group) => group.toSorted((a, b) => (a.lastGood < b.lastGood ? -1 : 1)));
 }
 
-/** Lists the losses for a report: one for each engine, and one for each break of the whole cluster. */
-export function listLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 'key'>): ReportedLoss[] {
-  return groupByEngine(breaks).flatMap(([first, ...later]) => {
+/** Returns the keys of the backups that have data of these breaks, newest first. */
+function keysWithData(group: readonly Break[], { lineage }: OfferedBackup): string[] {
+  const keys = new Set(group.flatMap(({ withData }) => withData));
+  const ordered = lineage.map(({ key }) => key).filter((key) => keys.has(key));
+  // The lineage lacks archived backups, which only their keys can place.
+  return (ordered.length === keys.size ? ordered : [...keys].sort()).reverse();
+}
+
+/** Returns the key of the newest backup that has data of a loss, also if its engine lost more in another break. */
+export function advisedBackup(loss: Break, breaks: readonly Break[], offered: OfferedBackup): string {
+  const group = breaks.filter((each) => subjectOf(each) === subjectOf(loss));
+  return keysWithData(group, offered)[0] ?? newestWithData(loss);
+}
+
+/** Says how much more of an engine an older backup has than a newer one, if the counts of both are known. */
+function surplusOf({ engine }: Break, keys: readonly string[], { lineage }: OfferedBackup): string | undefined {
+  const [older, newer] = keys.map((key) => lineage.find((backup) => backup.key === key));
+  return engine && older && newer && describeSurplus({ id: engine.id, older, newer });
+}
+
+/** Describes an engine that has all its counts again in the offered backup; undefined for any other loss. */
+function regainedIn(group: readonly Break[], { newest, lineage }: OfferedBackup): string | undefined {
+  const phrases = group.map(({ engine, lastGood, firstBad }) => {
+    const older = lineage.find(({ key }) => key === lastGood);
+    const isLater = firstBad !== undefined && firstBad < newest.key;
+    return engine && older && isLater ? describeRegained({ id: engine.id, older, newer: newest }) : undefined;
+  });
+  return phrases.includes(undefined) ? undefined : phrases[0];
+}
+
+function describeLack(first: Break, group: readonly Break[], offered: OfferedBackup): string {
+  const { lacks, engine, firstBad, lastGood, isGone } = first;
+  const again = engine && group.some((each) => each.firstBad !== firstBad) ? ', and more of it later' : '';
+  if (isGone !== true) return regainedIn(group, offered) ?? lacks + again;
+  return `${lacks}${again}, whose last backup ${nameOf(lastGood, offered.newest.key)} is no longer in the store`;
+}
+
+/** Names the newest backup with the data of a loss, and the older ones that are kept for it too. */
+function nameBackups(first: Break, group: readonly Break[], offered: OfferedBackup): Partial<ReportedLoss> {
+  const [last, ...others] = keysWithData(group, offered);
+  if (last === undefined) return {};
+  const older = others.map((key) => {
+    const more = surplusOf(first, [key, last], offered);
+    return { backup: nameOf(key, offered.newest.key), ...(more !== undefined && { more }) };
+  });
+  return { backup: nameOf(last, offered.newest.key), ...(older.length > 0 && { older }) };
+}
+
+/** Lists what a backup lacks: one loss for each engine, and one for each break of the whole cluster. */
+export function listLosses(breaks: readonly Break[], offered: OfferedBackup): ReportedLoss[] {
+  return groupByEngine(breaks.map((each) => seenFrom(offered.newest, each, offered.lineage))).flatMap((group) => {
+    const [first] = group;
     if (first === undefined) return [];
-    const { lacks, engine, lastGood, withData, isGone, kept } = first;
-    const name = nameOf(lastGood, newest.key);
-    const again = engine && later.some(({ firstBad }) => firstBad !== first.firstBad) ? ', and more of it later' : '';
+    const { engine, kept } = first;
     return {
-      what: lacks + again + (isGone === true ? `, whose last backup ${name} is no longer in the store` : ''),
+      what: describeLack(first, group, offered),
       ...(engine && { engine: engine.id }),
-      ...(withData.includes(lastGood) && { backup: name }),
-      ...(kept && { until: kept.until.toISOString() }),
+      ...nameBackups(first, group, offered),
+      ...(kept && !group.some(isAlarm) && { until: kept.until.toISOString() }),
     };
   });
 }
 
-/** Lists the losses that `keepLostFor` covers, or returns undefined if there are none. */
-export function listKeptLosses(breaks: readonly Break[], newest: Pick<ListedBackup, 'key'>): LossList | undefined {
+/** Lists the losses that raise no alarm, or returns undefined if there are none. */
+export function listKeptLosses(breaks: readonly Break[], offered: OfferedBackup): LossList | undefined {
   const losses = listLosses(
     breaks.filter((each) => !isAlarm(each)),
-    newest,
+    offered,
   );
   return losses.length === 0 ? undefined : { losses };
-}
-
-/** The things that are counted in a secrets engine. */
-export type Measure = 'secrets' | 'versions' | 'entries';
-
-/** One count of a secrets engine before and after a loss. */
-export interface EngineLoss {
-  readonly id: string;
-  readonly kind: EngineKind | undefined;
-  readonly measure: Measure;
-  readonly had: number;
-  readonly left: number;
-}
-
-/**
- * Describes the loss of an engine as a noun phrase: `the KV 2 engine with 10 secrets (UUID eb33d05a)`, or `7 of the 10
- * secrets of the KV 2 engine (UUID eb33d05a)`.
- */
-export function describeLostEngine({ id, kind, measure, had, left }: EngineLoss): string {
-  const { name, unit } = describeEngine(kind);
-  const size = counted(had, measure === 'entries' ? unit : measure);
-  if (left === 0) return `the ${name} with ${size} (UUID ${id})`;
-  return `${had - left} of the ${size} of the ${name} (UUID ${id})`;
-}
-
-function counted(count: number, plural: string): string {
-  return `${count} ${count === 1 ? plural.replace(/ies$/, 'y').replace(/s$/, '') : plural}`;
 }

@@ -2,10 +2,12 @@
  * The safeguards of retention, which keep backups beyond the limits: for open breaks, for restores, for missing
  * snapshots, and for servers that may be a clone.
  */
-import type { ReportedLoss } from '../api/losses.ts';
+import { backupsWithLostData, type ReportedLoss } from '../api/losses.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
+import { firstNames } from '../base/first-names.ts';
+import { byKey } from '../base/paths.ts';
 import { backupName, isAccepted } from './acceptance.ts';
 import { isFromElsewhere, sourceUrl } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
@@ -14,7 +16,7 @@ import { MAX_OTHER_SERVERS } from './clones.ts';
 import { type Break, byScope, type History, openRestores, restoredKey } from './history.ts';
 import { isAlarm } from './kept-losses.ts';
 import type { CallerContext, Lineage } from './lineage.ts';
-import { listLosses } from './losses.ts';
+import { advisedBackup, listLosses, type OfferedBackup } from './losses.ts';
 import { acceptanceContext, isOriginalUpload } from './order.ts';
 import { sharesNoMember } from './raft-log.ts';
 import type { AssessedBackup, KeepRule } from './retention-reasons.ts';
@@ -63,16 +65,18 @@ export function holdingBreaks(
  */
 export function holdForBreaks(
   breaks: readonly Break[],
-  newest: ListedBackup,
+  offered: OfferedBackup,
   further: readonly ReportedLoss[] = [],
 ): Hold | undefined {
   const first = breaks.find(isAlarm);
   if (first === undefined) return undefined;
-  const { kind, message, lastGood, isGone } = first;
+  const { kind, message, isGone } = first;
+  const { newest } = offered;
+  const lastGood = advisedBackup(first, breaks, offered);
   const losses = [
     ...listLosses(
       breaks.toSorted((a, b) => Number(isAlarm(b)) - Number(isAlarm(a))),
-      newest,
+      offered,
     ),
     ...further,
   ];
@@ -94,6 +98,25 @@ export function lossOfStrangers(kept: ReadonlySet<string>, breaks: readonly Brea
         `up to ${nameOf([...kept].sort().at(-1) ?? '')}`,
     },
   ];
+}
+
+/** How many IDs {@link withHeldBackups} names. A report has little room, and `list` marks all of these backups. */
+const NAMED_HELD_BACKUPS = 10;
+
+/**
+ * Adds to a hold the backups that stay only because of it, and that none of its losses names. An acceptance releases
+ * them too.
+ */
+export function withHeldBackups(hold: Hold, assessed: readonly AssessedBackup[]): Hold {
+  const named = backupsWithLostData(hold);
+  const ids = assessed
+    .filter(({ reasons, newer }) => reasons[0] === 'Held' && newer !== undefined)
+    .toSorted((a, b) => byKey(b, a))
+    .map(({ key }) => nameOf(key))
+    .filter((id) => !named.includes(id));
+  if (ids.length === 0) return hold;
+  const what = `any data that only these backups beyond the limits have: ${firstNames(ids, NAMED_HELD_BACKUPS)}`;
+  return { ...hold, losses: [...hold.losses, { what }] };
 }
 
 /** Describes the data of an earlier cluster with this name that an acceptance gives up, unless a break covers it. */

@@ -211,10 +211,8 @@ describe('in a thinned history', () => {
       ...[1_000, 900, 700, 600, 450].map((entries, day) => [`2026-01-0${day + 1}`, has(`a:${entries}`)] as const),
     );
     expect(thin(backups.slice(0, -1))).toEqual([undefined, [0, 3]]);
-    expect([thin(backups)[0]?.lastGood, plan(backups, limits).held?.lastGood]).toEqual([
-      backups[0]?.key,
-      backups[0]?.key,
-    ]);
+    const held = { lastGood: backups[3]?.key, losses: [{ older: [{ backup: shortId(backups[0]?.key ?? '') }] }] };
+    expect([thin(backups)[0], plan(backups, limits).held]).toMatchObject([held, held]);
   });
 
   test('a loss that a restore has undone does not return', () => {

@@ -31,6 +31,7 @@ import {
   lossOfStrangers,
   rulesOfDecisions,
   rulesOfRestores,
+  withHeldBackups,
 } from './retention-holds.ts';
 import {
   type AgeInMonths,
@@ -160,12 +161,13 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
       ['AgeInMonths', () => ageInMonths !== undefined],
     ],
   );
+  const guarded = hasLimit(policy) ? addSafeguards(assessed, evaluation, stored, policy) : assessed;
   const plan = {
     ...(missingPins.length > 0 && { missingPins }),
     ...(ageInMonths && { ageInMonths }),
-    ...toPlan(hasLimit(policy) ? addSafeguards(assessed, evaluation, stored, policy) : assessed),
+    ...toPlan(guarded),
   };
-  return { ...reportFindings(evaluation, missing), ...plan };
+  return { ...reportFindings(evaluation, missing, guarded), ...plan };
 }
 
 /**
@@ -175,17 +177,19 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
 function reportFindings(
   { newest, lineage, breaks, ofStrangers }: RunEvaluation,
   missing: readonly string[],
+  assessed: readonly AssessedBackup[],
 ): Omit<RetentionPlan, 'keep' | 'delete'> {
+  const offered = { newest, lineage: lineage.backups };
   const further = [
     ...lossOfPredecessors(findPredecessors(lineage, newest), breaks),
     ...lossOfStrangers(ofStrangers, breaks),
   ];
   const held =
-    holdForBreaks(breaks, newest, holdForMissingSnapshots(missing, newest, further)?.losses ?? further) ??
-    holdForMissingSnapshots(missing, newest, [...listLosses(breaks, newest), ...further]);
-  const keptLosses = listKeptLosses(breaks, newest);
+    holdForBreaks(breaks, offered, holdForMissingSnapshots(missing, newest, further)?.losses ?? further) ??
+    holdForMissingSnapshots(missing, newest, [...listLosses(breaks, offered), ...further]);
+  const keptLosses = listKeptLosses(breaks, offered);
   return {
-    ...(held && { held, holdsAll: breaks.some(({ keepsAll }) => keepsAll) }),
+    ...(held && { held: withHeldBackups(held, assessed), holdsAll: breaks.some(({ keepsAll }) => keepsAll) }),
     ...(keptLosses && { keptLosses }),
     ...(breaks.length > 0 && {
       breaks,

@@ -21,6 +21,7 @@ import { findPredecessors } from './identity-breaks.ts';
 import { isAlarm, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
 import { byFinish, latestBackup, type LatestFilter } from './latest.ts';
 import { type CallerContext, findLineage, type Lineage, sinceTakeOver } from './lineage.ts';
+import { advisedBackup, type OfferedBackup } from './losses.ts';
 import { isOtherLog } from './raft-log.ts';
 
 /** A reason why the latest backup may not have the live data. */
@@ -53,6 +54,8 @@ export interface LatestVerdict {
   readonly against: readonly Break[];
   /** The restores that may have replaced the data of `latest`, oldest first. */
   readonly restores: readonly Restore[];
+  /** The backups that lead to `latest`, in the order in which they were made. */
+  readonly lineage: readonly ListedBackup[];
   /** The eligible backups in the lineage of `latest` since the last acceptance or take-over. */
   readonly sinceDecision: readonly ListedBackup[];
   /** The backups of earlier clusters with the same name that no person has decided against. */
@@ -63,7 +66,16 @@ export interface LatestVerdict {
 export function evaluateLatest(history: History, query: LatestQuery): LatestVerdict {
   const latest = latestBackup(history.backups, query.now, query);
   if (latest === undefined)
-    return { latest, doubts: [], breaks: [], against: [], restores: [], sinceDecision: [], predecessors: [] };
+    return {
+      latest,
+      doubts: [],
+      breaks: [],
+      against: [],
+      restores: [],
+      lineage: [],
+      sinceDecision: [],
+      predecessors: [],
+    };
   const { before } = query;
   const backups = history.backups.filter(({ started }) => before === undefined || started < before);
   const past = { ...history, backups: backups.map(withoutLegacyCounts) };
@@ -77,12 +89,7 @@ export function evaluateLatest(history: History, query: LatestQuery): LatestVerd
   const restores = restoresAgainst(history, latest, query);
   const doubts = [
     ...doubtsOfRestores(history, latest, restores),
-    ...against.map(({ kind, message, lastGood, firstBad, engine }) => ({
-      reason: kind,
-      alternative: lastGood === latest.key ? firstBad : lastGood,
-      message,
-      ...(engine && { engine: engine.id }),
-    })),
+    ...doubtsOfBreaks(against, { newest: latest, lineage: lineage.backups }),
     ...doubtsOfStrangers(lineage, latest, against, query),
     ...doubtsOfOrigins({ ...history, backups }, latest, chosen),
   ];
@@ -92,11 +99,21 @@ export function evaluateLatest(history: History, query: LatestQuery): LatestVerd
     breaks,
     against,
     restores,
+    lineage: lineage.backups,
     sinceDecision: sinceTakeOver(lineage.compared)
       .map(({ backup }) => backup)
       .filter(canBeLatest),
     predecessors: findPredecessors(lineage, latest),
   };
+}
+
+function doubtsOfBreaks(against: readonly Break[], offered: OfferedBackup): Doubt[] {
+  return against.map((each) => ({
+    reason: each.kind,
+    alternative: each.lastGood === offered.newest.key ? each.firstBad : advisedBackup(each, against, offered),
+    message: each.message,
+    ...(each.engine && { engine: each.engine.id }),
+  }));
 }
 
 /**

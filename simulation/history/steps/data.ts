@@ -1,5 +1,5 @@
 import type { Scene } from '../../model/scene.ts';
-import { administer, servingLeader, writeSecrets } from '../../people/secrets.ts';
+import { administer, deleteSecrets, servingLeader, writeSecrets } from '../../people/secrets.ts';
 import type { Site } from '../../world/site.ts';
 import { counted, oneOf, stepsFor } from '../step.ts';
 
@@ -37,10 +37,22 @@ export const DATA_STEPS = [
       // More would be the loss of an engine, which is no ordinary life.
       if (leader === undefined || secret === undefined || neighbours.length < 3 * (model.deleted.length + 1))
         return undefined;
-      administer(scene, leader, `DELETE ${secret.replace('/', '/metadata/')}`);
-      model.remove([secret]);
+      deleteSecrets(scene, leader, [secret]);
       model.deleted.push(secret);
       return `A person deletes ${secret} by mistake.`;
+    },
+  }),
+  step('shrinkEngine', {
+    parameters: { engine },
+    run(scene, { engine: path }) {
+      const { model } = scene;
+      const leader = servingLeader(scene);
+      const secrets = model.liveIn(path);
+      if (leader === undefined || secrets.length < 4) return undefined;
+      const retired = secrets.slice(0, Math.ceil(secrets.length / 3));
+      deleteSecrets(scene, leader, retired);
+      model.acknowledge(writeSecrets(scene, leader, path, 1));
+      return `A person replaces ${counted(retired.length, 'secret')} of ${path}/ with a new one.`;
     },
   }),
   step('disableEngine', {
@@ -71,7 +83,7 @@ function disable(scene: Scene, paths: readonly string[], why = 'by mistake'): st
   const leader = servingLeader(scene);
   if (leader === undefined) return undefined;
   const disabled = paths.flatMap((path) => {
-    const secrets = [...model.live.keys()].filter((secret) => secret.startsWith(`${path}/`));
+    const secrets = model.liveIn(path);
     if (secrets.length === 0) return [];
     administer(scene, leader, `DELETE sys/mounts/${path}`);
     model.remove(secrets);

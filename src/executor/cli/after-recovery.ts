@@ -7,9 +7,12 @@ import { shellWord } from '../../base/shell.ts';
 import { joinWords, type Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { listedEngines } from '../../history/counts.ts';
-import { evaluateLatest, type LatestVerdict } from '../../history/verdict.ts';
+import type { Hold } from '../../history/retention-holds.ts';
+import { evaluateLatest } from '../../history/verdict.ts';
 import type { FolderReport } from '../../recovery/recover-folder.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
+import { policyOf } from '../config/retention.ts';
+import { planOfHold } from '../maintenance/plan.ts';
 import { holdIn } from '../repository/inventory.ts';
 import { type CommandInput, LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
 import { flagsAmong, flagWords } from './command-words.ts';
@@ -24,14 +27,13 @@ const OF_BACKUP = ['config', 'origin', ...SERVER_SETTINGS, ...STORE_SETTINGS, ..
 export async function stepAfterRecovery(
   input: CommandInput,
   { mountId = '' }: Pick<RecoveredFolder, 'mountId'>,
-  { engineAction }: Pick<FolderReport, 'engineAction'>,
+  { engineAction }: Partial<Pick<FolderReport, 'engineAction'>>,
 ): Promise<Words | undefined> {
   const { settings, flags = {} } = input;
   // The secrets are back, which a store that cannot be listed must not hide.
-  const verdict = await readVerdict(input).catch(() => undefined);
-  if (verdict?.latest === undefined || verdict.latest.keepLostSeconds !== undefined) return undefined;
+  const { latest, hold } = await readHold(input).catch((): StoredHold => ({}));
+  if (latest === undefined) return undefined;
   const backUp = ['backup-executor backup', ...flagWords(flagsAmong(flags, OF_BACKUP))].join(' ');
-  const hold = holdIn(verdict);
   if (hold?.losses.some(({ engine }) => engine !== undefined && mountId.startsWith(engine)) === true) {
     // One run, so that no backup is deleted before a new one has the recovered secrets.
     const accept = `${backUp} ${shellWord(`--accepted-backup=${hold.key}`)}`;
@@ -43,20 +45,31 @@ export async function stepAfterRecovery(
     ];
     return joinWords(lines, '\n');
   }
-  if (engineAction !== 'enable' || !hasEngine(verdict.latest, mountId)) return undefined;
+  if (engineAction !== 'enable' || !wouldRaiseAlarm(latest, mountId)) return undefined;
   return (
     'The engine has a new UUID, so the next backup reports the old one as gone. ' +
     `Make it now: it prints how to accept that.\n  ${backUp}`
   );
 }
 
-function hasEngine(backup: ListedBackup, uuid: string): boolean {
+/** Whether the loss of an engine after this backup would raise an alarm. */
+function wouldRaiseAlarm(backup: ListedBackup, uuid: string): boolean {
+  if (backup.keepLostSeconds !== undefined) return false;
   return [...(listedEngines(backup)?.keys() ?? [])].some((id) => uuid.startsWith(id));
 }
 
-async function readVerdict({ settings, now, signal }: CommandInput): Promise<LatestVerdict | undefined> {
-  if (!hasStore(settings)) return undefined;
-  await using repository = await openRepository(settings);
-  const { origin, acceptedBackup: accepted } = settings;
-  return evaluateLatest(await repository.live.list(signal), { now: now(), origin, accepted });
+/** The latest backup of a store, and its hold. */
+interface StoredHold {
+  readonly latest?: ListedBackup | undefined;
+  readonly hold?: Hold | undefined;
+}
+
+async function readHold({ settings, now, signal }: CommandInput): Promise<StoredHold> {
+  if (!hasStore(settings)) return {};
+  await using opened = await openRepository(settings);
+  const [repository, query] = [opened.live, { now: now(), origin: settings.origin, accepted: settings.acceptedBackup }];
+  const catalogue = await repository.list(signal);
+  const verdict = evaluateLatest(catalogue, query);
+  const plan = await planOfHold(verdict, { ...query, repository, catalogue, policy: policyOf(settings), signal });
+  return { latest: verdict.latest, hold: plan?.held ?? holdIn(verdict) };
 }

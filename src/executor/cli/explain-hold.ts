@@ -1,4 +1,4 @@
-import { backupsWithLostData, describeLosses, type LossList, mayBeRoutine } from '../../api/losses.ts';
+import { describeLosses, type LossList, mayBeRoutine } from '../../api/losses.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { shellWord } from '../../base/shell.ts';
@@ -74,7 +74,7 @@ function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
   if (reason === 'SnapshotsMissing' || lastGood === undefined)
     return 'If the bucket keeps versions, --as-of reads them';
   if (reason !== 'EntriesLost') return 'list shows the backups to choose from, with their times and servers';
-  const isOne = backupsWithLostData({ losses }).length <= 1;
+  const isOne = new Set(losses.flatMap(({ backup }) => backup ?? [])).size <= 1;
   return `If data is missing, restore or recover it from ${isOne ? nameOf(lastGood, key) : 'the last backup with it'}`;
 }
 

@@ -4,7 +4,6 @@ import { shortId } from '../../archive/short-id.ts';
 import { byKey } from '../../base/paths.ts';
 import { sentences, type Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { BREAK_KINDS } from '../../history/history.ts';
 import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { reasonLabels } from '../../history/retention-reasons.ts';
@@ -108,9 +107,9 @@ function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: Lates
     misdated && misdatedMessage(latest, misdated),
     // The explanation of the hold has the breaks.
     ...verdict.doubts
-      .filter(({ reason }) => !BREAK_KINDS.some((kind) => kind === reason))
+      .filter(({ message }) => !verdict.against.some((each) => each.message === message))
       .map(({ message }) => message),
-    unusablePredecessorNote(catalogue, latest, viewer.accepted, verdict.breaks),
+    unusablePredecessorNote(catalogue, latest, viewer.accepted, verdict),
     predecessors.length > 0 ? ofPredecessors : undefined,
   ].filter((note) => note !== undefined);
 }

@@ -118,3 +118,65 @@ test.each(['6m', '60m'])('--keep-lost-for=%s is refused, since months may be mea
     expect.stringContaining(`--keep-lost-for: "${age}" is refused, since m stands for minutes`),
   ]);
 });
+
+const lossLines = (output: string): string[] => output.split('\n').filter((line) => line.startsWith('  - '));
+
+test('advice begins with the newest backup that has an engine, and the offer names the larger one too', async () => {
+  using folder = new Folder();
+  const [peak, last] = [folder.add(3, 'other:90 app:14:5:5'), folder.add(2, 'other:90 app:13:4:5')];
+  folder.add(1, 'other:90');
+  const { stdout } = await execute(['list', ...folder.flags]);
+  expect(lossLines(stdout)).toEqual([
+    `  - the KV 2 engine with 5 secrets (UUID app), last in backup ${last.id} (the older ${peak.id} has 1 secret more)`,
+  ]);
+  expect(stdout).toContain(`recover it from ${last.id}`);
+  const { held, verdict } = await listed(folder);
+  expect(held?.lastGood).toBe(last.key);
+  const calledLast = verdict?.candidates?.filter(({ about }) => about.includes('the last backup'));
+  expect(calledLast?.map(({ key }) => key)).toEqual([last.key]);
+});
+
+test('an offer and a candidate say when a count is back', async () => {
+  using folder = new Folder();
+  folder.add(3, 'other:90 a:1 kv:16:4:8');
+  folder.add(2, 'other:90 kv:4');
+  folder.add(1, 'other:90 a:1 kv:12:4:4');
+  const { held, verdict } = await listed(folder);
+  const expected = [/^the earlier versions .* has 4 secrets again/, /^the earlier state .* has 1 entry again/];
+  for (const texts of [held?.losses?.map(({ what }) => what), verdict?.candidates?.[0]?.loses])
+    expect(texts).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+});
+
+test("after a clone's backup, accepting the cluster's next one gives up the clone's data", async () => {
+  using folder = new Folder();
+  folder.add(3, 'a:9');
+  const clone = folder.add(2, 'a:9', { server: 'clone' });
+  folder.add(1, 'a:9');
+  expect(lossLines((await execute(['list', ...folder.flags])).stdout)).toEqual([
+    `  - what was written only to the servers that made ${clone.id}, last in backup ${clone.id}`,
+  ]);
+});
+
+test('an offer names the backups that only the hold keeps', async () => {
+  using folder = new Folder();
+  const [first, second, good] = [folder.add(4, 'a:900'), folder.add(3, 'a:900'), folder.add(2, 'a:900')];
+  folder.add(1, '');
+  const lines = lossLines((await execute(['list', ...folder.flags, '--max-count=1'])).stdout).join();
+  for (const { id } of [first, second, good]) expect(lines).toContain(id);
+});
+
+test('without retention settings, the offer of list has the missing snapshots too', async () => {
+  using folder = new Folder();
+  rmSync(join(folder.path, folder.add(3, 'other:90 a:9').key));
+  folder.add(2, 'other:90 a:9');
+  folder.add(1, 'other:90');
+  expect((await execute(['list', ...folder.flags])).stdout).toContain('whose snapshots are missing');
+});
+
+test('list says why there is a choice if a grown clone has made the newest backup', async () => {
+  using folder = new Folder();
+  folder.add(2, 'a:9');
+  const raft = { index: 900, term: 1, members: ['clone@clone:8201'], membersIndex: 800 };
+  folder.add(1, 'a:9', { server: 'clone', raft });
+  expect((await execute(['list', ...folder.flags], { env })).stdout).toMatch(/may be of a clone[^]*Choose one/);
+});

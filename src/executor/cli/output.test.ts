@@ -77,17 +77,17 @@ describe('an ID as the accepted backup', () => {
     return await run(echo, { ...LOCATION, provider: 'file', bucket: folder.path, ...flags }, env);
   }
 
-  test('stands for its key, and one that is stored gets the advice to store the key', async () => {
+  test('stands for its key, also if it is stored', async () => {
     expect(await accept({ acceptedBackup: id })).toEqual({ code: 0, stdout: `${key}\n`, stderr: '' });
     expect(await accept({}, { BACKUP_ACCEPTED: id })).toMatchObject({
       stdout: `${key}\n`,
-      stderr: expect.stringContaining(`Replace it with ${key}`),
+      stderr: '',
     });
   });
 
   test('counts as stored in the flags of a scheduled run, whose backups it must not stop', async () => {
     expect(await accept({ acceptedBackup: id, kind: 'scheduled' })).toMatchObject({
-      stderr: expect.stringContaining(`Replace it with ${key}`),
+      stderr: '',
     });
     expect(await accept({ acceptedBackup: 'bbbbbbbb', kind: 'scheduled' })).toMatchObject({
       code: 0,

@@ -1,11 +1,14 @@
 import { parseObjectKey } from '../../archive/keys.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { type Words, words } from '../../base/words.ts';
+import type { Acceptance } from '../../history/history.ts';
 import { latestBackup, newestBackup } from '../../history/latest.ts';
 import { newlyAccepted } from '../../history/lineage.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy } from '../../history/retention.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
+import type { LatestVerdict } from '../../history/verdict.ts';
 import { type Catalogue, endOfAges, markedBackups } from '../repository/catalogue.ts';
+import { holdIn } from '../repository/inventory.ts';
 import type { Repository } from '../repository/repository.ts';
 import { PlanChecks } from './plan-checks.ts';
 import { type Recount, Recounter, toRecount } from './recount.ts';
@@ -38,7 +41,7 @@ export interface CheckedPlan {
   /** Keys of the marked backups whose loss was accepted or restored. */
   readonly released: readonly string[];
   /** The backup that the settings accept, if the store does not know that yet. */
-  readonly accepted: BackupManifest | undefined;
+  readonly accepted: Acceptance | undefined;
   /** Messages about the backups that failed their check. */
   readonly notes: readonly Words[];
 }
@@ -69,6 +72,14 @@ export async function previewPlan(planning: Planning): Promise<RetentionPlan> {
 }
 
 /**
+ * Previews the plan if a verdict causes a hold. Only a plan knows of missing snapshots, which an acceptance gives up
+ * too.
+ */
+export async function planOfHold(verdict: LatestVerdict, planning: Planning): Promise<RetentionPlan | undefined> {
+  return holdIn(verdict) && (await previewPlan(planning));
+}
+
+/**
  * Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is
  * made again.
  */
@@ -87,7 +98,7 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
       if (hasLimit(policy) && !(await checks.pass(plan, verified, older))) continue;
     }
     const notes = [...failedChecks].map(([key, problem]) => words`${key}: does not count as a backup: ${problem}`);
-    const [released, accepted] = [releasedBy(plan, planning), newlyAccepted(catalogue, planning.accepted)];
+    const [released, accepted] = [releasedBy(plan, planning), newlyAccepted(catalogue, planning.accepted, verified)];
     return {
       plan,
       catalogue: { ...catalogue, backups: recounter.withLastingCounts(catalogue.backups) },

@@ -7,14 +7,20 @@ import type { Repository } from './repository.ts';
 /**
  * Returns the key that a short ID stands for. Any text that is no short ID is returned unchanged. Unusable backups are
  * found too, so that the user sees their own error.
+ * @param backupOf gives the key of the backup that an object belongs to
  * @throws {Failure} `object-missing` if no backup has the ID; `config`, with the matching keys, if several have it
  */
-export async function resolveShortId(repository: Repository, keyOrId: string, signal: AbortSignal): Promise<string> {
+export async function resolveShortId(
+  repository: Repository,
+  keyOrId: string,
+  signal: AbortSignal,
+  backupOf: (key: string) => string = snapshotKeyOf,
+): Promise<string> {
   if (!isShortId(keyOrId)) return keyOrId;
   const { prefix, url } = repository;
   const keys: string[] = [];
   for await (const object of repository.objectsBelow(prefix, signal)) {
-    const key = snapshotKeyOf(object.key);
+    const key = backupOf(object.key);
     if (isOwnKey(key, prefix) && parseObjectKey(key) !== undefined) keys.push(key);
   }
   const found = findById(keyOrId, keys);

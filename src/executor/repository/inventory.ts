@@ -56,9 +56,9 @@ export function summarizeBackups(
 }
 
 /** Returns the hold that the breaks of a verdict cause. Breaks that concern only a predecessor cause none. */
-export function holdIn({ latest, breaks, predecessors }: LatestVerdict): Hold | undefined {
+export function holdIn({ latest, lineage, breaks, predecessors }: LatestVerdict): Hold | undefined {
   const holding = breaks.filter(({ isOfPredecessor }) => isOfPredecessor !== true);
-  return latest && holdForBreaks(holding, latest, lossOfPredecessors(predecessors, holding));
+  return latest && holdForBreaks(holding, { newest: latest, lineage }, lossOfPredecessors(predecessors, holding));
 }
 
 /**

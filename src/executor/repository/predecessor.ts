@@ -80,7 +80,7 @@ export function unusablePredecessorNote(
   history: Known,
   latest: ListedBackup,
   accepted: string | undefined,
-  breaks: LatestVerdict['breaks'],
+  verdict: Pick<LatestVerdict, 'breaks' | 'lineage'>,
 ): Words | undefined {
   const found = unusablePredecessor(history, latest, accepted);
   if (found === undefined) return undefined;
@@ -89,7 +89,7 @@ export function unusablePredecessorNote(
       words`backup ${nameOf(latest.key)} may lack the data of an earlier cluster with this name, `,
       words`whose backups cannot be used: ${found.failure.words}.`,
     ]),
-    offerToAccept({ latest, doubts: [], breaks }, 'that data'),
+    offerToAccept({ ...verdict, latest, doubts: [] }, 'that data'),
   );
 }
 
@@ -111,10 +111,10 @@ const NAMED_LOSSES = 5;
  * @param data the words that the sentence uses for the earlier cluster's data
  */
 export function offerToAccept(
-  verdict: Pick<LatestVerdict, 'latest' | 'doubts' | 'breaks'>,
+  verdict: Pick<LatestVerdict, 'latest' | 'lineage' | 'doubts' | 'breaks'>,
   data: string,
 ): Words | undefined {
-  const { latest, breaks } = verdict;
+  const { latest, lineage, breaks } = verdict;
   if (latest === undefined || !mayBeAccepted(verdict)) return undefined;
   const setting = byPlace({
     kubernetes: 'the annotation openbao.org/accepted-backup of the OpenBaoCluster',
@@ -122,7 +122,7 @@ export function offerToAccept(
   });
   const losses = listLosses(
     breaks.filter(({ kind }) => kind !== 'OtherCluster'),
-    latest,
+    { newest: latest, lineage },
   );
   const also =
     losses.length === 0 ? '' : ` That also gives up: ${lossesInOneLine(firstLosses({ losses }, NAMED_LOSSES))}.`;

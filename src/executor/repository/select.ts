@@ -244,9 +244,9 @@ function selectLatest(
  * Warns about backups that do not prevent the selection: of an unusable predecessor, still running, or dated in the
  * future.
  */
-function warnOfOthers(history: Catalogue, found: BackupToTry, { breaks }: LatestVerdict, selector: BackupQuery): void {
+function warnOfOthers(history: Catalogue, found: BackupToTry, verdict: LatestVerdict, selector: BackupQuery): void {
   const { now, warn = () => undefined } = selector;
-  const note = unusablePredecessorNote(history, found.manifest, selector.accepted, breaks);
+  const note = unusablePredecessorNote(history, found.manifest, selector.accepted, verdict);
   if (note !== undefined) warn(note);
   for (const unusable of newerUnusable(history, found.manifest, selector)) {
     if (mayBeRunning(unusable, now))
@@ -285,7 +285,7 @@ function noBackupFailure(repository: Repository, history: BackupHistory, selecto
  */
 function predecessorFailure(
   history: Catalogue,
-  { latest, predecessors, doubts, breaks }: LatestVerdict,
+  { latest, lineage, predecessors, doubts, breaks }: LatestVerdict,
   selector: BackupQuery,
 ): Failure | undefined {
   const earlier = latestOfEach(predecessors, selector);
@@ -298,7 +298,7 @@ function predecessorFailure(
   }
   const restored = doubts.find(({ reason }) => reason === 'Restored');
   if (restored !== undefined) selector.warn?.(restored.message);
-  const hint = sentences(NAME_ONE, offerToAccept({ latest, doubts, breaks }, 'the earlier data'));
+  const hint = sentences(NAME_ONE, offerToAccept({ latest, lineage, doubts, breaks }, 'the earlier data'));
   return new Failure('config', message, { hint });
 }
 

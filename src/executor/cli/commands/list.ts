@@ -6,11 +6,11 @@ import { shellWord } from '../../../base/shell.ts';
 import { joinWords, note, type Words } from '../../../base/words.ts';
 import { listKeptLosses } from '../../../history/losses.ts';
 import type { RetentionPlan } from '../../../history/retention.ts';
-import { hasLimit } from '../../../history/retention-limits.ts';
+import { hasLimit, type Limits } from '../../../history/retention-limits.ts';
 import { evaluateLatest, type LatestVerdict, mayBeAccepted } from '../../../history/verdict.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
-import { previewPlan } from '../../maintenance/plan.ts';
+import { planOfHold, previewPlan } from '../../maintenance/plan.ts';
 import { planRefusal } from '../../maintenance/refusals.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { describeForeignSnapshots, describeOtherClusters } from '../../repository/foreign-snapshots.ts';
@@ -59,14 +59,14 @@ export const listCommand: Command = {
     };
     const changes = await repository.readChanges(now(), signal);
     const planning = { ...viewer, repository, catalogue, policy, signal };
-    const plan = hasLimit(policy) || policy.pinned ? await previewPlan(planning) : undefined;
+    const plan = hasRules(policy) ? await previewPlan(planning) : undefined;
     const verdict = evaluateLatest(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);
     const refusal = plan && planRefusal(plan);
     const keptLosses = keptIn(verdict, plan);
     const notes = [
       ...listNotes(catalogue, viewer, verdict),
-      ...holdNote(verdict, plan, input),
+      ...holdNote(verdict, plan ?? (await planOfHold(verdict, planning)), input),
       ...explainKeptLosses(keptLosses, verdict.latest?.key ?? '', settings, input.flags),
       ...(refusal ? [refusal.words] : []),
       ...(await notesOnFolder(repository, catalogue, rows.length === 0 && settings.jobName === undefined, signal)),
@@ -100,6 +100,8 @@ export const listCommand: Command = {
   },
 };
 
+const hasRules = (policy: Limits): boolean => hasLimit(policy) || policy.pinned !== undefined;
+
 /**
  * @param isWide whether to look beyond the cluster's folder. A Job's location is not mistyped, and its report must not
  * name other tenants
@@ -126,8 +128,8 @@ function holdNote(verdict: LatestVerdict, plan: RetentionPlan | undefined, { set
   return hold === undefined || isWithheld ? [] : [explainHold(hold, settings, holdsAll, flags)];
 }
 
-function keptIn({ latest, breaks }: LatestVerdict, plan: RetentionPlan | undefined): LossList | undefined {
-  return plan === undefined ? latest && listKeptLosses(breaks, latest) : plan.keptLosses;
+function keptIn({ latest, lineage, breaks }: LatestVerdict, plan: RetentionPlan | undefined): LossList | undefined {
+  return plan === undefined ? latest && listKeptLosses(breaks, { newest: latest, lineage }) : plan.keptLosses;
 }
 
 function choiceIn(verdict: Choice | undefined, input: CommandInput): Words[] {

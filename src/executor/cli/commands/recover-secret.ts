@@ -1,11 +1,14 @@
 import process from 'node:process';
 import type { RecoveredSecret } from '../../../api/recovered.ts';
 import { writePrivateFile } from '../../../base/new-file.ts';
+import { joinWords } from '../../../base/words.ts';
 import { doubtAboutSecret } from '../../../recovery/doubts.ts';
 import { describeWriteBack, toFlag } from '../../../recovery/kv-commands.ts';
 import { namespaceIn } from '../../../recovery/kv-path.ts';
+import { isInPlace } from '../../../recovery/recover-folder.ts';
 import { writeVersion } from '../../../recovery/recover-secret.ts';
 import { chooseVersion, describeSecret, warningsAboutVersions } from '../../../recovery/versions.ts';
+import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandResult } from '../command.ts';
 import type { RecoverRun } from './recover-run.ts';
 
@@ -14,9 +17,10 @@ import type { RecoverRun } from './recover-run.ts';
  * result.
  */
 export async function runRecoverSecret(
-  { input: { options, env, log, signal }, withLive, commandFor }: RecoverRun,
+  { input, withLive, commandFor }: RecoverRun,
   secret: RecoveredSecret,
 ): Promise<CommandResult> {
+  const { options, env, log, signal } = input;
   const { file } = options;
   const version = chooseVersion(secret, options.secretVersion);
   const notes = warningsAboutVersions(secret);
@@ -28,9 +32,12 @@ export async function runRecoverSecret(
     log(`\n${shown}`);
     const given = { ...options, process, log, signal };
     const outcome = await withLive((session) => writeVersion(session, secret, version, given));
+    const isBack = outcome.written && isInPlace({ path: secret.path, ...outcome });
+    const next = isBack ? await stepAfterRecovery(input, secret, {}) : undefined;
+    const done = `${outcome.to}: ${Number(outcome.written)} written, from ${secret.backup}, made ${secret.made}`;
     return {
       data: { ...data, secret: { path: secret.path, ...outcome } },
-      text: `${outcome.to}: ${outcome.written ? 1 : 0} written, from ${secret.backup}, made ${secret.made}`,
+      text: joinWords([done, next ?? []].flat(), '\n'),
     };
   }
   if (typeof file !== 'string') {

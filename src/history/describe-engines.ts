@@ -1,0 +1,85 @@
+/** Describes in words how the counts of one secrets engine differ between two backups. */
+import { nameOf } from '../archive/backup-names.ts';
+import { describeEngine } from '../archive/engine-kinds.ts';
+import type { ListedBackup } from './backup.ts';
+import { commonBasis, listedEngines } from './counts.ts';
+import { changeOfEngine, type EnginePair, hasVanished, type Measure, MEASURES } from './engine-changes.ts';
+
+/** Returns the words for an engine. Only the lasting counts name kinds, but one that counts secrets is KV version 2. */
+function wordsFor({ id, older, newer }: EnginePair): ReturnType<typeof describeEngine> {
+  const { kind, secrets = 0 } = listedEngines(older, commonBasis(older, newer))?.get(id) ?? {};
+  return describeEngine(secrets > 0 ? 'kv2' : kind);
+}
+
+/** A count with its unit: `1 secret`, `2 keys`. */
+function counted(pair: EnginePair, measure: Measure, count: number): string {
+  const plural = measure === 'entries' ? wordsFor(pair).unit : measure;
+  return `${count} ${count === 1 ? plural.replace(/ies$/, 'y').replace(/s$/, '') : plural}`;
+}
+
+/** Returns the first measure in which the older backup has anything. */
+function mainMeasure(pair: EnginePair): Measure | undefined {
+  return MEASURES.find((measure) => changeOfEngine(pair, measure).had > 0);
+}
+
+function describeWhole(pair: EnginePair, measure: Measure): string {
+  const size = counted(pair, measure, changeOfEngine(pair, measure).had);
+  return `the ${wordsFor(pair).name} with ${size} (UUID ${pair.id})`;
+}
+
+/**
+ * Describes the loss of an engine as a noun phrase: `the KV 2 engine with 10 secrets (UUID eb33d05a)`, or `7 of the 10
+ * secrets of the KV 2 engine (UUID eb33d05a)`.
+ */
+export function describeLostEngine(pair: EnginePair, measure: Measure): string {
+  const { had, left } = changeOfEngine(pair, measure);
+  if (left === 0) return describeWhole(pair, measure);
+  return `${had - left} of the ${counted(pair, measure, had)} of the ${wordsFor(pair).name} (UUID ${pair.id})`;
+}
+
+/**
+ * Returns a sentence on what the newer backup lacks of an engine.
+ * @param last the key of the newest backup that has any of the lost data
+ */
+export function engineLossMessage(pair: EnginePair, measure: Measure, last: string): string {
+  const { had, left } = changeOfEngine(pair, measure);
+  if (left >= had) return `${describeWhole(pair, measure)} lost data after backup ${nameOf(last)}`;
+  const [lacks, newer] = [describeLostEngine(pair, measure), nameOf(pair.newer.key)];
+  if (left > 0) return `backup ${newer} lacks ${lacks}, which the older ${nameOf(pair.older.key)} still has`;
+  const isListed = listedEngines(pair.newer)?.has(pair.id) === true;
+  const state = hasVanished(pair) ? 'gone' : isListed ? 'empty' : 'empty or gone';
+  const has = last === pair.older.key ? 'still has it' : 'has its last state';
+  return `${lacks} is ${state} in backup ${newer}, but the older ${nameOf(last)} ${has}`;
+}
+
+/** Describes the lost data of an engine, for a break that only a mark shows. */
+export function describeLackedEngine(id: string, good: ListedBackup | undefined): string {
+  const pair = good && { id, older: good, newer: good };
+  const measure = pair && mainMeasure(pair);
+  return `data of ${pair && measure ? describeWhole(pair, measure) : `the secrets engine with UUID ${id}`}`;
+}
+
+/** Says how much more of an engine the older backup has, such as `1 secret`. Undefined if no count is larger. */
+export function describeSurplus(pair: EnginePair): string | undefined {
+  return MEASURES.flatMap((measure) => {
+    const { had, left } = changeOfEngine(pair, measure);
+    return had > left ? counted(pair, measure, had - left) : [];
+  })[0];
+}
+
+/**
+ * Describes an engine whose counts are back in the newer backup, or returns undefined if they are not. A recovered
+ * secret has only one version, so its earlier versions are named as lost.
+ */
+export function describeRegained(pair: EnginePair): string | undefined {
+  const main = mainMeasure(pair);
+  if (main === undefined) return undefined;
+  const { had, left } = changeOfEngine(pair, main);
+  const isComplete = describeSurplus(pair) === undefined;
+  const hasAllSecrets = main === 'secrets' && Math.min(left, changeOfEngine(pair, 'versions').left) >= had;
+  if (!isComplete && !hasAllSecrets) return undefined;
+  return (
+    `the earlier ${isComplete ? 'state' : 'versions'} of the ${wordsFor(pair).name} (UUID ${pair.id}), ` +
+    `which has ${counted(pair, main, left)} again (compare shows whether the data is the same)`
+  );
+}
