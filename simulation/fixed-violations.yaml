@@ -2131,3 +2131,33 @@
       - { do: backUp }
       - { do: disableEngine, engine: apps }
       - { do: backUp }
+
+- id: quiet-loss/private-key
+  says: A CA with a role loses its only key, which does not halve the engine.
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addPrivateKey, type: pki }
+      - { do: backUp }
+      - { do: deletePrivateKey, type: pki }
+      - { do: backUp }
+
+- id: quiet-loss/most-secrets
+  says: With keepLostFor, nearly all secrets go over several backups, each of which has more than half of the last.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3, keepLostForDays: 30 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: loseSlowly, engine: apps, rounds: 5 }
+      - { do: backUp }

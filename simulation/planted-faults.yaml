@@ -280,3 +280,16 @@
       - { do: write, engine: secret, count: 12 }
       - { do: backUp }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: retired }
+
+- id: quiet-loss/private-key
+  says: Private keys are not compared.
+  plant: { file: history/engine-changes.ts, replace: "['keys', 'identities',", with: "['identities'," }
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addPrivateKey, type: pki }
+      - { do: backUp }
+      - { do: deletePrivateKey, type: pki }
+      - { do: backUp }

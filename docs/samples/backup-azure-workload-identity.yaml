@@ -7,7 +7,7 @@ metadata:
 spec:
   backup:
     schedule: '0 3 * * *'
-    retention: { maxCount: 30 }
+    retention: { maxCount: 30, keep: { monthly: 12 } }
     serviceAccountAnnotations: { azure.workload.identity/client-id: 00000000-0000-0000-0000-000000000000 }
     podLabels: { azure.workload.identity/use: 'true' }
     target:

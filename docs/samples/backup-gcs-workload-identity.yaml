@@ -6,7 +6,7 @@ metadata:
 spec:
   backup:
     schedule: '0 3 * * *'
-    retention: { maxCount: 30 }
+    retention: { maxCount: 30, keep: { monthly: 12 } }
     serviceAccountAnnotations: { iam.gke.io/gcp-service-account: backup@my-project.iam.gserviceaccount.com }
     target:
       provider: gcs

@@ -10,7 +10,7 @@ spec:
     addresses: ['http://openbao-internal:8200'] # with https: and caSecretRef for a private CA
   backup:
     schedule: '0 3 * * *'
-    retention: { maxCount: 30 }
+    retention: { maxCount: 30, keep: { monthly: 12 } }
     authPath: kubernetes
     jwtAuthRole: backup
     target:

@@ -13,4 +13,5 @@ cluster: production
 # Unique to these servers. Change it in any copy of this file, such as on a test server.
 origin: production-1
 max-count: 30
+keep-monthly: 12
 metrics-file: /var/lib/backup-executor/openbao.prom

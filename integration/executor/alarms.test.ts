@@ -62,9 +62,9 @@ describe('HISTORY-1, RET-7: between two backups', () => {
       true,
     ],
     [
-      'four of six versions are destroyed',
+      'all versions are destroyed',
       `${enableKv2('old')}; ${repeat(6, 'bao kv put old/s v=$n')}`,
-      'bao kv destroy -versions=1,2,3,4 old/s',
+      'bao kv destroy -versions=1,2,3,4,5,6 old/s',
       true,
     ],
     [
@@ -72,6 +72,39 @@ describe('HISTORY-1, RET-7: between two backups', () => {
       'bao namespace create team; bao secrets enable -namespace=team kv; bao write -namespace=team kv/s v=1',
       'bao namespace delete team; while bao namespace lookup team; do sleep 0.2; done',
       true,
+    ],
+    [
+      'a CA with a role loses its key',
+      'bao secrets enable pki; bao write pki/root/generate/internal common_name=ca key_type=ec; ' +
+        'bao write -f pki/roles/a',
+      'bao delete pki/root',
+      true,
+    ],
+    [
+      'an SSH CA with a role loses its key',
+      'bao secrets enable -path=hosts ssh; bao write hosts/config/ca key_type=ssh-ed25519; ' +
+        'bao write hosts/roles/a key_type=ca allow_host_certificates=true',
+      'bao delete hosts/config/ca',
+      true,
+    ],
+    [
+      'one of two transit keys is deleted',
+      `bao secrets enable -path=pair transit; ${repeat(2, 'bao write -f pair/keys/k$n')}`,
+      'bao write pair/keys/k1/config deletion_allowed=true; bao delete pair/keys/k1',
+      true,
+    ],
+    [
+      'all entities and groups are deleted',
+      repeat(4, 'bao write identity/entity name=e$n; bao write identity/group name=g$n'),
+      repeat(4, 'bao delete identity/entity/name/e$n; bao delete identity/group/name/g$n'),
+      true,
+    ],
+    [
+      'a namespace with one login is deleted',
+      'bao namespace create stray; export BAO_NAMESPACE=stray; bao auth enable userpass; ' +
+        'bao write auth/userpass/users/u password=p; bao write auth/userpass/login/u password=p',
+      'bao namespace delete stray; while bao namespace lookup stray; do sleep 0.2; done',
+      false,
     ],
     ['an engine that never had a secret is removed', enableKv2('unused'), 'bao secrets disable unused', false],
     [
@@ -110,6 +143,39 @@ describe('HISTORY-1, RET-7: between two backups', () => {
     expect([withSetting?.held, (await dryRun(server, routine)).exitCode]).toEqual([undefined, 0]);
     expect(withSetting?.keptLosses?.losses?.length).toBe(isLoss ? 1 : undefined);
   });
+});
+
+test.each([
+  ['destroyed', 'bao kv destroy -versions=1,2,3,4 destroyed/s'],
+  ['limited', 'bao write limited/config max_versions=2; bao kv put limited/s v=7'],
+])('HISTORY-1: old versions that are %s keep their backup, and raise no alarm', async (path, change) => {
+  await server.shell(`${enableKv2(path)}; ${repeat(6, `bao kv put ${path}/s v=$n`)}`);
+  const good = await backUp(server, path);
+  await server.shell(change);
+  const { held, inventory } = await backUp(server, path, '--max-count=1');
+  expect([held, inventory?.count]).toEqual([undefined, 2]);
+  expect(await dryRun(server, path)).toMatchObject({
+    exitCode: 0,
+    output: expect.stringMatching(`latest lacks 4 of the 6 versions .* last in backup ${good.id}`),
+  });
+});
+
+test('HISTORY-1: a restore from before an upgrade to KV version 2 raises no alarm', async () => {
+  await server.shell(`bao secrets enable -path=upgraded kv; ${repeat(2, 'bao write upgraded/s$n v=$n')}`);
+  const before = await backUp(server, 'upgraded');
+  await server.shell('bao kv enable-versioning upgraded; until bao kv get upgraded/s1; do sleep 0.2; done');
+  await backUp(server, 'upgraded');
+  expect((await server.execute('restore', before.id, ...storeOf('upgraded'))).exitCode).toBe(0);
+  expect((await backUp(server, 'upgraded')).held).toBeUndefined();
+});
+
+test('RET-7: with keepLostFor, the loss of the only engine raises an alarm', async () => {
+  await using small = await start({ port: 8250, seal });
+  await small.shell('bao write secret/db value=1');
+  const good = await backUp(small, 'small', '--keep-lost-for=30d');
+  await small.shell('bao secrets disable secret');
+  expect((await backUp(small, 'small', '--keep-lost-for=30d')).held).toMatchObject({ lastGood: good.key });
+  expect((await dryRun(small, 'small')).exitCode).toBe(2);
 });
 
 test('HISTORY-2: of two losses in a night both are listed, compare names their paths, and after a recovery the printed command ends the break', async () => {

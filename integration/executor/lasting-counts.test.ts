@@ -1,6 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { ArchiveVerifier } from '../../src/archive/archive.ts';
-import { type EngineCounts, parseLastingList } from '../../src/archive/engine-list.ts';
+import {
+  type EngineCounts,
+  parseLastingList,
+  parseSeparateList,
+  type SeparateCounts,
+} from '../../src/archive/engine-list.ts';
 import { describeArchive } from '../../src/archive/manifest.ts';
 import { transitSealAt } from '../sandbox/executor-container.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
@@ -17,6 +22,7 @@ interface Counts {
   readonly lasting: { readonly entries: number; readonly mounts: number };
   /** By their paths. */
   readonly engines: Readonly<Record<string, EngineCounts | undefined>>;
+  readonly separate: Readonly<Record<string, SeparateCounts | undefined>>;
 }
 
 async function countsOf(server: OpenBaoServer): Promise<Counts> {
@@ -26,10 +32,13 @@ async function countsOf(server: OpenBaoServer): Promise<Counts> {
   const listed = parseLastingList(contents);
   if (contents?.lasting === undefined || listed === undefined) throw new Error('the snapshot has no lasting counts');
   const mounts = Object.entries((await server.read('sys/mounts')) as Record<string, { uuid: string }>);
+  const byPath = <T>(counts: ReadonlyMap<string, T> | undefined) =>
+    Object.fromEntries(mounts.map(([path, { uuid }]) => [path.slice(0, -1), counts?.get(uuid.slice(0, 8))]));
   return {
     stored: contents.entries,
     lasting: { entries: contents.lasting.entries, mounts: contents.lasting.mounts },
-    engines: Object.fromEntries(mounts.map(([path, { uuid }]) => [path.slice(0, -1), listed.get(uuid.slice(0, 8))])),
+    engines: byPath(listed),
+    separate: byPath(parseSeparateList(contents.separate)),
   };
 }
 
@@ -101,7 +110,8 @@ describe.each([
     await until('KV 2 is ready', () => create(server(), 'kv-v2/data/a', { data: { version: 1 } }));
     await server().write('kv-v2/data/a', { data: { version: 2 } });
 
-    const { engines } = await countsOf(server());
+    const { engines, separate } = await countsOf(server());
+    expect(separate).toMatchObject({ transit: { keys: 3 }, pki: { keys: 1 }, ssh: { keys: 1 }, kv: undefined });
     const plain = (entries: number): EngineCounts => ({ entries, secrets: 0, versions: 0 });
     expect(engines).toEqual(
       expect.objectContaining({
@@ -190,7 +200,24 @@ describe.each([
         (await server().request('GET', `tidied/cert/${serial_number}`)).status === 404
       );
     });
-    expect(await countsOf(server())).toMatchObject({ lasting: before.lasting, engines: before.engines });
+    expect(await countsOf(server())).toMatchObject({
+      lasting: before.lasting,
+      engines: before.engines,
+      separate: { tidied: { keys: 2 } },
+    });
+  });
+
+  test('HISTORY-1: entities and groups are counted, and their empty buckets are not', async () => {
+    const count = async () => (await countsOf(server())).separate.identity?.identities?.count ?? 0;
+    const paths = Array.from({ length: 50 }, (_, at) => `identity/${at < 40 ? 'entity' : 'group'}/name/${at}`);
+    const before = await count();
+    await writeAll(
+      server(),
+      paths.map((path) => [path, {}]),
+    );
+    expect(Math.abs((await count()) - before - 50)).toBeLessThan(12);
+    for (const path of paths) await server().request('DELETE', path);
+    expect(await count()).toBe(before);
   });
 });
 

@@ -247,7 +247,7 @@ test('RST-3: a configured seal stops a restore only if it was asked, and then th
   });
   expect(await readSecret(server)).toBe('new');
 
-  const other = await keeper!;
+  const other = await (keeper as Promise<OwnServer>);
   await other.shell(`echo 'path "configured/encrypt/*" { capabilities = ["update"] }' | bao policy write encrypt -`);
   const onlyEncrypts = await other.shell('bao token create -policy=encrypt -field=token');
   for (const unusable of [

@@ -13,6 +13,7 @@ import { noCrash } from './no-crash.ts';
 import { oldBackupsNamed } from './old-backups-named.ts';
 import { oldDisk } from './old-disk.ts';
 import { oneCluster } from './one-cluster.ts';
+import { quietLoss } from './quiet-loss.ts';
 import { reachesHealth } from './reaches-health.ts';
 import { ready } from './ready.ts';
 import { retention } from './retention.ts';
@@ -21,6 +22,6 @@ import { sameVerdict } from './same-verdict.ts';
 /** Every invariant. */
 export const CHECKERS: readonly Checker[] = [
   ...[noCrash, noBusyLoop, ready, oneCluster, oldDisk, lastCopy, fullOffer, lastKey, retention],
-  ...[latest, greenBackup, greenStatus, sameVerdict, oldBackupsNamed],
+  ...[latest, greenBackup, quietLoss, greenStatus, sameVerdict, oldBackupsNamed],
   ...[noAlarm, backupsResume, reachesHealth, comesToRest],
 ];

@@ -66,8 +66,8 @@ function forgetExpired({ site }: Scene, { change }: Observed<'object'>, vanished
   for (const key of vanished.keys()) if (change.key === `${key}.json`) vanished.delete(key);
 }
 
-/** Without a URL there is no success for anybody to see, as after a backup by hand in Kubernetes. */
-function isGreen({ args, exitCode, notified, process }: Run): boolean {
+/** Whether a backup of production has reported success. One by hand in Kubernetes calls no URL, and so has not. */
+export function isGreen({ args, exitCode, notified, process }: Run): boolean {
   return (
     args[0] === 'backup' && exitCode === 0 && notified.includes('success') && process.launch.owner === 'production'
   );

@@ -3,6 +3,7 @@ import { readArchive } from '../openbao/archive.ts';
 import { clusterIdIn } from '../openbao/first-data.ts';
 import { secretsIn } from '../openbao/kv.ts';
 import { mountsIn } from '../openbao/mounts.ts';
+import { countPrivateKeys } from '../openbao/private-keys.ts';
 import { rootKeyIn, type SealKey } from '../openbao/seal.ts';
 import type { Bucket } from '../store/bucket.ts';
 
@@ -16,6 +17,8 @@ export interface Snapshot {
   readonly secrets: ReadonlySet<string>;
   /** The start of the UUID of each secrets engine, as reports name it, by its path without the slash. */
   readonly engines: ReadonlyMap<string, string>;
+  /** The number of private keys in its transit, PKI and SSH engines. */
+  readonly privateKeys: number;
   readonly clusterId: string;
   /** The number of all its storage keys. */
   readonly entries: number;
@@ -41,12 +44,16 @@ export class Snapshots {
   readonly #digests = new WeakMap<Buffer, string>();
 
   /** Records a snapshot that a server hands out. */
-  add(archive: Buffer, facts: Omit<Snapshot, 'secrets' | 'engines' | 'clusterId' | 'entries' | 'sealKey'>): void {
+  add(
+    archive: Buffer,
+    facts: Omit<Snapshot, 'secrets' | 'engines' | 'privateKeys' | 'clusterId' | 'entries' | 'sealKey'>,
+  ): void {
     const entries = readArchive(archive)?.entries ?? new Map();
     this.#byDigest.set(digestOf(archive), {
       ...facts,
       secrets: secretsIn(entries),
       engines: new Map(mountsIn(entries, 'mounts').map(({ path, uuid }) => [path.slice(0, -1), uuid.slice(0, 8)])),
+      privateKeys: countPrivateKeys(entries),
       entries: entries.size,
       clusterId: clusterIdIn(entries),
       sealKey: rootKeyIn(entries),

@@ -21,7 +21,7 @@ const lossSchema = z.object({
     .string()
     .meta({ format: 'date-time' })
     .optional()
-    .describe('With keepLostFor: until when that backup is kept.'),
+    .describe('For a loss that raises no alarm: until when that backup is kept.'),
 });
 
 /** The fields of a report or a status that list losses. */

@@ -75,7 +75,7 @@ class EngineCounter {
   }
 
   /** @param at where the engine's own part of the key begins */
-  add(key: Buffer, at: number): void {
+  add(key: Buffer, at: number, bytes: number): void {
     this.#counts.entries += 1;
     this.#isCubbyhole &&= this.#addPossibleCubbyhole(key.toString('latin1', at, at + 41));
     const folder = at + UUID_LENGTH;
@@ -84,7 +84,7 @@ class EngineCounter {
     else if (hasAt(key, CERTS, at) || hasAt(key, REVOKED, at)) this.#counts.certificates += 1;
     else {
       this.#isPki ||= key.length === at + ISSUERS.length && hasAt(key, ISSUERS, at);
-      this.#lasting.add(key, at);
+      this.#lasting.add(key, at, bytes);
     }
   }
 
@@ -133,11 +133,14 @@ export class Census {
     return this.#sealableNamespaces;
   }
 
-  /** Counts the next key. */
-  add(key: Buffer): void {
+  /**
+   * Counts the next key.
+   * @param bytes the size of its encrypted value
+   */
+  add(key: Buffer, bytes = 0): void {
     if (this.#group === undefined || !hasAt(key, this.#group)) this.#beginGroup(key);
     const at = this.#group?.length ?? 0;
-    if (this.#engine) this.#engine.add(key, at);
+    if (this.#engine) this.#engine.add(key, at, bytes);
     else if (this.#isData) this.#entries += 1;
     if (this.#isLasting?.(key, at)) this.#lasting.entries += 1;
   }

@@ -18,6 +18,11 @@ export interface Layout {
   readonly kind: EngineKind;
   /** User data. An engine without any counts 0. */
   readonly data: readonly string[];
+  /**
+   * Those of `data` that are private keys. Each pattern is the place of one server version. A migration leaves the old
+   * entry beside the new one, so only the pattern with the most entries counts.
+   */
+  readonly privateKeys?: readonly string[];
   /** Settings and defaults. They count beside user data, so that deleting one of two roles does not halve an engine. */
   readonly settings: readonly string[];
   /** Keys that never count. Only needed for `hasNoOthers`. */
@@ -43,6 +48,13 @@ export const TRANSIT_ARCHIVE = 'archive/<name>';
 const WRAPPING_KEY = 'policy/import/wrapping-key';
 const PKI_MIGRATION = 'config/legacyMigrationBundleLog';
 const ENTITIES = 'packer/buckets/<number>';
+/** Entities and groups are spread over 256 buckets each, which stay when they are empty. */
+export const IDENTITY_BUCKETS: readonly string[] = [ENTITIES, 'packer/group/buckets/<number>'];
+/** What people configure in an identity store for OIDC. */
+export const OIDC_DATA: readonly string[] = [
+  ...['assignment', 'client', 'provider', 'scope'].map((folder) => `oidc_provider/${folder}/*`),
+  ...['oidc_tokens/named_keys/*', 'oidc_tokens/roles/*'],
+];
 const IDENTITY_DEFAULTS = [
   'oidc_provider/assignment/allow_all',
   'oidc_provider/provider/default',
@@ -55,6 +67,7 @@ export const LAYOUTS: readonly Layout[] = [
     kind: 'pki',
     // Auto-tidy removes expired issuers as it does certificates, and leaves their keys.
     data: ['config/key/<uuid>', 'config/ca_bundle', 'role/*', 'cel/role/*'],
+    privateKeys: ['config/key/<uuid>', 'config/ca_bundle'],
     settings: [
       ...['config/acme', 'config/auto-tidy', 'config/cluster', 'config/crl', 'urls'],
       ...['config/issuers', 'config/keys', 'crls/config', PKI_MIGRATION],
@@ -66,12 +79,7 @@ export const LAYOUTS: readonly Layout[] = [
   },
   {
     kind: 'identity',
-    // Entities and groups are spread over 256 buckets each, which stay when they are empty.
-    data: [
-      ...[ENTITIES, 'packer/group/buckets/<number>', 'packer/local-aliases/buckets/<number>'],
-      ...['assignment', 'client', 'provider', 'scope'].map((folder) => `oidc_provider/${folder}/*`),
-      ...['oidc_tokens/named_keys/*', 'oidc_tokens/roles/*'],
-    ],
+    data: [...IDENTITY_BUCKETS, 'packer/local-aliases/buckets/<number>', ...OIDC_DATA],
     settings: [...IDENTITY_DEFAULTS, 'oidc_tokens/config', 'oidc_tokens/config/'],
     uncounted: [],
     isShown: ({ has }) => IDENTITY_DEFAULTS.some(has) || has(ENTITIES),
@@ -79,6 +87,7 @@ export const LAYOUTS: readonly Layout[] = [
   {
     kind: 'transit',
     data: [TRANSIT_KEY],
+    privateKeys: [TRANSIT_KEY],
     settings: [],
     uncounted: [TRANSIT_ARCHIVE, WRAPPING_KEY, 'archive/import/wrapping-key', 'config/cache', 'config/keys'],
     isShown: ({ has, hasNoOthers, hasKeyPairs }) => hasNoOthers && (hasKeyPairs || has(WRAPPING_KEY)),
@@ -87,6 +96,7 @@ export const LAYOUTS: readonly Layout[] = [
     kind: 'ssh',
     // OpenBao has issuers, which nothing tidies. Vault has one pair of keys.
     data: ['roles/<name>', 'config/issuer/<uuid>', 'config/ca_private_key', 'config/ca_public_key'],
+    privateKeys: ['config/issuer/<uuid>', 'config/ca_private_key'],
     settings: ['config/issuers', 'config/migrationLog', 'config/zeroaddress', SALT],
     uncounted: [ONE_TIME_PASSWORD],
     isShown: ({ has, hasNoOthers }) =>

@@ -1,5 +1,6 @@
 import type { EngineContents } from './census.ts';
 import { codeOfKind, type EngineKind, kindOfCode } from './engine-kinds.ts';
+import type { IdentityCounts } from './identities.ts';
 
 /** What retention compares of one engine. */
 export interface EngineCounts {
@@ -12,7 +13,7 @@ export interface EngineCounts {
 }
 
 /**
- * Engines in one manifest. At up to 37 bytes each in both lists, it stays below the 64 KiB that every release reads.
+ * Engines in one manifest. At up to 37 bytes each in all lists, it stays below the 64 KiB that every release reads.
  */
 export const MAX_LISTED_ENGINES = 1_500;
 
@@ -54,6 +55,34 @@ export function formatLastingList(engines: readonly EngineContents[]): string {
     .join('');
 }
 
+/** What is counted apart from the entries of an engine, because its loss does not halve them. */
+export interface SeparateCounts {
+  readonly keys?: number;
+  readonly identities?: IdentityCounts;
+}
+
+/**
+ * The {@link SeparateCounts} of those engines of {@link formatEngineList} that have any, separated by spaces:
+ * `<id>:<keys>`, or for an identity store `<id>:<count>:<kilobytes>:<oidcEntries>`.
+ */
+export function formatSeparateList(engines: readonly EngineContents[]): string {
+  return listed(engines)
+    .flatMap(({ id, keys, identities }) => {
+      const counts = identities ? [identities.count, identities.kilobytes, identities.oidcEntries].join(':') : keys;
+      return counts === undefined ? [] : `${id.slice(0, ID_LENGTH)}:${counts}`;
+    })
+    .join(' ');
+}
+
+/** Reads a list of {@link formatSeparateList}; undefined if there is none, or it is malformed. */
+export function parseSeparateList(list: string | undefined): ReadonlyMap<string, SeparateCounts> | undefined {
+  const items = splitItems(list)?.map(([id, [count = 0, kilobytes, oidcEntries = 0]]): Item<SeparateCounts> => [
+    id,
+    kilobytes === undefined ? { keys: count } : { identities: { count, kilobytes, oidcEntries } },
+  ]);
+  return items && byId(items);
+}
+
 /** The engines of a list by their short IDs; undefined if there is no list, or it is malformed. */
 export function parseEngineList(list: string | undefined): ReadonlyMap<string, EngineCounts> | undefined {
   const items = parseItems(list);
@@ -81,21 +110,28 @@ export function parseLastingList(
   );
 }
 
-type Item = readonly [id: string, counts: EngineCounts];
+type Item<Counts> = readonly [id: string, counts: Counts];
 
-function parseItems(list: string | undefined): Item[] | undefined {
+function splitItems(list: string | undefined): Item<number[]>[] | undefined {
   if (list === undefined) return undefined;
-  const items: Item[] = [];
+  const items: Item<number[]>[] = [];
   for (const item of list.split(' ').filter(Boolean)) {
-    const [, id, entries, secrets = 0, versions = 0] = ITEM.exec(item) ?? [];
+    const [, id, ...counts] = ITEM.exec(item) ?? [];
     if (id === undefined) return undefined;
-    items.push([id, { entries: Number(entries), secrets: Number(secrets), versions: Number(versions) }]);
+    items.push([id, counts.filter(Boolean).map(Number)]);
   }
   return items;
 }
 
-function byId(items: readonly Item[]): ReadonlyMap<string, EngineCounts> {
-  const engines = new Map<string, EngineCounts>();
+function parseItems(list: string | undefined): Item<EngineCounts>[] | undefined {
+  return splitItems(list)?.map(([id, [entries = 0, secrets = 0, versions = 0]]) => [
+    id,
+    { entries, secrets, versions },
+  ]);
+}
+
+function byId<Counts>(items: readonly Item<Counts>[]): ReadonlyMap<string, Counts> {
+  const engines = new Map<string, Counts>();
   // Of two engines with the same short ID, the larger one is compared.
   for (const [id, counts] of items) if (!engines.has(id)) engines.set(id, counts);
   return engines;

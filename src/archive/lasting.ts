@@ -1,14 +1,17 @@
 /** Counts what lasts: user data that the server never removes by itself. Only a fall of these counts is a loss. */
 import type { EngineKind } from './engine-kinds.ts';
 import {
+  IDENTITY_BUCKETS,
   type Layout,
   LAYOUTS,
+  OIDC_DATA,
   ONE_TIME_PASSWORD,
   SALT,
   TRANSIT_ARCHIVE,
   TRANSIT_KEY,
   WAL_ENTRY,
 } from './engine-layouts.ts';
+import { IdentityCounter, type IdentityCounts } from './identities.ts';
 import { KeyPatterns } from './key-patterns.ts';
 
 /** What lasts of one secrets engine. */
@@ -17,6 +20,10 @@ export interface LastingContents {
   readonly kind?: EngineKind;
   /** Entries that last, or keys of transit; 0 without user data. */
   readonly lasting: number;
+  /** The private keys of a transit, PKI or SSH engine; absent if there are none. */
+  readonly keys?: number;
+  /** Only for an identity store with user data. */
+  readonly identities?: IdentityCounts;
 }
 
 /** KV version 2 stores everything below a second UUID. This is the index of the slash after it. */
@@ -37,15 +44,18 @@ const SAMPLED_NAMES = 64;
 export class LastingCounter {
   readonly #matches = new Map<string, number>();
   readonly #archives: string[] = [];
+  readonly #identities = new IdentityCounter();
   #pairs = 0;
 
   /**
    * Takes the next key, in sorted order. Secrets of KV version 2 and certificates may be left out.
    * @param at where the engine's own part of the key begins
+   * @param bytes the size of its encrypted value
    */
-  add(key: Buffer, at: number): void {
+  add(key: Buffer, at: number, bytes: number): void {
     const pattern = ENGINE_KEYS.match(key, at) ?? KV2_KEYS.match(key, at + UUID_LENGTH);
     if (pattern === undefined) return;
+    if (IDENTITY_BUCKETS.includes(pattern)) this.#identities.add(pattern, bytes);
     const earlier = this.#count(pattern);
     this.#matches.set(pattern, earlier + 1);
     if (earlier >= SAMPLED_NAMES || (pattern !== TRANSIT_ARCHIVE && pattern !== TRANSIT_KEY)) return;
@@ -65,8 +75,20 @@ export class LastingCounter {
     const layout = LAYOUTS.find((each) => this.#isOf(each, settled));
     if (layout === undefined)
       return { lasting: settled - (this.#matches.has(SALT) ? this.#count(ONE_TIME_PASSWORD) : 0) };
-    const data = this.#count(...layout.data);
-    return { kind: layout.kind, lasting: data > 0 ? data + this.#count(...layout.settings) : 0 };
+    return this.#contentsOf(layout);
+  }
+
+  #contentsOf({ kind, data, settings, privateKeys = [] }: Layout): LastingContents {
+    if (this.#count(...data) === 0) return { kind, lasting: 0 };
+    const keys = Math.max(0, ...privateKeys.map((pattern) => this.#count(pattern)));
+    return {
+      kind,
+      lasting: this.#count(...data, ...settings),
+      ...(keys > 0 && { keys }),
+      ...(kind === 'identity' && {
+        identities: { ...this.#identities.counts, oidcEntries: this.#count(...OIDC_DATA) },
+      }),
+    };
   }
 
   #isOf(layout: Layout, entries: number): boolean {

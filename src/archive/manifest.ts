@@ -4,7 +4,7 @@ import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import type { VerifiedArchive } from './archive.ts';
 import { about } from './backup-names.ts';
-import { formatEngineList, formatLastingList } from './engine-list.ts';
+import { formatEngineList, formatLastingList, formatSeparateList } from './engine-list.ts';
 import { BACKUP_KINDS } from './keys.ts';
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'is not a SHA-256 in hex');
@@ -61,6 +61,8 @@ export const manifestSchema = z.object({
         })
         .optional()
         .catch(undefined),
+      /** Private keys and identities, as {@link formatSeparateList} writes them; absent in backups before 0.5.0. */
+      separate: z.string().optional().catch(undefined),
     })
     .optional()
     .catch(undefined),
@@ -172,6 +174,7 @@ export function describeArchive(
       certificates: engines.reduce((sum, { certificates }) => sum + certificates, 0),
       engines: formatEngineList(engines),
       ...(lasting && { lasting: { ...lasting, engines: formatLastingList(engines) } }),
+      separate: formatSeparateList(engines),
     },
     seal: {
       type: sealType,

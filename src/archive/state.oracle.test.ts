@@ -28,7 +28,7 @@ function engineKeys(random: Random): { keys: string[]; counts: Partial<EngineCon
     },
     {
       keys: ['config/issuers', 'config/keys', `config/key/${inner}`, ...certs],
-      counts: { certificates: certs.length, kind: 'pki', lasting: 3 },
+      counts: { certificates: certs.length, kind: 'pki', keys: 1, lasting: 3 },
     },
     { keys: ['plain', ...certs], counts: {} },
     { keys: names(random, `${random.bytes(12).toString('hex')}/`, 1), counts: {} },

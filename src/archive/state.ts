@@ -89,7 +89,7 @@ export class StateReader {
         this.#rootKeyId = sealKeyId(valueOfEntry(bytes, entry));
       }
       if (listsAuditDevices(entry.key, entry.end - entry.keyEnd)) this.#hasAuditDevices = true;
-      this.#census.add(entry.key);
+      this.#census.add(entry.key, entry.end - entry.keyEnd);
       this.#onKey(entry.key);
       at = Math.min(entry.end, bytes.length);
       this.#skip = entry.end - at;

@@ -57,7 +57,9 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
  * Whether a break that the backups show makes a break from a mark redundant. The engine is compared too, because one
  * backup can be the last good one for several engines.
  */
-function covers({ withData, engine }: Break, stored: Break): boolean {
+function covers({ withData, engine, firstBad, isOfOldVersions }: Break, stored: Break): boolean {
+  // An engine that was emptied and filled again seems to lack only versions, once its empty backups are deleted.
+  if (isOfOldVersions === true && stored.isOfOldVersions !== true && stored.firstBad !== firstBad) return false;
   return withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id);
 }
 
@@ -144,7 +146,7 @@ function withoutBackup(stored: Break): Break {
 function breakFromMark(
   lastGood: string,
   good: ListedBackup | undefined,
-  { kind, firstBad: named, keepsAll, engine, isOfLasting }: StoredBreak,
+  { kind, firstBad: named, keepsAll, engine, isOfLasting, isOfOldVersions }: StoredBreak,
   newest: ListedBackup,
 ): Break {
   // A copied mark has the key from the first store, whose prefix may sort anywhere, so only the file name is used.
@@ -164,6 +166,7 @@ function breakFromMark(
     withData: [lastGood],
     engine,
     isOfLasting,
+    isOfOldVersions,
   };
 }
 

@@ -1,16 +1,27 @@
 /**
- * Finds the content breaks: those after which the backups lack a secrets engine, or most of its data. Only a restore
- * undoes such a loss. A count that grows again does not, because new entries are not the lost ones.
+ * Finds the content breaks: those after which the backups lack a secrets engine, most of its data, or a private key.
+ * Only a restore undoes such a loss. A count that grows again does not, because new entries are not the lost ones.
  */
 import { nameOf } from '../archive/backup-names.ts';
 import { MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
-import { commonBasis, comparableTotals, type CountChange, keepsShare, listedEngines } from './counts.ts';
+import {
+  commonBasis,
+  comparableTotals,
+  type CountChange,
+  hasLostAllEngines,
+  keepsShare,
+  listedEngines,
+  lostOldVersions,
+  REGAINED,
+} from './counts.ts';
 import { describeLostEngine, engineLossMessage } from './describe-engines.ts';
+import { hasSeparateCounts } from './earlier-releases.ts';
 import {
   changeOfEngine,
   compareSamples,
   type EngineSample,
+  fallsBelow,
   hasVanished,
   type Measure,
   MEASURES,
@@ -21,8 +32,6 @@ import { type BackupInLineage, keyJustAfter, restoresBefore, type TakeOver } fro
 
 /** A count that falls below this share of an earlier count is a loss. */
 const LOST = 0.5;
-/** A count that reaches this share of an earlier count stands for about the same data. */
-const REGAINED = 0.9;
 
 /** A content break, with the facts that are needed to find out whether it has ended. */
 export interface ContentLoss {
@@ -47,19 +56,30 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
   const losses: ContentLoss[] = [];
   let peaks = new Map<string, Map<Measure, EngineSample>>();
   let previous: ListedBackup | undefined;
+  /** The peak of the total. */
+  let largest: ListedBackup | undefined;
   for (const [at, { backup, takeOver }] of compared.entries()) {
     // After a take-over, the comparison starts again from the restored backup. Data that the restore has replaced on
     // purpose is no loss, but data that is lost between the restore and the next backup is one.
     if (takeOver !== undefined) {
       previous = takeOver.restored?.cluster.id === backup.cluster.id ? takeOver.restored : undefined;
       peaks = new Map();
+      largest = previous && largerOf(undefined, previous);
       if (previous !== undefined) compareEngines(peaks, undefined, previous);
     }
-    const found = [...(previous ? compareTotals(previous, backup) : []), ...compareEngines(peaks, previous, backup)];
+    const ofTotal = previous ? compareTotals(previous, backup, largest) : [];
+    const found = [...ofTotal, ...compareEngines(peaks, previous, backup)];
+    largest = largerOf(ofTotal.some((loss) => loss.found.keepsAll) ? undefined : largest, backup);
     losses.push(...found.map((loss) => ({ ...loss, at })));
     if (backup.contents !== undefined) previous = backup;
   }
   return losses;
+}
+
+/** Returns the new peak of the total. It skips backups of earlier releases, so that an upgrade opens no break. */
+function largerOf(peak: ListedBackup | undefined, backup: ListedBackup): ListedBackup | undefined {
+  const totalOf = (each: ListedBackup | undefined): number => each?.contents?.lasting?.entries ?? 0;
+  return hasSeparateCounts(backup) && totalOf(backup) >= totalOf(peak) ? backup : peak;
 }
 
 type DetectedLoss = Omit<ContentLoss, 'at'>;
@@ -102,17 +122,13 @@ function compareEngines(
   const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
   return [...peaks].flatMap(([id, ofEngine]) => {
     const all = MEASURES.flatMap((measure) => {
-      const peak = ofEngine.get(measure) ?? {
-        backup,
-        counts: { all: 0, lasting: 0 },
-        isListed: false,
-        kind: undefined,
-      };
-      const sample = takeSample(backup, id, measure, (basis) => Math.min(most, peak.counts[basis]));
-      const { had, left } = compareSamples(peak, sample);
-      const isLost = left < had * LOST;
-      if (isLost || left >= had) ofEngine.set(measure, sample);
-      return isLost ? engineLoss({ id, measure }, peak, previous ?? peak.backup, sample) : [];
+      const peak = ofEngine.get(measure);
+      const sample = takeSample(backup, id, measure, (basis) => Math.min(most, peak?.counts?.[basis] ?? 0));
+      if (sample.counts === undefined) return [];
+      const change = compareSamples(peak ?? sample, sample);
+      const isLost = peak !== undefined && fallsBelow(change, LOST, measure);
+      if (isLost || change.left >= change.had) ofEngine.set(measure, sample);
+      return isLost ? engineLoss(peak, previous ?? peak.backup, sample) : [];
     });
     if (all.length < 2) return all;
     // An engine that is gone has lost in every measure. Measures that keep the same backups are reported once.
@@ -125,15 +141,11 @@ function compareEngines(
  * Builds the loss of one engine, and chooses its last good backup. After a sudden loss, that is the previous backup.
  * After a slow loss it is the peak, which has the most data, and the previous backup is kept too for the newest data.
  */
-function engineLoss(
-  { id, measure }: { readonly id: string; readonly measure: Measure },
-  peak: EngineSample,
-  previous: ListedBackup,
-  bad: EngineSample,
-): DetectedLoss {
+function engineLoss(peak: EngineSample, previous: ListedBackup, bad: EngineSample): DetectedLoss {
+  const { id, measure } = bad;
   const last = takeSample(previous, id, measure);
   const [decline, drop] = [compareSamples(peak, last), compareSamples(last, bad)];
-  const good = decline.left >= decline.had * REGAINED && drop.left < drop.had * LOST ? last : peak;
+  const good = !fallsBelow(decline, REGAINED, measure) && fallsBelow(drop, LOST, measure) ? last : peak;
   const newest = drop.had > 0 ? previous : good.backup;
   const pair = { id, older: good.backup, newer: bad.backup };
   const loss = makeLoss([good.backup, bad.backup], changeOfEngine(pair, 'entries'), measure, {
@@ -141,6 +153,7 @@ function engineLoss(
     engine: { id, hasVanished: hasVanished(pair) },
     message: engineLossMessage(pair, measure, newest.key),
     lacks: describeLostEngine(pair, measure),
+    ...(measure !== 'secrets' && lostOldVersions(pair) > 0 && { isOfOldVersions: true }),
   });
   return { ...loss, measure };
 }
@@ -150,15 +163,42 @@ function engineLoss(
  * the whole cluster, since any older backup may be the good one. If the previous backup does not list all its engines,
  * a drop in the number of engines is a loss too.
  */
-function compareTotals(previous: ListedBackup, backup: ListedBackup): DetectedLoss[] {
+function compareTotals(previous: ListedBackup, backup: ListedBackup, peak = previous): DetectedLoss[] {
   const totals = comparableTotals(previous, backup);
   if (totals === undefined) return [];
   const { entries, mounts } = totals;
-  if (!keepsShare(totals, LOST)) return [makeLoss([previous, backup], entries, 'entries', { keepsAll: true })];
+  if (!keepsShare(previous, backup, LOST))
+    return [makeLoss([previous, backup], entries, 'entries', { keepsAll: true })];
+  const beyondRoutine = lossBeyondRoutine(peak, previous, backup);
+  if (beyondRoutine !== undefined) return [beyondRoutine];
   const isListed = (listedEngines(previous)?.size ?? Infinity) < MAX_LISTED_ENGINES;
   return isListed || mounts.left >= mounts.had
     ? []
     : [{ ...makeLoss([previous, backup], mounts, 'secrets engines'), size: 0 }];
+}
+
+/**
+ * With `keepLostFor`, no loss of an engine raises an alarm, however many follow each other. So the whole cluster has a
+ * break once the total is below half of its peak, or no engine has any data left.
+ */
+function lossBeyondRoutine(peak: ListedBackup, previous: ListedBackup, backup: ListedBackup): DetectedLoss | undefined {
+  if (backup.keepLostSeconds === undefined || !hasSeparateCounts(backup)) return undefined;
+  const good = [peak, previous].find((older) => !hasTotalOf(older, backup, LOST));
+  const totals = good && comparableTotals(good, backup);
+  if (good === undefined || totals === undefined) return undefined;
+  const withData = [...new Set([good.key, ...(hasLostAllEngines(good, previous) ? [] : [previous.key])])];
+  return makeLoss([good, backup], totals.entries, 'entries', {
+    keepsAll: true,
+    withData,
+    ...(hasLostAllEngines(good, backup) && {
+      message: `no secrets engine has any data in backup ${nameOf(backup.key)}`,
+      lacks: 'the data of all secrets engines',
+    }),
+  });
+}
+
+function hasTotalOf(good: ListedBackup, backup: ListedBackup, share: number): boolean {
+  return keepsShare(good, backup, share) && !hasLostAllEngines(good, backup);
 }
 
 /**
@@ -217,12 +257,9 @@ export function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
  * Whether a backup has at least a share of the data of the good backup: of the break's engine, or else of all entries.
  */
 function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share: number): boolean {
-  if (engine !== undefined && listedEngines(good)?.has(engine.id) === true) {
-    const changes = MEASURES.map((measure) => changeOfEngine({ id: engine.id, older: good, newer: backup }, measure));
-    return changes.every(({ had, left }) => left >= had * share);
-  }
-  const totals = comparableTotals(good, backup);
-  return totals === undefined || keepsShare(totals, share);
+  if (engine === undefined || listedEngines(good)?.has(engine.id) !== true) return hasTotalOf(good, backup, share);
+  const pair = { id: engine.id, older: good, newer: backup };
+  return !MEASURES.some((measure) => fallsBelow(changeOfEngine(pair, measure), share, measure));
 }
 
 /**

@@ -5,7 +5,13 @@
  * counts, covers only user data that the server never removes by itself. Two backups are compared by their lasting
  * counts if both have them, and otherwise by all entries.
  */
-import { type EngineCounts, parseEngineList, parseLastingList } from '../archive/engine-list.ts';
+import {
+  type EngineCounts,
+  parseEngineList,
+  parseLastingList,
+  parseSeparateList,
+  type SeparateCounts,
+} from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
 import { comparableContents } from './earlier-releases.ts';
 
@@ -15,14 +21,35 @@ export type Basis = 'lasting' | 'all';
 /** The secrets engines of a backup by their short IDs, largest first. */
 export type Engines = ReadonlyMap<string, EngineCounts>;
 
-const parsed = new WeakMap<ListedBackup, Readonly<Record<Basis, Engines | undefined>>>();
+/** A count that reaches this share of an earlier count stands for about the same data. */
+export const REGAINED = 0.9;
+
+interface ParsedLists extends Readonly<Record<Basis, Engines | undefined>> {
+  readonly separate: ReadonlyMap<string, SeparateCounts> | undefined;
+}
+
+const parsed = new WeakMap<ListedBackup, ParsedLists>();
+
+function listsOf(backup: ListedBackup): ParsedLists {
+  const { contents } = backup;
+  const lists = parsed.get(backup) ?? {
+    all: parseEngineList(contents?.engines),
+    lasting: parseLastingList(contents),
+    separate: parseSeparateList(contents?.separate),
+  };
+  parsed.set(backup, lists);
+  return lists;
+}
 
 /** Returns the secrets engines that a manifest lists, or undefined if it has no list for this basis. */
 export function listedEngines(backup: ListedBackup, basis: Basis = 'all'): Engines | undefined {
-  const { contents } = backup;
-  if (!parsed.has(backup))
-    parsed.set(backup, { all: parseEngineList(contents?.engines), lasting: parseLastingList(contents) });
-  return parsed.get(backup)?.[basis];
+  return listsOf(backup)[basis];
+}
+
+/** Returns the private keys and identities of an engine, or undefined if the manifest does not count them. */
+export function separateCountsOf(backup: ListedBackup, id: string): SeparateCounts | undefined {
+  const { separate } = listsOf(backup);
+  return separate && (separate.get(id) ?? {});
 }
 
 /** Returns the best set of counts that all of these backups have. */
@@ -69,9 +96,59 @@ export function comparableTotals(older: ListedBackup, newer: ListedBackup): Tota
   };
 }
 
-/** Whether the newer backup has at least this share of the older backup's entries. */
-export function keepsShare({ entries: { had, left }, base }: Totals, share: number): boolean {
-  return left + base >= (had + base) * share;
+/**
+ * Whether the newer backup has at least this share of the older backup's entries. Old versions of secrets that still
+ * exist count as present. The result is true if a backup has no counts.
+ */
+export function keepsShare(older: ListedBackup, newer: ListedBackup, share: number): boolean {
+  const totals = comparableTotals(older, newer);
+  if (totals === undefined) return true;
+  const { entries, base } = totals;
+  const lacking = (entries.had + base) * share - (entries.left + base);
+  if (lacking <= 0) return true;
+  const ids = [...(listedEngines(older)?.keys() ?? [])];
+  return ids.reduce((sum, id) => sum + lostOldVersions({ id, older, newer }), 0) >= lacking;
+}
+
+/** One engine in an older and a newer backup. */
+export interface EnginePair {
+  readonly id: string;
+  readonly older: ListedBackup;
+  readonly newer: ListedBackup;
+}
+
+/**
+ * Returns how many entries a KV 2 engine has lost although its secrets still exist, or 0 if it has lost secrets too.
+ * Storage keys do not show which secret a version belongs to, so the engine needs at least one version for each secret.
+ */
+export function lostOldVersions(pair: EnginePair): number {
+  const [had, left] = [pair.older, pair.newer].map((backup) => listedEngines(backup)?.get(pair.id));
+  if (had === undefined || left === undefined || had.versions === 0) return 0;
+  const withValue = ({ secrets, versions }: EngineCounts): number => Math.min(secrets, versions);
+  const secrets = secretsBeforeUpgrade(pair) ?? withValue(left);
+  return secrets > 0 && secrets >= withValue(had) * REGAINED ? Math.max(0, had.entries - left.entries) : 0;
+}
+
+/**
+ * Returns the number of secrets of a KV 2 engine that is of version 1 again, as after the restore of a backup from
+ * before its upgrade. Returns undefined for any other engine.
+ */
+export function secretsBeforeUpgrade({ id, older, newer }: EnginePair): number | undefined {
+  if (listedEngines(older, 'lasting')?.get(id)?.kind !== 'kv2') return undefined;
+  const left = listedEngines(newer, 'lasting')?.get(id);
+  return left?.kind === undefined ? left?.entries : undefined;
+}
+
+/**
+ * Whether the older backup has user data in a secrets engine, and the newer one has none. Identities and policies do
+ * not count here, because the login of the backups leaves some.
+ */
+export function hasLostAllEngines(older: ListedBackup, newer: ListedBackup): boolean {
+  const hasData = (backup: ListedBackup): boolean | undefined =>
+    listedEngines(backup, 'lasting')
+      ?.values()
+      .some(({ kind, entries }) => kind !== 'identity' && entries > 0);
+  return hasData(older) === true && hasData(newer) === false;
 }
 
 type Contents = NonNullable<ListedBackup['contents']>;

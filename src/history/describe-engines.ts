@@ -2,8 +2,8 @@
 import { nameOf } from '../archive/backup-names.ts';
 import { describeEngine } from '../archive/engine-kinds.ts';
 import type { ListedBackup } from './backup.ts';
-import { commonBasis, listedEngines } from './counts.ts';
-import { changeOfEngine, type EnginePair, hasVanished, type Measure, MEASURES } from './engine-changes.ts';
+import { commonBasis, type EnginePair, listedEngines } from './counts.ts';
+import { changeOfEngine, hasVanished, type Measure, MEASURES } from './engine-changes.ts';
 
 /** Returns the words for an engine. Only the lasting counts name kinds, but one that counts secrets is KV version 2. */
 function wordsFor({ id, older, newer }: EnginePair): ReturnType<typeof describeEngine> {
@@ -11,8 +11,9 @@ function wordsFor({ id, older, newer }: EnginePair): ReturnType<typeof describeE
   return describeEngine(secrets > 0 ? 'kv2' : kind);
 }
 
-/** A count with its unit: `1 secret`, `2 keys`. */
+/** A count with its unit: `1 secret`, `2 keys`. Identities are only estimated, so they get no number. */
 function counted(pair: EnginePair, measure: Measure, count: number): string {
+  if (measure === 'identities') return 'some identities';
   const plural = measure === 'entries' ? wordsFor(pair).unit : measure;
   return `${count} ${count === 1 ? plural.replace(/ies$/, 'y').replace(/s$/, '') : plural}`;
 }
@@ -33,8 +34,23 @@ function describeWhole(pair: EnginePair, measure: Measure): string {
  */
 export function describeLostEngine(pair: EnginePair, measure: Measure): string {
   const { had, left } = changeOfEngine(pair, measure);
-  if (left === 0) return describeWhole(pair, measure);
-  return `${had - left} of the ${counted(pair, measure, had)} of the ${wordsFor(pair).name} (UUID ${pair.id})`;
+  if (isEmptied(pair, measure)) return describeWhole(pair, measure);
+  const entries = changeOfEngine(pair, 'entries');
+  // The loss of a key is the one that is reported, so it must not hide that most roles are gone too.
+  const hasLostMore = measure === 'keys' && entries.had - entries.left > Math.max(had - left, entries.left);
+  const more = hasLostMore ? ` and ${describePart(pair, 'entries')}` : '';
+  return `${describePart(pair, measure)}${more} of the ${wordsFor(pair).name} (UUID ${pair.id})`;
+}
+
+/** Whether nothing is left of an engine. Without its keys or identities, it may still have roles. */
+function isEmptied(pair: EnginePair, measure: Measure): boolean {
+  return measure !== 'identities' && changeOfEngine(pair, measure === 'keys' ? 'entries' : measure).left === 0;
+}
+
+function describePart(pair: EnginePair, measure: Measure): string {
+  const { had, left } = changeOfEngine(pair, measure);
+  if (measure === 'identities') return `${left === 0 ? 'all' : 'most'} entities and groups`;
+  return measure === 'keys' && had === 1 ? 'the only key' : `${had - left} of the ${counted(pair, measure, had)}`;
 }
 
 /**
@@ -45,7 +61,8 @@ export function engineLossMessage(pair: EnginePair, measure: Measure, last: stri
   const { had, left } = changeOfEngine(pair, measure);
   if (left >= had) return `${describeWhole(pair, measure)} lost data after backup ${nameOf(last)}`;
   const [lacks, newer] = [describeLostEngine(pair, measure), nameOf(pair.newer.key)];
-  if (left > 0) return `backup ${newer} lacks ${lacks}, which the older ${nameOf(pair.older.key)} still has`;
+  if (!isEmptied(pair, measure))
+    return `backup ${newer} lacks ${lacks}, which the older ${nameOf(pair.older.key)} still has`;
   const isListed = listedEngines(pair.newer)?.has(pair.id) === true;
   const state = hasVanished(pair) ? 'gone' : isListed ? 'empty' : 'empty or gone';
   const has = last === pair.older.key ? 'still has it' : 'has its last state';

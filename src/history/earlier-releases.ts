@@ -3,6 +3,7 @@
  * - 0.1.0 lists no engines, counts the entries of cubbyholes, and records no restore.
  * - 0.2.0 names no Raft members, and records a restore by marks beside the backups involved.
  * - 0.2.0 and 0.3.0 count entries that the server removes by itself.
+ * - Up to 0.4.0, private keys and identities are not counted separately, and the total is not held against its peak.
  */
 import { posix } from 'node:path';
 import * as z from 'zod';
@@ -139,6 +140,11 @@ export function canBeRecounted(backup: ListedBackup): boolean {
 /** Whether a backup lists its engines but has no lasting counts, as those of 0.2.0 and 0.3.0 do. */
 export function lacksLastingCounts(backup: ListedBackup): boolean {
   return !isLegacy(backup) && backup.contents?.lasting === undefined;
+}
+
+/** Whether a backup was counted by 0.5.0 or later. The rules that came with that release compare only such backups. */
+export function hasSeparateCounts({ contents }: ListedBackup): boolean {
+  return contents?.separate !== undefined;
 }
 
 /**

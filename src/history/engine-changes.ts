@@ -1,28 +1,34 @@
 /** Compares the counts of one secrets engine in two backups. */
-import type { EngineCounts } from '../archive/engine-list.ts';
+import { MAX_ESTIMATED_IDENTITIES } from '../archive/identities.ts';
 import type { ListedBackup } from './backup.ts';
-import { type Basis, commonBasis, type CountChange, listedEngines } from './counts.ts';
+import {
+  type Basis,
+  commonBasis,
+  type CountChange,
+  type EnginePair,
+  listedEngines,
+  secretsBeforeUpgrade,
+  separateCountsOf,
+} from './counts.ts';
 
 /** The counts that are compared for each engine. The one that is most useful in a message comes first. */
-export const MEASURES = ['secrets', 'versions', 'entries'] as const;
+export const MEASURES = ['keys', 'identities', 'secrets', 'versions', 'entries'] as const;
 
 /** See {@link MEASURES}. */
 export type Measure = (typeof MEASURES)[number];
 
+/** Whether a count is below a share of what it was. A private key cannot be made again, so for keys any fall is. */
+export function fallsBelow({ had, left }: CountChange, share: number, measure: Measure): boolean {
+  return left < had * (measure === 'keys' ? 1 : share);
+}
+
 /** One count of one engine in one backup. */
 export interface EngineSample {
   readonly backup: ListedBackup;
-  readonly counts: Readonly<Record<Basis, number>>;
-  readonly isListed: boolean;
-  readonly kind: EngineCounts['kind'];
-}
-
-/** Returns the counts of two samples on the basis that both backups have. */
-export function compareSamples(older: EngineSample, newer: EngineSample): CountChange {
-  const basis = commonBasis(older.backup, newer.backup);
-  // A transit engine without keys still has settings, which look like secrets of KV version 1 and must not count.
-  const hasNoKeys = basis === 'lasting' && older.kind === 'transit' && newer.isListed && newer.kind === undefined;
-  return { had: older.counts[basis], left: hasNoKeys ? 0 : newer.counts[basis] };
+  readonly id: string;
+  readonly measure: Measure;
+  /** Undefined if the release that made the backup did not count this. */
+  readonly counts: Readonly<Record<Basis, number>> | undefined;
 }
 
 /**
@@ -35,19 +41,49 @@ export function takeSample(
   measure: Measure,
   unlisted: (basis: Basis) => number = () => 0,
 ): EngineSample {
-  const [all, lasting] = [listedEngines(backup)?.get(id), listedEngines(backup, 'lasting')?.get(id)];
-  const counts = {
-    all: all?.[measure] ?? unlisted('all'),
-    lasting: lasting?.[measure] ?? unlisted('lasting'),
-  };
-  return { backup, counts, isListed: all !== undefined, kind: lasting?.kind };
+  const all = listedEngines(backup)?.get(id);
+  if (all === undefined) return { backup, id, measure, counts: { all: unlisted('all'), lasting: unlisted('lasting') } };
+  if (measure === 'keys' || measure === 'identities') {
+    const separate = separateCountsOf(backup, id);
+    const count = measure === 'keys' ? separate?.keys : separate?.identities?.count;
+    return { backup, id, measure, counts: separate && { all: 0, lasting: count ?? 0 } };
+  }
+  const lasting = listedEngines(backup, 'lasting')?.get(id)?.[measure] ?? unlisted('lasting');
+  return { backup, id, measure, counts: { all: all[measure], lasting } };
 }
 
-/** One engine in an older and a newer backup. */
-export interface EnginePair {
-  readonly id: string;
-  readonly older: ListedBackup;
-  readonly newer: ListedBackup;
+const NOTHING_TO_LOSE: CountChange = { had: 0, left: 0 };
+
+/** Returns the counts of two samples on the basis that both backups have. */
+export function compareSamples(older: EngineSample, newer: EngineSample): CountChange {
+  if (older.counts === undefined || newer.counts === undefined) return NOTHING_TO_LOSE;
+  const basis = commonBasis(older.backup, newer.backup);
+  const change = { had: older.counts[basis], left: newer.counts[basis] };
+  if (basis === 'all' || change.had === 0) return change;
+  return adjustForKind({ id: older.id, older: older.backup, newer: newer.backup }, older.measure, change);
+}
+
+/** Corrects lasting counts where the storage keys of a kind of engine mislead. */
+function adjustForKind(pair: EnginePair, measure: Measure, change: CountChange): CountChange {
+  const { id, older, newer } = pair;
+  const { had, left } = change;
+  const [before, now] = [listedEngines(older, 'lasting')?.get(id), listedEngines(newer, 'lasting')?.get(id)];
+  if (before?.kind === 'identity') return adjustIdentities(pair, measure, change);
+  // A transit engine without keys still has settings, which look like secrets of KV version 1 and must not count.
+  if (before?.kind === 'transit') return { had, left: now !== undefined && now.kind === undefined ? 0 : left };
+  const secrets = secretsBeforeUpgrade(pair);
+  if (secrets === undefined) return change;
+  // KV version 1 stores a secret in one entry and version 2 in several, so only secrets and versions are compared.
+  return { had, left: measure === 'entries' ? had : secrets };
+}
+
+/** A login creates an entity, and the next login would create another. So a single identity is nothing to lose. */
+function adjustIdentities({ id, older, newer }: EnginePair, measure: Measure, change: CountChange): CountChange {
+  const [had, left] = [older, newer].map((backup) => separateCountsOf(backup, id)?.identities);
+  if (had === undefined) return change;
+  if (had.count <= 1 && (measure === 'identities' || had.oidcEntries === 0)) return NOTHING_TO_LOSE;
+  const isLarge = measure === 'identities' && had.count > MAX_ESTIMATED_IDENTITIES;
+  return isLarge && left !== undefined ? { had: had.kilobytes, left: left.kilobytes } : change;
 }
 
 /** Returns one count of an engine in both backups. */

@@ -16,7 +16,7 @@ export interface Break {
    * - `OtherServers`: the cluster ID is the same, but the backups come from different Raft logs.
    * - `LogWentBack`: the Raft index has fallen.
    * - `SharedFolder`: another cluster backs up into the same folder.
-   * - `EntriesLost`: a secrets engine, or the data as a whole, has vanished or halved.
+   * - `EntriesLost`: a secrets engine, or the data as a whole, has vanished or halved, or a private key is gone.
    */
   readonly kind: (typeof BREAK_KINDS)[number];
   /** A sentence for people that names an affected backup, what it lacks, and the last good backup. */
@@ -41,13 +41,15 @@ export interface Break {
   readonly evidence?: string | undefined;
   /** The secrets engine that has lost data. `hasVanished` is true if only a restore can bring that engine back. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
-  /** Set if `keepLostFor` covers the loss: the key of the backup at which the period starts, and the period's end. */
+  /** Set if the loss raises no alarm: the key of the backup at which the period starts, and the period's end. */
   readonly kept?: { readonly since: string; readonly until: Date };
   /**
    * Set if the lasting counts (see counts.ts) show the loss. Earlier releases compare all entries, including those that
    * expire, so their losses may be false alarms.
    */
   readonly isOfLasting?: boolean | undefined;
+  /** Set if a KV engine has lost only old versions of secrets that still exist. That raises no alarm. */
+  readonly isOfOldVersions?: boolean | undefined;
   /**
    * Set if only a mark shows the break, and the marked backup has vanished. The break is reported, but there is no
    * backup to keep or to choose.
@@ -71,7 +73,7 @@ export function byScope(a: Break, b: Break): number {
 }
 
 /** The fields of a break that the mark `.keep` stores. */
-export type StoredBreak = Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine' | 'isOfLasting'>;
+export type StoredBreak = Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine' | 'isOfLasting' | 'isOfOldVersions'>;
 
 /** A restore that has, or may have, replaced the cluster's data. */
 export interface Restore {

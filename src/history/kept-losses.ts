@@ -1,10 +1,13 @@
 /**
  * Implements `keepLostFor`. With that setting, a loss within single engines raises no alarm, and keeps its last good
  * backup for a period. Each backup stores the setting in its manifest, so a restore or a copy on another machine comes
- * to the same result as the backup did.
+ * to the same result as the backup did. The loss of old versions is kept in this way without the setting too.
  */
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import type { Break } from './history.ts';
+
+/** For how long a backup with old versions of secrets is kept, unless `keepLostFor` says otherwise: 30 days. */
+const OLD_VERSIONS_KEPT_MS = 30 * 24 * 3_600_000;
 
 /**
  * Returns the milliseconds for which losses are kept, as stored in the last eligible backup up to `newest`. Returns
@@ -30,18 +33,19 @@ export function isOpenAt({ kept }: Break, now: Date): boolean {
 /**
  * Returns the breaks, with `kept` set on each loss within single engines.
  * @param lineage the backups that lead to the newest backup
- * @param period the milliseconds of `keepLostFor`. Without it, the breaks stay as they are.
+ * @param keepLostFor in milliseconds. Without it, only the losses of old versions are kept.
  */
 export function keepLosses(
   breaks: readonly Break[],
   lineage: readonly ListedBackup[],
-  period: number | undefined,
+  keepLostFor: number | undefined,
 ): Break[] {
   // Engines that were lost together with half of all entries belong to that break of the whole cluster, and stay
   // alarms.
   const ofCluster = new Set(breaks.filter(({ keepsAll }) => keepsAll).map(({ firstBad }) => firstBad));
   return breaks.map((each) => {
-    const { kind, firstBad } = each;
+    const { kind, firstBad, isOfOldVersions } = each;
+    const period = keepLostFor ?? (isOfOldVersions === true ? OLD_VERSIONS_KEPT_MS : undefined);
     // A break without `firstBad` comes from a mark of 0.2.0, which does not say what was lost.
     if (period === undefined || kind !== 'EntriesLost' || firstBad === undefined || ofCluster.has(firstBad))
       return each;

@@ -64,7 +64,10 @@ function regainedIn(group: readonly Break[], { newest, lineage }: OfferedBackup)
 
 function describeLack(first: Break, group: readonly Break[], offered: OfferedBackup): string {
   const { lacks, engine, firstBad, lastGood, isGone } = first;
-  const again = engine && group.some((each) => each.firstBad !== firstBad) ? ', and more of it later' : '';
+  const again =
+    engine && group.slice(group.indexOf(first)).some((each) => each.firstBad !== firstBad)
+      ? ', and more of it later'
+      : '';
   if (isGone !== true) return regainedIn(group, offered) ?? lacks + again;
   return `${lacks}${again}, whose last backup ${nameOf(lastGood, offered.newest.key)} is no longer in the store`;
 }
@@ -83,7 +86,8 @@ function nameBackups(first: Break, group: readonly Break[], offered: OfferedBack
 /** Lists what a backup lacks: one loss for each engine, and one for each break of the whole cluster. */
 export function listLosses(breaks: readonly Break[], offered: OfferedBackup): ReportedLoss[] {
   return groupByEngine(breaks.map((each) => seenFrom(offered.newest, each, offered.lineage))).flatMap((group) => {
-    const [first] = group;
+    // An earlier loss of old versions must not stand for that of the whole engine.
+    const first = group.find(({ isOfOldVersions }) => isOfOldVersions !== true) ?? group[0];
     if (first === undefined) return [];
     const { engine, kept } = first;
     return {

@@ -62,6 +62,7 @@ const breakSchema = z.object({
   keepsAll: z.boolean(),
   engine: z.object({ id: z.string(), hasVanished: z.boolean() }).optional(),
   isOfLasting: z.boolean().optional(),
+  isOfOldVersions: z.boolean().optional(),
 });
 
 /** The mark `<backup>.keep`, which lists the breaks whose lost data that backup still has. */

@@ -66,10 +66,9 @@ export const DATA_STEPS = [
     parameters: { engine },
     run(scene, { engine: path }) {
       const { site, model } = scene;
-      const before = [...(model.lastOfProduction()?.secrets ?? [])];
-      const left = before.filter((secret) => model.live.has(secret) && !secret.startsWith(`${path}/`));
-      if (site.settings.retention.keepLostForDays === undefined || left.length < SMALL_LOSS * before.length)
-        return undefined;
+      const peak = Math.max(0, ...model.allBackups().map(({ snapshot }) => snapshot.secrets.size));
+      const left = model.live.size - model.liveIn(path).length;
+      if (site.settings.retention.keepLostForDays === undefined || left < SMALL_LOSS * peak) return undefined;
       const told = disable(scene, [path], 'on purpose');
       model.hasRemovedEngine ||= told !== undefined;
       return told;

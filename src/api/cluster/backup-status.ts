@@ -100,7 +100,7 @@ const rehearsal = z.object({
 
 const keptLosses = lossListSchema
   .optional()
-  .describe('Losses within single secrets engines whose last good backup retention.keepLostFor keeps.');
+  .describe('Losses within single secrets engines whose last good backup is kept for a time, without an alarm.');
 
 const hold = z.object({
   reason: knownName<HoldReason>().describe('OtherCluster, LogWentBack, EntriesLost or SnapshotsMissing.'),

@@ -166,12 +166,13 @@ async function storeFindings(repository: Repository, checked: CheckedPlan, signa
     const mark = { key, kind: 'keep' } as const;
     if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) continue;
     const own = (plan.breaks ?? []).filter(({ withData }) => withData.includes(key));
-    const breaks = own.map(({ kind, firstBad, keepsAll, engine, isOfLasting }): StoredBreak => ({
+    const breaks = own.map(({ kind, firstBad, keepsAll, engine, isOfLasting, isOfOldVersions }): StoredBreak => ({
       kind,
       firstBad,
       keepsAll,
       engine,
       isOfLasting,
+      isOfOldVersions,
     }));
     await repository.addSidecar(mark, JSON.stringify({ breaks }), signal);
   }

@@ -99,7 +99,9 @@ export class Recounter {
     try {
       const archive = await repository.verify(key, { signal });
       requireDescribed(manifest, archive);
-      return describeArchive(archive, manifest.seal.type).contents;
+      const { contents } = describeArchive(archive, manifest.seal.type);
+      // A key that was deleted before an upgrade must not open a break after it.
+      return contents && { ...contents, separate: undefined };
     } catch (error) {
       if (await repository.isFaultOfObject(error, key, signal)) return undefined;
       throw error;

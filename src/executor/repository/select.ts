@@ -1,4 +1,5 @@
 /** Finds the backup that a command asks for: by its key, by its short ID, or as `latest`. */
+import { firstLosses, lossesInOneLine } from '../../api/losses.ts';
 import type { ReportedVerdict } from '../../api/report.ts';
 import { about, nameToRestore, objectProblem } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
@@ -8,6 +9,7 @@ import { byPlace, joinWords, sentences, type Words, words } from '../../base/wor
 import { canBeLatest, type ListedBackup } from '../../history/backup.ts';
 import { type History, isAfter, openRestores } from '../../history/history.ts';
 import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
+import { listKeptLosses } from '../../history/losses.ts';
 import { sharesNoMember } from '../../history/raft-log.ts';
 import {
   type Doubt,
@@ -237,7 +239,18 @@ function selectLatest(
     throw new LatestRefused(failure, verdict, true);
   }
   warnOfOthers(history, found, evaluated, selector);
+  if (selector.refusal) warnOfKeptLosses(found.manifest, evaluated, selector);
   return { ...found, doubts, verdict };
+}
+
+/** How many kept losses a restore names. Teams with `keepLostFor` may have one for each day. */
+const NAMED_KEPT_LOSSES = 5;
+
+/** A kept loss does not stop a restore of `latest`, but the user may be restoring just to get that data back. */
+function warnOfKeptLosses(newest: ListedBackup, { breaks, lineage }: LatestVerdict, { warn }: BackupQuery): void {
+  const earlier = breaks.filter(({ firstBad = '' }) => firstBad <= newest.key);
+  const kept = listKeptLosses(earlier, { newest, lineage });
+  if (kept !== undefined) warn?.(`latest lacks ${lossesInOneLine(firstLosses(kept, NAMED_KEPT_LOSSES))}`);
 }
 
 /**

@@ -171,7 +171,7 @@ const LOSSES_SHOWN = 5;
 
 function removedIn({ keptLosses = {} }: Pick<Backups, 'keptLosses'> = {}): string[] {
   const items = lossItems(firstLosses(keptLosses, LOSSES_SHOWN)).map((item) => `- ${item}`);
-  return items.length === 0 ? [] : ['no longer in the latest backup, but kept by keepLostFor:', ...items];
+  return items.length === 0 ? [] : ['no longer in the latest backup, but kept for a time:', ...items];
 }
 
 function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {

@@ -114,7 +114,7 @@ const NAMED_LOSSES = 3;
 /** `keepLostFor` lets a restore take the latest backup without a choice, so the question says what that lacks. */
 function keptWarnings(key: string, { verdict, keptLosses = {} }: BackupStatus): string[] {
   const lost = key === verdict?.latest ? lossesInOneLine(firstLosses(keptLosses, NAMED_LOSSES)) : '';
-  return lost === '' ? [] : [`it lacks what keepLostFor keeps in older backups: ${lost}`];
+  return lost === '' ? [] : [`it lacks what older backups keep for a time: ${lost}`];
 }
 
 function lastPredecessorWarnings(key: string, { predecessor }: BackupStatus): string[] {

@@ -55,8 +55,8 @@ export const backupCommand: Command = {
       command: 'backup-executor backup --address https://bao:8200 --bucket openbao-backups --cluster production',
     },
     {
-      comment: 'From cron: keep 30 backups, and print only problems',
-      command: 'backup-executor backup --config bao.yaml --kind scheduled --max-count 30 --quiet',
+      comment: 'From cron: keep 30 backups and 12 monthly ones, and print only problems',
+      command: 'backup-executor backup --config bao.yaml --kind scheduled --max-count 30 --keep-monthly 12 --quiet',
     },
   ],
   run: async ({ settings, invalidRules, flags, isTerminal, env, version, now, log, progress, signal }) => {

@@ -31,8 +31,8 @@ export const pruneCommand: Command = {
   options: [{ flags: '--dry-run', description: 'print the plan and delete nothing' }],
   examples: [
     {
-      comment: 'Show what a limit of 30 backups would delete',
-      command: 'backup-executor prune --config bao.yaml --max-count 30 --dry-run',
+      comment: 'Show what keeping 30 backups and 12 monthly ones would delete',
+      command: 'backup-executor prune --config bao.yaml --max-count 30 --keep-monthly 12 --dry-run',
     },
   ],
   run: async ({ settings, storeConflict, options, flags, isTerminal, now, signal }) => {

@@ -1,0 +1,143 @@
+/** Losses that halve no engine, and falls of a count that are no loss. The counts come from storage keys. */
+import { createHash } from 'node:crypto';
+import { describe, expect, test } from '@jest/globals';
+import { Census } from '../archive/census.ts';
+import { formatEngineList, formatLastingList, formatSeparateList } from '../archive/engine-list.ts';
+import type { BackupManifest } from '../archive/manifest.ts';
+import { dayKey, repeatDay, run } from './testing/days.ts';
+
+/** The size of each entry of an engine, by its storage key. */
+type Engine = Record<string, number>;
+type Counted = Partial<BackupManifest>;
+
+const uuid = (number: number): string => `${String(number).padStart(8, '0')}-3c3b-9f21-7ae6-580f4266537a`;
+const some = (count: number, folder: string): string[] => Array.from({ length: count }, (_, at) => folder + uuid(at));
+const engine = (...keys: string[]): Engine => Object.fromEntries(keys.map((key) => [key, 100]));
+
+const kv1 = (secrets: number) => engine(...some(secrets, 's'));
+const kv2 = (secrets: number, versions = secrets) =>
+  engine(`${uuid(0)}/upgrading`, ...some(secrets, `${uuid(0)}/metadata/`), ...some(versions, `${uuid(0)}/versions/`));
+const transit = (keys: number) => engine(...some(keys, 'policy/'), ...some(keys, 'archive/'));
+const ssh = (keys: number) => engine('config/migrationLog', 'roles/a', ...some(keys, 'config/issuer/'));
+const pki = (keys: number, roles = 1) =>
+  engine('config/legacyMigrationBundleLog', 'config/keys', ...some(roles, 'role/'), ...some(keys, 'config/key/'));
+
+/** An identity store that has `count` of the entities that were ever `created`. */
+function identity(count: number, created = count): Engine {
+  const entries = engine('oidc_provider/provider/default');
+  for (let at = 0; at < created; at += 1) {
+    const key = `packer/buckets/${createHash('sha256').update(uuid(at)).digest().readUInt8()}`;
+    entries[key] = (entries[key] ?? 80) + (at < count ? 200 : 0);
+  }
+  return entries;
+}
+
+function only(engines: Record<string, Engine>): Counted {
+  const census = new Census();
+  for (const [id, entries] of Object.entries(engines))
+    for (const key of Object.keys(entries).sort()) census.add(Buffer.from(`logical/${id}/${key}`), entries[key]);
+  const lasting = { ...census.lasting, engines: formatLastingList(census.engines) };
+  const lists = { engines: formatEngineList(census.engines), separate: formatSeparateList(census.engines) };
+  return { contents: { ...census.contents, ...lists, lasting } };
+}
+
+const beside = (tested: Engine): Counted => only({ large: kv1(400), tested });
+const routine = (day: Counted): Counted => ({ ...day, keepLostSeconds: 5 * 86_400 });
+const byEarlierRelease = (day: Counted): Counted => ({
+  ...day,
+  contents: day.contents && { ...day.contents, separate: undefined },
+});
+
+test.each([
+  ['the only key of the PKI engine', pki(1), pki(0)],
+  ['the only key of the SSH engine', ssh(1), ssh(0)],
+  ['1 of the 100 keys of the transit engine', transit(100), transit(99)],
+  ['1 of the 2 keys and 20 of the 24 entries of the PKI engine', pki(2, 20), pki(1)],
+  ['all entities and groups', identity(40), identity(0, 40)],
+  ['most entities and groups', identity(40), identity(15, 40)],
+  ['most entities and groups', identity(400), identity(160, 400)],
+  ['most entities and groups', identity(20_000), identity(9_000, 20_000)],
+  ['the identity store', { ...identity(1), 'oidc_provider/client/app': 100 }, {}],
+  ['98 of the 100 versions', kv2(10, 100), kv2(10, 2)],
+  ['8 of the 10 secrets', kv2(10), kv1(2)],
+])('the loss of %s raises an alarm, and keeps its last backup', (what, before, after) => {
+  expect(run([beside(before), ...repeatDay(3, beside(after))])).toMatchObject({
+    kept: [0, 2, 3],
+    held: { lastGood: dayKey(0), losses: [{ what: expect.stringContaining(what) }] },
+  });
+});
+
+test.each([
+  ['a namespace with one login is deleted', identity(1), {}],
+  ['a third of 40 entities is deleted', identity(40), identity(27, 40)],
+  ['a third of 20,000 entities is deleted', identity(20_000), identity(13_000, 20_000)],
+  ['a tidy removes the old copy of a migrated CA', { ...pki(1), 'config/ca_bundle': 100 }, pki(1)],
+  ['a restore undoes an upgrade to KV version 2', kv2(6), kv1(6)],
+])('nothing is lost if %s', (_what, before, after) => {
+  expect(run([beside(before), ...repeatDay(3, beside(after))])).toEqual({ kept: [2, 3] });
+});
+
+test('a new key does not end the loss of another', () => {
+  const { held } = run([2, 1, 2, 2, 2].map((keys) => beside(transit(keys))));
+  expect(held).toMatchObject({ lastGood: dayKey(0), losses: [{ what: expect.stringContaining('has 2 keys again') }] });
+});
+
+describe('old versions of secrets that still exist', () => {
+  const [many, few] = [only({ kv: kv2(100, 1_000) }), only({ kv: kv2(100, 200) })];
+
+  test('keep their backup for 30 days without an alarm, although they were most of all data', () => {
+    const expected = { kept: [0, 1, 29, 30], held: undefined, keptLosses: { losses: [{ backup: dayKey(0) }] } };
+    expect(run([many, ...repeatDay(30, few)])).toMatchObject(expected);
+    expect(run([many, ...repeatDay(33, few)])).toEqual({ kept: [32, 33] });
+  });
+
+  test('do not stand for the later loss of their engine', () => {
+    const { held } = run([kv2(10, 100), kv2(10), {}].map(beside));
+    expect(held?.losses).toEqual([
+      {
+        what: 'the KV 2 engine with 10 secrets (UUID tested)',
+        engine: 'tested',
+        backup: dayKey(1),
+        older: [{ backup: dayKey(0), more: '90 versions' }],
+      },
+    ]);
+  });
+
+  test('do not excuse an engine that was emptied and filled again', () => {
+    const days = [beside(kv2(10, 100)), beside(kv2(0)), ...repeatDay(40, beside(kv2(10)))];
+    expect(run(days).held?.lastGood).toBe(dayKey(0));
+  });
+});
+
+const slowLoss = [100, 60, 36, 20, 10].map((secrets) => routine(only({ kv: kv2(secrets) })));
+const smallServer = [15, 0].map((secrets) => routine(only({ identity: identity(1), kv: kv1(secrets) })));
+
+test.each([
+  ['half of all data goes slowly', slowLoss],
+  ['a small server loses its only engine', smallServer],
+])('with keepLostFor, it is an alarm that does not expire if %s', (_what, days) => {
+  const { kept, held } = run([...days, ...repeatDay(10, days.at(-1) ?? {})]);
+  expect([kept[0], held?.reason]).toEqual([0, 'EntriesLost']);
+});
+
+describe('beside the manifests of 0.4.0', () => {
+  test.each([
+    ['a key', [beside(transit(2)), beside(transit(1))]],
+    ['identities', [beside(identity(40)), beside(identity(0, 40))]],
+    ['half of all data', slowLoss],
+    ['the only engine', smallServer],
+  ])('the upgrade opens no break for the earlier loss of %s', (_what, days) => {
+    expect(run([...days.map(byEarlierRelease), ...repeatDay(3, days.at(-1) ?? {})]).held).toBeUndefined();
+  });
+
+  test('the upgrade ends no break', () => {
+    const days = [transit(3), transit(1)].map(beside);
+    expect(run([...days.map(byEarlierRelease), ...repeatDay(3, days[1] ?? {})]).held?.lastGood).toBe(dayKey(0));
+  });
+
+  test('one between two later manifests neither shows nor hides the loss of a key', () => {
+    const days = [beside(pki(1)), byEarlierRelease(beside(pki(1)))];
+    expect(run([...days, beside(pki(1))]).held).toBeUndefined();
+    expect(run([...days, beside(pki(0))]).held?.lastGood).toBe(dayKey(0));
+  });
+});
