@@ -323,6 +323,10 @@ test('HISTORY-4: a clone that has grown is not latest for production, and delete
     2,
     [['clone-1', 'clone-2'], ['one']],
   ]);
+  await using rebuilt = await start({ port: 8320, id: 'rebuilt', seal });
+  const rebuild = await reportOf(rebuilt, 'restore', '--take-over', ...storeOf('clone'));
+  expect([rebuild.failure?.exitCode, rebuild.verdict?.candidates]).toEqual([2, verdict?.candidates]);
+  expect((await server.execute('restore', own[0]?.id ?? '', '--test', ...storeOf('clone'))).exitCode).toBe(2);
   expect((await server.execute('prune', '--max-count=1', ...storeOf('clone'))).exitCode).toBe(0);
   const { output } = await server.execute('list', '--quiet', ...storeOf('clone'));
   expect(output.trim().split('\n').slice(0, -1)).toEqual(own.map(({ key }) => key));

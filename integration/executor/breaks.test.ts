@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../src/api/report.ts';
 import { shortId } from '../../src/archive/short-id.ts';
+import { FaultProxy } from '../faults/proxy.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -99,3 +100,22 @@ test.concurrent('HISTORY-4: the pre-restore backup of a drill with --test opens 
   expect((await backUp(production)).held).toBeUndefined();
   expect((await restore(production, 'latest', '--dry-run')).exitCode).toBe(0);
 });
+
+test.concurrent(
+  'HISTORY-4: --test is refused for the servers that made the newest backup, under any address',
+  async () => {
+    await using openbao = await OpenBaoServer.start();
+    const production = await ExecutorHarness.on(openbao, minio());
+    await backUp(production);
+    await withEngine(openbao, 1);
+    const token = await openbao.adminToken();
+    await using alias = await FaultProxy.start(openbao.addresses[0] ?? '');
+    for (const addresses of [openbao.addresses, [alias.address]]) {
+      expect(await production.run(['restore', '--test'], { token, addresses })).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining('--dry-run in place of --test'),
+      });
+    }
+    expect(await openbao.read('apps/0')).toEqual({ at: 0 });
+  },
+);

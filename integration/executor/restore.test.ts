@@ -50,7 +50,9 @@ test('a restore that does not settle is recorded, says how to undo it, and later
   const run = await harness.run(['restore', '--yes', '--wait=8s'], { token, addresses, typed: [] });
   const saved = (await harness.snapshotKeys()).find((key) => key.includes('pre-restore'));
   expect(run.exitCode).toBe(42);
-  expect(run.stdout).toContain(`its data is replaced. To undo: backup-executor restore ${shortId(saved ?? '')}`);
+  expect(run.stdout).toContain(
+    `not confirmed that its data is replaced. To undo: backup-executor restore ${shortId(saved ?? '')}`,
+  );
   for (let more = 0; more < 3; more += 1) await harness.run(['backup', '--kind=pre-restore']);
   expect(await harness.run(['backup', '--max-count=1'])).toMatchObject({ exitCode: 0 });
   const keys = await harness.keys();

@@ -188,7 +188,7 @@ test('a file with bytes appended, or packed again, is taken as the server takes 
   );
   const env = { PATH, ...PREVIOUS_KEY, BAO_ADDR: addressOf('bao'), BAO_TOKEN: tokens.bao };
   const run = (...args: string[]) => debian().execute(args, env, { cwd: at() });
-  const passes = { exitCode: 0, output: expect.stringContaining('a server takes it') };
+  const passes = { exitCode: 0, output: expect.stringContaining('a server takes that form') };
   for (const file of ['appended.snap', 'packed.snap']) {
     expect(await run('verify', file)).toMatchObject(passes);
     const recover = ['recover', 'secret/canary', `--backup=${file}`, '--seal-file=etc bao'];

@@ -264,6 +264,34 @@ test('RST-3: a configured seal stops a restore only if it was asked, and then th
   }
 });
 
+test.each([
+  ['static', staticSeal('1'), 8460],
+  ['Shamir', '', 8470],
+])(
+  'RST-3: with the keys of a %s seal, each command refuses a snapshot whose checksums were computed again',
+  async (_type, seal, port) => {
+    const server = await start({ port, seal });
+    const file = `${folder().address}/${port}.snap`;
+    await server.shell(
+      `bao write secret/db value=old; cd $(mktemp -d); bao operator raft snapshot save saved; tar -xzf saved
+     printf changed | dd of=state.bin bs=1 seek=$(($(wc -c <state.bin) - 7)) conv=notrunc
+     sha256sum meta.json state.bin >SHA256SUMS; tar -czf ${file} meta.json state.bin SHA256SUMS SHA256SUMS.sealed
+     bao write secret/db value=new`,
+    );
+    expect((await server.execute('verify', file)).exitCode).toBe(0);
+    const keys = seal
+      ? `--seal-file=${server.file}`
+      : `--unseal-keys-file=${await fileWith('signed', server.keys.join('\n'))}`;
+    for (const args of [['rehearse'], ['browse', '--sandbox'], ['restore', '--dry-run'], ['restore', '--force']]) {
+      expect([args, await server.execute(...args, `--backup=${file}`, keys)]).toMatchObject([
+        args,
+        { exitCode: 17, output: expect.stringContaining('not those that the seal has signed') },
+      ]);
+    }
+    expect(await readSecret(server)).toBe('new');
+  },
+);
+
 let keeper: Promise<OwnServer> | undefined;
 
 /** A seal with a new key. Its server ends with the machine. */

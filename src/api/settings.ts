@@ -72,7 +72,7 @@ export const SETTINGS = {
   test: {
     flag: 'test',
     env: 'BACKUP_RESTORE_TEST',
-    description: "the servers are not the cluster's own, so the store gets no record of this restore",
+    description: 'replace the data of test servers, and leave no record in the store; this is no dry run',
     parse: trueOrFalse,
   },
   takeOver: {

@@ -29,7 +29,7 @@ export interface Strictness {
 
 /** The warning for a saved file that is not as OpenBao wrote it. */
 export function toleratedWarning({ tolerated }: VerifiedArchive): string | undefined {
-  return tolerated && `the snapshot ${tolerated.join(' and ')}. Its checksums match, and a server takes it`;
+  return tolerated && `the snapshot ${tolerated.join(' and ')}. Its checksums match, and a server takes that form`;
 }
 
 /**

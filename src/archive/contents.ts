@@ -66,6 +66,8 @@ export interface VerifiedContents extends StateSummary {
   readonly membersIndex?: number | undefined;
   /** The seal key that signed the checksums, if the seal names it. A restore needs `rootKeyId` too. */
   readonly sealKeyId?: string;
+  /** The file `SHA256SUMS.sealed`, which only the seal key can check. */
+  readonly sealedSums: Buffer;
 }
 
 /** One file in the archive. */
@@ -138,6 +140,7 @@ export class ContentsVerifier implements TarListener {
       entries: [...this.#files.values()].map(({ name, bytes, sha256 }) => ({ name, bytes, sha256 })),
       ...readMeta(meta.content.toString('utf8'), state.bytes),
       ...(keyId === undefined ? {} : { sealKeyId: keyId }),
+      sealedSums: sealed.content,
       ...this.#state.summary,
     };
   }

@@ -83,6 +83,7 @@ test.each<Partial<EngineContents>>([
     contents: totals,
     lasting: totals,
     engines,
+    sealedSums: Buffer.alloc(0),
   };
   const text = JSON.stringify({ ...manifest, ...describeArchive(archive, 'static') }, undefined, 2);
   expect(Buffer.byteLength(text)).toBeLessThan(62 * 1_024);

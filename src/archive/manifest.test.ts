@@ -31,7 +31,7 @@ test.each<[string, string]>([
 });
 
 test('an object is held against its manifest', () => {
-  const verified: VerifiedArchive = { ...MANIFEST, members: [] };
+  const verified: VerifiedArchive = { ...MANIFEST, members: [], sealedSums: Buffer.alloc(0) };
   expect(() => requireDescribed(MANIFEST, verified)).not.toThrow();
   expect(() => requireDescribed(MANIFEST, { ...verified, bytes: 5 })).toThrow(
     `${MANIFEST.key}: its length is 5, but 16314 according to its manifest`,

@@ -24,3 +24,8 @@ export function shareAddress(addresses: readonly string[], other: readonly strin
 export function isFromElsewhere({ source }: BackupManifest, addresses: readonly string[]): boolean {
   return source !== undefined && !shareAddress([source.address], addresses);
 }
+
+/** Whether an address means another server on each machine: one on the loopback interface, or a Unix socket. */
+export function isMachineLocal(address: string): boolean {
+  return /^(unix:|https?:\/\/(localhost|127(\.\d+){3}|\[::1\])(:|\/|$))/i.test(normalizeAddress(address));
+}

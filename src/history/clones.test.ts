@@ -60,6 +60,14 @@ describe('a clone that has grown', () => {
     expect(doubtsOf(withClone, { addresses: [urlOf('prod')], accepted: dayKey(3) })).toEqual([]);
   });
 
+  test('is in doubt for a rebuild on servers that belong to neither side', () => {
+    const servers = { addresses: [urlOf('new')], raftAddress: 'new:8201' };
+    expect(doubtsOf(withClone, { ...servers, clusterId: 'empty' })).toEqual([['OtherServers', dayKey(2)]]);
+    expect(doubtsOf(production, { ...servers, clusterId: 'empty' })).toEqual([]);
+    // This server has joined since the last backup.
+    expect(doubtsOf(withClone, { ...servers, clusterId: aManifest().cluster.id })).toEqual([]);
+  });
+
   test('is recognised by the Raft address of the leader, if all servers back up through one address', () => {
     const source = { role: 'leader', address: urlOf('127.0.0.1') } as const;
     const backups = withClone.map((each) => ({ ...each, source }));

@@ -38,27 +38,41 @@ export function backupsOfStrangers({ compared }: Lineage, newest: ListedBackup):
   return sets.slice(1).map(({ backups }) => backups);
 }
 
-/** Returns the last backup of the servers that a command names, if they are strangers to the servers of `latest`. */
-export function lastOfNamedServers(
-  lineage: Lineage,
-  latest: ListedBackup,
-  context: CallerContext,
-): ListedBackup | undefined {
-  const { addresses, raftAddress } = context;
-  const others = backupsOfStrangers(lineage, latest).flat().filter(canBeLatest);
-  // The Raft member is checked before the address, because all servers that back up through 127.0.0.1 have one address.
-  if (raftAddress !== undefined) {
-    const ofMember = [latest, ...others].find((backup) => hasMemberAt(backup, raftAddress));
-    if (ofMember !== undefined) return ofMember === latest ? undefined : ofMember;
-  }
-  if (addresses === undefined || !isFromElsewhere(latest, addresses)) return undefined;
-  return others.find((backup) => backup.source !== undefined && !isFromElsewhere(backup, addresses));
+/** A backup that may be the cluster's last one, while `latest` may be that of a clone. */
+export interface StrangerDoubt {
+  /** The key of that backup. */
+  readonly alternative: string;
+  readonly message: string;
 }
 
-/** Returns the message that `latest` is in doubt, for a backup that {@link lastOfNamedServers} has found. */
-export function strangerMessage(latest: ListedBackup, own: ListedBackup): string {
-  return (
-    `backup ${nameOf(latest.key)} has no server in common with the older ${nameOf(own.key)}, ` +
-    'which is of the servers that you have named. It may be of a clone'
-  );
+/**
+ * Returns the doubt about `latest` if the servers that a command names are strangers to its servers. New servers belong
+ * to neither side, so for a rebuild any stranger is a doubt.
+ */
+export function findStrangerDoubt(
+  lineage: Lineage,
+  latest: ListedBackup,
+  { addresses, raftAddress = '', clusterId = latest.cluster.id }: CallerContext,
+): StrangerDoubt | undefined {
+  // The Raft member is checked before the address, because all servers that back up through 127.0.0.1 have one address.
+  if (hasMemberAt(latest, raftAddress)) return undefined;
+  const others = backupsOfStrangers(lineage, latest).flat().filter(canBeLatest);
+  const named = others.find((backup) => hasMemberAt(backup, raftAddress)) ?? lastFrom(addresses, latest, others);
+  const other = named ?? (clusterId === latest.cluster.id ? undefined : others[0]);
+  if (other === undefined) return undefined;
+  const whose = named
+    ? 'which is of the servers that you have named'
+    : 'and neither is of the servers that you have named';
+  const apart = `backup ${nameOf(latest.key)} has no server in common with the older ${nameOf(other.key)}`;
+  return { alternative: other.key, message: `${apart}, ${whose}. It may be of a clone` };
+}
+
+/** Returns the first of `others` that was read from one of these addresses, unless `latest` was too. */
+function lastFrom(
+  addresses: CallerContext['addresses'],
+  latest: ListedBackup,
+  others: readonly ListedBackup[],
+): ListedBackup | undefined {
+  if (addresses === undefined || !isFromElsewhere(latest, addresses)) return undefined;
+  return others.find((backup) => backup.source !== undefined && !isFromElsewhere(backup, addresses));
 }

@@ -52,6 +52,8 @@ export interface CallerContext {
   readonly addresses?: readonly string[] | undefined;
   /** The address that the leader of those servers has as a member of Raft. */
   readonly raftAddress?: string | undefined;
+  /** The cluster ID of those servers, if a restore is about to make them the cluster. */
+  readonly clusterId?: string | undefined;
 }
 
 /** The backups that lead to one backup. */

@@ -5,7 +5,7 @@
 import { nameOf } from '../archive/backup-names.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
-import { lastOfNamedServers, strangerMessage } from './clones.ts';
+import { findStrangerDoubt } from './clones.ts';
 import { listedEngines } from './counts.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
 import {
@@ -235,9 +235,9 @@ function doubtsOfStrangers(
   against: readonly Break[],
   query: LatestQuery,
 ): Doubt[] {
-  const own = lastOfNamedServers(lineage, latest, query);
-  if (own === undefined || against.some(({ kind }) => kind !== 'EntriesLost')) return [];
-  return [{ reason: 'OtherServers', alternative: own.key, message: strangerMessage(latest, own) }];
+  const doubt = findStrangerDoubt(lineage, latest, query);
+  if (doubt === undefined || against.some(({ kind }) => kind !== 'EntriesLost')) return [];
+  return [{ reason: 'OtherServers', ...doubt }];
 }
 
 /**

@@ -91,6 +91,7 @@ export const leadershipSchema = z
     leader_address: addressSchema.default(''),
     leader_cluster_address: z.string().default(''),
     raft_applied_index: z.number().default(0),
+    active_time: z.string().optional(),
   })
   .transform((body) => ({
     /** Whether this server is the active one. */
@@ -101,6 +102,8 @@ export const leadershipSchema = z
     ...(body.leader_cluster_address !== '' && {
       raftAddress: body.leader_cluster_address.replace(/^\w+:\/\/|\/$/g, ''),
     }),
+    /** When this server became the active one; absent for a standby. */
+    ...(body.is_self && body.active_time !== undefined && { elected: body.active_time }),
     /** The last Raft index that this server has applied. */
     appliedIndex: body.raft_applied_index,
   }));

@@ -1,16 +1,17 @@
 import { engineOf, isKv } from '../api/kv-engine.ts';
+import type { VerifiedArchive } from '../archive/archive.ts';
 import { isBuiltIn } from '../archive/lasting-entries.ts';
 import type { ReadScope } from '../archive/opened-backup.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import type { StreamEnd } from './entry-stream.ts';
-import { malformedSnapshot, UnknownLayout, WrongKey } from './failures.ts';
+import { UnknownLayout, WrongKey } from './failures.ts';
 import { keyAfter } from './folders.ts';
-import { Keyring, type Keys, unseal } from './keys.ts';
+import { Keyring, type Keys } from './keys.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { KvSelection, type LatestScope } from './kv/selection.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import { isCoreEntry, isPolicy, isRole, NamespaceStorage } from './namespace-storage.ts';
 import { OtherEngine } from './other-engine.ts';
+import { requireSignedSums } from './signed-sums.ts';
 import type { StoredMount } from './tables.ts';
 import { Unpacker } from './unpacker.ts';
 
@@ -110,12 +111,9 @@ export class Collector {
    * @param key names the snapshot
    * @throws {Failure} {@link WrongKey}, {@link UnknownLayout}, or `snapshot-unproven`
    */
-  end(key: string, { archive, sums }: StreamEnd): void {
+  end(key: string, archive: VerifiedArchive): void {
     if (this.#openKeyring() === undefined) throw new WrongKey(key, archive);
-    // Another key proves nothing: after a forced restore, a server signs with the key that it had before.
-    const signed = (this.#keys.sealKeys ?? []).flatMap((sealKey) => unseal(sums.sealed, sealKey) ?? []);
-    if (signed.some((list) => linesOf(list) !== linesOf(sums.plain)))
-      throw malformedSnapshot('was changed: its checksums are not those that the seal has signed');
+    requireSignedSums(archive, this.#keys);
     // The identity store always has some.
     if (this.#mounts === undefined) throw new UnknownLayout('has no data of secrets engines where it is expected');
   }
@@ -176,9 +174,4 @@ export class Collector {
       throw new UnknownLayout(`has more than ${MAX_HELD_MIB} MiB that would have to be kept in memory`);
     return Buffer.from(bytes);
   }
-}
-
-/** A server writes the lines of each list of checksums in a random order. */
-function linesOf(sums: Buffer): string {
-  return sums.toString('latin1').split('\n').sort().join('\n');
 }

@@ -3,21 +3,13 @@ import { borrow } from '../base/borrow.ts';
 import { asFailure, type Failure } from '../base/failure.ts';
 import { EntrySplitter, type OnEntry } from './entry-splitter.ts';
 
-/** A snapshot that was read to its end. */
-export interface StreamEnd {
-  readonly archive: VerifiedArchive;
-  /** The files `SHA256SUMS` and `SHA256SUMS.sealed`. */
-  readonly sums: { readonly plain: Buffer; readonly sealed: Buffer };
-}
-
 /**
  * Verifies a snapshot, and passes on its entries meanwhile. They prove nothing before {@link advance} has returned the
- * end.
+ * archive.
  */
 export class EntryStream implements AsyncDisposable {
   readonly #chunks: AsyncIterator<Buffer>;
   readonly #verifier: ArchiveVerifier;
-  readonly #smallFiles = new Map<string, Buffer>();
   #file = '';
   #splitter: EntrySplitter | undefined;
   /** It waits for the end, so that a damaged snapshot is called damaged, whatever the damage looked like. */
@@ -42,7 +34,7 @@ export class EntryStream implements AsyncDisposable {
    * @throws {Failure} `snapshot-unproven`, that of the chunks, or at the end the first one of splitting and of
    * `onEntry`
    */
-  async advance(): Promise<StreamEnd | undefined> {
+  async advance(): Promise<VerifiedArchive | undefined> {
     const next = await this.#chunks.next();
     if (next.done !== true) {
       await this.#verifier.write(next.value);
@@ -50,7 +42,7 @@ export class EntryStream implements AsyncDisposable {
     }
     const archive = await this.#verifier.end();
     if (this.#failure !== undefined) throw this.#failure;
-    return { archive, sums: { plain: this.#small('SHA256SUMS'), sealed: this.#small('SHA256SUMS.sealed') } };
+    return archive;
   }
 
   /** Ends the reading. */
@@ -60,19 +52,12 @@ export class EntryStream implements AsyncDisposable {
   }
 
   #take(bytes: Buffer): void {
-    if (this.#file !== 'state.bin') {
-      this.#smallFiles.set(this.#file, Buffer.concat([this.#small(this.#file), bytes]));
-      return;
-    }
+    if (this.#file !== 'state.bin') return;
     try {
       this.#splitter?.write(bytes);
     } catch (error) {
       this.#failure = asFailure(error);
       this.#splitter = undefined;
     }
-  }
-
-  #small(name: string): Buffer {
-    return this.#smallFiles.get(name) ?? Buffer.alloc(0);
   }
 }

@@ -3,7 +3,7 @@ import type { VerifiedArchive } from '../archive/archive.ts';
 import type { ReadScope } from '../archive/opened-backup.ts';
 import { CollectedBackup } from './collected-backup.ts';
 import { Collector } from './collector.ts';
-import { EntryStream, type StreamEnd } from './entry-stream.ts';
+import { EntryStream } from './entry-stream.ts';
 import type { Keys } from './keys.ts';
 
 /** A snapshot to read. */
@@ -37,7 +37,7 @@ export async function readBackup(input: SnapshotToRead, scope: ReadScope): Promi
 }
 
 /** What a collector has of a snapshot that has ended. */
-export function resultOf(collector: Collector, end: StreamEnd, { key, time }: SnapshotToRead): ReadBackup {
-  collector.end(key, end);
-  return { archive: end.archive, backup: new CollectedBackup(collector, time) };
+export function resultOf(collector: Collector, archive: VerifiedArchive, { key, time }: SnapshotToRead): ReadBackup {
+  collector.end(key, archive);
+  return { archive, backup: new CollectedBackup(collector, time) };
 }

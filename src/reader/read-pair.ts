@@ -2,11 +2,12 @@
  * Reads two snapshots in step, to compare them. A server encrypts with a new nonce at each write, so equal bytes are an
  * unchanged entry.
  */
+import type { VerifiedArchive } from '../archive/archive.ts';
 import { withKey } from '../archive/backup-names.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { Collector, type Engine } from './collector.ts';
 import { EntryMerge, type MergeSide } from './entry-merge.ts';
-import { EntryStream, type StreamEnd } from './entry-stream.ts';
+import { EntryStream } from './entry-stream.ts';
 import { UnknownLayout, WrongKey } from './failures.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import { OtherEngine } from './other-engine.ts';
@@ -67,7 +68,7 @@ class PairReading {
       new EntryStream(await this.#inputs[side].chunks(), (key, value) => merge.add(side, key, value));
     await using first = await open(0);
     await using second = await open(1);
-    const ends: (StreamEnd | UnknownLayout | undefined)[] = [];
+    const ends: (VerifiedArchive | UnknownLayout | undefined)[] = [];
     for (let side = merge.next; side !== undefined; side = merge.next) {
       ends[side] = await this.#advance(side === 0 ? first : second, side);
       if (ends[side] !== undefined) merge.end(side);
@@ -76,7 +77,7 @@ class PairReading {
   }
 
   /** An unknown layout waits for the end of the other snapshot, which may be damaged. */
-  async #advance(stream: EntryStream, side: MergeSide): Promise<StreamEnd | UnknownLayout | undefined> {
+  async #advance(stream: EntryStream, side: MergeSide): Promise<VerifiedArchive | UnknownLayout | undefined> {
     try {
       return await stream.advance();
     } catch (error) {
@@ -85,7 +86,7 @@ class PairReading {
     }
   }
 
-  #result(side: MergeSide, end: StreamEnd | UnknownLayout | undefined): ReadBackup {
+  #result(side: MergeSide, end: VerifiedArchive | UnknownLayout | undefined): ReadBackup {
     if (end === undefined) throw new Failure('internal', 'a snapshot has not ended');
     if (end instanceof UnknownLayout) throw end;
     try {

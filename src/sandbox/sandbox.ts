@@ -5,6 +5,7 @@ import type { VerifiedArchive } from '../archive/archive.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { OpenBaoNode, ServerHealth } from '../openbao/node.ts';
 import { makeRootToken } from '../openbao/root-token.ts';
+import { requireSignedSums } from '../reader/signed-sums.ts';
 import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
 import { storedRootKeyIn } from './core-entries.ts';
 import { requireAnyEngine } from './engines.ts';
@@ -15,6 +16,7 @@ import { initialize, initializeWithSeal, sendSnapshot } from './requests.ts';
 import { type BackupSetup, rewriteBackup } from './rewrite-backup.ts';
 import { type Seal, sealStanzas } from './seal-configuration.ts';
 import { quoteLogOf, type Server, startServer, waitUntilActive, waitUntilStored } from './server.ts';
+import { staticKeysOf } from './static-keys.ts';
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
 import { requireKnownSeal, unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
@@ -197,7 +199,7 @@ async function loadWithShamir(
   const server = await restart(initialId);
   const stored = migrated === undefined ? storedRootKeyIn(sent.setup.coreEntries) : undefined;
   if (migrated === undefined) requireKnownSeal(await server.node.health(signal), stored);
-  const keys = await unsealWith(server.node, given, stored, signal);
+  const keys = await unsealWith(server.node, given, { stored, archive: sent.archive }, signal);
   const clusterId = await waitUntilActive(server, initialId, signal, { maker: input.maker });
   return {
     ...sent,
@@ -210,7 +212,7 @@ async function sendBackup(
   { empty, backup }: Omit<Loading, 'restart'>,
   token: string,
   added: Buffer,
-  { onStage, signal }: SandboxInput,
+  { seal, env, onStage, signal }: SandboxInput,
 ): Promise<Sent> {
   let sent: Sent | undefined;
   const tar = rewriteBackup(backup, added, (archive, setup) => {
@@ -219,6 +221,9 @@ async function sendBackup(
   });
   await sendSnapshot(empty.node, token, tar, signal);
   if (sent === undefined) throw new Failure('internal', 'the sandbox accepted a backup that was not verified');
+  // The server has checked no signature, because it gets the backup rewritten and by force.
+  if (seal?.type === 'static')
+    requireSignedSums(sent.archive, { sealKeys: staticKeysOf(seal, env).map(({ bytes }) => bytes) });
   onStage('accepted');
   return sent;
 }

@@ -18,7 +18,8 @@ function unseal(keys: readonly string[], stored: Buffer | undefined) {
       return Promise.reject(new Failure('server-failed', 'cipher: message authentication failed'));
     return Promise.resolve({});
   };
-  return { sets, done: unsealWith({ request }, { keys, threshold: 4 }, stored, signal) };
+  const archive = { entries: [], sealedSums: Buffer.alloc(0) };
+  return { sets, done: unsealWith({ request }, { keys, threshold: 4 }, { stored, archive }, signal) };
 }
 
 const APART = [...NEW.shares.slice(0, 2), ...OLD.shares, ...NEW.shares.slice(2, 4)];

@@ -3,23 +3,30 @@ import { describeMisfit } from '../archive/describe-fit.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { OpenBaoNode, ServerHealth } from '../openbao/node.ts';
 import { combineShares, keySets } from '../reader/shamir.ts';
+import { requireSignedSums, type SignedArchive } from '../reader/signed-sums.ts';
 
 /** Sets of keys that are tried on a server at most. This covers 4 of 17 keys, or 5 of 15. */
 const MAX_SETS = 3_500;
 
+/** The backup that a sealed server has. */
+interface BackupToUnseal {
+  /** Its stored root key. The data of an old Vault has none. */
+  readonly stored: Buffer | undefined;
+  readonly archive: SignedArchive;
+}
+
 /**
  * Unseals a server. It cannot tell which key is wrong, so the right set is searched without it where that is possible.
- * @param stored the backup's stored root key; the data of an old Vault has none
  * @returns the keys that did it
- * @throws {Failure} `config` if none did, or the search was cut short
+ * @throws {Failure} `config` if none did, or the search was cut short; `snapshot-unproven` if they show a change
  */
 export async function unsealWith(
   node: Pick<OpenBaoNode, 'request'>,
   given: UnsealKeys,
-  stored: Buffer | undefined,
+  backup: BackupToUnseal,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  for (const set of await setsToTry(given, stored, signal)) {
+  for (const set of await setsToTry(given, backup, signal)) {
     try {
       for (const key of set) await node.request('PUT', 'sys/unseal', { body: { key }, signal });
       return set;
@@ -33,7 +40,7 @@ export async function unsealWith(
 
 /**
  * OpenBao would call the right keys of such a backup wrong.
- * @param stored as for {@link unsealWith}
+ * @param stored as in {@link BackupToUnseal}
  * @throws {Failure} `rehearsal-failed`
  */
 export function requireKnownSeal({ product }: Pick<ServerHealth, 'product'>, stored: Buffer | undefined): void {
@@ -44,12 +51,13 @@ export function requireKnownSeal({ product }: Pick<ServerHealth, 'product'>, sto
 
 async function setsToTry(
   given: UnsealKeys,
-  stored: Buffer | undefined,
+  { stored, archive }: BackupToUnseal,
   signal: AbortSignal,
 ): Promise<Iterable<readonly string[]>> {
   const all = keySets(given, MAX_SETS);
   if (stored === undefined) return all;
   const combined = await combineShares(given, stored, signal);
+  if (combined !== undefined) requireSignedSums(archive, { sealKeys: [combined.sealKey] });
   // A server may store its root key in a way that the reader does not know, so it still gets the keys that stand
   // together.
   return combined ? [combined.shares] : all.take(fittingKeys(given).length - given.threshold + 1);

@@ -20,7 +20,7 @@ import { nameIn } from './command-words.ts';
 export async function withBackup(
   input: CommandInput,
   use: (backup: ResolvedBackup, reader: SnapshotReader, source: BackupSource) => Promise<CommandResult>,
-  replacing: Pick<BackupQuery, 'refusal' | 'addresses' | 'askRaftAddress'> = {},
+  replacing: Pick<BackupQuery, 'refusal' | 'addresses' | 'askServers'> = {},
 ): Promise<CommandResult> {
   await using source = await openSource(input);
   const { selector, repository } = source;

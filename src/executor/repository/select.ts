@@ -60,8 +60,8 @@ export interface BackupQuery extends LatestQuery {
   readonly warn?: (warning: Words) => void;
   /** Makes the error for doubts about `latest`, for a command that replaces data. Without it, doubts are warnings. */
   readonly refusal?: ((doubts: readonly Doubt[]) => Failure) | undefined;
-  /** Asks the servers for `raftAddress`. It is called only if the backups come from several sets of servers. */
-  readonly askRaftAddress?: (() => Promise<string | undefined>) | undefined;
+  /** Asks the servers who they are. It is called only if the backups come from several sets of servers. */
+  readonly askServers?: (() => Promise<Pick<LatestQuery, 'raftAddress' | 'clusterId'>>) | undefined;
 }
 
 /** The next backup to try, on the way from `latest` to older backups. */
@@ -89,7 +89,7 @@ export async function selectBackup(
   const { manifest, skipped, doubts, verdict } = selectLatest(
     repository,
     history,
-    await withRaftAddress(history, selector),
+    await withServers(history, selector),
   );
   await requireWholeListing(repository, history, { selected: manifest.key, before: selector.before }, signal);
   const { overwritten } = await repository.readChanges(selector.now, signal);
@@ -202,11 +202,11 @@ async function listForLatest(repository: Repository, query: LatestQuery, signal:
   return isConfirmed ? catalogue : repository.list(signal);
 }
 
-/** Adds the Raft address of the named servers' leader, if some backup shares no member with the latest one. */
-async function withRaftAddress({ backups }: History, selector: BackupQuery): Promise<BackupQuery> {
+/** Adds the identity of the named servers, if some backup shares no member with the latest one. */
+async function withServers({ backups }: History, selector: BackupQuery): Promise<BackupQuery> {
   const latest = latestBackup(backups, selector.now, selector);
   const isNeeded = latest !== undefined && backups.some((backup) => sharesNoMember(backup, latest));
-  return isNeeded ? { ...selector, raftAddress: await selector.askRaftAddress?.() } : selector;
+  return isNeeded ? { ...selector, ...(await selector.askServers?.()) } : selector;
 }
 
 /** Returns the latest usable backup for a query, with the newer unusable backups that it skips. */

@@ -12,7 +12,8 @@ import { missingSetting } from '../../config/settings.ts';
 import { snapshotLimits } from '../../config/snapshot-limits.ts';
 import { readSideAndKeys } from '../../inspect/snapshot-facts.ts';
 import { makeBackup } from '../../operations/backup/backup.ts';
-import { planRestore, raftAddressOf, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
+import { identifyLeader, planRestore, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
+import { requireTestServers } from '../../operations/restore/test-servers.ts';
 import { isTokenValid } from '../../operations/restore/token.ts';
 import { restoreAndRecord, type Tracking } from '../../operations/restore/track.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -32,7 +33,7 @@ import { obtainConsent } from '../restore/consent.ts';
 import { dryRun, logLines, planText, type Prepared, warningsOf } from '../restore/plan.ts';
 import { PREVIEW_HINT } from '../restore/preview.ts';
 import { restoredResult } from '../restore/result.ts';
-import { tryKeys } from '../restore/try-keys.ts';
+import { requireSigned, tryKeys } from '../restore/try-keys.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
@@ -123,15 +124,21 @@ export const restoreCommand: Command = {
         progress,
         signal,
       };
+      if (stated.isTest) await requireTestServers(restore, destination, { ...stated, now: input.now() });
       if (options.dryRun === true) return await dryRun(input, restore);
       const plan = await planRestore(restore);
       const trial = await tryKeys(input, restore);
+      requireSigned(trial, plan.archive);
       return await replace(input, { restore, plan, trial }, { ...stated, destination });
     };
     return await withBackup(input, use, {
       refusal: refuseLatest,
       addresses: cluster.addresses,
-      askRaftAddress: () => raftAddressOf(cluster, signal),
+      askServers: async () => {
+        const servers = await identifyLeader(cluster, signal);
+        // A drill replaces neither side of a clone, so it is no rebuild.
+        return stated.isTest ? { raftAddress: servers.raftAddress } : servers;
+      },
     });
   },
 };

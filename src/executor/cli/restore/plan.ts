@@ -11,7 +11,7 @@ import { planRestore, requirePermission, requireTarget, type RestoreInput } from
 import type { CommandInput, CommandResult } from '../command.ts';
 import { auditLines } from './audit.ts';
 import { tryPreview } from './preview.ts';
-import { type KeyTrial, tryKeys } from './try-keys.ts';
+import { type KeyTrial, requireSigned, tryKeys } from './try-keys.ts';
 
 /** A restore that has passed all checks which need no consent. */
 export interface Prepared {
@@ -67,6 +67,7 @@ export async function dryRun(input: CommandInput, restore: RestoreInput): Promis
   const trial = await tryKeys(input, restore);
   const { liveKeys, ...preview } = await tryPreview(restore, trial);
   const plan = await planRestore({ ...restore, liveKeys });
+  requireSigned(trial, plan.archive);
   await requirePermission(restore);
   const { backup, archive, target, waived, keys } = plan;
   const checked = restore.force

@@ -1,5 +1,5 @@
-/** The preview of `restore --dry-run`. Whatever stops it is shown, and fails nothing. */
-import { nameOf } from '../../../archive/backup-names.ts';
+/** The preview of `restore --dry-run`. Whatever stops it is shown, and only damage to the backup fails the run. */
+import { keyIn, nameOf } from '../../../archive/backup-names.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { paragraph, sentences, toned, type Words, words } from '../../../base/words.ts';
 import { describePreview } from '../../../recovery/describe-preview.ts';
@@ -23,7 +23,7 @@ export interface Previewed extends Pick<CommandResult, 'data' | 'text'> {
 
 /**
  * Compares the backup of a restore with the live data, if keys have opened it.
- * @throws {Failure} only `interrupted`
+ * @throws {Failure} `interrupted`, or `snapshot-unproven` if the backup is damaged
  */
 export async function tryPreview(restore: RestoreInput, { opened }: KeyTrial): Promise<Previewed> {
   const { backup, log, signal } = restore;
@@ -40,6 +40,7 @@ export async function tryPreview(restore: RestoreInput, { opened }: KeyTrial): P
   } catch (error) {
     signal.throwIfAborted();
     const failure = asFailure(error);
+    if (failure.code === 'snapshot-unproven' && keyIn(failure) === backup.key) throw failure;
     const text = notChecked(sentences(words`${failure.words}.`, failure.hintWords));
     return { data: { previewFailure: reportedFailureOf(failure) }, text, liveKeys };
   }

@@ -1,13 +1,15 @@
 /** Tries the user's keys on a backup, before a restore replaces data with it. */
 import { NO_KEYS, WRONG_KEYS } from '../../../api/unseal-keys.ts';
+import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import { flag, sentences, type Words, words } from '../../../base/words.ts';
+import { requireSignedSums } from '../../../reader/signed-sums.ts';
+import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import type { BackupOpener, TriedKeys } from '../../operations/open-backup.ts';
 import type { RestoreInput } from '../../operations/restore/restore.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import { backupOpener } from '../backup-opener.ts';
 import type { CommandInput } from '../command.ts';
-import { isUnloadable } from '../../../sandbox/unloadable.ts';
 
 /** What became of the keys of a restore. */
 export interface KeyTrial {
@@ -42,6 +44,15 @@ export async function tryKeys(
     signal.throwIfAborted();
     return withoutTrial(input, asFailure(error), isShamir);
   }
+}
+
+/**
+ * Checks the signed checksums of a verified backup with the keys that have opened it. With `--force`, no server does.
+ * A sandbox that has tried the keys has checked them already.
+ * @throws {Failure} `snapshot-unproven`
+ */
+export function requireSigned({ opened }: KeyTrial, archive: VerifiedArchive): void {
+  if (opened?.proven !== undefined) requireSignedSums(archive, opened.proven.input.keys);
 }
 
 /**

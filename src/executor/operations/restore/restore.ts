@@ -100,8 +100,10 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
  * The first check of {@link planRestore} by itself.
  * @throws {Failure} `restore-refused`, or why there is no active server
  */
-export async function requireTarget(input: RestoreInput): Promise<void> {
-  (await findTarget(input)).leader.close();
+export async function requireTarget(input: RestoreInput): Promise<RestoreTarget> {
+  const { leader, target } = await findTarget(input);
+  leader.close();
+  return target;
 }
 
 /**
@@ -228,13 +230,15 @@ function requireFit(
   throw new Failure('restore-refused', about(backup.key, message), { hint });
 }
 
-/**
- * The address that the leader has as a member of Raft; undefined if it cannot be asked, which the restore itself then
- * reports.
- */
-export async function raftAddressOf(cluster: ClusterAccess, signal: AbortSignal): Promise<string | undefined> {
-  const ask = async (leader: OpenBaoNode): Promise<string | undefined> => (await leader.leadership(signal)).raftAddress;
-  return withLeader(cluster, { signal, orStandby: true }, ask).catch(() => undefined);
+/** Returns which servers these are, or nothing if they cannot be asked, which the restore itself then reports. */
+export function identifyLeader(
+  cluster: ClusterAccess,
+  signal: AbortSignal,
+): Promise<Partial<Pick<RestoreTarget, 'raftAddress' | 'clusterId'>>> {
+  return withLeader(cluster, { signal, orStandby: true }, async (leader) => ({
+    raftAddress: (await leader.leadership(signal)).raftAddress,
+    clusterId: (await leader.health(signal)).clusterId,
+  })).catch(() => ({}));
 }
 
 /** Nothing was changed yet, so DNS failures, elections and restarts are waited out. */

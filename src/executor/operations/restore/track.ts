@@ -40,7 +40,7 @@ export interface Tracked {
 
 /**
  * Restores a backup, and records that before it is sent: a server applies a snapshot however the run ends. Later
- * failures say that the data is replaced.
+ * failures say that the data may be replaced.
  */
 export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, tracking: Tracking): Promise<Tracked> {
   const { repository, undo, now } = tracking;
@@ -120,8 +120,10 @@ export function addUndoHint(
   last: LastBackup,
   { backup, steps }: Restored,
 ): Failure {
+  // A leader that is killed after its response may never apply the snapshot.
   const replaced =
-    'OpenBao has accepted the snapshot, so its data is replaced. ' + howToUndo(command, last, backup.key);
+    'OpenBao has accepted the snapshot, but it is not confirmed that its data is replaced. ' +
+    howToUndo(command, last, backup.key);
   // Sealed servers are expected then, and the steps say how they are unsealed.
   if (needsUnsealing(steps.kinds)) return appendHint(failure, replaced, '\n');
   const isSealed = failure.reason === STILL_SEALED || failure.code === 'server-sealed';
