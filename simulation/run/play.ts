@@ -224,7 +224,8 @@ class Play {
 function traceOf(observation: Observation): string {
   switch (observation.type) {
     case 'run':
-      return `${observation.run.args.join(' ')} ${observation.run.exitCode}`;
+      // The plugin's key for an envelope comes from WebCrypto, which takes no seed.
+      return `${observation.run.args.filter((word) => !word.startsWith('--for=')).join(' ')} ${observation.run.exitCode}`;
     case 'object':
       return `${observation.change.key} ${observation.change.now?.bytes ?? 'deleted'}`;
     case 'request':

@@ -50,6 +50,7 @@ describe('a valid snapshot', () => {
       engines: [expect.objectContaining({ id: 'd5d3d25b-9f6f-4fcc-1b01-2f8bc9df0869', entries: 4 })],
       sealableNamespaces: 0,
       rootKeyId: 'k1',
+      sealedSums: expect.any(Buffer),
       bytes: 16_314,
       sha256: createHash('sha256').update(bytes).digest('hex'),
       entries: [

@@ -8,9 +8,13 @@ const RELEASED = join(import.meta.dirname, '../../integration/released');
 const releases = globSync('*/seal-key.txt', { cwd: RELEASED }).map((path) => path.slice(0, path.indexOf('/')));
 /** The numbers in `secret/greeting`, where they are not those of the backups. */
 const GREETINGS: Readonly<Record<string, readonly number[]>> = { f4e0ad1: [1, 2, 3, 4, 5, 7, 8, 9] };
+/** The auth method of a release's backups, where it is not userpass. */
+const AUTH_METHODS: Readonly<Record<string, string>> = { '79596cbd': 'approle' };
 
 test.each(releases.sort())('every secret in every backup of release %s is read', async (release) => {
-  const sealKey = Buffer.from(readFileSync(join(RELEASED, release, 'seal-key.txt'), 'utf8'), 'hex');
+  const text = readFileSync(join(RELEASED, release, 'seal-key.txt'), 'utf8');
+  const sealKey = Buffer.from(text, text.includes('=') ? 'base64' : 'hex');
+  const method = AUTH_METHODS[release] ?? 'userpass';
   for (const folder of globSync(join(RELEASED, release, '{store,copy}'))) {
     const files = globSync(join(folder, '**/*.snap')).sort();
     expect(files.length).toBeGreaterThanOrEqual(4);
@@ -33,7 +37,7 @@ test.each(releases.sort())('every secret in every backup of release %s is read',
       });
       expect(readFileSync(`${key}.json`, 'utf8')).toContain(`"${backup.clusterId}"`);
       expect((await backup.policies('', 'acl')).get('reader')).toContain('secret/');
-      expect(new Map(await backup.mounts('', 'auth')).get('userpass/')?.type).toBe('userpass');
+      expect(new Map(await backup.mounts('', 'auth')).get(`${method}/`)?.type).toBe(method);
     }
   }
 });

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SERVER_ENV } from '../api/sandbox.ts';
+import { WRONG_KEYS } from '../api/unseal-keys.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { words } from '../base/words.ts';
 import { makeRootToken } from '../openbao/root-token.ts';
@@ -10,7 +11,6 @@ import { initializeWithSeal, sendSnapshot, takeSandboxSnapshot } from './request
 import { snapshotOf } from './rewrite-backup.ts';
 import { type Seal, sealStanzas } from './seal-configuration.ts';
 import { quoteLogOf, type Server, type ServerInput, startServer, waitUntilActive, waitUntilStored } from './server.ts';
-import { WRONG_KEYS } from '../api/unseal-keys.ts';
 import { ANY_KEY_HINT } from './wrong-key.ts';
 
 /** The encrypted root key, and the type of its seal. */

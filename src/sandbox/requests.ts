@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import * as z from 'zod';
-import { Failure, asFailure } from '../base/failure.ts';
+import { asFailure, Failure } from '../base/failure.ts';
 import { responseTo } from '../openbao/connection.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import { refused } from '../openbao/refusal.ts';

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { programName } from '../api/product.ts';
+import { WRONG_KEYS } from '../api/unseal-keys.ts';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
@@ -18,7 +19,6 @@ import { MAX_ERROR_LENGTH, ServerLog } from './server-log.ts';
 import { UNLOADABLE } from './unloadable.ts';
 import { socketIn } from './work-folder.ts';
 import { ANY_KEY_HINT, otherKeyBytes } from './wrong-key.ts';
-import { WRONG_KEYS } from '../api/unseal-keys.ts';
 
 /** A temporary OpenBao or Vault server. */
 export interface ServerInput {

@@ -1,7 +1,7 @@
 /** What is said of a static seal that does not open a backup, in a sandbox or without one. */
+import { WRONG_KEYS } from '../api/unseal-keys.ts';
 import { Failure } from '../base/failure.ts';
 import { byPlace, flag, words } from '../base/words.ts';
-import { WRONG_KEYS } from '../api/unseal-keys.ts';
 
 /** The IDs of the seal keys of a backup: that of its checksums, and that of its root key. */
 interface KeyIds {

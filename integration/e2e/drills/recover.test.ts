@@ -155,7 +155,9 @@ test(
     );
     expect(status?.backup?.verdict?.doubt).toBeUndefined();
     await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'False' });
-    expect((await terminal().type('kubectl openbao status')).output).toMatch(/: healthy\n[^]*^Removed .*keepLostFor/m);
+    expect((await terminal().type('kubectl openbao status')).output).toMatch(
+      /: healthy\n[^]*^Removed .*kept for a time/m,
+    );
 
     const { code, output } = await terminal().type('kubectl openbao recover branch/ --recursive --yes');
     expect({ code, output }).toEqual({

@@ -153,7 +153,7 @@ test('with losses that keepLostFor covers, latest is taken, and the question say
   };
   const cluster = { metadata: { name: 'bao', namespace: 'team' }, status: { backup } };
   expect(describeRestore(cluster as never, choose(cluster, {}), new Date())).toMatch(
-    /^Warning .*keepLostFor[^]*transit/m,
+    /^Warning .*keep for a time[^]*transit/m,
   );
 });
 

@@ -77,6 +77,6 @@ test('a hold shows each loss on a line of its own, and the acceptance as the las
 test('losses that keepLostFor covers are shown, and leave the cluster healthy', () => {
   const losses = HELD_FOR_TWO.losses.map((loss) => ({ ...loss, until: '2027-01-17T03:00:00Z' }));
   const text = shown({ backup: { keptLosses: { losses, moreLosses: 4 } } });
-  expect(text).toMatch(/: healthy\n[^]*^Removed +.*keepLostFor:\n +- a KV engine[^]*2027-01-17[^]*- 4 more/m);
+  expect(text).toMatch(/: healthy\n[^]*^Removed +.*kept for a time:\n +- a KV engine[^]*2027-01-17[^]*- 4 more/m);
   expect(text).not.toContain('accepted-backup');
 });
