@@ -95,6 +95,7 @@ describe.each([
     const text = keys
       .reduce((rest, key, at) => rest.replaceAll(shortId(key), `#${at + 1}`), output)
       .replaceAll(/\d{4}-\d\d-\d\d [\d:]+ UTC/g, 'T')
+      .replaceAll(/ --to=\S+| --overwrite/g, '')
       .replaceAll(/\n {2}backup-executor recover \S+ --backup=/g, ' <- ')
       .replaceAll(/ --secret-version=(\d+)| --sandbox/g, (_flag, number?: string) => (number ? ` v${number}` : ''));
     return [exitCode, ...text.split('\n').slice(1).filter(Boolean)];
@@ -139,15 +140,25 @@ describe.each([
     ]);
   });
 
-  test('CHANGES-1: the command of a change recovers its values', async () => {
-    const { output } = await execute('changes', 'apps/db', '--output=json');
-    const { command = '' } = (JSON.parse(output) as { changes: ShownChanges }).changes.changes[1] ?? {};
-    const file = join(folder().address, `${program}-values.json`);
+  test.each([
+    ['apps/db', 1, 'apps/data/db', { data: values('2') }],
+    ['old/db', 0, 'old/data/db', { data: values('1') }],
+    ['sys/policies/acl/app', 0, 'sys/policies/acl/app', { policy: expect.stringContaining(`${VALUE}/1`) }],
+  ])('CHANGES-1: the command of a change of %s puts its values live', async (path, at, apiPath, expected) => {
+    await setPolicy('wrong');
+    const { output } = await execute('changes', path, '--output=json');
+    const { command = '' } = (JSON.parse(output) as { changes: ShownChanges }).changes.changes[at] ?? {};
 
-    await execute(...command.split(' ').slice(1), `--file=${file}`);
+    const login = { BAO_ADDR: server().nodes[0]?.addressForContainers() ?? '', BAO_TOKEN: await server().adminToken() };
+    const run = await machine().execute([...command.split(' ').slice(1), '--yes'], { ...env, ...login });
 
-    await machine().run(['chmod', 'a+r', file]);
-    expect(JSON.parse(await readFile(file, 'utf8'))).toEqual(values('2'));
+    expect(run).toMatchObject({ exitCode: 0 });
+    expect(await server().read(apiPath)).toMatchObject(expected);
+  });
+
+  test('CHANGES-1: --since takes a time as changes prints it', async () => {
+    const [time] = /(?<=from ).*? UTC/.exec((await execute('changes', 'apps/db')).output) ?? [];
+    expect(await lines('apps/db', `--since=${time}`)).toContain('T: deleted');
   });
 
   /** The executor's report does not depend on the token. */
@@ -163,7 +174,7 @@ describe.each([
     };
     try {
       const live = { node, token, namespace: '', signal };
-      const result = await changesWith(live, { runExecutor, log: () => undefined }, { path });
+      const { result } = await changesWith(live, { runExecutor, log: () => undefined }, { path });
       return changesFailure(result)?.code ?? result.changes.length;
     } catch (error) {
       return asFailure(error).code;

@@ -234,3 +234,20 @@ describe('with namespaces', () => {
     expect(await valueAt('team/rescued/data/app/db')).toBe('of a');
   });
 });
+
+test('an engine that was moved to another namespace is not enabled again, and the printed flag writes into it', async () => {
+  const { fill, read, remove, valueAt } = helpersFor(servers.bao);
+  await fill('wandering', ['db']);
+  const { executor } = await backUp(servers.bao(), folder());
+  await remove('wandering/metadata/db');
+  await servers.bao().write('sys/namespaces/shop', {});
+  await servers.bao().write('sys/remount', { from: 'wandering', to: 'shop/settled' });
+  await until('it has moved', () => read('shop/settled/config'));
+
+  const refused = await executor('recover wandering/ --recursive --yes');
+  expect(refused).toMatchObject(ends(2, 'was moved to shop/settled/'));
+  const [to] = /--to=\S+/.exec(refused.output) ?? [];
+  expect(await executor(`recover wandering/ --recursive --yes ${to}`)).toMatchObject({ exit: 0 });
+  expect(await valueAt('shop/settled/data/db')).toBe('db');
+  expect(await read('sys/mounts')).not.toHaveProperty(['wandering/']);
+});

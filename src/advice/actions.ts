@@ -66,7 +66,10 @@ interface OfPods {
 /** Without a name, the plugin takes the only cluster of the namespace. */
 type OfAnyCluster = Partial<OfCluster>;
 
-/** Each action, with the command for its arguments. Words in capitals, and `…`, are for the reader to fill in. */
+/**
+ * Each action, with the command for its arguments. Words in capitals, and `…`, are for the reader to fill in. The type
+ * checker demands a case in integration/e2e/kubectl/actions.test.ts for each new one.
+ */
 function commandsWith(flags: readonly string[]) {
   const withFlags = (text: string): string => ['kubectl', text, ...flags].join(' ');
   const kubectl: typeof sh = (literals, ...values) => withFlags(sh(literals, ...values));
@@ -78,6 +81,8 @@ function commandsWith(flags: readonly string[]) {
     `$(${kubectl`get pvc ${claims} --output=jsonpath={..volumeName}`})`;
   const retainDisks = (names: string) => withFlags(`patch pv ${names} ${sh`--patch ${RETAIN_DISK}`}`);
   const createSecret = (name: string, data: string) => withFlags(`${sh`create secret generic ${name}`} ${data}`);
+  const writeBackupRole = ({ role, fields = [] }: { role: string; fields?: readonly string[] }) =>
+    bao('write', role, ...fields, 'token_policies=backup');
 
   return {
     // Looking
@@ -204,8 +209,10 @@ function commandsWith(flags: readonly string[]) {
       return `${bao('read', `sys/auth/${path}`)} >/dev/null 2>&1 || ${setUp}`;
     },
     readRole: ({ role }: { role: string }) => bao('read', role),
-    writeBackupRole: ({ role, fields = [] }: { role: string; fields?: readonly string[] }) =>
-      bao('write', role, ...fields, 'token_policies=backup'),
+    writeBackupRole,
+    /** A write keeps the claims of an existing role, which may name another ServiceAccount. Only JSON clears them. */
+    writeJwtBackupRole: ({ role, fields }: { role: string; fields: readonly string[] }) =>
+      `echo '{"bound_claims":{}}' | ${writeBackupRole({ role, fields: ['-', ...fields] })}`,
     readRoleId: ({ role }: { role: string }) => bao('read', '-field=role_id', `${role}/role-id`),
     createSecretId: ({ role }: { role: string }) => bao('write', '-force', '-field=secret_id', `${role}/secret-id`),
     unseal: ({ migrate, caFile }: { migrate?: boolean; caFile?: string }) =>
@@ -231,7 +238,8 @@ interface FirstBackup {
 }
 
 type Commands = ReturnType<typeof commandsWith>;
-type ArgumentsOf<Name extends keyof Commands> =
+/** The arguments of the action with this name. */
+export type ArgumentsOf<Name extends keyof Commands> =
   Parameters<Commands[Name]> extends [infer Given] ? Given : Record<string, never>;
 
 /** Something for a person to do. Make one with {@link action}. */

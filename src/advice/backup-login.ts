@@ -85,7 +85,7 @@ function createLogin({ names, backup, audience }: LoginInput): Action[] {
   if (/jwt|oidc/i.test(path)) {
     const subject = `bound_subject=${subjectOf({ namespace, account })}`;
     const fields = ['role_type=jwt', 'user_claim=sub', `bound_audiences=${audience}`, subject];
-    return [WRITE_POLICY, action('writeBackupRole', { role, fields })];
+    return [WRITE_POLICY, action('writeJwtBackupRole', { role, fields })];
   }
   const config = 'kubernetes_host=https://kubernetes.default.svc';
   const fields = [

@@ -58,6 +58,8 @@ export const olderBackupSchema = z.object({
   names: z.array(z.string()).readonly(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
+  /** Set if that restored backup lacks them too, or is deleted. Absent from older executors. */
+  isRestoredSearched: z.boolean().optional(),
 });
 
 /** See {@link RecoveredSecret}. */

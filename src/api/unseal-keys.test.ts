@@ -102,6 +102,12 @@ test.each([
   expect(logged).toEqual([`${label}: --unseal-keys-file: ${problem}, and is not used`]);
 });
 
+test('keys that are only tried on live data with another threshold are not called wrong', async () => {
+  const { source, logged } = await sourceOf(BASE64.join('\n'));
+  await expect(source(1, { mayAsk: false })).rejects.toMatchObject({ code: 'config' });
+  expect(logged).toEqual([]);
+});
+
 test('what the plugin passes on also opens a backup with another threshold', async () => {
   const whole = FIRST_HEX.slice(2);
   const { keys = [] } = await fromFile(`${PRINTED}\nKey 1: ${whole}`);

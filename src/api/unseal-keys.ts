@@ -98,7 +98,8 @@ export function unsealKeySource(
     }
     if (found === undefined || found.length === 0) return undefined;
     // Not part of the failure: the plugin passes these keys on in lines of its own, and shows the executor's failure.
-    if (file !== undefined) ofOtherThreshold(found, threshold).forEach(logOnce);
+    // Keys that are only tried on the live data were given for the backup, and are not wrong if they do not fit.
+    if (file !== undefined && mayAsk) ofOtherThreshold(found, threshold).forEach(logOnce);
     const given = requireEnough(found, threshold, use);
     unusable(found).forEach(logOnce);
     return given;

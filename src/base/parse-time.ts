@@ -7,14 +7,22 @@ const timeSchema = z.union([
   z.iso.date(),
 ]);
 
+/** The forms in which we print times in UTC: in messages, in the column of `list`, and in the names of backups. */
+const PRINTED_FORMS: readonly (readonly [form: RegExp, iso: string])[] = [
+  [/^(\S+) ([\d:]+) UTC$/, '$1T$2Z'],
+  [/^(\S+) (\d\d:\d\d:\d\d)$/, '$1T$2Z'],
+  [/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)([\d.]+)Z$/, '$1-$2-$3T$4:$5:$6Z'],
+];
+
 /**
- * Parses an ISO 8601 time with its zone, or a date, which means 00:00 UTC. Other forms would mean another time on each
- * machine.
+ * Parses an ISO 8601 time with its zone, a time as we print it, or a date, which means 00:00 UTC. Other forms would
+ * mean another time on each machine.
  * @param field the flag or field, for the message
  * @throws {Failure} `config`
  */
 export function parseTime(text: string, field: string): Date {
-  if (timeSchema.safeParse(text).success) return new Date(text);
+  const iso = PRINTED_FORMS.reduce((time, [form, replacement]) => time.replace(form, replacement), text);
+  if (timeSchema.safeParse(iso).success) return new Date(iso);
   throw new Failure('config', `${field}: "${text}" is not a time with its zone`, {
     hint: 'Write it like 2026-12-18T09:30:00Z or 2026-12-18T10:30:00+01:00.',
   });

@@ -180,10 +180,13 @@ export function describeEnd(
 export function backupFlags(older: readonly OlderBackup[], replaced?: string): string {
   const flags = (keys: readonly string[]): string =>
     [...new Set(keys)].map((key) => `--backup=${shellWord(key)}`).join(', then with ');
-  const kept = flags(older.map(({ backup, rolledBackTo }) => rolledBackTo ?? backup));
+  const worthTrying = older.filter(({ isRestoredSearched }) => isRestoredSearched !== true);
+  const kept = flags(worthTrying.map(({ backup, rolledBackTo }) => rolledBackTo ?? backup));
   const keys = older.filter(({ rolledBackTo }) => rolledBackTo !== undefined).map(({ backup }) => backup);
   const discarded = flags([...keys, ...(replaced === undefined ? [] : [replaced])].toSorted().toReversed());
-  if (kept === '' || discarded === '') return kept || discarded;
+  if (discarded === '') return kept;
+  if (kept === '')
+    return keys.length === 0 ? discarded : `${discarded}, but only if you want data that a restore has discarded`;
   return `${kept}. Only if you want data that a restore has discarded, run it with ${discarded}`;
 }
 

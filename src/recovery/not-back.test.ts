@@ -61,3 +61,12 @@ test('RECOVER-5: the restored backup is recommended before the one that its rest
     expect.stringMatching(/: c\. .*with --backup=old$/),
   ]);
 });
+
+test('for secrets that only a discarded backup has, the advice names that backup and not the restored one', () => {
+  const older = [
+    { backup: 'bao/discarded', made: '1', names: ['a'], rolledBackTo: 'bao/restored', isRestoredSearched: true },
+  ];
+  const found = { ...COMPLETE, older };
+  for (const text of [elsewhereNotice(found, found, 0)?.hint, folderWarnings(found, found, () => true).join()])
+    expect(text?.match(/--backup=[\w/]+/g)).toEqual(['--backup=bao/discarded']);
+});

@@ -26,15 +26,15 @@ async function serverNow(): Promise<unknown> {
   return [set?.metadata.uid, set?.metadata.resourceVersion, pod?.metadata.uid, restarts];
 }
 
-/** Does in OpenBao what `echo 'POLICY' | bao policy write NAME -` or `bao write PATH NAME=VALUE …` does. */
+/** Does in OpenBao what `echo 'POLICY' | bao policy write NAME -` or `echo 'JSON' | bao write PATH - …` does. */
 async function type(command: string): Promise<void> {
   const [, policy, policyName] = /^echo '(.*)' \| bao policy write (\S+) -$/.exec(command) ?? [];
   if (policyName !== undefined) {
     await openbao().write(`sys/policies/acl/${policyName}`, { policy });
     return;
   }
-  const [, path = '', fields = ''] = /^bao write (\S+) (.*)$/.exec(command) ?? [];
-  const body: Record<string, string> = {};
+  const [, json = '', path = '', fields = ''] = /^echo '(.*)' \| bao write (\S+) - (.*)$/.exec(command) ?? [];
+  const body = JSON.parse(json) as Record<string, unknown>;
   for (const field of fields.split(' ')) {
     const [name = '', value = ''] = field.split(/=(.*)/s);
     body[name] = value;

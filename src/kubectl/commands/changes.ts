@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { type Followed, type PathChanges, readFollowed, readProgress } from '../../api/changes.ts';
+import { type Followed, readFollowed, readProgress } from '../../api/changes.ts';
 import { engineOf } from '../../api/kv-engine.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { HelpText } from '../../base/help.ts';
@@ -62,14 +62,14 @@ export function changesCommand(context: Context): Command {
         return progress !== undefined;
       };
       const follow = async (look: LookIntoContext): Promise<ShownChanges> => {
-        const result = await changesWith(look.live, look, { ...options, backup: look.backup, path });
+        const followed = await changesWith(look.live, look, { ...options, backup: look.backup, path });
         const typed = {
           command,
           access: look.access,
           cluster: look.cluster.metadata.name,
           namespace: look.live.namespace,
         };
-        return withCommands(result, (recovery) => commandToRecover(recovery, typed));
+        return withCommands(followed, (recovery) => commandToRecover(recovery, typed));
       };
       const shown = await lookInto(context, command, follow, { takeProgress });
       const text = describePathChanges(shown);
@@ -112,7 +112,7 @@ export async function changesWith(
   live: LiveServer,
   executor: Executor,
   options: ChangesOptions & { readonly path: string },
-): Promise<PathChanges> {
+): Promise<Followed> {
   const path = pathToFollow(live.namespace, options.path);
   const { since } = periodOf(options, new Date());
   const flags = [
@@ -127,7 +127,7 @@ export async function changesWith(
   const refusal = whyUnfollowable({ ...followed, isFolder });
   if (!isFolder || refusal === undefined) await requireRead(live, permissions, followed);
   if (refusal !== undefined) throw refusal;
-  return followed.result;
+  return followed;
 }
 
 /** Checks the API paths that the live server's policies apply to. */

@@ -1,5 +1,11 @@
 /** How both programs show the result of `changes`. */
-import type { ChangesProgress, Ending, PathChange, PathChanges } from '../../api/changes.ts';
+import {
+  type ChangesProgress,
+  type Ending,
+  type Followed,
+  type PathChange,
+  type PathChanges,
+} from '../../api/changes.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { printable } from '../../base/layout.ts';
 import { formatTime } from '../../base/units.ts';
@@ -12,6 +18,8 @@ export interface Recovery {
   /** From the root namespace. */
   readonly path: string;
   readonly recursive: boolean | undefined;
+  /** Set for an item, which `recover` leaves as it is if the live one differs. A KV secret gets a new version. */
+  readonly overwrite?: boolean | undefined;
   /** Its object key. */
   readonly backup: string;
   readonly secretVersion: string | undefined;
@@ -23,9 +31,16 @@ export interface ShownChanges extends PathChanges {
 }
 
 /** Adds the commands to a result. */
-export function withCommands(result: PathChanges, commandFor: (recovery: Recovery) => string): ShownChanges {
+export function withCommands(
+  { result, locations }: Pick<Followed, 'result' | 'locations'>,
+  commandFor: (recovery: Recovery) => string,
+): ShownChanges {
   const { onlyWithMount, path } = result;
-  const what = { path: onlyWithMount ?? path, recursive: onlyWithMount === undefined ? undefined : true };
+  const what = {
+    path: onlyWithMount ?? path,
+    recursive: onlyWithMount === undefined ? undefined : true,
+    overwrite: locations.length === 0 || undefined,
+  };
   const changes = result.changes.map((change) => {
     const { backup, version } = change.recoverFrom ?? {};
     if (backup === undefined) return change;

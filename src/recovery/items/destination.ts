@@ -8,6 +8,7 @@ import { kindsOf } from '../kinds/kinds.ts';
 import { baoCommand } from '../kv-commands.ts';
 import { secretPath } from '../kv-path.ts';
 import { type LiveEngine, liveEngines, resolvePath } from '../live/mounts.ts';
+import { findMovedEngine } from '../live/moved-engine.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import type { LiveServer } from '../live/server.ts';
 import { itemKindOf } from './kind-of.ts';
@@ -96,17 +97,16 @@ function formOfPath({ folder, names }: ItemKind): string {
 
 /** Without `--to`, items must not land in another namespace, or beside an engine that has moved. */
 async function requireAsInBackup(live: LiveServer, found: RecoveredItems, namespace: string): Promise<void> {
-  const { mount, mountId } = found;
+  const { mount } = found;
   if (namespace !== found.namespace) {
     if (namespace.length < found.namespace.length) throw namespaceGone(found);
     const message = `${found.namespace}${mount}: belongs to the namespace ${namespace} now, but not in the backup`;
     throw new Failure('config', message, { hint: 'To write to that namespace or another path, add --to.' });
   }
-  const engines = await liveEngines(live, namespace);
-  const moved = engines?.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
+  const moved = await findMovedEngine(live, found, await liveEngines(live, namespace));
   if (moved === undefined) return;
-  const to = (namespace + moved.path + found.path.slice((namespace + mount).length)).slice(live.namespace.length);
-  throw new Failure('config', `${namespace}${mount}: was moved to ${namespace}${moved.path} since the backup`, {
+  const to = (moved.namespace + moved.path + found.path.slice((namespace + mount).length)).slice(live.namespace.length);
+  throw new Failure('config', `${namespace}${mount}: was moved to ${moved.namespace}${moved.path} since the backup`, {
     hint: `To write it there, add --to=${shellWord(to)}`,
   });
 }

@@ -9,6 +9,7 @@ import { baoCommand, ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { asFolder, folderPath, keysIn } from '../kv-path.ts';
 import { changedSettings, hasSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, type LiveEngine, liveEngines, requireSameNamespace } from './mounts.ts';
+import { findMovedEngine, type MovedEngine } from './moved-engine.ts';
 import { ignoreForbidden, type Permissions } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 
@@ -39,7 +40,7 @@ export async function planEngine(
 ): Promise<EngineAction> {
   const { namespace, mount, mountId } = folder;
   const engines = await liveEngines(live, namespace);
-  const moved = engines?.find(({ uuid, path }) => uuid !== undefined && uuid === mountId && path !== mount);
+  const moved = await findMovedEngine(live, folder, engines);
   if (moved !== undefined) throw movedTo(live, folder, moved, engines);
   await requireSameNamespace(live, folder);
   const found = (await engineAt(live, folder)) ?? engines?.find(({ path }) => path.startsWith(mount));
@@ -55,18 +56,18 @@ export async function planEngine(
 function movedTo(
   live: LiveServer,
   folder: WantedEngine,
-  moved: LiveEngine,
+  moved: MovedEngine,
   engines: readonly LiveEngine[] = [],
 ): Failure {
   const { namespace, mount } = folder;
   const { path } = moved;
-  const message = `${namespace}${mount}: the secrets engine was moved to ${namespace}${path} since the backup`;
+  const message = `${namespace}${mount}: the secrets engine was moved to ${moved.namespace}${path} since the backup`;
   const isTaken = engines.some((other) => other.path.startsWith(mount) || mount.startsWith(other.path));
   const moveBack =
-    isTaken || engineOf(moved) !== folder.engine
+    isTaken || moved.namespace !== namespace || engineOf(moved) !== folder.engine
       ? ''
       : `, or move the engine back: ${baoCommand('secrets move', namespace, [path, mount])}`;
-  const to = toFlag(live.namespace, asFolder({ ...folder, mount: path }));
+  const to = toFlag(live.namespace, asFolder({ ...folder, namespace: moved.namespace, mount: path }));
   return new Failure('config', message, {
     hint: `Use the new path if a backup since then has the secrets. Otherwise write them there with ${to}${moveBack}`,
   });

@@ -73,6 +73,7 @@ async function history(...days: readonly (Fill | readonly [Fill, Partial<BackupM
       .reduce((rest, { id }, index) => rest.replaceAll(id, `#${index + 1}`), text)
       .replaceAll(/2026-01-\d\d [\d:]+ UTC/g, (time) => `${(Date.parse(time) - day(0).getTime()) / DAY_MS}`)
       .replaceAll(/\n {2}backup-executor recover \S+ --backup=(.*?) --provider.*/g, ' <- $1')
+      .replaceAll(/ --to=\S+| --overwrite/g, '')
       .replaceAll(' --secret-version=', ' v');
   return {
     folder,
@@ -400,7 +401,7 @@ test('each printed command recovers the values of its change', async () => {
   for (const [index, { command = '' }] of changes.changes.entries()) {
     const file = join(files.folder, `values-${index}`);
     expect(command).not.toContain('--output');
-    await execute([...command.split(' ').slice(1), `--file=${file}`]);
+    await execute(command.replace('--to=secret/db', `--file=${file}`).split(' ').slice(1));
     recovered.push(JSON.parse(readFileSync(file, 'utf8')));
   }
   expect(recovered).toEqual([A, B, C]);
@@ -411,7 +412,7 @@ test('the printed command recovers the text of a policy', async () => {
   const { stdout } = await run(['sys/policies/acl/app']);
   const file = join(files.folder, 'policy');
 
-  await execute([...(/recover .*/.exec(stdout)?.[0].split(' ') ?? []), `--file=${file}`]);
+  await execute(/recover .*/.exec(stdout)?.[0].replace('--overwrite', `--file=${file}`).split(' ') ?? []);
 
   expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ policy: '# first' });
 });

@@ -122,7 +122,7 @@ async function findRoute(
 function present(followed: Followed, input: CommandInput): CommandResult {
   const refusal = whyUnfollowable(followed);
   if (refusal !== undefined) throw refusal;
-  const changes = withCommands(followed.result, (recovery) => commandFor(recovery, input));
+  const changes = withCommands(followed, (recovery) => commandFor(recovery, input));
   const failure = changesFailure(changes);
   return { data: { changes }, text: describePathChanges(changes), ...(failure && { failure }) };
 }
@@ -131,6 +131,8 @@ function present(followed: Followed, input: CommandInput): CommandResult {
 function commandFor({ path, backup, ...own }: Recovery, input: CommandInput): string {
   const argument = path.slice(namespaceIn(input.env).length);
   const flags = flagsAmong(input.flags ?? {}, [...recoverCommand.settings, 'config']);
-  const typed = { ...input, argument, flags, options: { ...own, asOf: input.options.asOf } };
+  // Without a destination, the executor only lists the versions of a secret.
+  const to = own.overwrite === true ? undefined : argument;
+  const typed = { ...input, argument, flags, options: { ...own, to, asOf: input.options.asOf } };
   return repeatWith(backup, withAsOf(recoverCommand), typed) ?? flagsFor({ backup });
 }

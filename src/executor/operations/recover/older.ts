@@ -1,6 +1,7 @@
 /** What other backups have of a folder, beyond the one that is recovered. */
 import type { OlderBackup } from '../../../api/recovered.ts';
 import type { FolderSecret, RecoveredFolder } from '../../../api/recovered-folder.ts';
+import { folderOf } from '../../../base/paths.ts';
 import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
 import type { Deletions, NotInBackup } from '../../inspect/locate.ts';
 import type { FolderInBackup } from '../../inspect/read-folder.ts';
@@ -40,12 +41,23 @@ export async function findMore(search: Search, hit: Hit<FolderInBackup>): Promis
   const keysOf = (isBeforeLoss: boolean): string[] =>
     [...unread].filter((each) => beforeLoss.has(each) === isBeforeLoss).map(({ manifest }) => manifest.key);
   return {
-    older: others.older,
+    older: others.older.map((each) =>
+      isRestoredRuledOut(each, unread) ? { ...each, isRestoredSearched: true } : each,
+    ),
     recreated: others.recreated,
     unchecked: keysOf(true),
     unread: keysOf(false),
     ...findDeleted(search, hit, [...folder.secrets, ...others.further], deletions),
   };
+}
+
+/**
+ * Whether the backup whose restore has discarded an older one cannot have that one's secrets. Discarded backups are
+ * read last, so that holds for a backup of the same folder, unless it was skipped.
+ */
+function isRestoredRuledOut({ backup, rolledBackTo }: OlderBackup, unread: ReadonlySet<Backup>): boolean {
+  if (rolledBackTo === undefined || folderOf(rolledBackTo) !== folderOf(backup)) return false;
+  return !unread.values().some(({ manifest }) => manifest.key === rolledBackTo);
 }
 
 /** Whether a backup has an engine, but not at the path that was read. */

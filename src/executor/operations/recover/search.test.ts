@@ -316,6 +316,15 @@ test('RECOVER-5: an older backup with more secrets is marked if a restore has di
   });
 });
 
+test('RECOVER-5: a restored backup that is deleted is ruled out for the secrets of a discarded one', async () => {
+  const history = historyOf([{ ...FULL, names: ['app/a'] }, FULL]);
+  const findRolledBack: SearchInput['findRolledBack'] = ({ key }) =>
+    Promise.resolve(key === history.keys[1] ? { key: `${key}-deleted` } : undefined);
+  expect(await searchFolder({ ...history, findRolledBack }, 'secret/app')).toMatchObject({
+    folder: { older: [{ backup: history.keys[1], isRestoredSearched: true }] },
+  });
+});
+
 test('RECOVER-5: all values count as discarded if the backup does not continue from the restored one', async () => {
   const history = { ...historyOf([FULL]), findRolledBack: () => Promise.resolve({ key: 'good.snap' }) };
   expect(await searchFolder(history, 'secret/app')).toMatchObject({
