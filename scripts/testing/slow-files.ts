@@ -98,7 +98,9 @@ export const SLOW_FILES: SlowFiles = {
   'integration/recover/folder.test.ts': 2,
   'integration/monitoring/alerts.test.ts': 2,
 
+  'integration/e2e/kubectl/actions.test.ts': 5,
   'integration/e2e/operator/restore.test.ts': 1,
+  'integration/e2e/kubectl/disk-actions.test.ts': 8,
   'integration/e2e/drills/bucket-down.test.ts': 3,
   'integration/e2e/drills/kept-disks.test.ts': 2,
   'integration/e2e/drills/retired-disks.test.ts': 1,

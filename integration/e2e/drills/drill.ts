@@ -25,7 +25,8 @@ export interface DrillOptions extends Typing {
 /** The random namespace of a drill, in whose place the page shows `default`. */
 const TEST_NAMESPACE = /\b(?:drill-[a-z]+|locked-out)-[\da-f]{8}\b/g;
 
-const CONFIRMATIONS = [
+/** The replies that confirm what the plugin asks about the cluster `bao`. */
+export const CONFIRMATIONS = [
   [/Type yes\b/, 'yes'],
   [/Type the name of the cluster\b/, 'bao'],
 ] as const;

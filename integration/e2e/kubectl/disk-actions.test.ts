@@ -1,0 +1,145 @@
+/** The printed commands that replace volumes, or choose the data of a cluster that is created again. */
+import { afterAll, beforeAll, expect } from '@jest/globals';
+import { command } from '../../../src/advice/actions.ts';
+import { acceptedValue } from '../../../src/api/cluster/disk-check.ts';
+import { PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
+import { auditVolumeOf } from '../../../src/model/audit-volume.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
+import { isReady } from '../../../src/model/members.ts';
+import { shared } from '../../servers/shared.ts';
+import { until } from '../../servers/until.ts';
+import { setReclaimPolicy } from '../drills/disks.ts';
+import { CPU_SHARE } from '../harness/cpu-share.ts';
+import { writeManifests } from '../harness/git.ts';
+import { untilCondition } from '../harness/managed.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { onNode } from '../harness/node.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
+import { Terminal } from '../harness/terminal.ts';
+import { type DiskAction, testActions, typeAsReader } from './action-cases.ts';
+
+const space = shared(() => TestNamespace.create('disk-actions'));
+const store = shared(() => StoreInCluster.open('s3'));
+const terminal = shared(() => Terminal.withBao(space().name));
+
+const [cluster, pod] = ['bao', 'bao-2'];
+/** What earlier cases have made: the settings of backups, a backup with `spare/`, and the disks that were retained. */
+const made = { backup: {}, good: '', retained: [] as string[] };
+
+const type = (commands: string) => typeAsReader(terminal(), commands);
+const asAdmin = (commands: string) => typeAsReader(terminal(), commands, { isInLogin: true });
+const read = (object: string, path: string) => space().kubectl('get', object, `--output=jsonpath={${path}}`);
+const diskOf = (claim: string) => read(`pvc/${claim}`, '.spec.volumeName');
+const untilReady = () => untilCondition(space(), cluster, { type: 'Ready', status: 'True' });
+const manifest = (spec: object) =>
+  writeManifests(
+    terminal(),
+    { resources: CPU_SHARE, auditStorage: {}, backup: made.backup, ...spec } as never,
+    store(),
+  );
+
+async function expectValue(value: string): Promise<void> {
+  await untilReady();
+  expect(await asAdmin('bao read -field=value secret/db')).toContain(value);
+}
+
+async function untilAllVote(): Promise<void> {
+  await untilReady();
+  const voters = async () => (await asAdmin('bao operator raft list-peers')).match(/ true$/gm)?.length;
+  await until('three members vote', async () => (await voters()) === 3, 120_000);
+}
+
+/** Expects that the member gets another disk, and joins again. */
+async function expectNewDisk(replace: () => Promise<unknown>): Promise<void> {
+  const before = await diskOf('data-bao-2');
+  await replace();
+  await space().until(
+    PersistentVolumeClaim,
+    'data-bao-2',
+    'is new',
+    ({ spec }) => (spec?.volumeName ?? before) !== before,
+  );
+  await space().until(Pod, pod, 'is ready', isReady);
+  await untilAllVote();
+}
+
+async function expectRetained(claim: string, release: () => Promise<unknown>): Promise<void> {
+  const disk = await diskOf(claim);
+  await release();
+  made.retained.push(disk);
+  expect(await read(`pv/${disk}`, '.spec.persistentVolumeReclaimPolicy')).toBe('Retain');
+}
+
+beforeAll(async () => {
+  made.backup = { target: (await store().backupFrom(space())).target };
+  await manifest({ replicas: 3 });
+  await type('kubectl apply --filename=manifests/');
+  await untilAllVote();
+  await asAdmin('for path in secret spare; do bao secrets enable -path=$path kv; bao write $path/db value=first; done');
+});
+
+afterAll(() => setReclaimPolicy(space(), 'Delete', made.retained));
+
+testActions<DiskAction>(terminal, {
+  async replaceAuditVolume(run) {
+    await expectRetained(auditVolumeOf(pod), () => run({ pod }));
+    expect(await read(`pvc/${auditVolumeOf(pod)}`, '.metadata.deletionTimestamp')).not.toBe('');
+  },
+  async deleteVolume(run) {
+    await expectNewDisk(() => run({ pod }));
+    expect(made.retained).not.toContain(await diskOf(auditVolumeOf(pod)));
+  },
+  deleteMembers: (run) => expectNewDisk(() => run({ pods: [pod] })),
+  async rescue(run) {
+    await type(
+      'kubectl delete pvc data-bao-0 data-bao-2 --wait=false; kubectl delete pod bao-0 bao-2 --ignore-not-found',
+    );
+    await untilCondition(space(), cluster, { type: 'Stalled', status: 'True', reason: 'QuorumLost' });
+    await run({ cluster });
+    await expectValue('first');
+  },
+  // After the rescue, which would refuse because of the disk that this retains.
+  async replaceVolumes(run) {
+    await untilAllVote();
+    await expectRetained('data-bao-2', () => expectNewDisk(() => run({ pods: [pod] })));
+  },
+  async createClusterAgain(run) {
+    made.good = /\S+\.snap/.exec(await type('kubectl openbao backup --wait'))?.[0] ?? '';
+    await asAdmin('bao secrets disable spare; bao write secret/db value=second');
+    await type('kubectl openbao backup --wait');
+    const sealKey = await read('secret/bao-unseal-key', '.data.key');
+    made.retained.push(await diskOf('data-bao-0'), await diskOf('data-bao-2'));
+    await manifest({ replicas: 1, initFrom: {} });
+    await expectRetained('data-bao-1', () => run({ cluster, keepsDisks: true }, { fill: { MANIFEST: 'manifests/' } }));
+    await untilCondition(space(), cluster, { type: 'Initialized', status: 'False', reason: 'SourceUnusable' });
+    expect(await read('secret/bao-unseal-key', '.data.key')).toBe(sealKey);
+  },
+  async chooseFirstBackup(run) {
+    await run({ cluster, uid: await read('openbaocluster/bao', '.metadata.uid'), backup: made.good });
+    await expectValue('first');
+  },
+  async acceptDisks(run) {
+    const node = await read('pod/bao-0', '.spec.nodeName');
+    const path = await read(`pv/${await diskOf('data-bao-0')}`, '.spec.hostPath.path');
+    await onNode(node, 'cp', '-a', path, `${path}-old`);
+    await asAdmin('for n in $(seq 60); do bao write secret/db value=third; done');
+    await type('kubectl openbao backup --wait; kubectl delete openbaocluster bao --cascade=foreground');
+    await onNode(node, 'sh', '-ec', 'rm -r "$0"; mv "$0-old" "$0"', path);
+    await manifest({ replicas: 1 });
+    await type('kubectl apply --filename=manifests/');
+    await untilCondition(space(), cluster, { type: 'Stalled', status: 'True', reason: 'BackupAhead' });
+
+    const { metadata, status } = await space().until(
+      OpenBaoClusters,
+      cluster,
+      'has led',
+      (now) => now.status?.diskCheck?.hasLed === true,
+    );
+    const choice = { cluster, uid: metadata.uid, value: status?.diskCheck ? acceptedValue(status.diskCheck) : '' };
+    expect((await terminal().type('kubectl openbao status --output=json')).output).toContain(
+      command('acceptDisks', choice),
+    );
+    await run(choice);
+    await expectValue('first');
+  },
+});
