@@ -6,6 +6,7 @@ import { expect, test } from '@jest/globals';
 import { type Action, action, type ArgumentsOf, commandOf } from '../../../src/advice/actions.ts';
 import { shellWord } from '../../../src/base/shell.ts';
 import { CONFIRMATIONS } from '../drills/drill.ts';
+import type { TestNamespace } from '../harness/namespace.ts';
 import type { Terminal, Typing } from '../harness/terminal.ts';
 
 /** The actions of disk-actions.test.ts, which need several members or a cluster that is lost. */
@@ -51,6 +52,21 @@ export async function typeAsReader(terminal: Terminal, commands: string, reader:
   const typed = await terminal.type(script, { replies: CONFIRMATIONS, ...typing });
   expect({ ...typed, script }).toEqual({ code, output: typed.output, script });
   return typed.output.trim();
+}
+
+interface Shortcuts {
+  readonly type: (commands: string) => Promise<string>;
+  readonly asAdmin: (commands: string) => Promise<string>;
+  readonly read: (object: string, path: string) => Promise<string>;
+}
+
+/** What cases use to prepare a cluster, and to read the effect of a command. */
+export function shortcutsFor(space: () => TestNamespace, terminal: () => Terminal): Shortcuts {
+  return {
+    type: (commands) => typeAsReader(terminal(), commands),
+    asAdmin: (commands) => typeAsReader(terminal(), commands, { isInLogin: true }),
+    read: (object, path) => space().kubectl('get', object, `--output=jsonpath={${path}}`),
+  };
 }
 
 /** Declares the tests. One that has not run its command fails. */

@@ -21,7 +21,7 @@ import { TestNamespace } from '../harness/namespace.ts';
 import { CONTROLLER, RELEASE } from '../harness/release.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
-import { type OtherAction, testActions, typeAsReader } from './action-cases.ts';
+import { type OtherAction, shortcutsFor, testActions, typeAsReader } from './action-cases.ts';
 
 const space = shared(() => TestNamespace.create('actions'));
 const store = shared(() => StoreInCluster.open('s3'));
@@ -32,9 +32,7 @@ const inLogin = { isInLogin: true };
 /** What earlier cases have made. `good` and `bad` are the backups before and after the loss of `apps/`. */
 const made = { bucket: '', job: '', good: '', bad: '', roleId: '' };
 
-const type = (commands: string) => typeAsReader(terminal(), commands);
-const asAdmin = (commands: string) => typeAsReader(terminal(), commands, inLogin);
-const read = (object: string, path: string) => space().kubectl('get', object, `--output=jsonpath={${path}}`);
+const { type, asAdmin, read } = shortcutsFor(space, terminal);
 const exists = async (object: string) => (await space().kubectl('get', object, '--ignore-not-found')) !== '';
 const untilTrue = (condition: 'Ready' | 'BackupReady' | 'RetentionHeld' | 'OperatorAccess') =>
   untilCondition(space(), cluster, { type: condition, status: 'True' });

@@ -16,7 +16,7 @@ import { TestNamespace } from '../harness/namespace.ts';
 import { onNode } from '../harness/node.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
-import { type DiskAction, testActions, typeAsReader } from './action-cases.ts';
+import { type DiskAction, shortcutsFor, testActions } from './action-cases.ts';
 
 const space = shared(() => TestNamespace.create('disk-actions'));
 const store = shared(() => StoreInCluster.open('s3'));
@@ -26,9 +26,7 @@ const [cluster, pod] = ['bao', 'bao-2'];
 /** What earlier cases have made: the settings of backups, a backup with `spare/`, and the disks that were retained. */
 const made = { backup: {}, good: '', retained: [] as string[] };
 
-const type = (commands: string) => typeAsReader(terminal(), commands);
-const asAdmin = (commands: string) => typeAsReader(terminal(), commands, { isInLogin: true });
-const read = (object: string, path: string) => space().kubectl('get', object, `--output=jsonpath={${path}}`);
+const { type, asAdmin, read } = shortcutsFor(space, terminal);
 const diskOf = (claim: string) => read(`pvc/${claim}`, '.spec.volumeName');
 const untilReady = () => untilCondition(space(), cluster, { type: 'Ready', status: 'True' });
 const manifest = (spec: object) =>

@@ -1,6 +1,6 @@
 /** Finds an engine of a backup that the live server has at another path. A move keeps its UUID. */
-import * as z from 'zod';
 import type { SecretLocation } from '../../api/recovered.ts';
+import { keysIn } from '../kv-path.ts';
 import { type LiveEngine, liveEngines } from './mounts.ts';
 import type { LiveServer } from './server.ts';
 
@@ -8,8 +8,6 @@ import type { LiveServer } from './server.ts';
 export interface MovedEngine extends LiveEngine {
   readonly namespace: string;
 }
-
-const listingSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
 
 /**
  * Looks in the engine's own namespace, and then in all others that the token may list.
@@ -39,8 +37,7 @@ async function* namespacesFrom(live: LiveServer, namespace: string): AsyncGenera
   const listing = await node
     .request('LIST', `${namespace}sys/namespaces`, { token, signal })
     .catch(unlessAborted(live));
-  for (const child of listingSchema.safeParse(listing).data?.data.keys ?? [])
-    yield* namespacesFrom(live, namespace + child);
+  for (const child of keysIn(listing)) yield* namespacesFrom(live, namespace + child);
 }
 
 /** For `catch`: a namespace that is sealed, locked or forbidden must not stop the recovery of another. */
