@@ -223,9 +223,11 @@ class Play {
 
 function traceOf(observation: Observation): string {
   switch (observation.type) {
-    case 'run':
+    case 'run': {
+      const { args, exitCode } = observation.run;
       // The plugin's key for an envelope comes from WebCrypto, which takes no seed.
-      return `${observation.run.args.filter((word) => !word.startsWith('--for=')).join(' ')} ${observation.run.exitCode}`;
+      return `${args.filter((word) => !word.startsWith('--for=')).join(' ')} ${exitCode}`;
+    }
     case 'object':
       return `${observation.change.key} ${observation.change.now?.bytes ?? 'deleted'}`;
     case 'request':
