@@ -1,7 +1,15 @@
 import { expect, test } from '@jest/globals';
 import type { EngineContents } from './census.ts';
 import { describeEngine } from './engine-kinds.ts';
-import { formatEngineList, formatLastingList, MAX_LISTED_ENGINES, parseLastingList } from './engine-list.ts';
+import {
+  formatEngineList,
+  formatLastingList,
+  formatSeparateList,
+  leftOutOfSeparateList,
+  MAX_LISTED_ENGINES,
+  parseLastingList,
+  parseSeparateList,
+} from './engine-list.ts';
 import { describeArchive, parseManifest } from './manifest.ts';
 import { aManifest } from './testing/manifest.ts';
 
@@ -63,7 +71,9 @@ test('malformed lasting counts leave the released ones readable', () => {
 
 test.each<Partial<EngineContents>>([
   { kind: 'kv2', entries: 99_999_999, lasting: 99_999_999, secrets: 10_000_000, versions: 10_000_000 },
-  { kind: 'transit', entries: 99_999_998, lasting: 49_999_999 },
+  { kind: 'transit', entries: 99_999_998, lasting: 49_999_999, keys: 49_999_999 },
+  { kind: 'pki', entries: 99_999_999, lasting: 49_999_999, keys: 1 },
+  { kind: 'identity', entries: 9_999, lasting: 999, identities: { count: 2_839, kilobytes: 99_999, oidcEntries: 999 } },
 ])('a manifest with thousands of huge engines of kind $kind stays below 64 KiB', (counts) => {
   const engines = Array.from({ length: 5_000 }, (_, at) => anEngine(String(at).padStart(8, '0'), counts));
   const totals = { entries: 10 ** 12, mounts: engines.length };
@@ -88,4 +98,15 @@ test.each<Partial<EngineContents>>([
   const text = JSON.stringify({ ...manifest, ...describeArchive(archive, 'static') }, undefined, 2);
   expect(Buffer.byteLength(text)).toBeLessThan(62 * 1_024);
   expect(parseLastingList(parseManifest(text).contents)?.size).toBe(MAX_LISTED_ENGINES);
+});
+
+test.each([
+  ['all', 999, 0],
+  ['only the smallest', 49_999_999, 667],
+])('the separate list of transit engines has %s of them, and names those that it leaves out', (_what, keys, count) => {
+  const ids = Array.from({ length: MAX_LISTED_ENGINES }, (_, at) => String(at).padStart(8, '0'));
+  const engines = ids.map((id, at) => anEngine(id, { kind: 'transit', entries: keys * 2 - at, lasting: keys, keys }));
+  const contents = { engines: formatEngineList(engines), separate: formatSeparateList(engines) };
+  expect([...leftOutOfSeparateList(contents)]).toEqual(ids.slice(0, count));
+  expect([...(parseSeparateList(contents.separate) ?? [])]).toEqual(ids.slice(count).map((id) => [id, { keys }]));
 });

@@ -12,13 +12,18 @@ export interface EngineCounts {
   readonly versions: number;
 }
 
-/**
- * Engines in one manifest. At up to 37 bytes each in all lists, it stays below the 64 KiB that every release reads.
- */
+/** Engines in one manifest. Earlier releases take a shorter list for complete, so this number must not fall. */
 export const MAX_LISTED_ENGINES = 1_500;
+
+/**
+ * The bytes of all three lists, with which a manifest stays below the 64 KiB that every release reads. With counts of
+ * eight digits, an engine needs up to 37 in the first two lists. {@link formatSeparateList} gets the rest.
+ */
+const MAX_LIST_BYTES = MAX_LISTED_ENGINES * 37;
 
 const ID_LENGTH = 8;
 const ITEM = /^([\w-]{1,8}):(\d+)(?::(\d+):(\d+))?$/;
+const LEFT_OUT = /^\+(\d+)(?: |$)/;
 const LASTING_ITEM = /([A-Za-z])(\d*)/gy;
 
 type Listable = Pick<EngineContents, 'id' | 'entries' | 'certificates' | 'secrets' | 'versions'>;
@@ -64,22 +69,38 @@ export interface SeparateCounts {
 /**
  * The {@link SeparateCounts} of those engines of {@link formatEngineList} that have any, separated by spaces:
  * `<id>:<keys>`, or for an identity store `<id>:<count>:<kilobytes>:<oidcEntries>`.
+ *
+ * If the manifest has no room for all, the list begins with `+<n>` and says nothing about the first n engines. Those
+ * are the largest: a small engine is the one that can lose its only key, or have a single login.
  */
 export function formatSeparateList(engines: readonly EngineContents[]): string {
-  return listed(engines)
-    .flatMap(({ id, keys, identities }) => {
-      const counts = identities ? [identities.count, identities.kilobytes, identities.oidcEntries].join(':') : keys;
-      return counts === undefined ? [] : `${id.slice(0, ID_LENGTH)}:${counts}`;
-    })
-    .join(' ');
+  const items = listed(engines).map(({ id, keys, identities }) => {
+    const counts = identities ? [identities.count, identities.kilobytes, identities.oidcEntries].join(':') : keys;
+    return counts === undefined ? '' : ` ${id.slice(0, ID_LENGTH)}:${counts}`;
+  });
+  const room = MAX_LIST_BYTES - formatEngineList(engines).length - formatLastingList(engines).length;
+  let [bytes, leftOut] = [items.join('').length, 0];
+  while (bytes > Math.max(0, room)) bytes -= items[leftOut++]?.length ?? 0;
+  return `${leftOut > 0 ? `+${leftOut}` : ''}${items.slice(leftOut).join('')}`.trimStart();
+}
+
+/** The short IDs of the engines for which {@link formatSeparateList} had no room. Their counts are unknown, not 0. */
+export function leftOutOfSeparateList(
+  contents: { readonly engines?: string | undefined; readonly separate?: string | undefined } | undefined,
+): ReadonlySet<string> {
+  const [, count] = LEFT_OUT.exec(contents?.separate ?? '') ?? [];
+  const items = count === undefined ? [] : parseItems(contents?.engines)?.slice(0, Number(count));
+  return new Set(items?.map(([id]) => id));
 }
 
 /** Reads a list of {@link formatSeparateList}; undefined if there is none, or it is malformed. */
 export function parseSeparateList(list: string | undefined): ReadonlyMap<string, SeparateCounts> | undefined {
-  const items = splitItems(list)?.map(([id, [count = 0, kilobytes, oidcEntries = 0]]): Item<SeparateCounts> => [
-    id,
-    kilobytes === undefined ? { keys: count } : { identities: { count, kilobytes, oidcEntries } },
-  ]);
+  const items = splitItems(list?.replace(LEFT_OUT, ''))?.map(
+    ([id, [count = 0, kilobytes, oidcEntries = 0]]): Item<SeparateCounts> => [
+      id,
+      kilobytes === undefined ? { keys: count } : { identities: { count, kilobytes, oidcEntries } },
+    ],
+  );
   return items && byId(items);
 }
 

@@ -121,7 +121,9 @@ function compareEngines(
   // A full list leaves out the smallest engines, so an unlisted engine may be as large as the last listed one.
   const most = listed.size < MAX_LISTED_ENGINES ? 0 : ([...listed.values()].at(-1)?.entries ?? 0);
   return [...peaks].flatMap(([id, ofEngine]) => {
-    const all = MEASURES.flatMap((measure) => {
+    // One entry holds many identities, so `most` is no limit for them. The entries still show a store that is gone.
+    const measures = most > 0 && !listed.has(id) ? MEASURES.filter((measure) => measure !== 'identities') : MEASURES;
+    const all = measures.flatMap((measure) => {
       const peak = ofEngine.get(measure);
       const sample = takeSample(backup, id, measure, (basis) => Math.min(most, peak?.counts?.[basis] ?? 0));
       if (sample.counts === undefined) return [];

@@ -7,6 +7,7 @@
  */
 import {
   type EngineCounts,
+  leftOutOfSeparateList,
   parseEngineList,
   parseLastingList,
   parseSeparateList,
@@ -26,6 +27,7 @@ export const REGAINED = 0.9;
 
 interface ParsedLists extends Readonly<Record<Basis, Engines | undefined>> {
   readonly separate: ReadonlyMap<string, SeparateCounts> | undefined;
+  readonly leftOut: ReadonlySet<string>;
 }
 
 const parsed = new WeakMap<ListedBackup, ParsedLists>();
@@ -36,6 +38,7 @@ function listsOf(backup: ListedBackup): ParsedLists {
     all: parseEngineList(contents?.engines),
     lasting: parseLastingList(contents),
     separate: parseSeparateList(contents?.separate),
+    leftOut: leftOutOfSeparateList(contents),
   };
   parsed.set(backup, lists);
   return lists;
@@ -48,8 +51,8 @@ export function listedEngines(backup: ListedBackup, basis: Basis = 'all'): Engin
 
 /** Returns the private keys and identities of an engine, or undefined if the manifest does not count them. */
 export function separateCountsOf(backup: ListedBackup, id: string): SeparateCounts | undefined {
-  const { separate } = listsOf(backup);
-  return separate && (separate.get(id) ?? {});
+  const { separate, leftOut } = listsOf(backup);
+  return separate === undefined || leftOut.has(id) ? undefined : (separate.get(id) ?? {});
 }
 
 /** Returns the best set of counts that all of these backups have. */

@@ -27,7 +27,7 @@ export interface EngineSample {
   readonly backup: ListedBackup;
   readonly id: string;
   readonly measure: Measure;
-  /** Undefined if the release that made the backup did not count this. */
+  /** Undefined if the release that made the backup did not count this, or its manifest had no room for the count. */
   readonly counts: Readonly<Record<Basis, number>> | undefined;
 }
 

@@ -1,8 +1,8 @@
 /** Losses that halve no engine, and falls of a count that are no loss. The counts come from storage keys. */
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { Census } from '../archive/census.ts';
-import { formatEngineList, formatLastingList, formatSeparateList } from '../archive/engine-list.ts';
+import { Census, type EngineContents } from '../archive/census.ts';
+import { formatEngineList, formatLastingList, formatSeparateList, MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { dayKey, repeatDay, run } from './testing/days.ts';
 
@@ -32,12 +32,14 @@ function identity(count: number, created = count): Engine {
   return entries;
 }
 
-function only(engines: Record<string, Engine>): Counted {
+/** @param others further engines that are too large to be counted here. The totals leave them out. */
+function only(engines: Record<string, Engine>, others: readonly EngineContents[] = []): Counted {
   const census = new Census();
   for (const [id, entries] of Object.entries(engines))
     for (const key of Object.keys(entries).sort()) census.add(Buffer.from(`logical/${id}/${key}`), entries[key]);
-  const lasting = { ...census.lasting, engines: formatLastingList(census.engines) };
-  const lists = { engines: formatEngineList(census.engines), separate: formatSeparateList(census.engines) };
+  const all = [...census.engines, ...others];
+  const lasting = { ...census.lasting, engines: formatLastingList(all) };
+  const lists = { engines: formatEngineList(all), separate: formatSeparateList(all) };
   return { contents: { ...census.contents, ...lists, lasting } };
 }
 
@@ -80,6 +82,38 @@ test.each([
 test('a new key does not end the loss of another', () => {
   const { held } = run([2, 1, 2, 2, 2].map((keys) => beside(transit(keys))));
   expect(held).toMatchObject({ lastGood: dayKey(0), losses: [{ what: expect.stringContaining('has 2 keys again') }] });
+});
+
+describe('in a manifest that has no room for all counts', () => {
+  const transits = (count: number, keys: number): EngineContents[] =>
+    some(count, '').map((id) => ({
+      ...{ id, kind: 'transit', sealable: false, certificates: 0, secrets: 0, versions: 0 },
+      ...{ entries: keys * 2, lasting: keys, keys },
+    }));
+  const crowded = (tested: Engine): Counted => only({ large: kv1(400), tested }, transits(1_490, 40_000_000));
+
+  test('keys that are left out are not lost', () => {
+    const [whole, cut] = [only({}, transits(1_490, 1_000)), only({}, transits(1_490, 40_000_000))];
+    expect(cut.contents?.separate?.split(' ').length).toBeLessThan(1_490);
+    expect(run([whole, cut, cut])).toEqual({ kept: [1, 2] });
+  });
+
+  test('a small engine still shows the loss of its only key, and a single login is still no loss', () => {
+    expect(run([pki(1), pki(0)].map(crowded)).held?.losses).toMatchObject([{ engine: 'tested', backup: dayKey(0) }]);
+    expect(run([identity(1), {}].map(crowded)).held).toBeUndefined();
+  });
+
+  test('an identity store that larger engines displace from the list is not lost', () => {
+    const days = [10, MAX_LISTED_ENGINES].map((count) => only({ tested: identity(2_000) }, transits(count, 150)));
+    expect(run(days).held).toBeUndefined();
+  });
+
+  test('an identity store that is gone from a list of smaller engines is lost', () => {
+    const days = [identity(2_000), {}].map((tested) =>
+      only({ large: kv1(900), tested }, transits(MAX_LISTED_ENGINES, 2)),
+    );
+    expect(run(days).held?.losses).toContainEqual(expect.objectContaining({ engine: 'tested' }));
+  });
 });
 
 describe('old versions of secrets that still exist', () => {
