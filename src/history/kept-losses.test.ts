@@ -24,6 +24,25 @@ test('the last backup with a lost engine is kept for that long after the first w
   expect(run(lostFor(7))).toEqual({ kept: [7, 8] });
 });
 
+test.each([
+  ['an engine shrinks and then goes', ['b:20', 'b:8', 'b:8', ''], [[dayKey(2), 8]]],
+  [
+    'a later loss of another engine needs the same backup',
+    ['b:20 c:20', 'c:15', 'c:12', 'c:8'],
+    [
+      [dayKey(0), 8],
+      [dayKey(2), 8],
+    ],
+  ],
+])('a loss gives the date until which the backup that it names is kept, if %s', (_what, lists, expected) => {
+  const days = lists.map((list) => keeping(`a:900 ${list}`));
+  const losses = run(days).keptLosses?.losses ?? [];
+  expect(losses.map(({ backup, until = '' }) => [backup, Date.parse(until) / DAY_MS])).toEqual(expected);
+  const keptOn = (day: number) => run([...days, ...repeatDay(day - 3, days[3] ?? '')]).kept.map(dayKey);
+  for (const { backup } of losses)
+    expect([7, 8].map((day) => keptOn(day).includes(backup ?? ''))).toEqual([true, false]);
+});
+
 test('a loss from before the setting is kept for the whole time too', () => {
   const before = [BOTH, ...repeatDay(20, ONE)];
   expect(run(before).held?.reason).toBe('EntriesLost');

@@ -73,8 +73,11 @@ function describeLack(first: Break, group: readonly Break[], offered: OfferedBac
 }
 
 /** Names the newest backup with the data of a loss, and the older ones that are kept for it too. */
-function nameBackups(first: Break, group: readonly Break[], offered: OfferedBackup): Partial<ReportedLoss> {
-  const [last, ...others] = keysWithData(group, offered);
+function nameBackups(
+  first: Break,
+  [last, ...others]: readonly string[],
+  offered: OfferedBackup,
+): Partial<ReportedLoss> {
   if (last === undefined) return {};
   const older = others.map((key) => {
     const more = surplusOf(first, [key, last], offered);
@@ -83,18 +86,27 @@ function nameBackups(first: Break, group: readonly Break[], offered: OfferedBack
   return { backup: nameOf(last, offered.newest.key), ...(older.length > 0 && { older }) };
 }
 
+/** Returns, by key, until when the losses without an alarm keep a backup. Several losses can keep the same one. */
+function endsOfKeeping(breaks: readonly Break[]): Map<string, Date> {
+  const ends = breaks.flatMap(({ withData, kept }) => (kept ? withData.map((key) => [key, kept.until] as const) : []));
+  return new Map(ends.sort(([, a], [, b]) => a.getTime() - b.getTime()));
+}
+
 /** Lists what a backup lacks: one loss for each engine, and one for each break of the whole cluster. */
 export function listLosses(breaks: readonly Break[], offered: OfferedBackup): ReportedLoss[] {
+  const ends = endsOfKeeping(breaks);
   return groupByEngine(breaks.map((each) => seenFrom(offered.newest, each, offered.lineage))).flatMap((group) => {
     // An earlier loss of old versions must not stand for that of the whole engine.
     const first = group.find(({ isOfOldVersions }) => isOfOldVersions !== true) ?? group[0];
     if (first === undefined) return [];
     const { engine, kept } = first;
+    const keys = keysWithData(group, offered);
+    const until = group.some(isAlarm) ? undefined : (ends.get(keys[0] ?? '') ?? kept?.until);
     return {
       what: describeLack(first, group, offered),
       ...(engine && { engine: engine.id }),
-      ...nameBackups(first, group, offered),
-      ...(kept && !group.some(isAlarm) && { until: kept.until.toISOString() }),
+      ...nameBackups(first, keys, offered),
+      ...(until && { until: until.toISOString() }),
     };
   });
 }
