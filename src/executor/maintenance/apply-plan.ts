@@ -1,7 +1,7 @@
 import { acceptedKey, endedKey, manifestKey, parseObjectKey, restoreTime } from '../../archive/keys.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import { words } from '../../base/words.ts';
+import { type Words, words } from '../../base/words.ts';
 import { isAfter, type StoredBreak, timeOfRestore } from '../../history/history.ts';
 import type { PlannedDeletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
@@ -12,6 +12,14 @@ import { sidecarKey } from '../repository/sidecars.ts';
 import { LONGEST_RUN_MS } from '../repository/unusable.ts';
 import type { CheckedPlan } from './plan.ts';
 import { planRefusal } from './refusals.ts';
+
+/** The callbacks of {@link applyPlan}, through which a caller also learns what happened before a failure. */
+interface Applying {
+  readonly deleted: (key: string) => void;
+  /** Gets the note about an acceptance that could not be stored. */
+  readonly noted: (note: Words) => void;
+  readonly signal: AbortSignal;
+}
 
 /**
  * Stores what the plan has found, and carries out the deletions of a plan, several at a time. If one fails, the others
@@ -24,9 +32,14 @@ import { planRefusal } from './refusals.ts';
 export async function applyPlan(
   repository: Repository,
   checked: CheckedPlan,
-  { deleted, signal }: { readonly deleted: (key: string) => void; readonly signal: AbortSignal },
+  { deleted, noted, signal }: Applying,
 ): Promise<void> {
-  const { plan } = checked;
+  const { plan, accepted, catalogue } = checked;
+  // Later runs go by the acceptance, so it precedes the removal of marks and any deletion.
+  if (accepted !== undefined && !catalogue.records.includes(acceptedKey(accepted.key))) {
+    const note = await storeAcceptance(repository, accepted, signal);
+    if (note !== undefined) noted(note);
+  }
   await storeFindings(repository, checked, signal);
   const refusal = planRefusal(plan);
   if (refusal !== undefined) throw refusal;
@@ -155,13 +168,11 @@ export function isOnlyProtected({ code, cause }: Failure): boolean {
 }
 
 /**
- * Stores an acceptance, the open breaks and new counts, and removes the marks of breaks that have ended. Later runs go
- * by these objects, so this precedes any deletion.
+ * Stores the open breaks and new counts, and removes the marks of breaks that have ended. Later runs go by these
+ * objects, so this precedes any deletion.
  */
 async function storeFindings(repository: Repository, checked: CheckedPlan, signal: AbortSignal): Promise<void> {
-  const { plan, catalogue, accepted, released, recounted } = checked;
-  if (accepted !== undefined && !catalogue.records.includes(acceptedKey(accepted.key)))
-    await storeAcceptance(repository, accepted, signal);
+  const { plan, catalogue, released, recounted } = checked;
   for (const key of plan.withLostData ?? []) {
     const mark = { key, kind: 'keep' } as const;
     if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) continue;

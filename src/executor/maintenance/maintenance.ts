@@ -115,7 +115,11 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     ({ plan, catalogue } = checked);
     done.notes.push(...checked.notes);
     const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [], ageInMonths: undefined };
-    await applyPlan(repository, { ...checked, plan: due }, { deleted: (key) => done.deleted.push(key), signal });
+    await applyPlan(
+      repository,
+      { ...checked, plan: due },
+      { deleted: (key) => done.deleted.push(key), noted: (note) => done.notes.push(note), signal },
+    );
   };
   await requireReadableManifest(made, signal);
   requireReadableClass(made, input.storageClass);

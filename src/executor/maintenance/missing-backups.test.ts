@@ -83,7 +83,7 @@ test('a run whose backup a later run has deleted leaves the rest to that one, wi
     now: NOW,
     signal,
   });
-  const apply = () => applyPlan(repository, checked, { deleted: () => undefined, signal });
+  const apply = () => applyPlan(repository, checked, { deleted: () => undefined, noted: () => undefined, signal });
   await repository.delete(made.key, signal);
   await expect(apply()).rejects.toThrow('is gone');
   const later = await addBackup(store, 1_000, 3);

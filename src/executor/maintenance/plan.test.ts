@@ -58,7 +58,7 @@ async function plan(
 
 async function apply(checked: Planned): Promise<string[]> {
   const deleted: string[] = [];
-  await applyPlan(checked.repository, checked, { deleted: (key) => deleted.push(key), signal });
+  await applyPlan(checked.repository, checked, { deleted: (key) => deleted.push(key), noted: () => undefined, signal });
   return deleted;
 }
 

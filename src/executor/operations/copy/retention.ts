@@ -131,7 +131,11 @@ export async function retainCopy(run: Transfer & CopyPlanning, done: Copied): Pr
   const notes = [...aboutOrphans, ...checked.notes];
   let failure: Failure | undefined;
   try {
-    await applyPlan(repository, checked, { deleted: (key) => deleted.push(key), signal });
+    await applyPlan(repository, checked, {
+      deleted: (key) => deleted.push(key),
+      noted: (note) => notes.push(note),
+      signal,
+    });
   } catch (error) {
     signal.throwIfAborted();
     const cause = asFailure(error);

@@ -31,7 +31,11 @@ export async function prune(input: PruneInput): Promise<PruneResult> {
   notes.push(...(await recordPrune(repository, plan, signal)));
   const deleted = new Set<string>();
   try {
-    await applyPlan(repository, checked, { deleted: (key) => deleted.add(key), signal });
+    await applyPlan(repository, checked, {
+      deleted: (key) => deleted.add(key),
+      noted: (note) => notes.push(note),
+      signal,
+    });
   } catch (error) {
     const failure = asFailure(error);
     if (!isOnlyProtected(failure)) throw error;

@@ -55,7 +55,7 @@ test.each([
   const checked = await planMaintenance({ repository, catalogue, policy, now: NOW, signal });
   expect(checked.plan.delete.map(({ key }) => key)).toEqual([keys[0], keys[1]]);
   mark(from, keys[0], 0);
-  await applyPlan(repository, checked, { deleted: () => undefined, signal });
+  await applyPlan(repository, checked, { deleted: () => undefined, noted: () => undefined, signal });
   expect(await snapshotsIn(from)).toEqual([keys[0], keys[2]]);
 });
 

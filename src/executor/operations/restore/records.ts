@@ -1,12 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { posix } from 'node:path';
 import { endedKey, startedKey } from '../../../archive/keys.ts';
+import type { Words } from '../../../base/words.ts';
 import { canBeLatest } from '../../../history/backup.ts';
 import { backupShowingTakeOver } from '../../../history/breaks.ts';
 import { EMPTY_PAST, type History, openRestores } from '../../../history/history.ts';
 import { newlyAccepted } from '../../../history/lineage.ts';
 import type { Ended, Started } from '../../../history/records.ts';
-import { storeAcceptance } from '../../repository/acceptances.ts';
+import { storeAcceptance, unstoredAcceptanceNote } from '../../repository/acceptances.ts';
 import type { Repository } from '../../repository/repository.ts';
 
 /** The last backup of the data that a restore replaces. */
@@ -34,6 +35,8 @@ export interface Recording {
 interface Target {
   readonly clusterId?: string | undefined;
   readonly accepted?: string | undefined;
+  /** Gets the note about an acceptance that could not be stored. */
+  readonly noted?: (note: Words) => void;
 }
 
 /** Milliseconds for reading the history, which must leave time for the record. */
@@ -59,14 +62,16 @@ export async function startRecord(
   const shown = isStated ? undefined : backupShowingTakeOver(history, started.origin, target.clusterId, target);
   const [time, takesOver] = [later(started.time), isStated || shown !== undefined];
   const key = startedKey(repository.prefix, time, randomBytes(4).toString('hex'));
-  await repository.add(
-    key,
-    JSON.stringify({ ...started, time, takesOver, shownBy: shown && posix.basename(shown.key) }),
-    signal,
-  );
+  const text = JSON.stringify({ ...started, time, takesOver, shownBy: shown && posix.basename(shown.key) });
   const accepted = newlyAccepted(history, target.accepted);
+  const noteFailure = (error: unknown): void => accepted && target.noted?.(unstoredAcceptanceNote(accepted, error));
+  await repository.add(key, text, signal).catch((error: unknown) => {
+    noteFailure(error);
+    throw error;
+  });
   // The restore is recorded, which a failure here must not hide. The next backup with the setting tries again.
-  if (accepted !== undefined) await storeAcceptance(repository, accepted, signal).catch(() => undefined);
+  if (accepted !== undefined)
+    await storeAcceptance(repository, accepted, signal).then((note) => note && target.noted?.(note), noteFailure);
   const last = backups.findLast(
     ({ origin, cluster, isTest }) => origin === started.origin && cluster.id === target.clusterId && isTest !== true,
   );

@@ -93,6 +93,7 @@ async function begin(
       (await startRecord(repository, started, AbortSignal.timeout(RECORD_TIMEOUT_MS), {
         clusterId,
         accepted,
+        noted: (note) => log(warning(note)),
       }));
     if (recording?.isInCopy === true)
       log(warning(`this store is a copy, and the first store has no record of this restore. ${BACK_UP_NOW}`));
