@@ -9,11 +9,11 @@ import packageJson from '../package.json' with { type: 'json' };
 import { DEFAULT_OPENBAO_VERSION } from '../src/api/cluster/spec.ts';
 import { KINDS } from '../src/api/kinds.ts';
 import { type Setting, SETTINGS } from '../src/api/settings.ts';
-import { FAILURES } from '../src/base/failure.ts';
 import { kindReference } from './docs/api.ts';
 import { conditionsPage } from './docs/conditions.ts';
 import { crdTemplate } from './docs/crds.ts';
 import { dashboard } from './docs/dashboard.ts';
+import { exitCodesPage } from './docs/exit-codes.ts';
 import { metricsPage } from './docs/metrics.ts';
 import { readValues, valueRows, valuesSchema } from './docs/values.ts';
 import { describeChart, IMAGES_NEEDED } from './release/chart.ts';
@@ -21,20 +21,6 @@ import { installCommand } from './release/helm.ts';
 
 const MADE = '<!-- Made by scripts/docs.ts from the code: change it there. -->';
 const cell = (text: string): string => text.replaceAll('|', '\\|');
-
-function exitCodes(): string {
-  const rows = Object.entries(FAILURES).map(([code, { exit, means }]) => `| ${exit} | \`${code}\` | ${cell(means)} |`);
-  return [
-    '# Exit codes',
-    MADE,
-    'Every run of `backup-executor` ends with one of these codes. Those from 50 on are used by the operator. ' +
-      'The report (`--output json`, ' +
-      '`--report-file`) has the name as `failure.code`, the exit code, a message and usually a fix.',
-    '| exit | code | meaning |\n| --- | --- | --- |\n| 0 | | success |\n' + rows.join('\n'),
-    'A `backup` that exits with 30 has stored its snapshot. ' +
-      'With any other code except 0 there is no new backup, and nothing was deleted.',
-  ].join('\n\n');
-}
 
 function settings(): string {
   const rows = Object.values<Setting<unknown>>(SETTINGS).map((setting) =>
@@ -123,7 +109,7 @@ const UPGRADES = (await readFile('docs/run/upgrades.md', 'utf8')).replaceAll(
 const FORMATTED = {
   'docs/reference/api.md': api(),
   'docs/reference/conditions.md': conditionsPage(MADE),
-  'docs/reference/exit-codes.md': exitCodes(),
+  'docs/reference/exit-codes.md': exitCodesPage(MADE),
   'docs/reference/metrics.md': metricsPage(MADE),
   'docs/reference/settings.md': settings(),
   'docs/reference/values.md': `# Values of the chart\n\n${VALUES_TABLE}`,

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import type { TargetInput } from '../../src/api/target.ts';
 import { shellWord } from '../../src/base/shell.ts';
+import { unlistedExit } from '../../src/base/testing/exit-codes.ts';
 import { EXECUTOR } from '../bundles.ts';
 
 /** A run of the executor that has ended. */
@@ -69,6 +70,8 @@ export async function startExecutor(options: RunOptions): Promise<RunningExecuto
     const [exitCode, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null];
     const text = await readFile(reportFile, 'utf8').catch(() => undefined);
     await rm(folder, { recursive: true });
+    const unlisted = options.program === undefined && unlistedExit('backup-executor', options.args, exitCode);
+    if (unlisted) throw new Error(`${unlisted}:\n${output.stderr}`);
     return {
       exitCode,
       signal,

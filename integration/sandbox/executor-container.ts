@@ -6,6 +6,7 @@ import { type ImageKey, IMAGES, NATIVE_BASE } from '../../emulators/images.ts';
 import { ensureImages } from '../../scripts/images.ts';
 import { ownerLabel } from '../../scripts/orphans.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
+import { unlistedExit } from '../../src/base/testing/exit-codes.ts';
 import { EXECUTOR } from '../bundles.ts';
 import { HOST_FROM_CONTAINERS } from '../servers/discovery.ts';
 import type { OpenBaoServer, ServerProgram } from '../servers/openbao.ts';
@@ -84,12 +85,15 @@ export class ExecutorContainer implements AsyncDisposable {
   }
 
   /** Runs the executor. */
-  execute(
+  async execute(
     args: readonly string[],
     env: Readonly<Record<string, string>>,
     options: RunOptions = {},
   ): Promise<CommandResult> {
-    return this.run([pinnedNode(), EXECUTOR, ...args], env, options);
+    const result = await this.run([pinnedNode(), EXECUTOR, ...args], env, options);
+    const unlisted = unlistedExit('backup-executor', args, result.exitCode);
+    if (unlisted) throw new Error(`${unlisted}:\n${result.output}`);
+    return result;
   }
 
   async run(

@@ -67,7 +67,8 @@ export async function readSurface(): Promise<string[]> {
       ([kind, conditions]) => reasonsOf(kind, conditions),
     ),
     ...Object.keys(EVENTS).map((reason) => `event ${reason}: reason`),
-    ...(exitCodes ?? []).map(([exit, code]) => `exit code ${exit} ${code}: failure`),
+    // The tables of the commands repeat rows of the general one.
+    ...new Set((exitCodes ?? []).map(([exit, code]) => `exit code ${exit} ${code}: failure`)),
     ...(metrics ?? []).flatMap(([name = '', type = '', labels = '']) =>
       name.startsWith('OpenBao')
         ? [`alert ${name}: fires`]

@@ -1,3 +1,4 @@
+import { unlistedExit } from '../../src/base/testing/exit-codes.ts';
 import { contentOf } from '../machine/files.ts';
 import type { Choice } from '../model/probes.ts';
 import type { Scene } from '../model/scene.ts';
@@ -38,7 +39,11 @@ export const sameVerdict: Checker = {
   },
 };
 
-function compareExitCode({ args: [command = ''], exitCode, report }: Run, violated: Violated): void {
+function compareExitCode({ program, args, exitCode, report }: Run, violated: Violated): void {
+  if (program === 'operator') return;
+  const [command = ''] = args;
+  const unlisted = unlistedExit(program === 'plugin' ? 'kubectl openbao' : 'backup-executor', args, exitCode);
+  if (unlisted !== undefined) violated('unlisted-exit-code', unlisted);
   if (exitCode === 0 && report?.failure !== undefined)
     violated('exit-code', `${command} reports ${report.failure.code}, but exits with 0`);
 }

@@ -4,14 +4,14 @@ import { toned, type Words, words } from './words.ts';
  * Every way in which a run can fail, with the exit code of the process.
  *
  * The codes are an interface: scripts and the operator act on them, so a number is never given a new meaning.
- * `docs/reference/exit-codes.md` is generated from this table.
+ * These are the general meanings. `exit-codes.ts` has the codes of each command, and what they mean there.
  */
 export const FAILURES = {
   internal: { exit: 1, means: 'a bug in this program; please report it' },
-  config: { exit: 2, means: 'a setting is missing, wrong, or contradicts another one' },
+  config: { exit: 2, means: 'a setting or argument is missing or wrong, or a precondition is not met' },
   interrupted: {
     exit: 3,
-    means: 'stopped (SIGTERM, SIGINT or SIGHUP) or not confirmed before the work was done',
+    means: 'stopped by a signal or not confirmed; in the plugin also: --wait ran out, or a Job left no report',
   },
 
   'server-unreachable': { exit: 10, means: 'none of the addresses of OpenBao responded' },
@@ -23,7 +23,7 @@ export const FAILURES = {
   yielded: { exit: 16, means: 'stopped reading the snapshot so as not to block a leader change' },
   'snapshot-unproven': {
     exit: 17,
-    means: 'what OpenBao sent, or what the store has, is not a complete snapshot',
+    means: 'the snapshot is incomplete, damaged or changed; this is reported even if the keys are wrong too',
   },
 
   'store-unreachable': { exit: 20, means: 'the store did not respond, or connections to it kept breaking' },
@@ -31,25 +31,28 @@ export const FAILURES = {
   'store-forbidden': { exit: 22, means: 'the credentials are valid, but lack a permission' },
   'bucket-missing': { exit: 23, means: 'the bucket, container or folder does not exist' },
   'object-exists': { exit: 24, means: 'an object with this key exists already; it was not changed' },
-  'object-missing': { exit: 25, means: 'there is no object with this key' },
+  'object-missing': { exit: 25, means: 'there is no such backup or object' },
   'store-unproven': { exit: 26, means: 'the stored bytes differ from those sent; the object was removed' },
   'store-failed': { exit: 27, means: 'the store responded with another error' },
   'object-archived': { exit: 28, means: 'the object is in an archive tier and cannot be read' },
 
   'retention-failed': {
     exit: 30,
-    means: 'the backup was made and verified, but old ones could not be deleted',
+    means: 'old backups could not be deleted',
   },
   'backup-unusable': {
     exit: 30,
-    means: 'the backup was stored, but a restore of latest would not take it',
+    means: 'a backup is stored, but a restore of latest would not take it',
   },
 
   'not-a-backup': { exit: 40, means: 'the object has no manifest, or one that does not match it' },
-  'restore-refused': { exit: 41, means: 'OpenBao refused the snapshot; its data is unchanged' },
+  'restore-refused': {
+    exit: 41,
+    means: 'the snapshot was not sent, or a server or sandbox refused it; no data has changed',
+  },
   'restore-unsettled': {
     exit: 42,
-    means: 'OpenBao accepted the snapshot, but the cluster did not recover as expected',
+    means: 'OpenBao accepted the snapshot, but the cluster is not back in time; it may have either data',
   },
   'restore-dropped': {
     exit: 43,
@@ -57,7 +60,7 @@ export const FAILURES = {
   },
   'rehearsal-failed': {
     exit: 44,
-    means: 'the backup is complete, but the seal or the sandbox could not open it',
+    means: 'the backup is complete, but the seal does not open it, or a sandbox cannot load its data',
   },
   'network-open': {
     exit: 45,
@@ -66,7 +69,7 @@ export const FAILURES = {
 
   'kubernetes-unreachable': { exit: 50, means: 'the Kubernetes API did not respond' },
   'kubernetes-refused': { exit: 51, means: 'the Kubernetes API refused a request' },
-  'lease-lost': { exit: 52, means: 'another replica took over the lease, or it could not be renewed' },
+  'lease-lost': { exit: 52, means: 'the operator lost its lease to another replica, or could not renew it' },
 } as const satisfies Record<string, { exit: number; means: string }>;
 
 /** A failure code, as used in reports, status and metrics. */

@@ -1,6 +1,7 @@
 import { styleText } from 'node:util';
 import { type Command, Help, type HelpConfiguration, type Option } from 'commander';
-import { FAILURES } from './failure.ts';
+import { commandCodesOf, type CommandProgram, failuresOf, remarksOn } from './exit-codes.ts';
+import { type FailureCode, FAILURES } from './failure.ts';
 import { breakCommand, WIDTH, wrap } from './layout.ts';
 
 /** An example in `--help`. */
@@ -27,6 +28,8 @@ export interface HelpTopic extends HelpText {
   readonly summary: string;
   /** Its flags or codes, each with its description. */
   readonly items: () => readonly (readonly [term: string, description: string])[];
+  /** The page of `help NAME COMMAND`, if the topic has such pages; undefined for an unknown command. */
+  readonly pageOf?: (command: string) => HelpTopic | undefined;
 }
 
 /** Lines of the longest page of help. */
@@ -100,14 +103,23 @@ function examplesAndTopics({ examples = [], topics = [] }: HelpText, program: st
 
 /** Makes `help NAME` print each topic. Call it after the program is configured. */
 export function addTopics(program: Command, topics: readonly HelpTopic[]): void {
-  for (const { name, summary, details, items, ...rest } of topics) {
-    const page = program.command(name, { hidden: true }).action(() => page.help());
-    const formatHelp = (): string =>
-      (
-        `${introduction(summary, details)}\n\n${formatItems(items())}\n` + examplesAndTopics(rest, program.name())
-      ).trimEnd() + '\n';
-    page.configureHelp({ formatHelp });
+  for (const topic of topics) {
+    const page = program.command(topic.name, { hidden: true }).action(() => page.help());
+    const formatHelp = (): string => {
+      const { summary, details, items, ...rest } = askedPage(program, topic);
+      const text = `${introduction(summary, details)}\n\n${formatItems(items())}\n`;
+      return `${(text + examplesAndTopics(rest, program.name())).trimEnd()}\n`;
+    };
+    page.allowExcessArguments(topic.pageOf !== undefined).configureHelp({ formatHelp });
   }
+}
+
+/** Commander's `help` ignores all words after the first, so the command is read from the program's arguments. */
+function askedPage(program: Command, topic: HelpTopic): HelpTopic {
+  const word = program.args.slice(program.args.indexOf(topic.name) + 1).find((each) => !each.startsWith('-'));
+  if (topic.pageOf === undefined || word === undefined) return topic;
+  const name = program.commands.find((command) => command.aliases().includes(word))?.name() ?? word;
+  return topic.pageOf(name) ?? program.error(`error: unknown command '${word}'`);
 }
 
 /** Flags as the items of a topic. */
@@ -115,15 +127,36 @@ export function itemsOf(options: readonly Option[]): ReturnType<HelpTopic['items
   return options.map(({ flags, description }) => [flags, description]);
 }
 
-/** The topic `exit-codes`, with those codes for which `isUsed` is true. */
-export function exitCodesTopic(isUsed: (exit: number) => boolean): HelpTopic {
+/** The topic `exit-codes` of a program: the general meanings, and a page for each command. */
+export function exitCodesTopic(program: CommandProgram): HelpTopic {
+  const name = 'exit-codes';
+  const commands = commandCodesOf(program);
   return {
-    name: 'exit-codes',
-    summary: 'what each exit code means',
-    details: 'Success is 0. An error shows the name of its code.',
-    items: () =>
-      Object.entries(FAILURES)
-        .filter(([, { exit }]) => isUsed(exit))
-        .map(([code, { exit, means }]) => [`${String(exit).padStart(2)}  ${code}`, means]),
+    name,
+    summary: 'what each exit code means; add a command for its own',
+    details:
+      'Success is 0. An error shows the name of its code. These are the general meanings. ' +
+      `Some commands give a code another one, which ${program} help ${name} COMMAND shows.`,
+    items: () => failuresOf(program, commands).map((code) => exitItem(code, FAILURES[code].means)),
+    pageOf: (asked) => {
+      const command = commands.find((each) => each.name === asked);
+      if (command === undefined) return undefined;
+      const { success, own = {}, also = {} } = command;
+      const meaningOf = (code: FailureCode): string =>
+        own[code] ?? [FAILURES[code].means, also[code]].filter(Boolean).join('. Also: ');
+      return {
+        name,
+        summary: `the exit codes of ${program} ${asked}`,
+        details: remarksOn(command) || undefined,
+        items: () => [
+          [' 0', success],
+          ...failuresOf(program, [command]).map((code) => exitItem(code, meaningOf(code))),
+        ],
+      };
+    },
   };
+}
+
+function exitItem(code: FailureCode, means: string): [term: string, description: string] {
+  return [String(FAILURES[code].exit).padStart(2), `${code}: ${means}`];
 }

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Command } from 'commander';
+import { commandCodesOf } from '../base/exit-codes.ts';
 import { MAX_HELP_LINES } from '../base/help.ts';
 import { WIDTH } from '../base/layout.ts';
 import type { Context } from './commands/context.ts';
@@ -62,6 +63,27 @@ test.each([
   const page = newProgram().commands.find((command) => command.name() === topic);
   expect(page && helpOf(page)).toMatch(expected);
 });
+
+const COMMANDS = newProgram().commands.filter((command) => !TOPICS.includes(command.name()));
+
+test('the table of exit codes has each command once', () => {
+  const listed = commandCodesOf('kubectl openbao').map(({ name }) => name);
+  expect(listed.sort()).toEqual(COMMANDS.map((command) => command.name()).sort());
+});
+
+test.each(COMMANDS.flatMap((command) => [command.name(), ...command.aliases()].map((word) => [word, command.name()])))(
+  'help exit-codes %s shows the codes of %s in 80 lines of 80 columns',
+  (word, name) => {
+    let text = '';
+    const program = rootCommand('1.0.0').configureOutput({ writeOut: (part) => (text += part) });
+    addCommands(program, {} as Context);
+    expect(() => program.parse(normalizeArguments(['help', 'exit-codes', word]), { from: 'user' })).toThrow();
+    const lines = text.trimEnd().split('\n');
+    expect(lines[0]).toBe(`The exit codes of kubectl openbao ${name}.`);
+    expect(lines.length).toBeLessThanOrEqual(MAX_HELP_LINES);
+    expect(lines.filter(({ length }) => length > WIDTH)).toEqual([]);
+  },
+);
 
 test.each([
   ['backup --wait bao', { name: 'backup', args: ['bao'], wait: true }],

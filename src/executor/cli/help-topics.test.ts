@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { Command as Program, CommanderError } from 'commander';
+import { commandCodesOf } from '../../base/exit-codes.ts';
 import { MAX_HELP_LINES } from '../../base/help.ts';
 import { WIDTH } from '../../base/layout.ts';
 import { addCommand, describeProgram } from './command-line.ts';
@@ -25,8 +26,12 @@ function outputOf(...args: string[]): string {
 const flagsOn = (page: string): string[] => page.match(/(?<=^ {2}|^ {2}-\w, )--[\w-]+/gm) ?? [];
 const topicsOn = (page: string): string[] => page.split('help TOPIC:')[1]?.match(/(?<=^ {2})[a-z-]+/gm) ?? [];
 
-test.each(['', ...COMMANDS.keys(), ...TOPICS])('help %s fits 80 lines of 80 columns', (name) => {
-  const lines = outputOf('help', name).trimEnd().split('\n');
+const EXIT_PAGES = [...COMMANDS.keys()].map((name) => `exit-codes ${name}`);
+
+test.each(['', ...COMMANDS.keys(), ...TOPICS, ...EXIT_PAGES])('help %s fits 80 lines of 80 columns', (name) => {
+  const lines = outputOf('help', ...name.split(' '))
+    .trimEnd()
+    .split('\n');
   expect(lines.length).toBeGreaterThan(5);
   expect(lines.length).toBeLessThanOrEqual(MAX_HELP_LINES);
   expect(lines.filter((line) => line.length > WIDTH)).toEqual([]);
@@ -54,4 +59,19 @@ test('the first page names all topics, and nothing that serves only the operator
 
 test('a misspelt flag of a topic gets a suggestion', () => {
   expect(outputOf('list', '--buket=b')).toContain('Did you mean --bucket?');
+});
+
+test('the table of exit codes has each command once, and hides those that the help hides', async () => {
+  const commands = await Promise.all([...COMMANDS.values()].map((load) => load()));
+  const names = (all: readonly { name: string; isHidden?: true }[]): string[] =>
+    all.map(({ name, isHidden = false }) => `${name} ${isHidden}`).sort();
+  expect(names(commandCodesOf('backup-executor'))).toEqual(names(commands));
+});
+
+test('help exit-codes COMMAND shows only the codes of that command, with their meanings there', () => {
+  const page = outputOf('help', 'exit-codes', 'recover').replace(/\s+/g, ' ');
+  expect(page).toMatch(/ 11 server-sealed: OpenBao is sealed[^:]*Also: the path.* 25 object-missing: .*in doubt/);
+  expect(page).not.toMatch(/an object with this key|restore-unsettled|kubernetes/);
+  expect(outputOf('exit-codes', 'recover')).toBe(outputOf('help', 'exit-codes', 'recover'));
+  expect(outputOf('help', 'exit-codes', 'doctor')).toBe("error: unknown command 'doctor'\n");
 });

@@ -2,7 +2,6 @@ import { Option } from 'commander';
 import { NOTIFY_VARIABLES } from '../../api/notify.ts';
 import { RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
-import { FAILURES } from '../../base/failure.ts';
 import { exitCodesTopic, type HelpTopic, itemsOf } from '../../base/help.ts';
 import { LOCATION_SETTINGS, OPEN_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
 
@@ -130,5 +129,5 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
   }),
 ];
 
-/** The codes above these are the operator's. */
-export const EXIT_CODES = exitCodesTopic((exit) => exit < FAILURES['kubernetes-unreachable'].exit);
+/** The topic `exit-codes`. */
+export const EXIT_CODES = exitCodesTopic('backup-executor');

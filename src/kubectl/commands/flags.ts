@@ -1,5 +1,4 @@
 import { type Command, Option } from 'commander';
-import { FAILURES } from '../../base/failure.ts';
 import { exitCodesTopic, type HelpTopic, itemsOf } from '../../base/help.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { parseDuration } from '../../base/units.ts';
@@ -32,8 +31,7 @@ export const TOPICS: readonly HelpTopic[] = [
       },
     ],
   },
-  // A Job passes on the codes of the executor. Only the operator has a lease.
-  exitCodesTopic((exit) => exit !== FAILURES['lease-lost'].exit),
+  exitCodesTopic('kubectl openbao'),
 ];
 
 /** The value of {@link asOfOption}. */
