@@ -3,6 +3,7 @@ import stylistic from '@stylistic/eslint-plugin';
 import jsdoc from 'eslint-plugin-jsdoc';
 import importSort from 'eslint-plugin-simple-import-sort';
 import tseslint from 'typescript-eslint';
+import { noCommandTexts } from './scripts/command-texts.ts';
 import { noImportCycles } from './scripts/import-cycles.ts';
 
 /**
@@ -11,23 +12,25 @@ import { noImportCycles } from './scripts/import-cycles.ts';
  */
 const MODULES = {
   base: [],
-  api: ['base'],
-  archive: ['base', 'api'],
-  history: ['base', 'api', 'archive'],
-  reader: ['base', 'api', 'archive'],
-  stores: ['base', 'api'],
-  openbao: ['base', 'api'],
-  sandbox: ['base', 'api', 'archive', 'reader', 'openbao'],
-  recovery: ['base', 'api', 'archive', 'openbao'],
-  executor: ['base', 'api', 'recovery', 'archive', 'history', 'reader', 'stores', 'openbao', 'sandbox'],
+  printed: ['base'],
+  api: ['base', 'printed'],
+  archive: ['base', 'printed', 'api'],
+  history: ['base', 'printed', 'api', 'archive'],
+  reader: ['base', 'printed', 'api', 'archive'],
+  stores: ['base', 'printed', 'api'],
+  openbao: ['base', 'printed', 'api'],
+  sandbox: ['base', 'printed', 'api', 'archive', 'reader', 'openbao'],
+  recovery: ['base', 'printed', 'api', 'archive', 'openbao'],
+  executor: ['base', 'printed', 'api', 'recovery', 'archive', 'history', 'reader', 'stores', 'openbao', 'sandbox'],
   telemetry: ['base'],
-  kube: ['base', 'api', 'telemetry'],
-  model: ['base', 'api', 'archive', 'history', 'kube'],
-  'seal-keys': ['base', 'api', 'kube', 'model'],
-  health: ['base', 'api', 'archive', 'history', 'kube', 'model', 'seal-keys'],
-  advice: ['base', 'api', 'archive', 'history', 'kube', 'model', 'seal-keys', 'health'],
+  kube: ['base', 'printed', 'api', 'telemetry'],
+  model: ['base', 'printed', 'api', 'archive', 'history', 'kube'],
+  'seal-keys': ['base', 'printed', 'api', 'kube', 'model'],
+  health: ['base', 'printed', 'api', 'archive', 'history', 'kube', 'model', 'seal-keys'],
+  advice: ['base', 'printed', 'api', 'archive', 'history', 'kube', 'model', 'seal-keys', 'health'],
   controller: [
     'base',
+    'printed',
     'api',
     'archive',
     'history',
@@ -39,9 +42,10 @@ const MODULES = {
     'advice',
     'telemetry',
   ],
-  provisioner: ['base', 'api', 'kube', 'telemetry'],
+  provisioner: ['base', 'printed', 'api', 'kube', 'telemetry'],
   kubectl: [
     'base',
+    'printed',
     'api',
     'recovery',
     'archive',
@@ -137,6 +141,18 @@ const boundaries = [
   },
 ];
 
+/** The files that may spell out commands. */
+const COMMAND_FILES = [
+  // The tables. The type checker demands a test for each entry.
+  'src/printed/*.ts',
+  'src/advice/actions.ts',
+  // Scripts that tests run whole, as they are printed.
+  'src/kubectl/render/card-steps.ts',
+  'src/executor/cli/container-command.ts',
+  // Scripts that the plugin runs itself.
+  'src/kubectl/rescue/scripts.ts',
+];
+
 /** The files that must have docstrings, and no import cycles. */
 const PRODUCT_AND_SIMULATION = '{src,simulation}/**/*.ts';
 
@@ -196,9 +212,19 @@ export default tseslint.config(
   {
     files: [PRODUCT_AND_SIMULATION],
     plugins: {
-      local: { rules: { 'no-import-cycles': noImportCycles(import.meta.dirname, PRODUCT_AND_SIMULATION) } },
+      local: {
+        rules: {
+          'no-import-cycles': noImportCycles(import.meta.dirname, PRODUCT_AND_SIMULATION),
+          'no-command-texts': noCommandTexts,
+        },
+      },
     },
     rules: { 'local/no-import-cycles': 'error' },
+  },
+  {
+    files: ['src/**/*.ts'],
+    ignores: ['**/*.test.ts', '**/testing/*.ts', ...COMMAND_FILES],
+    rules: { 'local/no-command-texts': 'error' },
   },
   {
     files: ['**/*.test.ts', 'integration/**/*.ts'],

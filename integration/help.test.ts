@@ -1,23 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { run } from '../scripts/run.ts';
 import { WIDTH } from '../src/base/layout.ts';
 import { BUNDLES } from './bundles.ts';
-
-/** Commands that libraries add. */
-const FOREIGN = ['help', 'complete'];
-
-const helpOf = (program: string, ...args: string[]): Promise<string> =>
-  run(process.execPath, [join(BUNDLES, `${program}.mjs`), ...args, '--help']);
-
-function commandsIn(help: string): string[] {
-  const [, list = ''] = /\nCommands:\n(.*?)\n\n/s.exec(help) ?? [];
-  return (list.match(/(?<=^ {2})[a-z-]+/gm) ?? []).filter((name) => !FOREIGN.includes(name));
-}
-
-function topicsIn(help: string): string[] {
-  return help.split('help TOPIC:')[1]?.match(/(?<=^ {2})[a-z-]+/gm) ?? [];
-}
+import { commandsIn, helpOf, topicsIn } from './help-pages.ts';
 
 /** The flags in the examples of a help, up to a pipe or the end of a substitution. */
 function flagsInExamples(help: string, command: string): string[] {
@@ -30,14 +15,15 @@ function flagsInExamples(help: string, command: string): string[] {
 test.each(['backup-executor', 'kubectl-openbao'])(
   'the help of each command of %s fits 80 columns, and has examples with flags that exist',
   async (program) => {
-    const root = await helpOf(program);
+    const bundle = join(BUNDLES, `${program}.mjs`);
+    const root = await helpOf(bundle);
     const commands = commandsIn(root);
     expect(commands).toEqual(expect.arrayContaining(['backup', 'list', 'restore']));
     const topics = new Map<string, string>();
-    for (const name of topicsIn(root)) topics.set(name, await helpOf(program, name));
+    for (const name of topicsIn(root)) topics.set(name, await helpOf(bundle, name));
     const helps = [root, ...topics.values()];
     for (const command of commands) {
-      const help = await helpOf(program, ...command.split(' '));
+      const help = await helpOf(bundle, ...command.split(' '));
       helps.push(help);
       // The loop reaches these too, and checks the flags there.
       const subcommands = commandsIn(help).map((name) => `${command} ${name}`);

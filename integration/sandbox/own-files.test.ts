@@ -202,7 +202,7 @@ test('a file with bytes appended, or packed again, is taken as the server takes 
   await expect(shell('bao', 'bao operator raft snapshot restore dotted.snap')).rejects.toThrow();
   const { exitCode, output } = await run('verify', 'dotted.snap');
   expect(exitCode).toBe(17);
-  await shell('bao', `mkdir mend; cd mend; tar -xzf ../dotted.snap; ${/COPYFILE.*/.exec(output)?.[0]}`);
+  await shell('bao', `mkdir mend; cd mend; cp ../dotted.snap OLD; ${/mkdir unpacked.*/.exec(output)?.[0]}`);
   expect(await run('verify', 'mend/NEW')).toMatchObject({ exitCode: 0 });
 });
 
@@ -230,7 +230,7 @@ test('FILE-1: a file that is no snapshot is named for what it is, and --force se
   const env = { PATH, BAO_ADDR: addressOf('bao'), BAO_TOKEN: tokens.bao };
   const run = (...args: string[]) => debian().execute(args, env, { cwd: at() });
   for (const [file, named] of [
-    ['consul.snap', /is a snapshot of Consul.*\n.*consul snapshot restore/],
+    ['consul.snap', /is a snapshot of Consul.*\n.*Restore it into a new Consul/],
     ['nightly.tgz', /such as "nightly\/bao.snap".*\n.*tar -xf FILE/],
     ['vault.db', /is a Bolt database/],
     ['data.tgz', /is a copy of a server's data folder/],

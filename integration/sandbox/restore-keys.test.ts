@@ -52,8 +52,11 @@ async function rekey(server: OwnServer, command: string, keys: readonly string[]
   const nonce = /"nonce": "(.*?)"/.exec(begun)?.[1] ?? '';
   let printed = '';
   for (const key of keys) printed = await server.shell(`${command} -nonce=${nonce} ${key}`);
-  return [...printed.matchAll(/^Key \d: (.*)$/gm)].map(([, key = '']) => key).slice(0, 2);
+  return keysIn(printed);
 }
+
+const keysIn = (printed: string): string[] =>
+  [...printed.matchAll(/^Key \d: (.*)$/gm)].map(([, key = '']) => key).slice(0, 2);
 
 /** Whether these keys unseal a server after a restart. */
 async function unsealsWith(server: OwnServer, keys: readonly string[]): Promise<boolean> {
@@ -64,11 +67,22 @@ async function unsealsWith(server: OwnServer, keys: readonly string[]): Promise<
   );
 }
 
-/** The command at the end of the step that has this text. */
+/** The commands at the end of the step that has this text. */
 function commandAfter(text: string, output: string): string {
-  const [, command] = new RegExp(`${text}.*: (.*)$`, 'm').exec(output) ?? [];
+  const [, command] = new RegExp(`${text}.*?: (.*)$`, 'm').exec(output) ?? [];
   if (command === undefined) throw new Error(`no step has "${text}": ${output}`);
   return command;
+}
+
+/** Follows the two commands of a rekey, and returns two of the three new keys. */
+async function rekeyAsPrinted(server: OwnServer, step: string, keys: readonly string[]): Promise<string[]> {
+  const [, begin = '', give = ''] = /^run (.*), and then once for each key: (.*)$/.exec(step) ?? [];
+  const begun = await server.shell(begin.replace('SHARES', '3').replace('THRESHOLD', '2'));
+  // In place of a prompt, which needs no nonce.
+  const nonce = /Nonce +(\S+)/.exec(begun)?.[1] ?? '';
+  let printed = '';
+  for (const key of keys) printed = await server.shell(`${give} -nonce=${nonce} ${key}`);
+  return keysIn(printed);
 }
 
 describe.each<[ServerProgram, string, number]>([
@@ -151,7 +165,7 @@ describe.each<[ServerProgram, string, number]>([
         expect(await unsealsWith(server, current)).toBe(false);
         expect(await unsealsWith(server, server.keys)).toBe(true);
         expect(await readSecret(server)).toBe('old');
-        current = await rekey(server, commandAfter('If they were retired', result), server.keys);
+        current = await rekeyAsPrinted(server, commandAfter('If they were retired', result), server.keys);
         expect(await unsealsWith(server, current)).toBe(true);
         await readSecret(server);
       },
@@ -181,13 +195,14 @@ describe.each<[ServerProgram, string, number]>([
     const { exitCode, output } = await server.execute('restore', ...storeOf(server));
     expect(exitCode).toBe(0);
     expect(output).toMatch(/Restored:[^]*The recovery keys of the backup \(2 of 3\) come back/);
-    const again = commandAfter('If they were retired', output);
-    expect(await rekey(server, again, server.keys)).toHaveLength(2);
-    expect(commandAfter('after a leak', output)).toBe(
-      program === 'bao'
-        ? 'bao write -f sys/rotate/root && bao operator rotate'
-        : 'vault operator rekey && vault operator rotate',
-    );
+    const retired = await rekeyAsPrinted(server, commandAfter('If they were retired', output), server.keys);
+    expect(retired).toHaveLength(2);
+    const rotateRoot = commandAfter('If the root key was rotated after a leak', output);
+    await (program === 'bao' ? server.shell(rotateRoot) : rekeyAsPrinted(server, rotateRoot, retired));
+    await server.shell(commandAfter('If the encryption key was rotated after a leak', output));
+    expect(await server.execute('restore', ...storeOf(server), '--dry-run')).toMatchObject({
+      output: expect.stringMatching(/recovery keys[^]*root key and the encryption key of the backup come back/),
+    });
   });
 });
 

@@ -1,40 +1,16 @@
 /** What the operator and the plugin advise people to do, as data, and the one place where that becomes a command. */
 import { acceptDisksAnnotation } from '../api/cluster/disk-check.ts';
 import { choiceAnnotation } from '../api/cluster/init-from.ts';
-import { shellWord } from '../base/shell.ts';
-import { ACCEPTED } from '../health/history.ts';
+import { sh, shellWords, withOperands } from '../base/shell.ts';
+import { forReader, type Phrase } from '../base/words.ts';
 import { ADMIN_TOKEN, adminTokenSecret } from '../model/administrator.ts';
 import { auditVolumeOf } from '../model/audit-volume.ts';
 import { SNAPSHOT_POLICY } from '../model/backup-login.ts';
 import { type Component, volumeOf } from '../model/names.ts';
-import { STEP_DOWNS } from '../model/server-pod.ts';
+import { PATHS, SERVER, STEP_DOWNS } from '../model/server-pod.ts';
+import { BAO, baoLine } from '../printed/bao.ts';
+import { type BackupChoice, kubectlWith, type OfAnyCluster, sharedKubectlCommands } from '../printed/kubectl.ts';
 import { LOADED } from '../seal-keys/keys.ts';
-
-/** Flags by name. One that is undefined or false is left out. */
-type Options = Readonly<Record<string, string | boolean | undefined>>;
-type Value = string | readonly string[] | Options | undefined;
-
-/** A template literal for a shell. It quotes each value: a list as several words, an object as flags. */
-function sh(literals: TemplateStringsArray, ...values: readonly Value[]): string {
-  return literals.reduce((before, literal, index) => {
-    const words = wordsOf(values[index - 1]).join(' ');
-    return `${words === '' ? before.trimEnd() : before + words}${literal}`;
-  });
-}
-
-function wordsOf(value: Value = []): string[] {
-  if (typeof value === 'string') return [shellWord(value)];
-  if (Array.isArray(value)) return value.map(shellWord);
-  return Object.entries(value).flatMap(([name, given = false]) => {
-    if (typeof given === 'string') return `--${name}=${shellWord(given)}`;
-    return given ? `--${name}` : [];
-  });
-}
-
-/** A `bao` command on one line. Tenants choose paths and roles, and an administrator pastes the command. */
-function bao(...words: readonly string[]): string {
-  return sh`bao ${words.map((word) => word.replace(/\p{Cc}/gu, '?'))}`;
-}
 
 /** Flags of `kubectl create secret`, by what the Secret is for. */
 const SECRET_DATA = {
@@ -63,8 +39,21 @@ interface OfCluster {
 interface OfPods {
   readonly pods: readonly string[];
 }
-/** Without a name, the plugin takes the only cluster of the namespace. */
-type OfAnyCluster = Partial<OfCluster>;
+interface CommandLine {
+  readonly command: string;
+  readonly operands: readonly string[];
+  /** The command's own flags, already quoted. */
+  readonly options: readonly string[];
+}
+interface RescueFlags {
+  readonly lost?: readonly string[] | undefined;
+  readonly allowBehind?: boolean | undefined;
+  readonly skipCopy?: boolean | undefined;
+  readonly assumeEmpty?: boolean | undefined;
+}
+
+/** The purposes for which the plugin prints its user's command line again. */
+export type RepeatAction = 'restoreCandidate' | 'readCandidate' | 'resolveDoubt' | 'undoChange';
 
 /**
  * Each action, with the command for its arguments. Words in capitals, and `…`, are for the reader to fill in. The type
@@ -72,7 +61,10 @@ type OfAnyCluster = Partial<OfCluster>;
  */
 function commandsWith(flags: readonly string[]) {
   const withFlags = (text: string): string => ['kubectl', text, ...flags].join(' ');
-  const kubectl: typeof sh = (literals, ...values) => withFlags(sh(literals, ...values));
+  const kubectl = kubectlWith(flags);
+  const repeat = ({ command, operands, options }: CommandLine) =>
+    withOperands(sh`kubectl openbao ${command}`, operands, [...options, ...flags]);
+  const inAnyNamespace = flags.filter((flag) => !flag.startsWith('--namespace='));
   const patchSpec = ({ cluster, spec }: OfCluster & { spec: object }) =>
     kubectl`patch openbaocluster ${cluster} --type=merge --patch=${JSON.stringify({ spec })}`;
   const deleteMembers = ({ pods }: OfPods) =>
@@ -82,27 +74,35 @@ function commandsWith(flags: readonly string[]) {
   const retainDisks = (names: string) => withFlags(`patch pv ${names} ${sh`--patch ${RETAIN_DISK}`}`);
   const createSecret = (name: string, data: string) => withFlags(`${sh`create secret generic ${name}`} ${data}`);
   const writeBackupRole = ({ role, fields = [] }: { role: string; fields?: readonly string[] }) =>
-    bao('write', role, ...fields, 'token_policies=backup');
+    baoLine('write', role, ...fields, 'token_policies=backup');
 
   return {
+    ...sharedKubectlCommands(flags),
+
+    // The user's own command, changed for a purpose
+    restoreCandidate: repeat,
+    readCandidate: repeat,
+    resolveDoubt: repeat,
+    undoChange: repeat,
+
     // Looking
+    showVersion: () => kubectl`version`,
     get: ({ kind, name }: { kind: string; name?: string | undefined }) => kubectl`get ${kind} ${name}`,
-    describe: ({ kind, name }: Named) => kubectl`describe ${kind} ${name}`,
+
     describeComponent: ({ kind, cluster, component }: OfCluster & { kind: string; component: Component }) =>
       // eslint-disable-next-line @stylistic/max-len -- The tag quotes each value, so the command stays one template.
       kubectl`describe ${kind} --selector=app.kubernetes.io/instance=${cluster},app.kubernetes.io/component=${component}`,
-    describeOperator: ({ deployment, namespace }: { deployment: string; namespace: string }) => {
-      const others = flags.filter((flag) => !flag.startsWith('--namespace='));
-      return [sh`kubectl describe deployment ${deployment}`, ...others, ...wordsOf({ namespace })].join(' ');
-    },
+    describeOperator: ({ deployment, namespace }: { deployment: string; namespace: string }) =>
+      kubectlWith([...inAnyNamespace, ...shellWords({ namespace })])`describe deployment ${deployment}`,
     showFinalizers: ({ pod }: { pod: string }) => kubectl`get pod ${pod} --output=jsonpath={.metadata.finalizers}`,
     showPodLog: ({ pod, previous }: { pod: string; previous?: boolean }) => kubectl`logs ${pod} ${{ previous }}`,
     showJobLog: ({ job }: { job: string }) => kubectl`logs job/${job}`,
     showOperatorLog: ({ namespace }: { namespace?: string }) =>
       kubectl`openbao logs --from=operator ${{ 'operator-namespace': namespace }}`,
-    showBackupLog: ({ cluster }: OfCluster) => kubectl`openbao logs --from=backups ${cluster}`,
-    status: ({ cluster }: OfCluster) => kubectl`openbao status ${cluster}`,
-    doctor: ({ cluster }: OfCluster) => kubectl`openbao doctor ${cluster}`,
+    showBackupLog: ({ cluster, follow }: OfCluster & { follow?: boolean }) =>
+      kubectl`openbao logs --from=backups ${cluster} ${{ follow }}`,
+    status: ({ cluster }: OfAnyCluster) => kubectl`openbao status ${cluster}`,
+    findClusters: () => kubectlWith(inAnyNamespace)`openbao status --all-namespaces`,
     waitUntilReady: ({ cluster }: OfCluster) =>
       kubectl`wait --for=condition=Ready openbaocluster/${cluster} --timeout=15m`,
 
@@ -115,6 +115,7 @@ function commandsWith(flags: readonly string[]) {
       const stringData = Object.fromEntries(keys.map((key) => [key, '…']));
       return kubectl`patch secret ${name} --patch ${JSON.stringify({ stringData })}`;
     },
+    deleteSecret: ({ name }: { name: string }) => kubectl`delete secret ${name} --ignore-not-found`,
     replaceCaSecret: ({ name }: { name: string }) =>
       `${createSecret(name, `${SECRET_DATA.ca} --dry-run=client --output=yaml`)} | ${kubectl`apply --filename=-`}`,
 
@@ -137,8 +138,12 @@ function commandsWith(flags: readonly string[]) {
     },
     labelVolume: ({ claim, labels }: { claim: string; labels: readonly string[] }) =>
       kubectl`label pvc ${claim} --overwrite ${labels}`,
-    rescue: ({ cluster, allowBehind }: OfAnyCluster & { allowBehind?: boolean }) =>
-      kubectl`openbao rescue ${cluster} ${{ 'allow-behind': allowBehind }}`,
+    rescue: ({ cluster, lost, allowBehind, skipCopy, assumeEmpty }: OfAnyCluster & RescueFlags) => {
+      const waived = { 'allow-behind': allowBehind, 'skip-copy': skipCopy, 'assume-empty': assumeEmpty };
+      return kubectl`openbao rescue ${cluster} ${{ lost: lost?.join(), ...waived }}`;
+    },
+    removeRescueCopy: ({ pod, copy }: { pod: string; copy: string }) =>
+      `${kubectl`exec ${pod} --container=${SERVER}`} -- ${sh`rm -r ${`${PATHS.data}/${copy}`}`}`,
     acceptDisks: ({ cluster, uid, value }: OfCluster & { uid: string; value: string }) =>
       kubectl`annotate openbaocluster ${cluster} --overwrite ${`${acceptDisksAnnotation({ uid })}=${value}`}`,
     /** One command, so that nothing is deleted unless the seal key stays, and with `keepsDisks` the disks. */
@@ -161,21 +166,9 @@ function commandsWith(flags: readonly string[]) {
     startJob: ({ cronJob, prefix }: { cronJob: string; prefix: string }) =>
       kubectl`create job --from=cronjob/${cronJob} ${prefix}-$(date +%H%M%S)`,
     deleteJob: ({ job }: { job: string }) => kubectl`delete job ${job}`,
-    listBackups: ({ cluster, copy, asOf }: OfCluster & Pick<BackupChoice, 'copy' | 'asOf'>) =>
-      kubectl`openbao list ${cluster} ${{ copy, 'as-of': asOf }}`,
-    restore: ({ cluster, backup, before, asOf, copy, tokenSecret }: OfCluster & BackupChoice & Login) =>
-      kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf, copy, 'token-secret': tokenSecret }}`,
+    cancelRestore: ({ name }: { name: string }) => kubectl`delete openbaorestore ${name}`,
     recoverFolder: ({ cluster, backup, before }: OfCluster & Pick<BackupChoice, 'backup' | 'before'>) =>
       kubectl`openbao recover PATH/ ${cluster} --recursive ${{ backup, before }}`,
-    compare: ({
-      cluster,
-      backups,
-      asOf,
-      copy,
-    }: OfCluster & { backups: readonly string[] } & Pick<BackupChoice, 'copy' | 'asOf'>) =>
-      kubectl`openbao compare ${backups} ${cluster} ${{ 'as-of': asOf, copy }}`,
-    acceptBackup: ({ cluster, backup }: OfCluster & { backup: string }) =>
-      kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
     /** With `source`, which replaces `spec.initFrom.source`, for a backup in another store. */
     chooseFirstBackup: ({ cluster, uid, backup, source }: OfCluster & FirstBackup) => {
       const annotation = `${choiceAnnotation({ uid })}=${backup}`;
@@ -186,51 +179,39 @@ function commandsWith(flags: readonly string[]) {
     },
 
     // Seal keys
-    /** Without `fromFile`, the plugin takes the seal key from a running member. */
-    loadSealKey: ({ cluster, fromFile, add }: OfAnyCluster & { fromFile?: boolean; add?: boolean }) =>
-      kubectl`openbao seal-key load ${fromFile ? 'FILE' : undefined} ${{ for: cluster, add }}`,
+    saveSealKey: ({ cluster, file = 'FILE' }: OfAnyCluster & { file?: string }) =>
+      kubectl`openbao seal-key save ${cluster} ${{ file }}`,
     forgetSealKeyWasLoaded: ({ secret }: { secret: string }) => kubectl`annotate secret ${secret} ${LOADED}-`,
     rotateSealKey: ({ cluster }: OfAnyCluster) => kubectl`openbao seal-key rotate ${cluster}`,
 
     // Logins, and the rest of OpenBao
     logIn: ({ cluster, emergency }: OfAnyCluster & { emergency?: boolean }) =>
       kubectl`openbao login ${{ emergency }} ${cluster}`,
+    runInLogin: ({ cluster }: OfAnyCluster) => `${kubectl`openbao login ${cluster}`} -- bao status`,
     giveAdminToken: ({ cluster }: OfCluster) =>
       'bao token create -orphan -ttl=1h -field=token | ' +
       createSecret(adminTokenSecret(cluster), `--from-file=${ADMIN_TOKEN}=/dev/stdin`),
     deleteLogin: ({ policy, role }: { policy: string; role: string }) =>
-      `${bao('policy', 'delete', policy)} && ${bao('delete', role)}`,
+      `${baoLine('policy', 'delete', policy)} && ${baoLine('delete', role)}`,
     writeBackupPolicy: () => `echo '${SNAPSHOT_POLICY}' | bao policy write backup -`,
-    createBackupToken: () => 'bao token create -orphan -period=168h -policy=backup -field=token',
+    createBackupToken: BAO.createBackupToken,
     /** An auth method that exists stays as it is. */
     enableAuth: ({ type, path, config }: { type: string; path: string; config?: string }) => {
-      const enable = bao('auth', 'enable', `-path=${path}`, type);
-      const setUp = config ? `{ ${enable} && ${bao('write', `auth/${path}/config`, config)}; }` : enable;
-      return `${bao('read', `sys/auth/${path}`)} >/dev/null 2>&1 || ${setUp}`;
+      const enable = baoLine('auth', 'enable', `-path=${path}`, type);
+      const setUp = config ? `{ ${enable} && ${baoLine('write', `auth/${path}/config`, config)}; }` : enable;
+      return `${baoLine('read', `sys/auth/${path}`)} >/dev/null 2>&1 || ${setUp}`;
     },
-    readRole: ({ role }: { role: string }) => bao('read', role),
+    readRole: ({ role }: { role: string }) => baoLine('read', role),
     writeBackupRole,
     /** A write keeps the claims of an existing role, which may name another ServiceAccount. Only JSON clears them. */
     writeJwtBackupRole: ({ role, fields }: { role: string; fields: readonly string[] }) =>
       `echo '{"bound_claims":{}}' | ${writeBackupRole({ role, fields: ['-', ...fields] })}`,
-    readRoleId: ({ role }: { role: string }) => bao('read', '-field=role_id', `${role}/role-id`),
-    createSecretId: ({ role }: { role: string }) => bao('write', '-force', '-field=secret_id', `${role}/secret-id`),
-    unseal: ({ migrate, caFile }: { migrate?: boolean; caFile?: string }) =>
-      bao('operator', 'unseal', ...(migrate ? ['-migrate'] : []), ...(caFile ? [`-ca-cert=${caFile}`] : [])),
+    readRoleId: ({ role }: { role: string }) => baoLine('read', '-field=role_id', `${role}/role-id`),
+    createSecretId: ({ role }: { role: string }) => baoLine('write', '-force', '-field=secret_id', `${role}/secret-id`),
+    unseal: BAO.unseal,
   };
 }
 
-/** Which backup to take; the latest without any of these. */
-interface BackupChoice {
-  readonly backup?: string | undefined;
-  readonly before?: string;
-  readonly asOf?: string | undefined;
-  /** Name of the copy to read instead of the first store. */
-  readonly copy?: string | undefined;
-}
-interface Login {
-  readonly tokenSecret?: string | undefined;
-}
 interface FirstBackup {
   readonly uid: string;
   readonly backup: string;
@@ -263,5 +244,10 @@ export function commandOf({ action: name, arguments: given }: Action, flags: rea
 
 /** The command for an action in a message of the operator, which knows at most the namespace that its reader needs. */
 export function command<Name extends keyof Commands>(name: Name, given: ArgumentsOf<Name>, namespace?: string): string {
-  return commandOf(action(name, given), wordsOf({ namespace }));
+  return commandOf(action(name, given), shellWords({ namespace }));
+}
+
+/** The command for an action in a message of the plugin, which adds its user's flags when it prints the message. */
+export function commandForUser<Name extends keyof Commands>(name: Name, given: ArgumentsOf<Name>): Phrase {
+  return forReader(({ flagsFor }) => commandOf(action(name, given), flagsFor?.('kubectl')));
 }

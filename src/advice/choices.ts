@@ -40,7 +40,9 @@ export function adviceOnInitChoice(
   if (candidates.length === 0) return { says: `${cause}. To start with a particular backup`, actions: [any] };
   // A doubt about the only known backup leaves open which other is right.
   const isOpen = moreCandidates > 0 || (candidates.length === 1 && reason !== 'SourceInUse');
-  const others = isOpen ? '. The last command is for any other one, by its name in kubectl openbao list' : '';
+  const others = isOpen
+    ? '. The last command is for any other one, by its name in the output of kubectl openbao list'
+    : '';
   return {
     says: `${cause}. Run the command of the backup to start with${others}`,
     offer: initOffer(choice, waiting),

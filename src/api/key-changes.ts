@@ -1,5 +1,6 @@
 /** The keys that a restore puts back: as data for reports and statuses, and in words for all programs. */
 import * as z from 'zod';
+import { BAO, type Rekey } from '../printed/bao.ts';
 import { cliOf, type Product } from './product.ts';
 
 /**
@@ -100,12 +101,15 @@ function effectOfInnerKeys(changes: readonly KeyChange[]): string {
   return changes[0]?.isCertain === true ? `${effect}.` : `${effect}, if ${was} rotated since.`;
 }
 
-/**
- * The command that makes a new root key under an automatic seal. Under a Shamir seal, OpenBao before 2.5.2 loses its
- * unseal keys with it.
- */
-export function rotateRootCommand(product: Product | undefined): string {
-  return product === 'vault' ? 'vault operator rekey' : 'bao write -f sys/rotate/root';
+/** The two commands of a rekey, as the end of a sentence. The second alone is refused. */
+function describeRekey(rekey: Rekey): string {
+  return `run ${BAO.beginRekey(rekey)}, and then once for each key: ${BAO.giveKeyToRekey(rekey)}`;
+}
+
+/** How to make a new root key, as the end of a sentence. Only OpenBao with an automatic seal needs no keys for that. */
+export function describeRootRotation(product: Product | undefined, sealType?: string): string {
+  const program = cliOf(product);
+  return program === 'bao' && sealType !== 'shamir' ? BAO.rotateRootKey() : describeRekey({ program });
 }
 
 /**
@@ -114,20 +118,22 @@ export function rotateRootCommand(product: Product | undefined): string {
  */
 export function stepsForKeys(keys: KeyChanges, product: Product | undefined, sealType?: string): string[] {
   const program = cliOf(product);
-  const rekey = `${program} operator ${product === 'vault' ? 'rekey' : 'rotate-keys'}`;
-  const steps = keys.changes.flatMap((change) => stepFor(change, rekey) ?? []);
+  const steps = keys.changes.flatMap((change) => stepFor(change, program) ?? []);
   if (keys.isOtherCluster === true) return steps;
+  const again = (key: string, how: string): string => `If the ${key} was rotated after a leak, rotate it again: ${how}`;
   // New unseal keys come with a new root key.
   const hasRootStep = putsBack(keys, 'RootKey') && !putsBack(keys, 'UnsealKeys');
-  const rotations = [
-    ...(hasRootStep ? [sealType === 'shamir' ? rekey : rotateRootCommand(product)] : []),
-    ...(putsBack(keys, 'EncryptionKey') ? [`${program} operator rotate`] : []),
+  return [
+    ...steps,
+    ...(hasRootStep ? [again('root key', describeRootRotation(product, sealType))] : []),
+    ...(putsBack(keys, 'EncryptionKey') ? [again('encryption key', BAO.rotateEncryptionKey({ program }))] : []),
   ];
-  if (rotations.length === 0) return steps;
-  return [...steps, `If a key was rotated after a leak, rotate it again: ${rotations.join(' && ')}`];
 }
 
-function stepFor({ key, isCertain, shares, becomeRecoveryKeys }: KeyChange, rekey: string): string | undefined {
+function stepFor(
+  { key, isCertain, shares, becomeRecoveryKeys }: KeyChange,
+  program: 'bao' | 'vault',
+): string | undefined {
   if (key === 'NamespaceKeys') return 'Unseal each namespace that is sealed, with its keys from the backup.';
   if (key === 'SealKey') {
     return isCertain
@@ -137,10 +143,10 @@ function stepFor({ key, isCertain, shares, becomeRecoveryKeys }: KeyChange, reke
   }
   if (key !== 'UnsealKeys' && key !== 'RecoveryKeys') return undefined;
   const isRecovery = key === 'RecoveryKeys' || becomeRecoveryKeys === true;
-  const command = isRecovery ? `${rekey} -target=recovery` : rekey;
-  if (shares === NO_SHARES) return `If you need recovery keys, create them again: ${command}`;
+  const rekey = { program, isRecovery };
+  if (shares === NO_SHARES) return `If you need recovery keys, create them again: ${BAO.beginRekey(rekey)}`;
   return (
     `Keep the ${key === 'UnsealKeys' ? 'unseal' : 'recovery'} keys of the backup. ` +
-    `If they were retired, use them to make new ones: ${command}`
+    `If they were retired, use them to make new ones: ${describeRekey(rekey)}`
   );
 }

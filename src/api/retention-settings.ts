@@ -31,7 +31,7 @@ function parsePins(text: string, name: string): string[] {
   const invalid = pins.length === 0 ? text : pins.find((pin) => !PIN.test(pin));
   if (invalid === undefined) return pins;
   throw new Failure('config', `${name}: "${invalid}" is not the key or ID of a backup`, {
-    hint: 'Copy it from backup-executor list.',
+    hint: 'Copy it from the output of the command list.',
   });
 }
 

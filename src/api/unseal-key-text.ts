@@ -3,6 +3,7 @@
  * of their own. So such a file has no grammar.
  */
 import { stripVTControlCharacters } from 'node:util';
+import { TOOL_COMMANDS } from '../printed/tools.ts';
 
 /** A key in hex, or why a text that looks like one is none. No problem quotes the text. */
 export type KeyReading = { readonly key: string } | { readonly problem: string; readonly hint: string };
@@ -18,7 +19,7 @@ export type FoundKey = KeyReading & {
 const MIN_PGP_LENGTH = 200;
 const ENCRYPTED: KeyReading = {
   problem: 'seems to be encrypted with PGP',
-  hint: 'Its holder decrypts it with: base64 --decode | gpg --decrypt',
+  hint: `Its holder decrypts it with: ${TOOL_COMMANDS.decryptUnsealKey()}`,
 };
 
 /** Base64 or hex. The parts of a nonce, which is a UUID, are shorter. */

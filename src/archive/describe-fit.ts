@@ -1,5 +1,6 @@
 import { cliOf, type Product, programName } from '../api/product.ts';
 import type { RestoreStep } from '../api/restore.ts';
+import { BAO } from '../printed/bao.ts';
 import type { BackupSide, Misfit, ServerSide } from './fit.ts';
 
 /** The two sides of a restore, and how its user writes that it is forced. */
@@ -67,8 +68,8 @@ export function describeWaived(waived: readonly Misfit[], subject: FitSubject): 
 
 /** The command that a step takes on a server; undefined if it has none. */
 export function serverCommandFor(step: RestoreStep, product: Product | undefined): string | undefined {
-  const unseal = `${cliOf(product)} operator unseal`;
-  return { Unseal: unseal, Migrate: `${unseal} -migrate` }[step as string];
+  if (step !== 'Unseal' && step !== 'Migrate') return undefined;
+  return BAO.unseal({ program: cliOf(product), migrate: step === 'Migrate' });
 }
 
 /** What to do after a restore, as one sentence for each step. */

@@ -4,6 +4,8 @@
  */
 import { posix } from 'node:path';
 import { Failure } from '../base/failure.ts';
+import { BAO } from '../printed/bao.ts';
+import { TOOL_COMMANDS } from '../printed/tools.ts';
 import { about } from './backup-names.ts';
 import { SNAPSHOT_FILES } from './contents.ts';
 import { entryAt } from './state.ts';
@@ -26,11 +28,11 @@ const encrypted = (program: string, command: string): Kind => ({
   what: `encrypted with ${program}`,
   hint: `Decrypt it with ${command}, ${NAME_IT}`,
 });
-const ofConsul = (what: string, command: string): Kind => ({
+const ofConsul = (what: string, verb: string): Kind => ({
   what: `${what} of Consul, not of OpenBao or Vault`,
   hint:
-    'Keep it: it may be a good backup of a Vault that stores its data in Consul. Put it into a new Consul with ' +
-    `${command}. With Vault stopped, vault operator migrate then moves the data to Raft storage.`,
+    `Keep it: it may be a good backup of a Vault that stores its data in Consul. ${verb} it into a new Consul. ` +
+    `With Vault stopped, ${BAO.migrateStorage({ program: 'vault' })} then moves the data to Raft storage.`,
 });
 const ofDisk = (what: string): Kind => ({
   what,
@@ -42,33 +44,33 @@ const ofDisk = (what: string): Kind => ({
 /** By their first bytes, read as Latin-1. */
 const SIGNATURES: readonly (readonly [RegExp, Kind])[] = [
   /* eslint-disable no-control-regex -- these are binary formats */
-  [/^PK\x03\x04/, packed('a zip archive', 'unzip FILE')],
-  [/^7z\xbc\xaf\x27\x1c/, packed('a 7z archive', '7z x FILE')],
-  [/^\x1f\x8b\x08/, packed('compressed with gzip several times', 'gunzip < FILE > NEW')],
-  [/^\x28\xb5\x2f\xfd/, packed('compressed with zstd', 'zstd -d < FILE > NEW')],
-  [/^\xfd7zXZ\0/, packed('compressed with xz', 'xz -d < FILE > NEW')],
-  [/^BZh[1-9]/, packed('compressed with bzip2', 'bzip2 -d < FILE > NEW')],
-  [/^H4sI/, packed('encoded in Base64', 'base64 -d < FILE > NEW')],
-  [/^(age-encryption\.org\/|-----BEGIN AGE )/, encrypted('age', 'age -d -i IDENTITY -o NEW FILE')],
+  [/^PK\x03\x04/, packed('a zip archive', TOOL_COMMANDS.unzip())],
+  [/^7z\xbc\xaf\x27\x1c/, packed('a 7z archive', '7-Zip')],
+  [/^\x1f\x8b\x08/, packed('compressed with gzip several times', TOOL_COMMANDS.gunzip())],
+  [/^\x28\xb5\x2f\xfd/, packed('compressed with zstd', TOOL_COMMANDS.unzstd())],
+  [/^\xfd7zXZ\0/, packed('compressed with xz', TOOL_COMMANDS.unxz())],
+  [/^BZh[1-9]/, packed('compressed with bzip2', TOOL_COMMANDS.bunzip2())],
+  [/^H4sI/, packed('encoded in Base64', TOOL_COMMANDS.decodeBase64())],
+  [/^(age-encryption\.org\/|-----BEGIN AGE )/, encrypted('age', TOOL_COMMANDS.decryptAge())],
   // The first packet has the session key: for a passphrase in version 4, or for a public key in version 3.
   [
     /^(-----BEGIN PGP MESSAGE|[\x8c\xc3].\x04|([\x84\xc1].|[\x85\xc1]..)\x03)/s,
-    encrypted('GnuPG', 'gpg -d -o NEW FILE'),
+    encrypted('GnuPG', TOOL_COMMANDS.decryptGpg()),
   ],
-  [/^(Salted__|U2FsdGVkX1)/, encrypted('OpenSSL', 'openssl enc -d and the cipher that encrypted it')],
+  [/^(Salted__|U2FsdGVkX1)/, encrypted('OpenSSL', 'OpenSSL and the cipher that encrypted it')],
   [
     /^.{16}\xed\xda\x0c\xed/s,
     ofDisk("a Bolt database, such as vault.db or raft.db from a server's data folder, or a snapshot of etcd"),
   ],
   /* eslint-enable no-control-regex */
-  [/^\[\s*\{\s*"key":\s*"[^"]*",\s*"flags":/, ofConsul('an export', 'consul kv import @FILE')],
+  [/^\[\s*\{\s*"key":\s*"[^"]*",\s*"flags":/, ofConsul('an export', 'Import')],
   [
     /^(PGDMP|--\s+-- PostgreSQL database)/,
     {
       what: 'a dump of PostgreSQL, not a snapshot of Raft storage',
       hint:
         'Keep it: it may be a good backup of a server that stores its data there. Restore it with pg_restore or ' +
-        'psql. With the server stopped, bao operator migrate then moves the data to Raft storage.',
+        `psql. With the server stopped, ${BAO.migrateStorage({})} then moves the data to Raft storage.`,
     },
   ],
   [
@@ -118,7 +120,7 @@ function kindOf(all: readonly FileAtStart[]): Kind | undefined {
   const names = others.slice(0, NAMED_FILES).map(({ name }) => JSON.stringify(name));
   return {
     what: `a tar archive of other files${names.length === 0 ? '' : `, such as ${names.join(', ')}`}`,
-    hint: 'Unpack it with tar -xf FILE. If there is a snapshot among its files, name that.',
+    hint: `Unpack it with ${TOOL_COMMANDS.untar()}. If there is a snapshot among its files, name that.`,
   };
 }
 
@@ -132,7 +134,7 @@ const LIBRARY_ID = /"ID":"\d+-\d+-\d+"/;
 
 /** Other programs with the same Raft library write the same files, but for the sealed checksums. */
 function otherRaftSnapshot(state: Buffer, meta: Buffer | undefined): Kind | undefined {
-  if (state.toString('latin1').startsWith(CONSUL_HEADER)) return ofConsul('a snapshot', 'consul snapshot restore FILE');
+  if (state.toString('latin1').startsWith(CONSUL_HEADER)) return ofConsul('a snapshot', 'Restore');
   if (!LIBRARY_ID.test(meta?.toString() ?? '') || entryAt(state, 0) !== 'unknown') return undefined;
   return {
     what: 'a Raft snapshot of another program than OpenBao or Vault, such as Nomad',

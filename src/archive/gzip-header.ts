@@ -1,4 +1,5 @@
 import type { Failure } from '../base/failure.ts';
+import { TOOL_COMMANDS } from '../printed/tools.ts';
 import { invalidSnapshot } from './invalid-snapshot.ts';
 
 /** The signature, and the method "deflate". */
@@ -38,11 +39,16 @@ function endOfFields(bytes: Buffer, flags: number): number {
 
 function notGzip(bytes: Buffer): Failure {
   if (bytes.indexOf(GZIP_SIGNATURE.subarray(0, 2)) === 0) {
-    const hint = 'gunzip -c OLD | gzip > NEW gives it a plain header.';
+    // gunzip refuses another method and reserved flags too.
+    const opens = bytes.indexOf(GZIP_SIGNATURE) === 0 && ((bytes[GZIP_SIGNATURE.length] ?? 0) & RESERVED) === 0;
+    const hint = opens ? `${TOOL_COMMANDS.gzipAgain()} gives it a plain header.` : undefined;
     return invalidSnapshot('was recompressed in a way that OpenBao does not use', hint);
   }
   if (bytes.toString('latin1', 257, 262) === 'ustar')
-    return invalidSnapshot('was unpacked: it is a tar archive, not gzip data', 'gzip < OLD > NEW packs it again.');
+    return invalidSnapshot(
+      'was unpacked: it is a tar archive, not gzip data',
+      `${TOOL_COMMANDS.gzip()} packs it again.`,
+    );
   const text = bytes.toString('latin1', 0, 60).replace(/\s+/g, ' ').trim();
   if (!/^[\x20-\x7e]+$/.test(text)) {
     return invalidSnapshot(`is not gzip data: it begins with the bytes ${bytes.toString('hex', 0, 4)}`);

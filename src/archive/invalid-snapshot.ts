@@ -1,4 +1,5 @@
 import { Failure } from '../base/failure.ts';
+import { TOOL_COMMANDS } from '../printed/tools.ts';
 
 /**
  * Is told what a saved file has that a fresh snapshot never has, and that a server takes all the same. Without it, that
@@ -7,9 +8,7 @@ import { Failure } from '../base/failure.ts';
 export type Tolerate = (description: string) => void;
 
 /** The fix for an archive with the right files in a wrong form. */
-export const PACK_AGAIN =
-  'To mend a saved file, unpack it with tar -xzf OLD, and run this beside its files: ' +
-  'COPYFILE_DISABLE=1 tar -czf NEW meta.json state.bin SHA256SUMS SHA256SUMS.sealed';
+export const PACK_AGAIN = `To repair a saved file, pack its files again: ${TOOL_COMMANDS.packAgain()}`;
 
 /** The failure for something that is not a complete snapshot. `description` follows the words "the snapshot". */
 export function invalidSnapshot(description: string, hint?: string): Failure {

@@ -16,7 +16,8 @@ type Part =
   | { readonly kubernetes: Words; readonly machine: Words }
   | { readonly tone: Tone; readonly text: Words }
   | { readonly label: Words; readonly body: Words }
-  | { readonly ofDestination: Words };
+  | { readonly ofDestination: Words }
+  | { readonly forReader: (reader: Audience) => string };
 
 /** Text with parts that depend on its reader. As a string it is worded for Kubernetes, without colours. */
 export class Phrase {
@@ -47,6 +48,12 @@ export interface Audience {
   readonly fit?: ((label: string, body: string) => string) | undefined;
   /** What the reader calls a setting of a copy's destination; the default is `nameOf`. */
   readonly nameInDestination?: Audience['nameOf'] | undefined;
+  /** The flags that lead a printed command, by its name, to the reader's cluster or store. They are already quoted. */
+  readonly flagsFor?: ((command: string) => readonly string[]) | undefined;
+  /** The same for a copy's destination; the default is `flagsFor`. */
+  readonly flagsForDestination?: Audience['flagsFor'];
+  /** The name of the reader's OpenBaoCluster, if the program works on one. */
+  readonly cluster?: string | undefined;
 }
 
 /** The reader of a status, or of a Job's log. */
@@ -88,6 +95,11 @@ export function flag(name: string): Phrase {
 /** Text that differs in more than a name. */
 export function byPlace({ kubernetes = '', machine = '' }: Partial<Record<Audience['place'], Words>>): Phrase {
   return new Phrase([{ kubernetes, machine }]);
+}
+
+/** A printed command that is complete only with the flags of its reader. */
+export function forReader(print: (reader: Audience) => string): Phrase {
+  return new Phrase([{ forReader: print }]);
 }
 
 /** Text that stands out on a terminal. */
@@ -136,14 +148,19 @@ function renderPart(part: Part, reader: Audience): string {
   if (typeof part === 'string') return part;
   if ('setting' in part) return reader.nameOf(part.setting);
   if ('kubernetes' in part) return render(part[reader.place], reader);
-  if ('ofDestination' in part)
-    return render(part.ofDestination, { ...reader, nameOf: reader.nameInDestination ?? reader.nameOf });
+  if ('forReader' in part) return part.forReader(reader);
+  if ('ofDestination' in part) return render(part.ofDestination, inDestination(reader));
   if ('label' in part) {
     const { fit = (label: string, body: string) => label + body } = reader;
     return fit(render(part.label, reader), render(part.body, reader));
   }
   const inner = render(part.text, reader);
   return reader.style?.(part.tone, inner) ?? inner;
+}
+
+function inDestination(reader: Audience): Audience {
+  const { nameInDestination: nameOf = reader.nameOf, flagsForDestination: flagsFor = reader.flagsFor } = reader;
+  return { ...reader, nameOf, flagsFor };
 }
 
 /** Data in which any text may not be worded yet. */

@@ -4,6 +4,7 @@ import type { Reason } from '../api/reasons.ts';
 import { controlCharacterProblem } from '../api/target-rules.ts';
 import { sentence } from '../base/failure.ts';
 import { formatBytes } from '../base/units.ts';
+import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 import { type BackupHealth, backupHealth, type HealthProblem } from './backup-health.ts';
 import { type BackupStatus, failedRuns, isInherited } from './history.ts';
@@ -151,8 +152,8 @@ function lateMessage(
   if (dueSince === undefined || now <= lateFrom(dueSince, timeout)) return undefined;
   return (
     `no backup since the one due at ${dueSince}. ` +
-    `Run kubectl describe cronjob ${cronJob}, and check for quotas and for a run that is ` +
-    'still active'
+    `Run ${sharedKubectlCommands().describe({ kind: 'cronjob', name: cronJob })}, ` +
+    'and check for quotas and for a run that is still active'
   );
 }
 

@@ -39,9 +39,6 @@ export function uncountedOutcomes(before: BackupStatus, outcomes: readonly JobOu
     .toSorted((a, b) => a.ended.getTime() - b.ended.getTime());
 }
 
-/** Annotation of an OpenBaoCluster: key of the backup that may differ from those before it. */
-export const ACCEPTED = 'openbao.org/accepted-backup';
-
 /** Why a run has not applied `retention`. */
 export function retentionHeldIn({ held }: ReportedResult): BackupStatus['retentionHeld'] {
   if (held === undefined) return undefined;

@@ -3,6 +3,7 @@ import { parseJson } from '../base/json.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Job, JobCondition, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
+import { INSTANCE } from '../model/names.ts';
 import {
   type Cause,
   hasPodEnded,
@@ -13,7 +14,7 @@ import {
   terminatedOf,
   unreportedCause,
 } from './job-failure.ts';
-import { redirectedTo, REDIRECTION_HINT, TARGET } from './target.ts';
+import { redirectedTo, redirectionHint, TARGET } from './target.ts';
 
 /** How a Job ended. */
 export interface JobOutcome {
@@ -72,7 +73,9 @@ function unlessRedirected(job: Stored<Job>, outcome: JobOutcome): JobOutcome {
   const place = key === undefined ? undefined : redirectedTo(job, key);
   if (place === undefined) return outcome;
   const message = `the backup went to ${place} instead of ${outcome.target ?? ''}, where a restore looks for it`;
-  const failure = { code: 'backup-unusable', message, hint: REDIRECTION_HINT };
+  const { namespace = 'default', labels } = job.metadata;
+  const cronJob = `${labels?.[INSTANCE] ?? 'CLUSTER'}-backup`;
+  const failure = { code: 'backup-unusable', message, hint: redirectionHint(cronJob, namespace) };
   return { ...outcome, succeeded: false, report: undefined, failure };
 }
 

@@ -4,8 +4,10 @@ import { type SettingName, SETTINGS } from '../api/settings.ts';
 import { withoutSecrets } from '../api/target.ts';
 import { type BackupLocation, parseObjectKey } from '../archive/keys.ts';
 import { trimSlashes } from '../base/paths.ts';
+import { shellWords } from '../base/shell.ts';
 import type { Job } from '../kube/kinds.ts';
 import { isPartOf } from '../model/names.ts';
+import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { executorIn } from './job-failure.ts';
 
 /** Annotation of a Job: where it puts backups, or looks for them. */
@@ -60,7 +62,11 @@ function targetIn(spec: Job['spec']): Naming | undefined {
   };
 }
 
-/** The fix for a redirected backup. */
-export const REDIRECTION_HINT =
-  'Someone has added a variable or flag. ' +
-  'kubectl set env --list shows the variables of the CronJob, and kubectl set env with NAME- removes one.';
+/** The fix for a backup that this CronJob has redirected. */
+export function redirectionHint(cronJob: string, namespace: string): string {
+  const kubectl = sharedKubectlCommands(shellWords({ namespace }));
+  return (
+    `Someone has added a variable or flag. ${kubectl.listVariables({ cronJob })} shows the variables, ` +
+    `and ${kubectl.removeVariable({ cronJob })} removes one.`
+  );
+}

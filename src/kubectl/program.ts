@@ -4,7 +4,7 @@ import { asFailure, Failure, FAILURES, sentence, tonedLabel } from '../base/fail
 import { addHelp, addTopics, HELP_LAYOUT, type HelpText, IN_TOPIC } from '../base/help.ts';
 import { renderFor } from '../base/terminal.ts';
 import { causesOf, traceRequests } from '../base/verbose.ts';
-import { isAlarming, type Words, words } from '../base/words.ts';
+import { type Audience, isAlarming, KUBERNETES, render, type Words, words } from '../base/words.ts';
 import { backupCommand } from './commands/backup.ts';
 import { browseCommand } from './commands/browse.ts';
 import { cardCommand } from './commands/card.ts';
@@ -24,7 +24,7 @@ import { restoreCommand } from './commands/restore.ts';
 import { sealKeyCommand } from './commands/seal-key/command.ts';
 import { statusCommand } from './commands/status.ts';
 import { describeTarget, type OpenAccess, openAccess } from './connection/access.ts';
-import { globalFlagsIn, normalizeArguments } from './connection/global-flags.ts';
+import { asShellWords, globalFlagsIn, normalizeArguments } from './connection/global-flags.ts';
 
 /** In the order of the help. */
 const COMMANDS = [
@@ -61,8 +61,11 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
   const signal = abortOnSignals(process);
   const { stdout, stderr } = process;
   let isQuiet = false;
+  let access: OpenAccess | undefined;
+  const flagsFor = (): readonly string[] => access?.typed ?? asShellWords(globalFlagsIn(program.opts()));
+  const reader: Audience = { ...KUBERNETES, flagsFor };
   const log = (line: Words): void => {
-    if (!isQuiet || isAlarming(line)) stderr.write(`${renderFor(stderr, line)}\n`);
+    if (!isQuiet || isAlarming(line)) stderr.write(`${renderFor(stderr, line, reader)}\n`);
   };
   const debug = (line: string): void => {
     if (program.opts().verbose === true) log(`debug: ${line}`);
@@ -75,7 +78,6 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
     isQuiet = quiet === true && !mayAsk(command);
     if (verbose === true) resources.use(traceRequests(debug));
   });
-  let access: OpenAccess | undefined;
   const context: Context = {
     ...{ process, version, signal, log, print },
     connect: async (purpose) => {
@@ -86,7 +88,7 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
     },
     output: (result, text) => {
       if (program.opts().output === 'json') print(JSON.stringify(result, undefined, 2));
-      else if (text !== undefined) print(renderFor(stdout, text()));
+      else if (text !== undefined) print(renderFor(stdout, text(), reader));
     },
   };
   addCommands(program, context);
@@ -99,7 +101,8 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
       process.exitCode = error.exitCode === 0 ? 0 : FAILURES.config.exit;
     } else {
       const failure = asFailure(signal.aborted ? signal.reason : error);
-      log(words`${tonedLabel(failure)} ${sentence(failure)}`);
+      const hint = failure.hintWords && render(failure.hintWords, reader);
+      log(words`${tonedLabel(failure)} ${sentence({ code: failure.code, message: failure.message, hint })}`);
       for (const line of causesOf(failure)) debug(line);
       process.exitCode = failure.exitCode;
     }
@@ -127,6 +130,7 @@ function inherit(command: Command, program: Command): Command {
 
 /** The program with its global flags. */
 export function rootCommand(version: string): Command {
+  // eslint-disable-next-line local/no-command-texts -- This is the program's name.
   const program = new Command('kubectl openbao')
     .description('Shows, backs up and restores the OpenBao clusters that openbao-operator runs.')
     .version(version)

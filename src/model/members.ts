@@ -1,6 +1,7 @@
 import { isTrue } from '../kube/conditions.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
+import { TOOL_COMMANDS } from '../printed/tools.ts';
 import { type ClusterNames, isPartOf, memberNames } from './names.ts';
 import { hasOnlyOwnGate } from './permit.ts';
 import { ACTIVE, GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
@@ -241,6 +242,7 @@ function errorIn(owner: string, output = ''): string | undefined {
   // Kubernetes gives a volume to the group of its pod, but not one of type hostPath, nor some of NFS.
   const isForeign = words?.includes(PATHS.data) === true && words.includes('permission denied');
   return isForeign
-    ? `${words}. The volume belongs to another user. Run chown -R ${owner} on it, on its server or node`
+    ? `${words}. The volume belongs to another user. ` +
+        `On its server or node, run ${TOOL_COMMANDS.changeOwner({ owner, path: 'FOLDER' })}`
     : words;
 }

@@ -117,11 +117,14 @@ export function servedCaSecretOf(
 export type Component =
   'server' | 'backup' | 'inventory' | 'verification' | 'restore' | 'rehearsal' | 'isolation' | 'copy';
 
+/** The label with the name of the cluster that an object belongs to. */
+export const INSTANCE = 'app.kubernetes.io/instance';
+
 /** Labels that select the objects of one part of a cluster. They never change. */
 export function selectorOf(cluster: string, component: Component): Record<string, string> {
   return {
     'app.kubernetes.io/name': 'openbao',
-    'app.kubernetes.io/instance': cluster,
+    [INSTANCE]: cluster,
     'app.kubernetes.io/component': component,
   };
 }
@@ -131,7 +134,7 @@ export function selectorOf(cluster: string, component: Component): Record<string
  * named alike.
  */
 export function isPartOf(cluster: string, object: Pick<KubeObject, 'metadata'> | undefined): boolean {
-  return object?.metadata?.labels?.['app.kubernetes.io/instance'] === cluster;
+  return object?.metadata?.labels?.[INSTANCE] === cluster;
 }
 
 /** Label of objects that the operator manages. */

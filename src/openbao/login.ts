@@ -1,6 +1,7 @@
 import { Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { byPlace, type Words, words } from '../base/words.ts';
+import { BAO } from '../printed/bao.ts';
 import type { OpenBaoNode } from './node.ts';
 import { isRefusedFor, Refused } from './refusal.ts';
 import { type GivenToken, type Renewal, renewToken, verifyToken } from './token.ts';
@@ -174,7 +175,8 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => Words][] = [
     /invalid (role or secret|role_id|secret[ _]id)|missing secret_id/i,
     ({ secretId = '' }) =>
       /^(hv)?s\./.test(secretId)
-        ? 'The secret ID is wrapped, and can be unwrapped only once: give what bao unwrap -field=secret_id prints.'
+        ? 'The secret ID is wrapped, and can be unwrapped only once: ' +
+          `give what ${BAO.unwrap({ field: 'secret_id' })} prints.`
         : 'The role ID or the secret ID is wrong, or the secret ID has expired or was used up: create a new one. ' +
           'A restore causes this too, if the secret ID is newer than the backup.',
   ],

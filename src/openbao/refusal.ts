@@ -1,6 +1,7 @@
 import { Failure, type FailureCode, type FailureDetails } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import { flag, joinWords, type Words, words } from '../base/words.ts';
+import { ANY_SECRET, BAO } from '../printed/bao.ts';
 
 /** A request and the response that refused it. */
 export interface Refusal {
@@ -138,7 +139,7 @@ export const CHECK_ADDRESS = joinWords([
   'a proxy or another service seems to respond there.',
 ]);
 
-const RAISE_QUOTA = 'Raise the rate-limit quota of the server: bao list sys/quotas/rate-limit.';
+const RAISE_QUOTA = `Raise the rate-limit quota of the server. ${BAO.listRateLimits()} names the quotas.`;
 
 /** The failure of a server whose successful response is not from OpenBao. */
 export function notOpenBao(server: string, path: string): Failure {
@@ -188,7 +189,9 @@ export function hideSecretValue(error: unknown): never {
   const problem = `${error.request}: 400 (the reason is not shown: it can be the secret's value)`;
   throw new ServerFailure('server-failed', error.server, problem, {
     httpStatus: 400,
-    hint: 'KV version 1 responds so for a secret whose only key is "error". bao kv get shows the reason.',
+    hint:
+      'KV version 1 responds so for a secret whose only key is "error". ' +
+      `${BAO.readSecret(ANY_SECRET)} shows the reason.`,
   });
 }
 

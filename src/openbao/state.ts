@@ -1,6 +1,7 @@
 import { asFailure, type Failure } from '../base/failure.ts';
 import { isOlder } from '../base/version.ts';
 import { flag, joinWords, words } from '../base/words.ts';
+import { BAO } from '../printed/bao.ts';
 import type { OpenBaoNode, SealStatus, ServerHealth } from './node.ts';
 import { ServerFailure } from './refusal.ts';
 
@@ -76,7 +77,7 @@ export function storageFailure(address: string, storage = 'raft'): Failure | und
     reason: NOT_RAFT,
     hint: joinWords([
       words`Give the address (${flag('address')}) of an OpenBao with Raft storage, `,
-      'or move the data of this one there: bao operator migrate.',
+      `or move the data of this one there: ${BAO.migrateStorage({})}`,
     ]),
   });
 }

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { TOKEN_NOTICE_MS, type TokenEnd } from '../api/token-end.ts';
 import { Failure } from '../base/failure.ts';
 import { byPlace, flag, joinWords, type Words, words } from '../base/words.ts';
+import { BAO } from '../printed/bao.ts';
 import type { OpenBaoNode } from './node.ts';
 
 /** A token that the user has given. */
@@ -47,7 +48,7 @@ export function noLogin(cause?: Failure): Failure {
   const appRole = setting('role-id-file', 'spec.backup.appRoleSecretRef');
   const cert = setting('cert-role', 'spec.external.certAuthRole');
   return new Failure('config', 'no login for OpenBao is configured', {
-    hint: words`Run bao login, or set BAO_TOKEN, ${token}, ${jwt}, ${appRole} or ${cert}.`,
+    hint: words`Run ${BAO.logIn()}, or set BAO_TOKEN, ${token}, ${jwt}, ${appRole} or ${cert}.`,
     reason: NO_LOGIN,
     cause,
   });
@@ -109,7 +110,7 @@ const tokenSchema = z.object({
 
 type TokenData = z.output<typeof tokenSchema>['data'];
 
-const CREATE_TOKEN = 'bao token create -orphan -policy=backup -period=168h';
+const CREATE_TOKEN = BAO.createBackupToken();
 const MAKE_PERIODIC = `Create one that each run renews: ${CREATE_TOKEN}`;
 
 /** How long a token lasts. */

@@ -2,6 +2,7 @@ import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
 import type { Words } from '../base/words.ts';
+import { BAO } from '../printed/bao.ts';
 import { withNodes } from './leader.ts';
 import { membersAmong } from './membership.ts';
 import type { ClusterAccess } from './node.ts';
@@ -139,8 +140,7 @@ function withCommand(state: ServerState, needsRestart: boolean): ServerState {
   return {
     ...state,
     description:
-      `is sealed. ${action} it with the keys of the backup: ` +
-      `bao operator unseal${migration === true ? ' -migrate' : ''} -address=${url}`,
+      `is sealed. ${action} it with the keys of the backup: ` + BAO.unseal({ migrate: migration, address: url }),
   };
 }
 
@@ -203,7 +203,7 @@ function nextStep(states: readonly ServerState[], missing: string): string {
   }
   return (
     'Check the log of each server that is not back, and restart it if it is stuck. ' +
-    'One that bao operator raft list-peers does not show is no member, and never gets the data: remove its address. ' +
+    `One that ${BAO.listPeers()} does not show is no member, and never gets the data: remove its address. ` +
     'If the leader has crashed, the cluster may have kept its old data: check that, and restore again if it has.'
   );
 }

@@ -4,6 +4,7 @@ import type { SecretLocation } from '../api/recovered.ts';
 import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
 import { requirePlainPath, trimSlashes } from '../base/paths.ts';
+import { BAO } from '../printed/bao.ts';
 import { asFolder, inFolder, type KvPath, pathOf, UNPRINTABLE } from './kv-path.ts';
 import type { LiveEngine, LivePath } from './live/mounts.ts';
 import { whyFileOnly } from './odd-secrets.ts';
@@ -89,7 +90,7 @@ function inEngine(source: Source, { namespace, rest: name }: LivePath, found: Li
   if (!isKv({ type })) {
     throw refusal(
       `${namespace}${mount} is of type ${type}, not a KV secrets engine`,
-      'Choose a path in an engine of type kv. bao secrets list shows them.',
+      `Choose a path in an engine of type kv. ${BAO.listEngines({ namespace })} shows them.`,
     );
   }
   const location = { namespace, mount, engine: engineOf(found), name };
@@ -115,7 +116,8 @@ function withoutEngine(source: Source, to: LivePath): SecretLocation {
     return { namespace, mount, engine, name: rest.slice(mount.length), mountId };
   throw refusal(
     `${path} is in no secrets engine that your token may use`,
-    'Check the path with bao secrets list, or enable a KV engine there. Only a whole engine is enabled at a new path.',
+    `Check the path with ${BAO.listEngines({ namespace })}, or enable a KV engine there. ` +
+      'Only a whole engine is enabled at a new path.',
   );
 }
 

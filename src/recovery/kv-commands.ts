@@ -1,23 +1,7 @@
 import type { RecoveredSecret } from '../api/recovered.ts';
 import { shellWord } from '../base/shell.ts';
+import { BAO } from '../printed/bao.ts';
 import { type KvPath, pathOf } from './kv-path.ts';
-
-/**
- * A `bao` command to copy and paste. Its `-namespace` overrides BAO_NAMESPACE, so it is right with and without that.
- */
-export function baoCommand(command: string, namespace: string, args: readonly string[]): string {
-  const flags = namespace === '' ? [] : [`-namespace=${namespace.slice(0, -1)}`];
-  return ['bao', command, ...[...flags, ...args].map(shellWord)].join(' ');
-}
-
-function pathArguments({ mount, name }: KvPath): string[] {
-  return [...(mount.startsWith('-') ? ['--'] : []), mount + name];
-}
-
-/** The command that brings back a deleted version from the live server itself. */
-export function undeleteCommand(secret: KvPath, version: number | undefined): string {
-  return baoCommand('kv undelete', secret.namespace, [`-versions=${String(version)}`, ...pathArguments(secret)]);
-}
 
 /** The end of a hint, for secrets that cannot go back to their own path. */
 export const ELSEWHERE = 'For another path, use --to=PATH, or for only the values, --file=NEW-FILE.';
@@ -36,12 +20,9 @@ export function describeWriteBack(
     return 'The name ends with a space, which bao would remove: write the secret back through the HTTP API.';
   }
   const cas = secret.metadata.cas_required === true || secret.mountRequiresCas === true;
-  const put = (source: string): string =>
-    baoCommand('kv put', secret.namespace, [...(cas ? ['-cas=0'] : []), ...pathArguments(secret), source]);
-  // bao takes an argument with = for a key and a value.
-  const command = file.includes('=') ? `${put('-')} < ${shellWord(file)}` : put(`@${file}`);
+  const command = BAO.putSecret({ ...secret, file, cas });
   const flags = metadataFlags(secret.metadata);
-  const metadata = baoCommand('kv metadata put', secret.namespace, [...flags, ...pathArguments(secret)]);
+  const metadata = BAO.putMetadata({ ...secret, settings: flags });
   return [
     ...(flags.length === 0 ? [] : [`If its metadata is gone too, first run: ${metadata}`]),
     ...customMetadata(secret.metadata)
@@ -49,7 +30,7 @@ export function describeWriteBack(
       .map(
         ([key]) =>
           `bao cannot write the custom metadata ${JSON.stringify(key)}, whose key contains =: use the HTTP API, ` +
-          'or kubectl openbao recover.',
+          'or recover it with --to.',
       ),
     `To bring the secret back: ${command}`,
     ...(cas ? ['If the secret still has versions, give the latest as -cas.'] : []),

@@ -1,6 +1,7 @@
 import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure, Notice } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
+import { ANY_SECRET, BAO } from '../printed/bao.ts';
 import {
   backupFlags,
   countOf,
@@ -28,7 +29,7 @@ export function notBackFailure(
       `the backups have ${countOf(onlyDeleted.length)} only as deleted${leadingNames(onlyDeleted, maySee)}`,
     {
       hint:
-        'Try bao kv undelete. Otherwise recover each of them without --recursive. ' +
+        `Try ${BAO.undelete(ANY_SECRET)}. Otherwise recover each of them without --recursive. ` +
         'If they were deleted on purpose, nothing is left to do.',
     },
   );

@@ -1,8 +1,8 @@
 import type { RecoveredFolder } from '../api/recovered-folder.ts';
 import { Failure } from '../base/failure.ts';
+import { ANY_SECRET, BAO } from '../printed/bao.ts';
 import { countOf, leadingNames, type MaySee } from './describe-folder.ts';
 import type { Destination } from './destination.ts';
-import { undeleteCommand } from './kv-commands.ts';
 import { inFolder } from './kv-path.ts';
 import { type FolderPlan, type FolderSession, leftAs, namesFromBackup, secretNames } from './live/folder-plan.ts';
 import { discardedNotice, notBackFailure, outdatedFailure, unreadableFailure } from './not-back.ts';
@@ -41,7 +41,9 @@ function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): 
     'server-failed',
     `${path}: not all is back: the running OpenBao fails to read ${countOf(left.length)}${names}`,
     {
-      hint: 'bao kv get shows the reason. To write the values of the backup as a new version, add --overwrite.',
+      hint:
+        `${BAO.readSecret(ANY_SECRET)} shows the reason. ` +
+        'To write the values of the backup as a new version, add --overwrite.',
     },
   );
 }
@@ -61,15 +63,14 @@ function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Fa
   }
   const undeletable = left.filter(({ current }) => current.isDestroyed !== true);
   const first = undeletable.find(({ secret }) => maySee(secret.name));
-  const command =
-    first === undefined
-      ? 'bao kv undelete'
-      : undeleteCommand(inFolder(folder, first.secret.name), first.current.version);
+  const command = BAO.undelete(
+    first === undefined ? ANY_SECRET : { ...inFolder(folder, first.secret.name), version: first.current.version },
+  );
   const later = [
     undeletable.length > 0 && `OpenBao still has the latest ones: undelete each, as in ${command}`,
     undeletable.length < left.length &&
       'Where the latest version is destroyed, OpenBao may have an earlier one: ' +
-        'see bao kv metadata get and bao kv rollback',
+        `${BAO.readMetadata(ANY_SECRET)} lists them, and ${BAO.rollBack(ANY_SECRET)} takes one`,
   ];
   return new Failure(
     'object-missing',

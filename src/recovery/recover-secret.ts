@@ -3,8 +3,8 @@ import { Failure } from '../base/failure.ts';
 import { writePrivateFile } from '../base/new-file.ts';
 import { confirm } from '../base/prompt.ts';
 import { warning } from '../base/words.ts';
+import { BAO } from '../printed/bao.ts';
 import { type Destination, destinationAt, inPlace, reportedTo } from './destination.ts';
-import { undeleteCommand } from './kv-commands.ts';
 import { apiPath, secretPath } from './kv-path.ts';
 import { isSameTime, isSameValues } from './kv-settings.ts';
 import { type Consent, describeServer, identifyServer, requireConsentToOverwrite } from './live/identity.ts';
@@ -180,6 +180,7 @@ function describeCurrent(secret: Target, { version, time, isDestroyed, unreadabl
   if (secret.isUnrelated || isDestroyed === true) return deleted;
   if (secret.versions.some((each) => isSameTime(each.time, time))) return deleted;
   return (
-    `${deleted} The backup does not have that version. ` + `To get it back instead: ${undeleteCommand(secret, version)}`
+    `${deleted} The backup does not have that version. ` +
+    `To get it back instead: ${BAO.undelete({ ...secret, version })}`
   );
 }

@@ -7,6 +7,7 @@ import { Failure } from '../base/failure.ts';
 import { readText } from '../base/given-text.ts';
 import { mapValues } from '../base/map-values.ts';
 import { requireShallowYaml } from '../base/yaml-depth.ts';
+import { sharedKubectlCommands } from '../printed/kubectl.ts';
 
 export { RETIRED_PREFIX };
 
@@ -74,7 +75,7 @@ export function formatSealKeyFile(name: string, keys: KeyEntries): string {
   const secret = { apiVersion: 'v1', data: dataOfKeys(keys), immutable: true, kind: 'Secret', metadata };
   return [
     '# Seal keys of OpenBao. They decrypt its data and backups: keep this file safe, and apart from them.',
-    '# To put them back: kubectl openbao seal-key load FILE',
+    `# To put them back: ${sharedKubectlCommands().loadSealKey({ fromFile: true })}`,
     ...ids,
     stringify(secret, { lineWidth: 0, sortMapEntries: true }),
   ].join('\n');

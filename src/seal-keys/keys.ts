@@ -5,6 +5,7 @@ import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../model/server-pod.ts';
+import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './rotation.ts';
 
 export { digestOf, LOADED, RETIRED_PREFIX };
@@ -121,6 +122,7 @@ export function sealKeysOf(spec: ClusterSpec, secret: Stored<Secret> | undefined
   return { state: 'present', ids: [...new Set(ids)] };
 }
 
+const LOAD = sharedKubectlCommands().loadSealKey({});
 const RESTART_NONE = 'Restart no member: running members may have the only copy';
 
 /**
@@ -136,8 +138,7 @@ export function missingSealKey(
   if (keys.state === 'missing') {
     return (
       `backups need the seal key, but the cluster has none: its Secret is gone or empty. ${RESTART_NONE}. ` +
-      'Run kubectl openbao ' +
-      'seal-key load: it takes the key from a running member, or from your copy'
+      `Run ${LOAD}: it takes the key from a running member, or from your copy`
     );
   }
   const { key = '', sealKeyId, rootSealKeyId } = backup ?? {};
@@ -153,6 +154,6 @@ export function missingSealKey(
     rootSealKeyId !== undefined && lacking.includes(rootSealKeyId)
       ? `Seal key ${rootSealKeyId} still encrypts the root key, so new backups need it too: ` +
         'set it as previous_key in spec.unseal.config'
-      : 'Put the seal key back with kubectl openbao seal-key load. To replace it afterwards, use seal-key rotate';
+      : `Put the seal key back with ${LOAD}. To replace it afterwards, use seal-key rotate`;
   return `${problem}. ${RESTART_NONE}. ${fix}`;
 }

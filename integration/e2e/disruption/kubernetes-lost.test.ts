@@ -13,7 +13,7 @@ import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CHART, installOperator, RELEASE } from '../harness/release.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
-import { Terminal } from '../harness/terminal.ts';
+import { succeeds, Terminal } from '../harness/terminal.ts';
 
 const space = shared(() => TestNamespace.create('kubernetes-lost'));
 const s3 = shared(() => StoreInCluster.open('s3'));
@@ -58,6 +58,18 @@ async function moveToOtherKubernetes(bao: ManagedCluster): Promise<string> {
   return bao.login('backup', await issuer.sign({ ...claims, iss: OLD_ISSUER }));
 }
 
+async function loseKubernetes(): Promise<void> {
+  // An exact name deletes the namespace first.
+  (await TestNamespace.create(space().name, { exactName: true })).client.close();
+  await helm('uninstall', '--wait');
+}
+
+async function expectDataBack(): Promise<void> {
+  // The administrator logs in with a token of this API server.
+  await using bao = await ManagedCluster.reach(space(), 'bao', 1);
+  expect(await bao.secret('precious')).toBe('backed up');
+}
+
 test('DRILL-7: with another issuer, signing key and CA, three commands bring back data, administrators and backups', async () => {
   const backup = await s3().backupFrom(space());
   await using old = await ManagedCluster.start(space(), 'bao', {
@@ -79,16 +91,20 @@ test('DRILL-7: with another issuer, signing key and CA, three commands bring bac
   await symlink(CHART, join(terminal().folder, 'chart'));
   await writeFile(join(terminal().folder, 'values.yaml'), await helm('get', 'values', '--output=yaml'));
 
-  // An exact name deletes the namespace first.
-  (await TestNamespace.create(space().name, { exactName: true })).client.close();
-  await helm('uninstall', '--wait');
-  await drill(terminal(), 'The Kubernetes cluster is lost', {
-    verify: async () => {
-      // The administrator logs in with a token of this API server.
-      await using bao = await ManagedCluster.reach(space(), 'bao', 1);
-      expect(await bao.secret('precious')).toBe('backed up');
-    },
-  });
+  await loseKubernetes();
+  await drill(terminal(), 'The Kubernetes cluster is lost', { verify: expectDataBack });
   await untilCondition(space(), 'bao', { type: 'OperatorAccess', status: 'True' });
   await backUp('after');
+});
+
+test("the recovery card's commands for a new Kubernetes cluster bring back the data", async () => {
+  const { output: card } = await terminal().type('kubectl openbao card');
+  const values = ['values.yaml', 'manifests/', 'bao-seal-key.yaml'];
+  const commands = card
+    .slice(card.indexOf('helm install'), card.indexOf('WITHOUT KUBERNETES'))
+    .replaceAll('…', () => values.shift() ?? '');
+  expect(values).toEqual([]);
+  await loseKubernetes();
+  expect(await terminal().type(commands)).toEqual(succeeds());
+  await expectDataBack();
 });

@@ -2,9 +2,10 @@
  * Runs the command of each action in advice/actions.ts. Two test files share all actions between them, so an action
  * without a case is an error of the type checker.
  */
-import { expect, test } from '@jest/globals';
+import { expect } from '@jest/globals';
 import { type Action, action, type ArgumentsOf, commandOf } from '../../../src/advice/actions.ts';
 import { shellWord } from '../../../src/base/shell.ts';
+import { type CommandRunner } from '../../printed/cases.ts';
 import { CONFIRMATIONS } from '../drills/drill.ts';
 import type { TestNamespace } from '../harness/namespace.ts';
 import type { Terminal, Typing } from '../harness/terminal.ts';
@@ -16,6 +17,7 @@ export type DiskAction =
   | 'deleteMembers'
   | 'replaceVolumes'
   | 'rescue'
+  | 'removeRescueCopy'
   | 'createClusterAgain'
   | 'chooseFirstBackup'
   | 'acceptDisks';
@@ -23,32 +25,18 @@ export type DiskAction =
 /** The actions of actions.test.ts. */
 export type OtherAction = Exclude<Action['action'], DiskAction>;
 
-/** What a reader adds to a printed command. Without `replies`, the reader confirms what the plugin asks. */
+/** How a reader types a command. Without `replies`, the reader confirms what the plugin asks. */
 interface Reader extends Typing {
-  /** The values for placeholders such as `FILE`. Each must occur in the command. */
-  readonly fill?: Readonly<Record<string, string>>;
   /** Types the command in the shell of an administrator. */
   readonly isInLogin?: boolean;
   /** The exit code, if the command must refuse. */
   readonly code?: number;
 }
 
-/** Types the command of one action, expects its exit code, and returns its output. */
-type RunAction<Name extends Action['action']> = (given: ArgumentsOf<Name>, reader?: Reader) => Promise<string>;
-
-/** For each action, a test that runs it and then reads its effect. They run in their order. */
-export type ActionCases<Names extends Action['action']> = {
-  readonly [Name in Names]: (run: RunAction<Name>) => Promise<void>;
-};
-
 /** Types commands as a reader does, expects their exit code, and returns their output. */
 export async function typeAsReader(terminal: Terminal, commands: string, reader: Reader = {}): Promise<string> {
-  const { fill = {}, isInLogin = false, code = 0, ...typing } = reader;
-  const filled = Object.entries(fill).reduce((text, [placeholder, value]) => {
-    expect(text).toContain(placeholder);
-    return text.replaceAll(placeholder, () => value);
-  }, commands);
-  const script = isInLogin ? `kubectl openbao login --emergency --quiet -- bash -ec ${shellWord(filled)}` : filled;
+  const { isInLogin = false, code = 0, ...typing } = reader;
+  const script = isInLogin ? `kubectl openbao login --emergency --quiet -- bash -ec ${shellWord(commands)}` : commands;
   const typed = await terminal.type(script, { replies: CONFIRMATIONS, ...typing });
   expect({ ...typed, script }).toEqual({ code, output: typed.output, script });
   return typed.output.trim();
@@ -69,18 +57,15 @@ export function shortcutsFor(space: () => TestNamespace, terminal: () => Termina
   };
 }
 
-/** Declares the tests. One that has not run its command fails. */
-export function testActions<Names extends Action['action']>(terminal: () => Terminal, cases: ActionCases<Names>): void {
-  test.each(Object.keys(cases) as Names[])(
-    'the printed command of %s does what it says',
-    async (name) => {
-      let runs = 0;
-      await cases[name]((given, reader) => {
-        runs += 1;
-        return typeAsReader(terminal(), commandOf(action(name, given)), reader);
-      });
-      expect(runs).toBeGreaterThan(0);
-    },
-    600_000,
-  );
+/** The arguments of some actions, by their names. */
+type ArgumentsOfEach<Names extends Action['action']> = { readonly [Name in Names]: ArgumentsOf<Name> };
+
+/** Types the commands of some actions on a terminal. */
+export function runnerOn<Names extends Action['action']>(
+  terminal: () => Terminal,
+): CommandRunner<ArgumentsOfEach<Names>, Reader> {
+  return {
+    print: (name, given) => commandOf(action(name, given)),
+    type: (command, reader) => typeAsReader(terminal(), command, reader),
+  };
 }

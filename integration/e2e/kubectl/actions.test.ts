@@ -5,7 +5,7 @@ import { beforeAll, expect } from '@jest/globals';
 import { parse } from 'yaml';
 import { command } from '../../../src/advice/actions.ts';
 import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
-import { acceptedKey } from '../../../src/archive/keys.ts';
+import { acceptedKey, manifestKey } from '../../../src/archive/keys.ts';
 import { shortId } from '../../../src/archive/short-id.ts';
 import { Pod } from '../../../src/kube/kinds.ts';
 import { adminTokenSecret } from '../../../src/model/administrator.ts';
@@ -13,15 +13,17 @@ import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { isReady } from '../../../src/model/members.ts';
 import { STEP_DOWNS } from '../../../src/model/server-pod.ts';
 import { LOADED } from '../../../src/seal-keys/keys.ts';
+import { testCommands } from '../../printed/cases.ts';
 import { OracleServer } from '../../reader/oracle-server.ts';
 import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { applyCluster, type SpecInput, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { CONTROLLER, RELEASE } from '../harness/release.ts';
+import { createRestore } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
-import { type OtherAction, shortcutsFor, testActions, typeAsReader } from './action-cases.ts';
+import { type OtherAction, runnerOn, shortcutsFor, typeAsReader } from './action-cases.ts';
 
 const space = shared(() => TestNamespace.create('actions'));
 const store = shared(() => StoreInCluster.open('s3'));
@@ -39,6 +41,8 @@ const untilTrue = (condition: 'Ready' | 'BackupReady' | 'RetentionHeld' | 'Opera
 const lastLine = (output: string): string => output.split('\n').at(-1) ?? '';
 const keyIn = (output: string): string => /\S+\.snap/.exec(output)?.[0] ?? output;
 const backUp = async () => keyIn(await type('kubectl openbao backup --wait'));
+/** The output of a command that does not do its work, and prints those that would. */
+const refusalOf = (command: string) => asAdmin(`! ${command}`);
 const takeSnapshot = (token: string) => asAdmin(`BAO_TOKEN=${token} bao operator raft snapshot save saved.snap`);
 
 async function expectRestart(restart: () => Promise<unknown>): Promise<void> {
@@ -62,7 +66,7 @@ beforeAll(async () => {
   await applyCluster(space(), cluster, { ...spec, replicas: 1, backup });
 });
 
-testActions<OtherAction>(terminal, {
+testCommands(runnerOn<OtherAction>(terminal), {
   async waitUntilReady(run) {
     await run({ cluster });
     expect(await read(`pod/${pod}`, '.status.containerStatuses[0].ready')).toBe('true');
@@ -140,7 +144,7 @@ testActions<OtherAction>(terminal, {
     );
   },
   showJobLog: async (run) => expect(await run({ job: made.job })).toContain(made.bad),
-  showBackupLog: async (run) => expect(await run({ cluster })).toContain(made.bad),
+  showBackupLog: async (run) => expect(await run({ cluster, follow: true })).toContain(made.bad),
   async deleteJob(run) {
     await run({ job: made.job });
     expect(await exists(`job/${made.job}`)).toBe(false);
@@ -150,6 +154,16 @@ testActions<OtherAction>(terminal, {
     expect(await run({ cluster, backups: [made.good, made.bad].map(shortId) }, inLogin)).toContain('- apps/db'),
   async recoverFolder(run) {
     await run({ cluster, backup: made.good }, { ...inLogin, fill: { PATH: 'apps' } });
+    expect(await asAdmin('bao read -field=value apps/db')).toContain('kept');
+  },
+  async restoreCandidate(run) {
+    await asAdmin('bao write apps/db value=wrong');
+    const completedBy = await refusalOf('kubectl openbao restore --wait');
+    await run(
+      { command: 'restore', operands: [cluster], options: [`--backup=${shortId(made.good)}`] },
+      { completedBy },
+    );
+    await untilTrue('Ready');
     expect(await asAdmin('bao read -field=value apps/db')).toContain('kept');
   },
   async acceptBackup(run) {
@@ -173,6 +187,30 @@ testActions<OtherAction>(terminal, {
     await backUp();
   },
 
+  async cancelRestore(run) {
+    await createRestore(space(), 'waits', { cluster: 'absent', source: { key: made.good } });
+    await run({ name: 'waits' });
+    expect(await exists('openbaorestore/waits')).toBe(false);
+  },
+  async undoChange(run) {
+    await asAdmin('bao write apps/db value=wrong');
+    await backUp();
+    const completedBy = await asAdmin('kubectl openbao changes apps/db --since=1h');
+    await run({ command: 'recover', operands: ['apps/db', cluster], options: [] }, { ...inLogin, completedBy });
+    expect(await asAdmin('bao read -field=value apps/db')).toContain('kept');
+  },
+  async resolveDoubt(run) {
+    await asAdmin(`bao secrets enable -path=v2 -version=2 kv; until bao kv put v2/db value=first; do sleep 1; done
+      bao kv put v2/db value=second; bao kv destroy -versions=2 v2/db`);
+    await backUp();
+    const completedBy = await refusalOf('kubectl openbao recover v2/db');
+    await run({ command: 'recover', operands: ['v2/db', cluster], options: [] }, { ...inLogin, completedBy });
+    expect(await asAdmin('bao kv get -field=value v2/db')).toContain('first');
+  },
+
+  showVersion: async (run) => expect(await run({})).toContain('Server Version'),
+  findClusters: async (run) => expect(await run({})).toContain(space().name),
+  runInLogin: async (run) => expect(await run({ cluster })).toMatch(/Sealed +false/),
   status: async (run) => expect(await run({ cluster })).toContain(`bao in the namespace ${space().name}`),
   doctor: async (run) => expect(await run({ cluster })).toContain(made.bucket),
   get: async (run) => expect(await run({ kind: 'nodes' })).toContain(await read(`pod/${pod}`, '.spec.nodeName')),
@@ -212,6 +250,18 @@ testActions<OtherAction>(terminal, {
     await run({ name: 'made', keys: ['token'] }, { fill: { '…': 'abc' } });
     expect(JSON.parse(await read('secret/made', '.data'))).toMatchObject({ accessKeyId: 'YWJj', token: 'YWJj' });
   },
+  async deleteSecret(run) {
+    await run({ name: 'made' });
+    expect(await exists('secret/made')).toBe(false);
+  },
+  async listVariables(run) {
+    await type('kubectl set env cronjob/bao-backup BACKUP_PATH_PREFIX=elsewhere');
+    expect(await run({ cronJob: 'bao-backup' })).toContain('BACKUP_PATH_PREFIX=elsewhere');
+  },
+  async removeVariable(run) {
+    await run({ cronJob: 'bao-backup' }, { fill: { NAME: 'BACKUP_PATH_PREFIX' } });
+    expect(await backUp()).not.toContain('elsewhere');
+  },
   async replaceCaSecret(run) {
     await type('kubectl create secret generic their-ca --from-literal=ca.crt=old; printf new >ca.crt');
     await run({ name: 'their-ca' });
@@ -224,9 +274,13 @@ testActions<OtherAction>(terminal, {
   forgetStepDowns: (run) => expectRemoved(`pod/${pod}`, STEP_DOWNS, () => run({ pod })),
   deletePods: (run) => expectRestart(() => run({ pods: [pod] })),
 
+  async saveSealKey(run) {
+    await run({ cluster }, { fill: { FILE: 'saved.yaml' } });
+    expect(await type('cat saved.yaml')).toContain(await read(`secret/${sealKey}`, '.data.key'));
+  },
   async loadSealKey(run) {
     const key = await read(`secret/${sealKey}`, '.data.key');
-    await type(`kubectl openbao seal-key save --file=saved.yaml; kubectl delete secret ${sealKey}`);
+    await space().kubectl('delete', 'secret', sealKey);
     await run({ cluster });
     await space().kubectl('delete', 'secret', sealKey);
     await run({ cluster, fromFile: true }, { fill: { FILE: 'saved.yaml' } });
@@ -256,5 +310,12 @@ testActions<OtherAction>(terminal, {
     await run({ cluster }, inLogin);
     await untilTrue('OperatorAccess');
     expect(await exists(`secret/${adminTokenSecret(cluster)}`)).toBe(false);
+  },
+  async readCandidate(run) {
+    const [good, damaged] = [await backUp(), await backUp()];
+    await store().damage(made.bucket, manifestKey(damaged));
+    const completedBy = await refusalOf('kubectl openbao browse apps/');
+    const given = { command: 'browse', operands: ['apps/', cluster], options: [`--backup=${shortId(good)}`] };
+    expect(await run(given, { ...inLogin, completedBy })).toMatch(/^db\b/m);
   },
 });

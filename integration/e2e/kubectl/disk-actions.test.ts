@@ -3,9 +3,12 @@ import { afterAll, beforeAll, expect } from '@jest/globals';
 import { command } from '../../../src/advice/actions.ts';
 import { acceptedValue } from '../../../src/api/cluster/disk-check.ts';
 import { PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
+import { COPY_PREFIX } from '../../../src/kubectl/rescue/scripts.ts';
 import { auditVolumeOf } from '../../../src/model/audit-volume.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { isReady } from '../../../src/model/members.ts';
+import { PATHS, SERVER } from '../../../src/model/server-pod.ts';
+import { testCommands } from '../../printed/cases.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { setReclaimPolicy } from '../drills/disks.ts';
@@ -16,15 +19,18 @@ import { TestNamespace } from '../harness/namespace.ts';
 import { onNode } from '../harness/node.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
-import { type DiskAction, shortcutsFor, testActions } from './action-cases.ts';
+import { type DiskAction, runnerOn, shortcutsFor } from './action-cases.ts';
 
 const space = shared(() => TestNamespace.create('disk-actions'));
 const store = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.withBao(space().name));
 
 const [cluster, pod] = ['bao', 'bao-2'];
-/** What earlier cases have made: the settings of backups, a backup with `spare/`, and the disks that were retained. */
-const made = { backup: {}, good: '', retained: [] as string[] };
+/**
+ * What earlier cases have made: the settings of backups, a backup with `spare/`, the output of the rescue, and the
+ * disks that were retained.
+ */
+const made = { backup: {}, good: '', rescued: '', retained: [] as string[] };
 
 const { type, asAdmin, read } = shortcutsFor(space, terminal);
 const diskOf = (claim: string) => read(`pvc/${claim}`, '.spec.volumeName');
@@ -78,7 +84,7 @@ beforeAll(async () => {
 
 afterAll(() => setReclaimPolicy(space(), 'Delete', made.retained));
 
-testActions<DiskAction>(terminal, {
+testCommands(runnerOn<DiskAction>(terminal), {
   async replaceAuditVolume(run) {
     await expectRetained(auditVolumeOf(pod), () => run({ pod }));
     expect(await read(`pvc/${auditVolumeOf(pod)}`, '.metadata.deletionTimestamp')).not.toBe('');
@@ -93,7 +99,15 @@ testActions<DiskAction>(terminal, {
       'kubectl delete pvc data-bao-0 data-bao-2 --wait=false; kubectl delete pod bao-0 bao-2 --ignore-not-found',
     );
     await untilCondition(space(), cluster, { type: 'Stalled', status: 'True', reason: 'QuorumLost' });
-    await run({ cluster });
+    made.rescued = await run({ cluster, lost: ['bao-0', 'bao-2'], allowBehind: true });
+    await expectValue('first');
+  },
+  async removeRescueCopy(run) {
+    const copy = new RegExp(`${COPY_PREFIX}[\\w-]+`).exec(made.rescued)?.[0] ?? '';
+    const listData = () => type(`kubectl exec bao-1 --container=${SERVER} -- ls ${PATHS.data}`);
+    expect(await listData()).toContain(copy);
+    await run({ pod: 'bao-1', copy }, { printedBy: made.rescued });
+    expect(await listData()).not.toContain(COPY_PREFIX);
     await expectValue('first');
   },
   // After the rescue, which would refuse because of the disk that this retains.

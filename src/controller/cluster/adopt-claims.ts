@@ -2,11 +2,9 @@ import { command } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
 import { matches } from '../../kube/apply.ts';
 import { PersistentVolumeClaim } from '../../kube/kinds.ts';
-import { isPartOf, memberNames, memberSets, selectorOf, volumeOf } from '../../model/names.ts';
+import { INSTANCE, isPartOf, memberNames, memberSets, selectorOf, volumeOf } from '../../model/names.ts';
 import type { ClusterContext } from '../model/context.ts';
 import { claimOf } from '../model/volumes.ts';
-
-const INSTANCE = 'app.kubernetes.io/instance';
 
 /**
  * Labels the claims that members find by their names, such as those made from snapshots. The operator sees only claims

@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { findCondition } from '../../api/condition.ts';
 import { Failure } from '../../base/failure.ts';
@@ -35,12 +36,13 @@ export function evaluateClusters(clusters: readonly Stored<OpenBaoCluster>[], lo
     log(`${keyOf(cluster.metadata)}: ${problem ?? 'is unsealed and ready'}`);
     return problem;
   });
-  const count = problems.filter((problem) => problem !== undefined).length;
-  if (count === 0) return;
+  const unready = clusters.filter((_cluster, index) => problems[index] !== undefined);
+  if (unready[0] === undefined) return;
+  const { name, namespace } = unready[0].metadata;
   throw new Failure(
     problems.includes(SEALED) ? 'server-sealed' : 'no-leader',
-    `${count} of ${clusters.length} clusters are not ready`,
-    { hint: 'Run kubectl describe openbaocluster for details.' },
+    `${unready.length} of ${clusters.length} clusters are not ready`,
+    { hint: `For details, run: ${command('describe', { kind: 'openbaocluster', name }, namespace)}` },
   );
 }
 

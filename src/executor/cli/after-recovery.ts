@@ -3,12 +3,12 @@
  * new ones.
  */
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
-import { shellWord } from '../../base/shell.ts';
 import { joinWords, type Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { listedEngines } from '../../history/counts.ts';
 import type { Hold } from '../../history/retention-holds.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
+import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import type { FolderReport } from '../../recovery/recover-folder.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
 import { policyOf } from '../config/retention.ts';
@@ -33,10 +33,10 @@ export async function stepAfterRecovery(
   // The secrets are back, which a store that cannot be listed must not hide.
   const { latest, hold } = await readHold(input).catch((): StoredHold => ({}));
   if (latest === undefined) return undefined;
-  const backUp = ['backup-executor backup', ...flagWords(flagsAmong(flags, OF_BACKUP))].join(' ');
+  const repeated = flagWords(flagsAmong(flags, OF_BACKUP));
   if (hold?.losses.some(({ engine }) => engine !== undefined && mountId.startsWith(engine)) === true) {
     // One run, so that no backup is deleted before a new one has the recovered secrets.
-    const accept = `${backUp} ${shellWord(`--accepted-backup=${hold.key}`)}`;
+    const accept = EXECUTOR_COMMANDS.backUpAndAccept({ backup: hold.key, flags: repeated });
     const lines = [
       'The break stays open until you accept it: no backup can show that these secrets are back.',
       listGivenUp(hold, settings, flags),
@@ -48,7 +48,7 @@ export async function stepAfterRecovery(
   if (engineAction !== 'enable' || !wouldRaiseAlarm(latest, mountId)) return undefined;
   return (
     'The engine has a new UUID, so the next backup reports the old one as gone. ' +
-    `Make it now: it prints how to accept that.\n  ${backUp}`
+    `Make it now: it prints how to accept that.\n  ${EXECUTOR_COMMANDS.backUp({ flags: repeated })}`
   );
 }
 

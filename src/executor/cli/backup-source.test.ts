@@ -8,9 +8,12 @@ import type { Settings } from '../../api/settings.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { stateEntry } from '../../archive/testing/entries.ts';
 import { pack, snapshotFiles, sumsOf } from '../../archive/testing/generate.ts';
+import { renderAll } from '../../base/words.ts';
+import { machineReader } from '../config/reader.ts';
 import { backup, LOCATION, NOW } from '../testing/backups.ts';
 import { openSource, readBackupFacts, selectFrom } from './backup-source.ts';
 import type { CommandInput } from './command.ts';
+import { flagsOfRun } from './command-words.ts';
 import { listCommand } from './commands/list.ts';
 import { verifyCommand } from './commands/verify.ts';
 import { reportOf } from './report.ts';
@@ -176,13 +179,17 @@ test.each([
 });
 
 test('list mentions the snapshots of other tools, and a Job only those in its own folder', async () => {
-  const notes = async (more: Settings = {}) => (await listCommand.run(inputFor('', { ...store, ...more }))).data.notes;
+  const machine = { ...machineReader({ sources: {} }), ...flagsOfRun({ cluster: 'bao' }) };
+  const notes = async (more: Settings = {}) =>
+    renderAll((await listCommand.run(inputFor('', { ...store, ...more }))).data.notes, machine);
   write('notes.txt');
   expect(await notes()).toEqual([]);
   write('last night.snap.gz');
   utimesSync(write(`${dirname(backup(1).key)}/old.snapshot`), 1, 1);
   expect(await notes()).toEqual([
-    expect.stringMatching(/^2 snapshots of another tool.* rehearse 'last night\.snap\.gz'$/),
+    expect.stringMatching(/^2 snapshots of another tool.* rehearse 'last night\.snap\.gz' --cluster=bao$/),
   ]);
-  expect(await notes({ jobName: 'job' })).toEqual([expect.stringMatching(/^1 snapshot of .*\/old\.snapshot$/)]);
+  expect(await notes({ jobName: 'job' })).toEqual([
+    expect.stringMatching(/^1 snapshot of .*\/old\.snapshot --cluster=bao$/),
+  ]);
 });

@@ -2,6 +2,7 @@ import { type Command as Program, Option } from 'commander';
 import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { addHelp, addTopics, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
+import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import { isMeantAsRule, nearestTo } from '../config/misspelt-settings.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { type Command, OUTPUT_SETTINGS } from './command.ts';
@@ -94,8 +95,9 @@ function admitMisspeltRules(command: Program, words: readonly string[]): Failure
   const [first] = misspelt;
   if (first === undefined) return undefined;
   const nearest = nearestTo(first);
+  const help = EXECUTOR_COMMANDS.helpTopic({ topic: 'retention' });
   return new Failure('config', `--${first}: is not a retention rule`, {
-    hint: nearest === undefined ? 'backup-executor help retention lists them.' : `Write --${nearest}.`,
+    hint: nearest === undefined ? `${help} lists them.` : `Write --${nearest}.`,
   });
 }
 

@@ -93,8 +93,8 @@ export interface Command {
   readonly metrics?: CommandMetrics;
   /** The configuration file of a second store, if the command writes to one. Messages name it. */
   readonly destinationFile?: (options: Options) => string | undefined;
-  /** The command of the plugin that takes a backup by `--backup`. A Job offers it in place of its own command line. */
-  readonly pluginCommand?: string;
+  /** The plugin's command that takes a backup by `--backup`. A Job offers it in place of its own command line. */
+  readonly pluginCommand?: 'restore';
   /** Whether a command with `--yes` asks at all with these options and this argument; the default is true. */
   readonly asks?: (options: Options, argument: string) => boolean;
   readonly run: (input: CommandInput) => Promise<CommandResult>;

@@ -19,7 +19,7 @@ test.each<[string, Settings, string]>([
   [
     'in Kubernetes',
     { jobName: 'bao-backup-1', namespace: 'prod', cluster: 'bao' },
-    'kubectl annotate openbaocluster bao --namespace=prod --overwrite openbao.org/accepted-backup=new.snap',
+    'kubectl annotate --overwrite openbaocluster bao openbao.org/accepted-backup=new.snap --namespace=prod',
   ],
   ['with a configuration file', { config: '/etc/bao.yaml' }, 'write into /etc/bao.yaml: accepted-backup: new.snap'],
   ['on the command line', {}, 'add --accepted-backup=new.snap to the next backup, or set BACKUP_ACCEPTED for it'],

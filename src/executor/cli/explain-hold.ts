@@ -4,9 +4,10 @@ import { nameOf } from '../../archive/backup-names.ts';
 import { shellWord } from '../../base/shell.ts';
 import { field, joinWords, paragraph, toned, type Words, words } from '../../base/words.ts';
 import type { Hold } from '../../history/retention-holds.ts';
+import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { LOCATION_SETTINGS, STORE_SETTINGS } from './command.ts';
-import { flagsAmong, flagWords } from './command-words.ts';
+import { flagsAmong, flagWords, kubectlOfJob } from './command-words.ts';
 
 /** The flags that lead `compare` to the same backups. */
 const OF_BACKUPS: readonly string[] = ['config', 'sealFile', ...STORE_SETTINGS, ...LOCATION_SETTINGS];
@@ -83,25 +84,20 @@ function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
  * @param older its ID or name
  */
 export function compareCommandLine(older: string, newest: string, settings: Settings, flags: GivenFlags): string {
-  const { jobName, sealFile, namespace = 'default', cluster = '' } = settings;
-  const names = [older, nameOf(newest)].map(shellWord);
-  if (jobName !== undefined)
-    return ['kubectl openbao compare', ...names, ...[cluster, `--namespace=${namespace}`].map(shellWord)].join(' ');
+  const { jobName, sealFile, cluster } = settings;
+  const backups = [older, nameOf(newest)];
+  if (jobName !== undefined) return kubectlOfJob(settings).compare({ cluster, backups });
   const given = flagsAmong(flags, OF_BACKUPS);
   const isSealKnown = sealFile !== undefined && (flags.sealFile !== undefined || given.config === settings.config);
-  return ['backup-executor compare', ...names, ...flagWords(given), ...(isSealKnown ? [] : ['--seal-file=FILE'])].join(
-    ' ',
-  );
+  const seal = isSealKnown ? [] : ['--seal-file=FILE'];
+  return EXECUTOR_COMMANDS.compare({ backups, flags: [...flagWords(given), ...seal] });
 }
 
 /** With the full name, which keeps its meaning after that backup is deleted. An ID does not. */
-function howToAccept(key: string, { config, jobName, namespace = 'default', cluster = '' }: Settings): string {
+function howToAccept(key: string, settings: Settings): string {
+  const { config, jobName, cluster = '' } = settings;
   const { flag, env } = SETTINGS.acceptedBackup;
-  if (jobName !== undefined)
-    return (
-      `run: kubectl annotate openbaocluster ${cluster} --namespace=${namespace} --overwrite ` +
-      shellWord(`openbao.org/${flag}=${key}`)
-    );
+  if (jobName !== undefined) return `run: ${kubectlOfJob(settings).acceptBackup({ cluster, backup: key })}`;
   if (config !== undefined) return `write into ${config}: ${flag}: ${key}`;
   return `add ${shellWord(`--${flag}=${key}`)} to the next backup, or set ${env} for it`;
 }

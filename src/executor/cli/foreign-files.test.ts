@@ -36,11 +36,11 @@ async function verify(content: Buffer | string): Promise<string> {
 }
 
 test.each<[string, Buffer | string, RegExp]>([
-  ['a snapshot of Consul', consulSnapshot(), /of Consul.*\n.*may be a good backup.*consul snapshot restore/],
+  ['a snapshot of Consul', consulSnapshot(), /of Consul.*\n.*may be a good backup.*Restore it into a new Consul/],
   ['one that was gzipped again', gzipSync(consulSnapshot()), /a snapshot of Consul/],
   ['one that was unpacked', gunzipSync(consulSnapshot()), /a snapshot of Consul/],
   ['a Raft snapshot with other data', consulSnapshot('\x80'), /of another program/],
-  ['an export of Consul', '[\n\t{\n\t\t"key": "vault/core/keyring",\n\t\t"flags": 0,', /consul kv import/],
+  ['an export of Consul', '[\n\t{\n\t\t"key": "vault/core/keyring",\n\t\t"flags": 0,', /Import it into a new Consul/],
   ['a dump of PostgreSQL', gzipSync('--\n-- PostgreSQL database dump\n--\n'), /dump of PostgreSQL/],
   ['a snapshot in a tar.gz', gzipSync(tar({ 'bao.snap': SNAPSHOT })), /such as "bao.snap".*\n.*tar -xf FILE/],
   ['one in a plain tar', tar({ 'bao.snap': SNAPSHOT }), /such as "bao.snap"/],
@@ -56,13 +56,13 @@ test.each<[string, Buffer | string, RegExp]>([
   ['zstd', zstdCompressSync(SNAPSHOT), /zstd -d/],
   ['Base64', SNAPSHOT.toString('base64'), /base64 -d/],
   ['zip', beginning('504b0304'), /unzip FILE/],
-  ['7z', beginning('377abcaf271c'), /7z x/],
+  ['7z', beginning('377abcaf271c'), /7-Zip/],
   ['xz', beginning('fd377a585a00'), /xz -d/],
   ['bzip2', beginning('425a6839'), /bzip2 -d/],
   ['age', 'age-encryption.org/v1\n-> X25519 ', /age -d/],
   ['GnuPG with a passphrase', beginning('8c0d0409'), /gpg -d/],
   ['GnuPG with a public key', beginning('85018c03'), /gpg -d/],
-  ['OpenSSL', beginning('53616c7465645f5f'), /openssl enc -d/],
+  ['OpenSSL', beginning('53616c7465645f5f'), /Decrypt it with OpenSSL/],
   ['a manifest', JSON.stringify(aManifest({ version: 1, key: 'a' }), undefined, 2), /the manifest of a backup/],
 ])('%s is named for what it is', async (_what, content, named) => {
   const printed = await verify(content);

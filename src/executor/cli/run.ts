@@ -15,6 +15,7 @@ import { type GivenFlags, type GivenSettings, type GivenText, readSettings } fro
 import { verdictIn } from '../repository/reported-verdict.ts';
 import { withChoice } from './choice.ts';
 import type { Command, CommandInput, CommandResult } from './command.ts';
+import { flagsOfJob, flagsOfRun } from './command-words.ts';
 import type { EndedRun } from './ended-run.ts';
 import type { NotifiedRun } from './notify/message.ts';
 import type { Options } from './options.ts';
@@ -46,7 +47,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   const texts: [SettingName, GivenText][] = [];
   const given = await readSettings(input.flags, env, (text, name) => texts.push([name, text]));
   const { settings } = given;
-  const reader = readerOf(settings, texts, command.destinationFile?.(input.options));
+  const reader = readerOf(settings, texts, input.flags, command.destinationFile?.(input.options));
   const output = new Output(input.process, { settings, reader, mayAsk: mayAsk(command, input) });
   for (const [, { name, text }] of texts)
     output.debug(`${name} is ${withoutToken(withoutSecrets(withoutPassword(text)))}`);
@@ -64,13 +65,15 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
 
 /** Only the Jobs of the operator have a name. */
 function readerOf(
-  { jobName, config }: Settings,
+  settings: Settings,
   texts: readonly [SettingName, GivenText][],
+  flags: GivenFlags,
   to: string | undefined,
 ): Audience {
-  if (jobName !== undefined) return JOB_READER;
+  const { jobName, config, cluster } = settings;
+  if (jobName !== undefined) return { ...JOB_READER, cluster, flagsFor: () => flagsOfJob(settings) };
   const sources = Object.fromEntries(texts.map(([name, { source }]) => [name, source]));
-  return machineReader({ sources, config, to });
+  return { ...machineReader({ sources, config, to }), ...flagsOfRun(flags, to) };
 }
 
 function needsOf(failure: Failure | undefined): { readonly unsealKeysNeeded?: number } {

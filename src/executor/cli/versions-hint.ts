@@ -1,14 +1,12 @@
-import { Option } from 'commander';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { isShortId, keysWithId } from '../../archive/short-id.ts';
 import { parseTime } from '../../base/parse-time.ts';
-import { shellWord } from '../../base/shell.ts';
+import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import { openRepository, type SourceSettings } from '../config/repository.ts';
 import { type Fate, lastIntact } from '../repository/lost-backups.ts';
 import { LATEST } from '../repository/select.ts';
 import type { Command, CommandInput } from './command.ts';
-import { flagWords } from './command-words.ts';
-import type { Options } from './options.ts';
+import { flagWords, operandsIn, optionWords } from './command-words.ts';
 
 type Input = CommandInput & { readonly settings: SourceSettings };
 
@@ -30,7 +28,7 @@ export async function versionsHint(command: Command, input: Input): Promise<stri
   const found = `Backups were deleted or overwritten from ${time} on, but the bucket has their versions.`;
   // In a Job, the command line is the operator's or the plugin's.
   if (input.settings.jobName !== undefined)
-    return `${found} To use them, give kubectl openbao --as-of=${time}, or an OpenBaoRestore source.asOf: '${time}'.`;
+    return `${found} To use them, give the plugin --as-of=${time}, or an OpenBaoRestore source.asOf: '${time}'.`;
   return `${found} To use them, up to ${intact.key}, run:\n  ${commandLine(command, input, time)}`;
 }
 
@@ -61,17 +59,14 @@ async function wantedFates(command: Command, input: Input): Promise<Fate[]> {
 /** The backups that a command line names. */
 function namesIn(command: Command, { argument, options }: Input): string[] {
   if (typeof options.backup === 'string') return [options.backup];
-  return command.argument?.kind === 'path' || argument === '' ? [] : argument.split('\n');
+  return command.argument?.kind === 'path' ? [] : operandsIn(argument);
 }
 
 /** The user's command line with another `--as-of`. */
 function commandLine(command: Command, { argument, options, flags = {} }: Input, time: string): string {
-  const own = (command.options ?? []).flatMap((each) => {
-    const option = new Option(each.flags);
-    const value = options[option.attributeName() as keyof Options];
-    if (value === undefined || value === false) return [];
-    return shellWord(value === true ? `--${option.name()}` : `--${option.name()}=${value}`);
+  return EXECUTOR_COMMANDS.readVersions({
+    command: command.name,
+    operands: operandsIn(argument),
+    flags: [`--as-of=${time}`, ...optionWords(command, options), ...flagWords(flags)],
   });
-  const words = argument === '' ? [] : argument.split('\n').map((word) => shellWord(word));
-  return ['backup-executor', command.name, ...words, `--as-of=${time}`, ...own, ...flagWords(flags)].join(' ');
 }

@@ -4,6 +4,7 @@ import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts'
 import { asFailure, Failure } from '../../base/failure.ts';
 import { readDocument } from '../../base/named-file.ts';
 import { requireShallowYaml } from '../../base/yaml-depth.ts';
+import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import { isMeantAsRule, nearestTo } from './misspelt-settings.ts';
 
 /** The text of a setting in a configuration file, and what messages call it. */
@@ -111,7 +112,7 @@ function unknownKey(file: string, key: string): Failure {
     ? 'Secrets do not belong in this file: put them into files of their own (token-file, credentials-dir), ' +
       'or into variables.'
     : nearest === undefined
-      ? 'Keys are the flags without their dashes: backup-executor --help leads to them.'
+      ? `Keys are the flags without their dashes: ${EXECUTOR_COMMANDS.help({})} leads to them.`
       : `Write ${nearest}.`;
   return new Failure('config', `${file} has the unknown key "${key}"`, { hint });
 }

@@ -3,6 +3,7 @@ import { withoutSecrets } from '../../api/target.ts';
 import { Failure } from '../../base/failure.ts';
 import { trimSlashes } from '../../base/paths.ts';
 import { shellWord } from '../../base/shell.ts';
+import { TOOL_COMMANDS } from '../../printed/tools.ts';
 import type { ConfiguredSettings } from './config-file.ts';
 
 /** The settings that say which store is meant. */
@@ -40,7 +41,7 @@ export function storeConflict(
     return trimSlashes(ofVariable) === trimSlashes(ofFile) ? [] : [{ name, ofVariable }];
   });
   if (differences.length === 0) return undefined;
-  const variables = differences.map(({ name }) => SETTINGS[name].env).join(' ');
+  const unset = TOOL_COMMANDS.unsetVariables({ names: differences.map(({ name }) => SETTINGS[name].env) });
   const used = differences
     .map(({ name, ofVariable }) => `--${SETTINGS[name].flag}=${shellWord(withoutSecrets(ofVariable))}`)
     .join(' ');
@@ -48,7 +49,7 @@ export function storeConflict(
     'config',
     `the variables name another store than ${file.path}, and take precedence: the store is ${used}`,
     {
-      hint: `If you mean that store, add these flags. For the store of the file, run: unset ${variables}`,
+      hint: `If you mean that store, add these flags. For the store of the file, run: ${unset}`,
     },
   );
 }

@@ -145,10 +145,10 @@ function whySealed({ seal: { type } }: BackupFacts, secret: string | undefined):
   const why = {
     ShamirSeal:
       'the cluster has a Shamir seal: only people with its unseal keys can open the sandbox, ' +
-      'with backup-executor rehearse --unseal-keys-file',
+      "with the executor's command rehearse and its --unseal-keys-file",
     DeviceSeal:
       `the ${type} seal needs a device and its library: ` +
-      'run backup-executor rehearse --seal-file on a machine that has both',
+      "run the executor's command rehearse with --seal-file on a machine that has both",
     NoSealFile: byPlace({
       kubernetes: `the ${type} seal of the cluster is not configured for rehearsals`,
       machine: words`the ${type} seal was not tried: add ${flag('seal-file')} to open the backup`,

@@ -88,7 +88,9 @@ test('a backup from before a rekey names the keys that apply from now on, and th
     'The root key of the backup comes back.',
   ]);
   expect(stepsForKeys(keys, 'vault', 'shamir')).toEqual([
-    'Keep the unseal keys of the backup. If they were retired, use them to make new ones: vault operator rekey',
+    'Keep the unseal keys of the backup. If they were retired, use them to make new ones: ' +
+      'run vault operator rekey -init -key-shares=SHARES -key-threshold=THRESHOLD, ' +
+      'and then once for each key: vault operator rekey',
   ]);
 });
 

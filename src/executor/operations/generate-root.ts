@@ -5,6 +5,7 @@ import { flag, joinWords, words } from '../../base/words.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { isRefusedFor } from '../../openbao/refusal.ts';
 import { makeRootToken, readRootGeneration } from '../../openbao/root-token.ts';
+import { BAO } from '../../printed/bao.ts';
 import { keySets } from '../../reader/shamir.ts';
 
 /** Sets of keys that are sent at most. Each wrong one leaves an error in the server's log. */
@@ -62,9 +63,7 @@ async function requireIdle(leader: OpenBaoNode, signal: AbortSignal): Promise<nu
   }
   if (!generation.started) return generation.required;
   throw new Failure('config', `${leader.address}: has already begun to generate a root token`, {
-    hint:
-      'Unless other key holders are entering their keys, cancel that at this server: ' +
-      'bao delete sys/generate-root/attempt',
+    hint: `Unless other key holders are entering their keys, cancel that: ${BAO.cancelRootGeneration(leader)}`,
   });
 }
 
@@ -73,7 +72,7 @@ function noKeys({ address }: OpenBaoNode): Failure {
     hint:
       'If the restored backup has some, restart the servers first. ' +
       'Otherwise restore a backup in which a login works into a new ' +
-      'server. backup-executor recover reads secrets from a backup without any login.',
+      'server. The command recover reads secrets from a backup without any login.',
   });
 }
 

@@ -4,7 +4,8 @@
  */
 import { isForeignKey, parseObjectKey } from '../../archive/keys.ts';
 import { printable } from '../../base/layout.ts';
-import { shellWord } from '../../base/shell.ts';
+import { type Words, words } from '../../base/words.ts';
+import { EXECUTOR_COMMANDS, withFlagsOfRun } from '../../printed/executor.ts';
 import type { Repository } from './repository.ts';
 
 /** How many objects a search for snapshots reads: twenty pages of a listing. The bucket may be large and shared. */
@@ -21,16 +22,15 @@ export async function describeForeignSnapshots(
   repository: Repository,
   isWide: boolean,
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<Words[]> {
   const { pathPrefix } = repository.location;
   const wide = isWide ? await search(repository, pathPrefix && `${pathPrefix}/`, signal) : undefined;
   const { count = 0, newest = '', isComplete } = wide ?? (await search(repository, repository.prefix, signal)) ?? {};
   if (count === 0) return [];
   const many = `${isComplete === true ? '' : 'at least '}${count} snapshot${count === 1 ? '' : 's'}`;
-  return [
-    `${many} of another tool, which latest and retention ignore. To try the newest: ` +
-      `backup-executor rehearse ${shellWord(printable(newest))}`,
-  ];
+  const backup = printable(newest);
+  const rehearse = withFlagsOfRun('rehearse', ({ flags }) => EXECUTOR_COMMANDS.rehearse({ backup, flags }));
+  return [words`${many} of another tool, which latest and retention ignore. To try the newest: ${rehearse}`];
 }
 
 interface Found {

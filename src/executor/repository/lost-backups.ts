@@ -4,7 +4,8 @@
  */
 import type { Inventory } from '../../api/report.ts';
 import { manifestKey, parseObjectKey } from '../../archive/keys.ts';
-import { warning, type Words } from '../../base/words.ts';
+import { warning, type Words, words } from '../../base/words.ts';
+import { LIST_COMMAND } from '../../printed/executor.ts';
 import { type Histories, isMarker, type ObjectVersion } from '../../stores/store.ts';
 import type { Listing } from './listing.ts';
 
@@ -135,5 +136,5 @@ export function overwrittenMessage({ count, first }: NonNullable<Inventory['over
 export function describeFolderChanges(inventory: Inventory | undefined): Words[] {
   if (inventory?.overwritten !== undefined) return [warning(overwrittenMessage(inventory.overwritten))];
   if (inventory?.versioned !== true || inventory.count > 0) return [];
-  return ['If backups were deleted, backup-executor list shows how to read their versions.'];
+  return [words`If backups were deleted, this shows how to read their versions: ${LIST_COMMAND}`];
 }

@@ -19,6 +19,7 @@ import {
   type LatestVerdict,
   messagesBesidesPredecessors,
 } from '../../history/verdict.ts';
+import { LIST_COMMAND } from '../../printed/executor.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 import { resolveShortId } from './find-by-id.ts';
 import { overwrittenMessage } from './lost-backups.ts';
@@ -181,10 +182,7 @@ async function selectByKey(
   if (manifest !== undefined) return { key, manifest };
   if (!(await repository.exists(key, signal))) {
     throw new Failure('object-missing', about(key, `no such object in ${repository.url}`), {
-      hint: joinWords([
-        'backup-executor list shows the backups that are ',
-        words`there${byPlace({ kubernetes: ', and .status.backup.recent of the OpenBaoCluster the newest ones' })}.`,
-      ]),
+      hint: words`To see the backups that are there: ${LIST_COMMAND}`,
     });
   }
   if (selector.withoutManifest) return { key };

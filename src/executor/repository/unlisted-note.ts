@@ -6,6 +6,8 @@ import * as z from 'zod';
 import { manifestKey, parseObjectKey, unlistedKey } from '../../archive/keys.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
+import { words } from '../../base/words.ts';
+import { CHECK_COMMAND } from '../../printed/executor.ts';
 import type { Catalogue } from './catalogue.ts';
 import type { Repository } from './repository.ts';
 
@@ -54,7 +56,7 @@ export async function requireWholeListing(
   const isListed = modified.has(key) && orphans.every((orphan) => orphan.key !== key);
   if (isListed || !(await repository.exists(manifestKey(key), signal))) return;
   throw new Failure('store-failed', `${key} is newer than ${selected}, but the store does not list it`, {
-    hint: 'Give the full name of one of the two. backup-executor check names the cause.',
+    hint: words`Give the full name of one of the two. To find the cause: ${CHECK_COMMAND}`,
   });
 }
 

@@ -12,7 +12,7 @@ import type { JobOutcome } from '../../health/job-outcome.ts';
 import { Job } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
-import { type Access, kubectlCommand } from '../connection/access.ts';
+import { type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { type CommandProgress, jobFailure, untilEnded, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { logAttention } from '../render/attention.ts';
@@ -70,7 +70,7 @@ async function backUpNow(
   const { name: jobName } = job.metadata;
   log(`Job ${jobName}: created`);
   if (wait !== true) {
-    log(`Follow it: ${kubectlCommand(access, `openbao logs ${name} --from=backups --follow`)}`);
+    log(`Follow it: ${commandOf(action('showBackupLog', { cluster: name, follow: true }), access.typed)}`);
     return { job: jobName };
   }
   const what = `the backup continues. To cancel it: ${commandOf(action('deleteJob', { job: jobName }), access.typed)}`;

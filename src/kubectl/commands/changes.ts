@@ -98,8 +98,8 @@ export function commandToRecover(
   const options = command.opts<ChangesOptions>();
   // An ID is looked up only in the cluster's own folder, and a full name may be of another.
   const name = options.backup?.includes('/') === true ? backup : nameOf(backup);
-  const flags = { ...options, ...own, backup: name, before: undefined, output: undefined };
-  return repeatCommand(recover, access, [path.slice(namespace.length), cluster], flags);
+  const changes = { ...options, ...own, backup: name, before: undefined, output: undefined };
+  return repeatCommand('undoChange', recover, access, { operands: [path.slice(namespace.length), cluster], changes });
 }
 
 /**

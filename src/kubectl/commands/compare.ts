@@ -60,7 +60,7 @@ export function compareCommand(context: Context): Command {
       const operands = [one, other].map((backup) => (backup === LIVE ? LIVE : keyWith(cluster, options, backup)));
       const commandFor = ({ key, id = key }: Candidate): string => {
         const backups = [one, other].map((backup) => (backup === 'latest' ? id : backup));
-        return repeatCommand(this, access, [...backups, cluster.metadata.name]);
+        return repeatCommand('readCandidate', this, access, { operands: [...backups, cluster.metadata.name] });
       };
       const { process, log, signal } = context;
       const { copy, sandbox } = options;

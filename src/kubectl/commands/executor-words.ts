@@ -1,28 +1,35 @@
 import type { Command } from 'commander';
+import { commandForUser } from '../../advice/actions.ts';
 import type { Setting } from '../../api/setting.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
-import { ACCEPTED } from '../../health/history.ts';
+import { sentences, type Words, words } from '../../base/words.ts';
+import { BAO } from '../../printed/bao.ts';
+import { ACCEPTED } from '../../printed/kubectl.ts';
+
+const STATUS = commandForUser('status', {});
+const REHEARSE = commandForUser('startJob', { cronJob: 'CLUSTER-rehearsal', prefix: 'rehearse' });
 
 /** What to do in Kubernetes in place of a command that only `backup-executor` has. */
-const COMMANDS = new Map([
+const COMMANDS = new Map<string, Words>([
+  ['rehearse', words`Set spec.backup.rehearsal. To rehearse now: ${REHEARSE}`],
+  ['verify', words`Each backup is verified as it is made, and again by spec.backup.rehearsal: see ${STATUS}.`],
+  ['copy', words`Add the store to spec.backup.copies. ${STATUS} shows each copy.`],
   [
-    'rehearse',
-    'Set spec.backup.rehearsal. To rehearse now: kubectl create job --from=cronjob/CLUSTER-rehearsal rehearse-now',
+    'prune',
+    words`Each backup applies spec.backup.retention. ${commandForUser('doctor', {})} shows what it would delete.`,
   ],
-  ['verify', 'Each backup is verified as it is made, and again by spec.backup.rehearsal: see kubectl openbao status.'],
-  ['copy', 'Add the store to spec.backup.copies. kubectl openbao status shows each copy.'],
-  ['prune', 'Each backup applies spec.backup.retention. kubectl openbao doctor shows what it would delete.'],
 ]);
 
 const IN_SPEC = 'The plugin takes the store and the login from the OpenBaoCluster, which you name as an argument.';
 
 /** The same for the flags of each command. */
-const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const FLAGS: Readonly<Record<string, Readonly<Record<string, Words>>>> = {
   restore: {
-    '--dry-run':
-      'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm. ' +
-      'kubectl openbao compare BACKUP live names the secrets that would change.',
+    '--dry-run': sentences(
+      'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
+      words`${commandForUser('compare', { backups: ['BACKUP', 'live'] })} names the secrets that would change.`,
+    ),
     '--force': 'Apply an OpenBaoRestore with spec.force: true.',
     '--skip-backup': 'Apply an OpenBaoRestore with spec.preRestoreSnapshot: false.',
     '--test': 'To try a backup, start another cluster from it with spec.initFrom, or set spec.backup.rehearsal.',
@@ -30,7 +37,7 @@ const FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     '--token-file': 'Put the token into a Secret, and name that with --token-secret.',
   },
   recover: {
-    '--token-file': 'Set BAO_TOKEN, or run bao login.',
+    '--token-file': `Set BAO_TOKEN, or run ${BAO.logIn()}.`,
     '--address': 'Set BAO_ADDR.',
     '--ca-file': 'Set BAO_CACERT.',
   },
@@ -58,15 +65,15 @@ function afterParsing(command: Command, check: (parsed: ReturnType<Command['pars
   };
 }
 
-function hintOnSetting(given: string): string | undefined {
+function hintOnSetting(given: string): Words | undefined {
   const { field } = Object.values<Setting<unknown>>(SETTINGS).find(({ flag }) => `--${flag}` === given) ?? {};
   if (field !== undefined) return `Set ${field} of the OpenBaoCluster.`;
   if (given === '--accepted-backup')
-    return `Annotate the OpenBaoCluster with ${ACCEPTED}: kubectl openbao status prints the command.`;
+    return words`Annotate the OpenBaoCluster with ${ACCEPTED}: ${STATUS} prints the command.`;
   return ['--config', '--address', '--ca-file'].includes(given) ? IN_SPEC : undefined;
 }
 
-function refuse(word: string, kind: 'command' | 'flag', hint: string | undefined): void {
+function refuse(word: string, kind: 'command' | 'flag', hint: Words | undefined): void {
   if (hint !== undefined)
     throw new Failure('config', `${word}: is a ${kind} of backup-executor, not of the plugin`, { hint });
 }

@@ -55,7 +55,10 @@ export async function lookInto<T>(
   const access = await connect('change');
   const cluster = await findAppliedCluster(access, name, { log, signal });
   const commandFor = ({ key, id = key }: Candidate): string =>
-    repeatCommand(command, access, [path, cluster.metadata.name], { backup: id, before: undefined });
+    repeatCommand('readCandidate', command, access, {
+      operands: [path, cluster.metadata.name],
+      changes: { backup: id, before: undefined },
+    });
   const { copy, sandbox } = options;
   const runExecutor: Executor['runExecutor'] = (args) =>
     execInSandboxPod(access, cluster, args, {

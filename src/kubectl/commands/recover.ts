@@ -71,7 +71,10 @@ export function recoverCommand(context: Context): Command {
             before: undefined,
             secretVersion: choice.version?.toString() ?? options.secretVersion,
           };
-          return repeatCommand(command, access, [operand, cluster.metadata.name], changes);
+          return repeatCommand('resolveDoubt', command, access, {
+            operands: [operand, cluster.metadata.name],
+            changes,
+          });
         };
         const source: ClusterBackups = {
           runExecutor,

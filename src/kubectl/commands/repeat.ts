@@ -1,33 +1,34 @@
 import type { Command } from 'commander';
+import { action, commandOf, type RepeatAction } from '../../advice/actions.ts';
 import { shellWord } from '../../base/shell.ts';
-import { type Access, kubectlCommand } from '../connection/access.ts';
+import { type Access } from '../connection/access.ts';
 import type { WaitFlag } from './flags.ts';
 
 /** The plugin's own flags of all commands, with their defaults. */
 const OF_PROGRAM = { output: 'text', quiet: false, verbose: false };
 
-/**
- * The command that the user has typed, with other operands and some other flags, to copy and paste.
- * @param changes by the names under which Commander has the flags; one that is undefined is left out
- */
+/** How a repeated command differs from the one that the user has typed. */
+interface Repetition {
+  readonly operands: readonly string[];
+  /** By the names under which Commander has the flags; one that is undefined is left out. */
+  readonly changes?: Readonly<Record<string, string | boolean | undefined>>;
+}
+
+/** The command that the user has typed, with other operands and some other flags, to copy and paste. */
 export function repeatCommand(
+  purpose: RepeatAction,
   command: Command,
-  access: Pick<Access, 'typed'>,
-  operands: readonly string[],
-  changes: Readonly<Record<string, string | boolean | undefined>> = {},
+  { typed }: Pick<Access, 'typed'>,
+  { operands, changes }: Repetition,
 ): string {
   const given: Record<string, unknown> = { ...command.optsWithGlobals(), ...changes };
-  const flags = [
+  const options = [
     ...command.options.flatMap((option) =>
       flagOf(option.name(), (option.name() === 'wait' && limitIn(given)) || given[option.attributeName()]),
     ),
     ...Object.entries(OF_PROGRAM).flatMap(([name, usual]) => (given[name] === usual ? [] : flagOf(name, given[name]))),
   ];
-  const words = operands.map(shellWord);
-  const start = ['openbao', command.name()];
-  return operands.some((operand) => operand.startsWith('-'))
-    ? [kubectlCommand(access, [...start, ...flags].join(' ')), '--', ...words].join(' ')
-    : kubectlCommand(access, [...start, ...words, ...flags].join(' '));
+  return commandOf(action(purpose, { command: command.name(), operands, options }), typed);
 }
 
 /** The value of `--wait`, which is parsed before Commander sees it. */

@@ -3,7 +3,6 @@ import { action, commandOf } from '../../advice/actions.ts';
 import type { HelpText } from '../../base/help.ts';
 import { confirm } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
-import { kubectlCommand } from '../connection/access.ts';
 import { kubectlExec } from '../connection/exec.ts';
 import { runListing } from '../jobs/list.ts';
 import { type Commands, comparisonData, describeNewerBackup } from '../rescue/behind.ts';
@@ -13,7 +12,6 @@ import { rescue, type RescueContext, untilRescued } from '../rescue/rescue.ts';
 import { serversThrough } from '../rescue/servers.ts';
 import { findCluster } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
-import { repeatCommand } from './repeat.ts';
 
 const HELP: HelpText = {
   details:
@@ -49,18 +47,13 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
     .option('--skip-copy', 'keep no copy of the data; only if you have a snapshot of the volume')
     .option('--assume-empty', 'do not wait for members that cannot start; only if every new claim gets an empty volume')
     .option('--yes', 'do not ask for confirmation')
-    .action(async (name: string | undefined, options: RescueFlags & { readonly yes?: boolean }, command: Command) => {
+    .action(async (name: string | undefined, options: RescueFlags & { readonly yes?: boolean }) => {
       const access = await connect('change');
       const cluster = await findCluster(access, name);
       const own = { cluster: cluster.metadata.name };
       const commands: Commands = {
         // Without --yes: the next run has another question.
-        rescueWith: (flag) =>
-          repeatCommand(command, access, [own.cluster], {
-            lost: options.lost?.join(','),
-            yes: false,
-            [flag]: true,
-          }),
+        rescueWith: (flag) => commandOf(action('rescue', { ...options, ...own, [flag]: true }), access.typed),
         restore: (backup) => commandOf(action('restore', { ...own, backup }), access.typed),
       };
       const ctx: RescueContext = {
@@ -72,10 +65,10 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
         servers: serversThrough(kubectlExec(access), signal),
         confirm: () => (options.yes === true ? Promise.resolve() : confirm(QUESTION, process, signal)),
       };
-      const kubectl = (words: string): string => kubectlCommand(access, words);
+
       const plan = await rescue(ctx, cluster, options);
       // Before the wait, which may fail or be interrupted.
-      for (const text of [describeResult(plan, kubectl), describeNewerBackup(plan.comparison, commands)])
+      for (const text of [describeResult(plan, access.typed), describeNewerBackup(plan.comparison, commands)])
         if (text !== '') log(text);
       const leader = await untilRescued(ctx, cluster, plan);
       const backUp = commandOf(action('backUp', own), access.typed);

@@ -131,7 +131,8 @@ test.each([
   const recover = program.commands.find((command) => command.name() === 'recover') ?? program;
   recover.parseOptions(['--recursive', '--file=$f', '--before=2026-12-18']);
   const changes = { backup: 'x', before: undefined };
-  expect(repeatCommand(recover, { typed: ['--context=east'] }, [path, 'bao'], changes)).toBe(expected);
+  const repetition = { operands: [path, 'bao'], changes };
+  expect(repeatCommand('resolveDoubt', recover, { typed: ['--context=east'] }, repetition)).toBe(expected);
 });
 
 test.each([

@@ -12,7 +12,7 @@ import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
-import { type Access, kubectlCommand } from '../connection/access.ts';
+import { type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
 import { resolveBackupName, withAllCandidates } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
@@ -107,7 +107,10 @@ function viewOf(command: Command, access: Access, cluster: string, { copy, asOf 
   return {
     now: new Date(),
     commandFor: ({ key, id = key, copy: store = copy }: NonNullable<RestoreChoice['candidates']>[number]) =>
-      repeatCommand(command, access, [cluster], { backup: id, before: undefined, copy: store }),
+      repeatCommand('restoreCandidate', command, access, {
+        operands: [cluster],
+        changes: { backup: id, before: undefined, copy: store },
+      }),
     listCommand: commandOf(action('listBackups', { cluster, copy, asOf }), access.typed),
   };
 }
@@ -189,7 +192,7 @@ function requireServer(access: Access, { metadata: { name }, status }: Stored<Op
   throw new Failure('config', `the volumes of ${name} are lost, and a restore needs a running OpenBao`, {
     hint:
       'Create the cluster again with spec.initFrom, whose source takes key, before, asOf and copy. ' +
-      `${kubectlCommand(access, `openbao status ${name}`)} prints the command.`,
+      `${commandOf(action('status', { cluster: name }), access.typed)} prints the command.`,
   });
 }
 
@@ -244,7 +247,7 @@ export function untilRestored(
   { view, ...progress }: CommandProgress & WaitFlag & { readonly view: ChoiceView },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name } = restore.metadata;
-  const cancel = kubectlCommand(access, `delete openbaorestore ${name}`);
+  const cancel = commandOf(action('cancelRestore', { name }), access.typed);
   const what = `the restore ${name} continues, and replaces all data as soon as it can. To cancel it: ${cancel}`;
   return warnIfInterrupted(progress, what, (waiting) => followRestore(access, restore, waiting, view));
 }

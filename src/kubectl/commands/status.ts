@@ -1,5 +1,7 @@
 import type { Command } from 'commander';
+import { commandForUser } from '../../advice/actions.ts';
 import type { HelpText } from '../../base/help.ts';
+import { sentences, type Words, words } from '../../base/words.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { describeClusters } from '../render/cluster-table.ts';
 import { describeCluster } from '../render/status.ts';
@@ -45,12 +47,13 @@ export function statusCommand({ connect, output, process }: Context): Command {
     });
 }
 
-const IF_LOST =
-  'If it was lost, apply its manifest with spec.initFrom, and run kubectl openbao seal-key load FILE: ' +
-  'see docs/outage/disasters.md.';
+const IF_LOST = sentences(
+  'If it was lost, apply its manifest with spec.initFrom,',
+  words`and run ${commandForUser('loadSealKey', { fromFile: true })}: see docs/outage/disasters.md.`,
+);
 
-function describeEmpty(namespace: string | undefined): string {
+function describeEmpty(namespace: string | undefined): Words {
   return namespace === undefined
     ? 'There is no OpenBaoCluster.'
-    : `There is no OpenBaoCluster in the namespace ${namespace}. ${OTHER_NAMESPACES_HINT}\n${IF_LOST}`;
+    : words`There is no OpenBaoCluster in the namespace ${namespace}. ${OTHER_NAMESPACES_HINT}\n${IF_LOST}`;
 }

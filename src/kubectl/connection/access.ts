@@ -1,3 +1,4 @@
+import { shellWords } from '../../base/shell.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { asArguments, asShellWords, flagValue, type GlobalFlags } from './global-flags.ts';
 import { ProxyConnection } from './proxy-connection.ts';
@@ -52,12 +53,7 @@ export function describeTarget({ target, namespace }: Pick<OpenAccess, 'target' 
   return `Context ${target.context ?? '(none)'}, server ${target.server}, namespace ${namespace}`;
 }
 
-/** A kubectl command for the same context and namespace, to copy and paste. */
-export function kubectlCommand({ typed }: Pick<Access, 'typed'>, command: string): string {
-  return ['kubectl', command, ...typed].join(' ');
-}
-
 /** The printed flags with another namespace. */
 export function flagsTo(namespace: string, typed: readonly string[]): string[] {
-  return [...typed.filter((flag) => !flag.startsWith('--namespace=')), `--namespace=${namespace}`];
+  return [...typed.filter((flag) => !flag.startsWith('--namespace=')), ...shellWords({ namespace })];
 }

@@ -1,7 +1,9 @@
 import { text } from 'node:stream/consumers';
+import { commandForUser } from '../../advice/actions.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { untilAborted } from '../../base/time.ts';
 import { parseDuration } from '../../base/units.ts';
+import { words } from '../../base/words.ts';
 import type { KubeConnection, KubeCredentials } from '../../kube/connection.ts';
 import { HttpClient, type HttpRequest, type HttpResponse } from '../../kube/http.ts';
 import { asArguments, flagValue } from './global-flags.ts';
@@ -57,7 +59,7 @@ export class ProxyConnection implements KubeConnection {
       if (this.#hasResponded) throw error;
       // Not retried: each attempt would run the login again.
       throw new Failure('kubernetes-unreachable', `${this.#target.server}: ${messageOf(error)}`, {
-        hint: 'Check that kubectl version reaches the server with the same flags.',
+        hint: words`Check that ${commandForUser('showVersion', {})} reaches the server.`,
         cause: error,
       });
     }

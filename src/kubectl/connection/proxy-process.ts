@@ -10,7 +10,7 @@ import { kubectlError, spawnFailure } from './kubectl.ts';
 /**
  * Waits until its input closes, which also happens when we are killed. Then it stops the proxy and removes the folder.
  */
-const WATCHDOG = 'read -r _; kill -9 "$1"; command -p rm -rf -- "$2"';
+const WATCHDOG = 'read -r _; kill -9 "$1"; command -p rm -rf -- "$2"'; // eslint-disable-line local/no-command-texts
 /** The proxy's log of a failed request. The response has the same text. */
 const REQUEST_LOG = /^[EI]\d{4} [\d:.]+ +\d+ (?:proxy_server|log)\.go:\d+\] .*\n/gm;
 /** Bytes of a temporary folder's path that leave room for the socket: its path may have 103. */

@@ -1,11 +1,13 @@
+import { type Action, action, commandOf } from '../../advice/actions.ts';
 import { hasPodEnded, lossOf } from '../../health/job-failure.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
-import { type Access, kubectlCommand, type ReadOnlyClient } from '../connection/access.ts';
+import { INSTANCE } from '../../model/names.ts';
+import { type Access, type ReadOnlyClient } from '../connection/access.ts';
 import { AD_HOC } from './ad-hoc-job.ts';
 
 const COMPONENT = 'app.kubernetes.io/component';
-const INSTANCE = 'app.kubernetes.io/instance';
+
 const JOB_NAME = 'batch.kubernetes.io/job-name';
 
 /** Why a Job waits for another pod. */
@@ -38,20 +40,21 @@ async function describeBlocker(
   now: Date,
 ): Promise<Blocker> {
   const { namespace, name, labels = {}, deletionTimestamp } = pod.metadata;
-  const blocker = (cause: string, command: string, endsByItself = false): Blocker => ({
-    message: `only one pod opens a backup at a time, and ${cause}: ${kubectlCommand(access, command)}`,
+  const blocker = (cause: string, fix: Action, endsByItself = false): Blocker => ({
+    message: `only one pod opens a backup at a time, and ${cause}: ${commandOf(fix, access.typed)}`,
     endsByItself,
   });
   const loss = lossOf(pod, now);
   if (loss !== undefined) {
     const cause = `the pod ${name} cannot end: ${loss.message ?? ''}. If that node is down, remove the pod`;
-    return blocker(cause, `delete pod ${name} --force`);
+    return blocker(cause, action('deletePods', { pods: [name], force: true }));
   }
   if (deletionTimestamp !== undefined) return { message: `the pod ${name} is ending`, endsByItself: true };
   const jobName = labels[JOB_NAME];
   const job = jobName === undefined ? undefined : await access.client.get(Job, { namespace, name: jobName });
-  if (job === undefined) return blocker(`the pod ${name} is running. To remove it`, `delete pod ${name}`);
-  const remove = `delete job ${job.metadata.name}`;
+  if (job === undefined)
+    return blocker(`the pod ${name} is running. To remove it`, action('deletePods', { pods: [name] }));
+  const remove = action('deleteJob', { job: job.metadata.name });
   return job.metadata.labels?.[COMPONENT] === AD_HOC
     ? blocker(`the Job ${jobName} of another recover or compare is running. If it is no longer in use`, remove)
     : blocker(`the rehearsal ${jobName} is running. To go first`, remove, true);

@@ -134,6 +134,7 @@ const HINTS: Readonly<Record<number, string>> = {
 /** Explains a `kubectl exec` that ended without a report. */
 export function failureWithoutReport(code: number, errors: string, image?: string): Failure {
   const [firstLine = ''] = errors.trim().split('\n');
+  // eslint-disable-next-line local/no-command-texts -- It names what has failed.
   const where = code === FAILURES.config.exit && image !== undefined ? image : 'kubectl exec';
   return new Failure('config', `${where}: ${firstLine || 'it ended without a report'}`, {
     hint: HINTS[code] ?? 'Check that you may create pods/exec in this namespace.',

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { commandForUser } from '../../advice/actions.ts';
 import { type BackupRow, backupRowSchema } from '../../api/backup-rows.ts';
 import type { Choice } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
@@ -8,7 +9,7 @@ import { parseObjectKey } from '../../archive/keys.ts';
 import { findById, isShortId, shortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
 import { byKey } from '../../base/paths.ts';
-import { warning } from '../../base/words.ts';
+import { warning, words } from '../../base/words.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { type CronJob, Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
@@ -115,7 +116,7 @@ export function withMissingLatest(list: BackupList, { status }: Pick<OpenBaoClus
   if (latest === undefined || list.backups.some(({ key }) => key >= latest)) return list;
   const note =
     `${latest} is the latest backup in the status, but is not in the bucket. ` +
-    'Run kubectl openbao doctor, which corrects the status';
+    'The command doctor corrects the status';
   return { ...list, notes: [...list.notes, note] };
 }
 
@@ -172,7 +173,7 @@ export async function resolveBackupName(
   );
   if (found !== undefined) return found;
   throw new Failure('object-missing', `no backup of ${cluster.metadata.name} has the ID ${keyOrId}`, {
-    hint: 'kubectl openbao list shows the backups and their IDs.',
+    hint: words`To see the backups and their IDs: ${commandForUser('listBackups', { cluster: cluster.metadata.name })}`,
   });
 }
 

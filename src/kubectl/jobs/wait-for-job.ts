@@ -1,8 +1,9 @@
+import { commandForUser } from '../../advice/actions.ts';
 import type { ReportedFailure } from '../../api/report.ts';
 import { Failure, type FailureCode, FAILURES } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { formatDuration } from '../../base/units.ts';
-import { warning, type Words } from '../../base/words.ts';
+import { warning, type Words, words } from '../../base/words.ts';
 import { type JobOutcome, outcomeOf, podOf, problemOf } from '../../health/job-outcome.ts';
 import { CoreEvent } from '../../kube/events.ts';
 import { Job, Pod } from '../../kube/kinds.ts';
@@ -187,7 +188,7 @@ export async function warnIfInterrupted<T>(
     log(warning(`stopped waiting, but ${what}`));
     if (stop.aborted) throw error;
     throw new Failure('interrupted', `--wait: there is no result after ${formatDuration(waitLimit ?? 0)}`, {
-      hint: 'kubectl openbao status shows how it ends. Do not start another one before that.',
+      hint: words`${commandForUser('status', {})} shows how it ends. Do not start another one before that.`,
     });
   }
 }

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { action, commandOf } from '../../advice/actions.ts';
 import { type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { isRefusal } from '../../kube/failure.ts';
@@ -7,7 +8,7 @@ import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { API_PORT, servedCaSecretOf } from '../../model/names.ts';
-import { type Access, kubectlCommand } from '../connection/access.ts';
+import { type Access } from '../connection/access.ts';
 import { showPrompts } from '../connection/kubectl.ts';
 
 /** An address at which OpenBao can be reached until `close` is called. */
@@ -73,14 +74,14 @@ export function forwardFailure(
   errors: string,
   ignoresAddress: boolean,
 ): Failure {
-  const status = `See: ${kubectlCommand(access, `openbao status ${name}`)}`;
+  const status = `See: ${commandOf(action('status', { cluster: name }), access.typed)}`;
   // kubectl waits for a pod of the Service, which selects the leader.
   if (errors.includes('timed out waiting for the condition'))
     return new Failure('config', `${name} has no leader to connect to`, { hint: status });
   const fix = errors.includes('is forbidden')
     ? 'Check that you may get services, get and list pods, and create pods/portforward in this namespace.'
     : status;
-  return new Failure('config', `kubectl port-forward service/${name}: ${errors || 'no response'}`, {
+  return new Failure('config', `the port-forward to service/${name}: ${errors || 'no response'}`, {
     hint: ignoresAddress ? fix : 'Set BAO_ADDR to an address at which you reach OpenBao.',
   });
 }

@@ -1,3 +1,4 @@
+import { action, commandOf } from '../../advice/actions.ts';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
 import { warning, type Words } from '../../base/words.ts';
@@ -9,10 +10,11 @@ import { unobeyedIn, type Variable, variableIn } from '../../openbao/environment
 import { OpenBaoNode } from '../../openbao/node.ts';
 import type { ClientOptions } from '../../openbao/route.ts';
 import { verifyToken } from '../../openbao/token.ts';
+import { BAO } from '../../printed/bao.ts';
 import { namespaceIn } from '../../recovery/kv-path.ts';
 import { ignoreForbidden } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
-import { type Access, kubectlCommand } from '../connection/access.ts';
+import { type Access } from '../connection/access.ts';
 import { type Endpoint, forwardTo } from './port-forward.ts';
 
 /** Milliseconds for each request. */
@@ -80,8 +82,8 @@ export async function withLiveServer<T>(
 
 /** How a user gets a token. Without the tunnel of `login`, `bao login` does not reach a managed cluster. */
 export function loginHint(access: Pick<Access, 'typed'>, cluster: OpenBaoCluster): string {
-  if (isExternal(cluster)) return 'Run bao login, or set BAO_TOKEN.';
-  const login = kubectlCommand(access, `openbao login ${cluster.metadata.name}`);
+  if (isExternal(cluster)) return `Run ${BAO.logIn()}, or set BAO_TOKEN.`;
+  const login = commandOf(action('logIn', { cluster: cluster.metadata.name }), access.typed);
   return `Set BAO_TOKEN, or repeat the command in the shell of \`${login}\`, which shows how to log in.`;
 }
 

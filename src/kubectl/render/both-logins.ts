@@ -2,6 +2,7 @@ import { action, commandOf } from '../../advice/actions.ts';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Stored } from '../../kube/object.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
+import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 
 /**
  * The commands that end a restore: they prove the login of an administrator, and that of scheduled backups.
@@ -10,7 +11,10 @@ import { shownSpecOf } from '../../model/shown-spec.ts';
 export function describeLoginProofs(resource: Stored<OpenBaoCluster>, flags: readonly string[]): string {
   const cluster = resource.metadata.name;
   const administrator = isExternal(resource)
-    ? ['  Log in as an administrator. If no login works, see:', '    backup-executor generate-root --help']
+    ? [
+        '  Log in as an administrator. If no login works, see:',
+        `    ${EXECUTOR_COMMANDS.help({ command: 'generate-root' })}`,
+      ]
     : [
         '  Log in as an administrator. If that is refused, add --emergency:',
         `    ${commandOf(action('logIn', { cluster }), flags)}`,

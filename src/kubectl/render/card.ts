@@ -1,3 +1,4 @@
+import { command } from '../../advice/actions.ts';
 import { breakCommand, WIDTH, wrap } from '../../base/layout.ts';
 import { formatDuration } from '../../base/units.ts';
 import { describeDoubt } from '../../health/doubts.ts';
@@ -84,7 +85,7 @@ const INSIDE =
 
 const MAY_BE_EMPTY =
   'WARNING: this may be of a cluster that was recreated empty. ' +
-  'Keep the old card and seal key, and see kubectl openbao status.';
+  'Keep the old card and seal key, and see the command status.';
 
 function minuteOf(time: string): string {
   return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
@@ -106,14 +107,15 @@ function sealIn({ seal, namespace, cluster }: Card): Line[] {
   if (seal.keyMissing === true) {
     return [
       `static${id}. WARNING: the Secret ${secret ?? ''} does not have this key, and nothing else opens the backup. ` +
-        'Restart no member: it may have the only copy. Run kubectl openbao seal-key load, and keep a copy elsewhere.',
+        'Restart no member: it may have the only copy. Run this, and keep a copy elsewhere:',
+      { command: command('loadSealKey', { cluster }, namespace) },
     ];
   }
   return [
     sha256 === undefined ? `static${id}` : `static${id}, SHA-256`,
     sha256,
     'The key is not on this card. Keep the key file elsewhere:',
-    { command: `kubectl openbao seal-key save ${cluster} -n ${namespace} --file=…` },
+    { command: command('saveSealKey', { cluster }, namespace) },
   ];
 }
 

@@ -1,3 +1,4 @@
+import { action, commandOf } from '../../advice/actions.ts';
 import { ageOf } from '../../base/age.ts';
 import { listing, table, WIDTH, wrap } from '../../base/layout.ts';
 import { joinWords, toned, type Words } from '../../base/words.ts';
@@ -27,7 +28,7 @@ export function describeClusters(
   const notes = [
     ...[...new Set(overviews.flatMap(({ unchecked }) => unchecked))].map(noteUnchecked),
     ...(unhealthy
-      ? [`What to do: kubectl openbao status ${unhealthy.name} ${flagsTo(unhealthy.namespace, typed).join(' ')}`]
+      ? [`What to do: ${commandOf(action('status', { cluster: unhealthy.name }), flagsTo(unhealthy.namespace, typed))}`]
       : []),
   ];
   const lines = isTerminal && isTooWide ? rows.flatMap(linesOf) : [listing([HEADING, ...rows], isTerminal)];

@@ -3,9 +3,10 @@
  * show their disks before the survivors leave them. Until then, one that starts with its old data is only a member that
  * has returned.
  */
+import { commandForUser } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
-import { warning } from '../../base/words.ts';
+import { sentences, warning, words } from '../../base/words.ts';
 import type { Commands } from './behind.ts';
 import { isSurvivor, statesOf } from './lost-members.ts';
 import type { RescueFlags, RescuePlan } from './plan.ts';
@@ -64,10 +65,12 @@ const MANUAL = 'See the manual under "A new volume has old data".';
 
 function returnedFailure(members: readonly SurveyedMember[]): Failure {
   return new Failure('config', `${namesOf(members)}: started with data, so the volume is not a new one`, {
-    hint:
-      'The survivors were not restarted. ' +
-      'Delete no claim and no PersistentVolume: the old and the new one may be the same folder. If ' +
-      `that data is intact, the cluster may recover by itself: see kubectl openbao status. ${MANUAL}`,
+    hint: sentences(
+      'The survivors were not restarted.',
+      'Delete no claim and no PersistentVolume: the old and the new one may be the same folder.',
+      words`If that data is intact, the cluster may recover by itself: see ${commandForUser('status', {})}.`,
+      MANUAL,
+    ),
   });
 }
 

@@ -1,8 +1,9 @@
+import { action, commandOf } from '../../advice/actions.ts';
 import { specOf } from '../../api/cluster/resource.ts';
 import { listing, printable, wrap } from '../../base/layout.ts';
 import { warning, type Words } from '../../base/words.ts';
 import { volumeOf } from '../../model/names.ts';
-import { PATHS, SERVER } from '../../model/server-pod.ts';
+import { PATHS } from '../../model/server-pod.ts';
 import { briefState, isSurvivor } from './lost-members.ts';
 import type { RescuePlan } from './plan.ts';
 import type { Survey } from './survey.ts';
@@ -70,11 +71,11 @@ export function describeRescuePlan(
 
 /**
  * What was kept, and how to remove it.
- * @param kubectl completes a command with the user's flags
+ * @param flags of kubectl that lead to the cluster, already quoted
  */
-export function describeResult({ survivors, lost }: RescuePlan, kubectl: (command: string) => string): string {
+export function describeResult({ survivors, lost }: RescuePlan, flags: readonly string[]): string {
   const copies = survivors.flatMap(({ name, copy }) =>
-    copy === undefined ? [] : `${kubectl(`exec ${name} --container=${SERVER}`)} -- rm -r ${PATHS.data}/${copy}`,
+    copy === undefined ? [] : commandOf(action('removeRescueCopy', { pod: name, copy }), flags),
   );
   const disks = lost.flatMap(({ volume }) => volume ?? []);
   const lines = [

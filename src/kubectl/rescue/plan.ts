@@ -1,5 +1,7 @@
+import { commandForUser } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
 import { formatBytes } from '../../base/units.ts';
+import { sentences, words } from '../../base/words.ts';
 import { memberHost, namesOf, RAFT_PORT } from '../../model/names.ts';
 import { isOldVolume, rescueRecordOf } from '../../model/old-volumes.ts';
 import { hasBegun } from '../../model/restores.ts';
@@ -127,7 +129,7 @@ function requireNoQuorum(survey: Survey, survivors: readonly SurveyedMember[]): 
   const leader = members.find(({ probe }) => probe.role === 'leader');
   if (leader !== undefined) {
     throw new Failure('config', `the cluster has a quorum, and ${leader.name} is its leader`, {
-      hint: 'Nothing needs a rescue. kubectl openbao status shows what to do about single members.',
+      hint: words`Nothing needs a rescue. ${commandForUser('status', {})} shows what to do about single members.`,
     });
   }
   const [newest] = survivors;
@@ -137,8 +139,9 @@ function requireNoQuorum(survey: Survey, survivors: readonly SurveyedMember[]): 
   const voters = votersOf(survey, survivors);
   const present = survivors.map(({ name }) => name).filter((name) => voters.includes(name));
   if (present.length <= voters.length / 2) return;
+  const showLog = commandForUser('showPodLog', { pod: newest.name });
   throw new Failure('config', `the quorum is not lost: ${present.join(', ')} can elect a leader`, {
-    hint: `If none is elected within a minute, look for a network fault or a full volume: kubectl logs ${newest.name}`,
+    hint: words`If none is elected within a minute, look for a network fault or a full volume: ${showLog}`,
   });
 }
 
@@ -151,7 +154,10 @@ function noSurvivorFailure(active: readonly SurveyedMember[], survivors: readonl
     });
   }
   return new Failure('config', `no member is unsealed and has data: ${states}`, {
-    hint: 'If one is starting, run this command again. Otherwise keep all volumes, and see kubectl openbao status.',
+    hint: sentences(
+      'If one is starting, run this command again.',
+      words`Otherwise keep all volumes, and see ${commandForUser('status', {})}.`,
+    ),
   });
 }
 
@@ -166,7 +172,7 @@ function requireNoRestore({ restores }: Survey): void {
   const name = restores.find((restore) => !hasBegun(restore))?.metadata.name;
   if (name === undefined) return;
   throw new Failure('config', `the OpenBaoRestore ${name} waits for a leader, and would replace the rescued data`, {
-    hint: `Cancel it first: kubectl delete openbaorestore ${name}`,
+    hint: words`Cancel it first: ${commandForUser('cancelRestore', { name })}`,
   });
 }
 

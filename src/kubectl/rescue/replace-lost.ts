@@ -1,5 +1,6 @@
+import { commandForUser } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
-import type { Words } from '../../base/words.ts';
+import { type Words, words } from '../../base/words.ts';
 import type { KubeClient } from '../../kube/client.ts';
 import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../kube/object.ts';
@@ -54,8 +55,9 @@ export async function replaceLost(ctx: Replacing, lost: readonly LostMember[]): 
   for (const object of objects) {
     if (await waitUntil(ctx, DELETE_TIMEOUT_MS, () => isGone(object))) continue;
     const { kind, name } = object;
+    const describe = commandForUser('describe', { kind: kind.plural, name });
     throw new Failure('kubernetes-refused', `${kind.kind} ${name} is still being deleted`, {
-      hint: `Look for finalizers with kubectl describe ${kind.plural} ${name}, and run this command again.`,
+      hint: words`Look for finalizers with ${describe}, and run this command again.`,
     });
   }
 }

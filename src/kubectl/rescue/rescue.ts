@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
+import { commandForUser } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
-import { warning } from '../../base/words.ts';
+import { sentences, warning, words } from '../../base/words.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import { Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -123,9 +124,10 @@ export async function untilRescued(
   };
   if (!(await waitUntil(ctx, RECOVERY_TIMEOUT_MS, hasLeader))) {
     throw new Failure('no-leader', `${voters.join(' and ')}: no leader after the restart`, {
-      hint:
-        `Keep all volumes, and see kubectl logs ${voters[0] ?? ''}. ` +
+      hint: sentences(
+        words`Keep all volumes, and see ${commandForUser('showPodLog', { pod: voters[0] ?? '' })}.`,
         'Run this command again when the cause is fixed.',
+      ),
     });
   }
   log(`${leader} is the leader, and serves. Waiting for the other members`);
@@ -135,7 +137,8 @@ export async function untilRescued(
     (await client.list(Pod, { namespace, labels })).every(isReady) &&
     isTrue((await client.get(OpenBaoClusters, metadata))?.status?.conditions, 'Ready');
   if (await waitUntil(ctx, RECOVERY_TIMEOUT_MS, isWhole)) return leader;
+  const status = commandForUser('status', { cluster: metadata.name });
   throw new Failure('server-sealed', `${leader} serves the rescued data, but the cluster is not Ready`, {
-    hint: 'Back up now. The other members join when they run: kubectl openbao status shows what they wait for.',
+    hint: words`Back up now. The other members join when they run: ${status} shows what they wait for.`,
   });
 }

@@ -1,13 +1,12 @@
+import { commandForUser } from '../../advice/actions.ts';
 import { specOf } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
+import { type Words, words } from '../../base/words.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import { namesOf } from '../../model/names.ts';
 import { availableKeys, digestOf, keyIdIn, RETIRED_PREFIX } from '../../seal-keys/keys.ts';
 import { markedKeys } from '../../seal-keys/volume-keys.ts';
 import type { Survey, SurveyedMember } from './survey.ts';
-
-const KEY_HINT =
-  'Restart no member: it may have the only copy of the seal key. Put it back with kubectl openbao seal-key load.';
 
 /**
  * Verifies that survivors with a static seal can unseal after their restart, and empty members after joining.
@@ -17,19 +16,21 @@ export function requireSurvivorsUnseal({ cluster, sealKey }: Survey, survivors: 
   const spec = specOf(cluster, cluster.status?.version);
   if (spec.unseal.type !== 'static') return;
   const secret = `Secret ${namesOf(cluster).unsealKey}`;
+  const load = commandForUser('loadSealKey', { cluster: cluster.metadata.name });
+  const loadKey = words`Restart no member: it may have the only copy of the seal key. Put it back with ${load}`;
   const current = sealKey && keyIdIn(sealKey);
   if (sealKey === undefined || current === undefined)
-    throw new Failure('config', `${secret} with the seal key is missing or empty`, { hint: KEY_HINT });
+    throw new Failure('config', `${secret} with the seal key is missing or empty`, { hint: loadKey });
   const ids = availableKeys(spec, sealKey, current);
   const needed = markedKeys(survivors.flatMap(({ claim }) => claim ?? []));
   const lacking = needed.filter((id) => !ids.includes(id));
   if (lacking.length > 0) {
     const message = `${secret} holds the key ${ids.join(' and ')}, and the data needs ${lacking.join(' and ')}`;
-    throw new Failure('config', message, { hint: KEY_HINT });
+    throw new Failure('config', message, { hint: loadKey });
   }
   const outdated = survivors.find((member) => !mountsKeys(member, sealKey, ids));
   if (outdated === undefined) return;
-  const hint = needed.length === 0 ? KEY_HINT : howToRemount(outdated);
+  const hint = needed.length === 0 ? loadKey : howToRemount(outdated);
   throw new Failure('config', `${outdated.name} has other seal keys than ${secret}`, { hint });
 }
 
@@ -41,8 +42,9 @@ function mountsKeys({ probe }: SurveyedMember, { data = {} }: Secret, ids: reado
     .every(({ name, id }) => probe.keys[name]?.startsWith(id));
 }
 
-function howToRemount({ name, claim }: SurveyedMember): string {
+function howToRemount({ name, claim }: SurveyedMember): Words {
+  const restart = commandForUser('deletePods', { pods: [name] });
   return claim?.metadata.deletionTimestamp === undefined
-    ? `The Secret has all that the data needs. Run kubectl delete pod ${name}, and then this command again.`
+    ? words`The Secret has all that the data needs. Run ${restart}, and then this command again.`
     : 'Do not delete the pod: its volume is being deleted, and would go with it.';
 }

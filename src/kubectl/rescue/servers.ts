@@ -115,6 +115,7 @@ function execFailure(pod: string, error: string): Failure {
   if (error.includes('executable file') && error.includes('not found')) return imageFailure(pod, 'sh');
   if (!/\((Forbidden|Unauthorized)\)|must be logged in/.test(error))
     return new ServerFailure('server-failed', pod, error);
+  // eslint-disable-next-line local/no-command-texts -- It names what has failed.
   return new Failure('kubernetes-refused', `kubectl exec ${pod}: ${error}`, {
     hint: 'Check that you may create pods/exec in this namespace.',
   });

@@ -65,7 +65,7 @@ function roleOf(key: string, status: BackupStatus): string {
   if (key === retentionHeld?.lastGood) return 'the last backup that has the lost data';
   if (key !== predecessor?.backup) return `a ${madeIn(key, status)?.kind ?? 'stored'} backup`;
   return hasSeveralPredecessors(status)
-    ? 'the latest backup of an earlier cluster; kubectl openbao list shows the older ones too'
+    ? 'the latest backup of an earlier cluster; the output of kubectl openbao list has older ones too'
     : `the latest of ${predecessor.count} backups of the earlier cluster`;
 }
 

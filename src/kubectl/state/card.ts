@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { action, commandOf } from '../../advice/actions.ts';
+import { action, commandForUser, commandOf } from '../../advice/actions.ts';
 import type { BackupSpec } from '../../api/cluster/backup.ts';
 import { type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
@@ -11,8 +11,9 @@ import type { Target } from '../../api/target.ts';
 import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
+import { words } from '../../base/words.ts';
 import { findCopy, usingCopy } from '../../health/copies.ts';
-import { ACCEPTED, type BackupMade, type BackupStatus } from '../../health/history.ts';
+import { type BackupMade, type BackupStatus } from '../../health/history.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
 import { targetUrl } from '../../health/target.ts';
@@ -23,6 +24,7 @@ import { isPartOf, namesOf } from '../../model/names.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import { pluginSettings } from '../../model/seal-plugin.ts';
 import { imageIn } from '../../model/server-pod.ts';
+import { ACCEPTED } from '../../printed/kubectl.ts';
 import { digestOf, retiredKeysIn, sealKeyIn } from '../../seal-keys/keys.ts';
 import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { Redactor, redactSealOptions } from '../redaction/redact.ts';
@@ -163,7 +165,7 @@ function latestInCopy(spec: ClusterSpec, history: NonNullable<ClusterStatus['bac
     'config',
     `--copy: the copy ${name} has none of the recent backups, so there is nothing to put on a card`,
     {
-      hint: 'kubectl openbao status shows why. Print the card when the copy is up to date.',
+      hint: words`${commandForUser('status', {})} shows why. Print the card when the copy is up to date.`,
     },
   );
 }

@@ -201,8 +201,7 @@ function requireBackups(status: BackupStatus): void {
   throw new Failure('config', `nothing was restored, because the bucket had no backup to restore${listed}`, {
     hint:
       lastLoss?.asOf === undefined
-        ? 'If backups were put there since, name one with --backup, ' +
-          'or run kubectl openbao doctor to have the bucket listed again.'
+        ? 'If backups were put there since, name one with --backup. The command doctor lists the bucket again.'
         : `It has versions of the deleted ones: run this command again with --as-of=${lastLoss.asOf}`,
   });
 }

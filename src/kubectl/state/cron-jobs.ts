@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { action, commandOf } from '../../advice/actions.ts';
+import { action, commandForUser, commandOf } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Condition } from '../../api/condition.ts';
 import type { ConditionType } from '../../api/reasons.ts';
@@ -7,12 +7,13 @@ import { retentionSchema } from '../../api/retention.ts';
 import { RETENTION_SETTINGS, retentionSettings } from '../../api/retention-settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
+import { words } from '../../base/words.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { CronJob } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { namesOf } from '../../model/names.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import { type Access, kubectlCommand, type ReadOnlyClient } from '../connection/access.ts';
+import { type Access, type ReadOnlyClient } from '../connection/access.ts';
 
 /**
  * The CronJob that makes the backups of a cluster.
@@ -35,7 +36,7 @@ export async function findBackupCronJob(
     status?.conditions?.find(({ type, status: is }) => type === wanted && is !== 'True');
   if (unmet('Initialized') !== undefined) {
     throw new Failure('config', `${cluster.metadata.name} still waits for the data of spec.initFrom`, {
-      hint: 'kubectl openbao status shows what it waits for.',
+      hint: words`${commandForUser('status', { cluster: cluster.metadata.name })} shows what it waits for.`,
     });
   }
   const readiness = unmet('BackupReady');
@@ -58,13 +59,12 @@ export async function findRehearsalCronJob(
     const cronJob = await access.client.get(CronJob, { namespace, name });
     if (cronJob !== undefined) return cronJob;
   }
-  const patch = '{"spec":{"backup":{"rehearsal":{}}}}';
-  const command = `patch openbaocluster ${cluster.metadata.name} --type=merge --patch='${patch}'`;
+  const turnOn = action('patchSpec', { cluster: cluster.metadata.name, spec: { backup: { rehearsal: {} } } });
   throw new Failure(
     'config',
     `spec.backup.rehearsal of ${cluster.metadata.name} is not set: it defines the pod that opens a backup`,
     {
-      hint: `Turn rehearsals on, also without a schedule: ${kubectlCommand(access, command)}`,
+      hint: `Turn rehearsals on, also without a schedule: ${commandOf(turnOn, access.typed)}`,
     },
   );
 }

@@ -1,7 +1,8 @@
+import { commandForUser } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
-import { warning, type Words } from '../../base/words.ts';
+import { sentences, warning, type Words, words } from '../../base/words.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -58,8 +59,10 @@ export async function findCluster(
 }
 
 /** The hint for a namespace without clusters. */
-export const OTHER_NAMESPACES_HINT =
-  'kubectl openbao status --all-namespaces finds those of other namespaces; choose one with --namespace.';
+export const OTHER_NAMESPACES_HINT = sentences(
+  words`${commandForUser('findClusters', {})} finds those of other namespaces.`,
+  'Choose one with --namespace.',
+);
 
 /** Seconds for which the operator may still be applying a changed spec. */
 const APPLY_SECONDS = 15;

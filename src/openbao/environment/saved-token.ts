@@ -6,6 +6,7 @@ import { readText } from '../../base/given-text.ts';
 import { parseJson } from '../../base/json.ts';
 import { readNamedFile } from '../../base/named-file.ts';
 import { type Words, words } from '../../base/words.ts';
+import { BAO } from '../../printed/bao.ts';
 import { type Variable, variableIn } from './variables.ts';
 
 /** Milliseconds for a token helper, which may ask for a passphrase. */
@@ -31,7 +32,7 @@ export function tokenIn(env: NodeJS.ProcessEnv, address: string): Variable | und
 export function plainToken(text: string, name: Words): string {
   if (text.startsWith('{')) {
     throw new Failure('config', words`${name}: is JSON, as a wrapped or encrypted sink has it, not a token`, {
-      hint: 'Use a sink without wrap_ttl and dh_type, or unwrap the token first: bao unwrap.',
+      hint: `Use a sink without wrap_ttl and dh_type, or unwrap the token first: ${BAO.unwrap({ field: 'token' })}`,
     });
   }
   if (!text.includes(' ')) return text;

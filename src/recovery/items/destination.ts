@@ -3,9 +3,9 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
+import { BAO } from '../../printed/bao.ts';
 import type { ItemKind, Place } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
-import { baoCommand } from '../kv-commands.ts';
 import { secretPath } from '../kv-path.ts';
 import { type LiveEngine, liveEngines, resolvePath } from '../live/mounts.ts';
 import { findMovedEngine } from '../live/moved-engine.ts';
@@ -113,7 +113,9 @@ async function requireAsInBackup(live: LiveServer, found: RecoveredItems, namesp
 
 function namespaceGone({ namespace }: RecoveredItems): Failure {
   return new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
-    hint: 'Create it with bao namespace create, and run the command again. To write to another namespace, use --to.',
+    hint:
+      `Create it with ${BAO.createNamespace({ namespace })}, and run the command again. ` +
+      'To write to another namespace, use --to.',
   });
 }
 
@@ -141,7 +143,7 @@ async function requireCanEnable(
   const where = `${namespace}${mount}: does not exist, or your token may not use it`;
   if (enable === undefined || mount.startsWith('auth/')) {
     const isAuth = type.startsWith('auth/') && mount.startsWith('auth/');
-    const command = baoCommand('auth enable', namespace, [`-path=${plainType(mount).slice(0, -1)}`, plainType(type)]);
+    const command = BAO.enableAuthMethod({ namespace, path: plainType(mount).slice(0, -1), type: plainType(type) });
     throw new Failure('config', where, {
       hint: isAuth
         ? 'An auth method does not come back from a backup. ' +

@@ -5,7 +5,8 @@ import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import { isRefusedFor } from '../../openbao/refusal.ts';
-import { baoCommand, ELSEWHERE, toFlag } from '../kv-commands.ts';
+import { BAO } from '../../printed/bao.ts';
+import { ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { asFolder, folderPath, keysIn } from '../kv-path.ts';
 import { changedSettings, hasSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, type LiveEngine, liveEngines, requireSameNamespace } from './mounts.ts';
@@ -66,7 +67,7 @@ function movedTo(
   const moveBack =
     isTaken || moved.namespace !== namespace || engineOf(moved) !== folder.engine
       ? ''
-      : `, or move the engine back: ${baoCommand('secrets move', namespace, [path, mount])}`;
+      : `, or move the engine back: ${BAO.moveEngine({ namespace, from: path, to: mount })}`;
   const to = toFlag(live.namespace, asFolder({ ...folder, namespace: moved.namespace, mount: path }));
   return new Failure('config', message, {
     hint: `Use the new path if a backup since then has the secrets. Otherwise write them there with ${to}${moveBack}`,
@@ -76,7 +77,7 @@ function movedTo(
 function requireSameKind(live: LiveServer, folder: WantedEngine, found: LiveEngine): void {
   const { namespace, mount, mountId, engine } = folder;
   const { path, type = 'kv' } = found;
-  const moveAway = `move that engine away first: ${baoCommand('secrets move', namespace, [path, 'NEW-PATH'])}`;
+  const moveAway = `move that engine away first: ${BAO.moveEngine({ namespace, from: path, to: 'NEW-PATH' })}`;
   if (path !== mount || !isKv({ type })) {
     const message = `${namespace}${mount}: another secrets engine is in its place: ${namespace}${path} of type ${type}`;
     throw new Failure('config', message, { hint: `To recover into this path, ${moveAway}. ${ELSEWHERE}` });
@@ -97,7 +98,7 @@ function requireNamespace({ namespace }: WantedEngine, engines: LiveEngine[] | u
   if (namespace === '' || engines !== undefined) return;
   throw new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
     hint:
-      'Create it with bao namespace create, and run the command again. ' +
+      `Create it with ${BAO.createNamespace({ namespace })}, and run the command again. ` +
       `Its policies and auth methods do not come back. ${ELSEWHERE}`,
   });
 }

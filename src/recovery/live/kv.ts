@@ -3,7 +3,8 @@ import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { type RecoveredSecret, type RecoveredVersion, valuesSchema } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { isRefusedFor } from '../../openbao/refusal.ts';
-import { baoCommand, ELSEWHERE, toFlag } from '../kv-commands.ts';
+import { BAO } from '../../printed/bao.ts';
+import { ELSEWHERE, toFlag } from '../kv-commands.ts';
 import { apiPath, type KvPath } from '../kv-path.ts';
 import { changedSettings, isSameJson } from '../kv-settings.ts';
 import { engineAt, engineById, requireSameNamespace } from './mounts.ts';
@@ -123,7 +124,7 @@ async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise
       },
     );
   }
-  const enable = baoCommand('secrets enable', namespace, [`-path=${mount}`, `-version=${engine}`, 'kv']);
+  const enable = BAO.enableKv({ namespace, mount, engine });
   return new Failure(
     'config',
     `${namespace}${mount}: the secrets engine was deleted since the backup, or your token may not use it`,
@@ -209,7 +210,7 @@ export async function writeValues(
     throw new Failure('server-failed', `${secret.path}: the running OpenBao returns neither it nor its metadata`, {
       hint:
         'To overwrite it, your token needs read on its metadata. ' +
-        'If that is damaged too, remove it with bao kv metadata delete.',
+        `If that is damaged too, remove all its versions: ${BAO.deleteMetadata(secret)}`,
     });
   }
   const body = { options: { cas: shown.version }, data };

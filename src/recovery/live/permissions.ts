@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
+import { BAO } from '../../printed/bao.ts';
 import type { LiveServer } from './server.ts';
 
 /** A capability in a policy. */
@@ -57,7 +58,7 @@ export async function readPermissions(live: LiveServer): Promise<Permissions> {
       .catch(ignoreForbidden);
     if (response !== undefined) return response;
     throw new Failure('server-forbidden', 'OpenBao does not accept your token', {
-      hint: 'Run bao login, or set BAO_TOKEN. The token needs the policy default.',
+      hint: `Run ${BAO.logIn()}, or set BAO_TOKEN. The token needs the policy default.`,
     });
   };
   const capabilitiesAt = async (path: string): Promise<readonly string[]> =>

@@ -8,7 +8,7 @@ import { ObjectProtected, UploadLost } from '../failures.ts';
 const ARCHIVED: Meaning = {
   code: 'object-archived',
   description: 'the object is in the archive tier',
-  hint: 'Rehydrate it first, which takes hours: az storage blob set-tier --tier Hot.',
+  hint: "Rehydrate it first, which takes hours: set the blob's access tier to Hot.",
 };
 const NO_CONTAINER: Meaning = {
   code: 'bucket-missing',

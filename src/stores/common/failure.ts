@@ -1,6 +1,7 @@
 import { Failure, type FailureCode, type FailureDetails, messageOf } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
-import { field, joinWords, type Words, words } from '../../base/words.ts';
+import { field, joinWords, sentences, type Words, words } from '../../base/words.ts';
+import { EXECUTOR_COMMANDS, withFlagsOfRun } from '../../printed/executor.ts';
 import { StoreFull } from '../failures.ts';
 import { connectionProblem, type Proxies } from './proxy.ts';
 import { CLOCK, CREDENTIALS } from './wording.ts';
@@ -18,9 +19,10 @@ export interface Meaning {
 /** What a store without room means, besides its own words. */
 export const FULL = {
   isFull: true,
-  hint:
-    'Free some space, or enlarge the store. ' +
-    'Retention deletes only after a new backup is stored: to apply lower limits now, run backup-executor prune.',
+  hint: sentences(
+    'Free some space, or enlarge the store. Retention deletes only after a new backup is stored.',
+    words`To apply lower limits now, run: ${withFlagsOfRun('prune', EXECUTOR_COMMANDS.prune)}`,
+  ),
 } as const;
 
 /** How MinIO, Ceph and Backblaze say that. Others use status 507. */

@@ -1,7 +1,7 @@
 import { lstatSync, type Stats } from 'node:fs';
 import { type FileHandle, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { shellWord } from '../../base/shell.ts';
+import { TOOL_COMMANDS } from '../../printed/tools.ts';
 
 /**
  * Gives what root has just created to the owner and group of the folder that it is in. A run by hand must not lock out
@@ -33,7 +33,7 @@ export function hintOnOwner(path: string, root: string): string | undefined {
       return (
         `${foreign.path} belongs to user ${foreign.uid}, as after a run by that user, ` +
         `and this process is user ${self}. ` +
-        `As root, run: chown -R ${self} ${shellWord(at)}`
+        `As root, run: ${TOOL_COMMANDS.changeOwner({ owner: String(self), path: at })}`
       );
   }
   return undefined;

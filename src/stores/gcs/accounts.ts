@@ -251,6 +251,6 @@ class Fields {
 
 function unusable(what: string): Failure {
   return new Failure('config', `credentials.json: ${what}`, {
-    hint: 'Use the file as Google Cloud created it: gcloud iam service-accounts keys create credentials.json ….',
+    hint: "Use the service account's JSON key file as Google Cloud created it.",
   });
 }

@@ -83,7 +83,7 @@ const NAMES: Dialect['names'] = {
   InvalidObjectState: {
     code: 'object-archived',
     description: 'the object is in an archive tier',
-    hint: 'Restore it from there first: aws s3api restore-object.',
+    hint: "Restore it from there first, in the store's console or with the request RestoreObject.",
   },
   InvalidStorageClass: {
     code: 'config',

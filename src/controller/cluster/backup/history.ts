@@ -1,6 +1,5 @@
 import { withoutAcceptedHolds } from '../../../health/earlier-targets.ts';
 import {
-  ACCEPTED,
   afterInventory,
   afterRun,
   type BackupStatus,
@@ -17,6 +16,7 @@ import { timesOf } from '../../../health/schedule.ts';
 import { targetUrl } from '../../../health/target.ts';
 import { hasLimit, parseLimits } from '../../../history/retention-limits.ts';
 import type { EventDetails } from '../../../kube/events.ts';
+import { ACCEPTED } from '../../../printed/kubectl.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';

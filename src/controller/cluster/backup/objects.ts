@@ -1,10 +1,10 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { usingCopy } from '../../../health/copies.ts';
-import { ACCEPTED } from '../../../health/history.ts';
 import { scheduleProblem } from '../../../health/schedule.ts';
 import { type Desired, desired } from '../../../kube/apply.ts';
 import { CronJob, ServiceAccount } from '../../../kube/kinds.ts';
 import { imageIn } from '../../../model/server-pod.ts';
+import { ACCEPTED } from '../../../printed/kubectl.ts';
 import { backupAccount, backupCronJob, NEVER } from '../../manifests/backup-cron-job.ts';
 import type { ExecutorInput } from '../../manifests/executor-pod.ts';
 import { rehearsalAccount, rehearsalCronJob } from '../../manifests/rehearsal-cron-job.ts';

@@ -2,7 +2,7 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { RETENTION_SETTINGS } from '../../../api/retention-settings.ts';
 import { type Setting, SETTINGS } from '../../../api/settings.ts';
 import { EXECUTOR, executorIn } from '../../../health/job-failure.ts';
-import { redirectedTo, REDIRECTION_HINT, TARGET } from '../../../health/target.ts';
+import { redirectedTo, redirectionHint, TARGET } from '../../../health/target.ts';
 import { CronJob } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { backupCronJob } from '../../manifests/backup-cron-job.ts';
@@ -68,7 +68,8 @@ export async function stopOutdatedRetention(ctx: ClusterContext): Promise<void> 
 function redirection({ operator, names }: ReadContext): string | undefined {
   const cronJob = operator.cronJobs.get(`${names.namespace}/${names.backup}`);
   const place = cronJob && redirectedTo(cronJob.spec.jobTemplate);
-  return place && `CronJob ${names.backup} sends backups to ${place}, not to spec.backup.target. ${REDIRECTION_HINT}`;
+  const hint = redirectionHint(names.backup, names.namespace);
+  return place && `CronJob ${names.backup} sends backups to ${place}, not to spec.backup.target. ${hint}`;
 }
 
 /** The variables of the login and of retention. */

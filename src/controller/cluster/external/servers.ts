@@ -6,6 +6,7 @@ import { isAboutCertificate } from '../../../base/network.ts';
 import { readStates } from '../../../openbao/leader.ts';
 import { NOT_RAFT, type ServerState } from '../../../openbao/state.ts';
 import { tlsProblemOf } from '../../../openbao/tls.ts';
+import { BAO } from '../../../printed/bao.ts';
 import type { ReadContext } from '../../model/context.ts';
 
 /** Timeout of each request in milliseconds. Other clusters wait meanwhile. */
@@ -101,11 +102,11 @@ function diagnose(states: readonly ServerState[]): Diagnosis {
   if (roles.has('sealed')) {
     return {
       reason: 'Sealed',
-      fix: 'Unseal it (bao operator unseal), or check its log if it should unseal itself',
+      fix: `Unseal it (${BAO.unseal({})}), or check its log if it should unseal itself`,
     };
   }
   if (roles.has('uninitialized')) {
-    const fix = 'Initialize it only if it is new (bao operator init). If it had data, its volume was lost';
+    const fix = `Initialize it only if it is new (${BAO.initialize()}). If it had data, its volume was lost`;
     return { reason: 'NotInitialized', fix };
   }
   return diagnoseFailure(states.map(({ failure }) => failure).find((failure) => failure !== undefined));
@@ -135,7 +136,7 @@ const TLS_DIAGNOSES = {
 function diagnoseFailure(failure: Failure | undefined): Diagnosis {
   const { code, reason, hint = '' } = failure ?? {};
   if (reason === NOT_RAFT) {
-    const fix = 'Move its data to Raft storage (bao operator migrate): no other storage has snapshots';
+    const fix = `Move its data to Raft storage (${BAO.migrateStorage({})}): no other storage has snapshots`;
     return { reason: 'NoSnapshots', fix };
   }
   if (code === 'server-failed') return { reason: 'NotOpenBao', fix: `Correct ${ADDRESSES}` };

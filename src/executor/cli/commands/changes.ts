@@ -2,7 +2,8 @@ import type { Followed } from '../../../api/changes.ts';
 import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
 import { manifestKey, parseObjectKey } from '../../../archive/keys.ts';
 import { Failure } from '../../../base/failure.ts';
-import type { Words } from '../../../base/words.ts';
+import { type Words, words } from '../../../base/words.ts';
+import { LIST_COMMAND } from '../../../printed/executor.ts';
 import {
   describePathChanges,
   describeProgress,
@@ -97,7 +98,7 @@ export const changesCommand: Command = {
 
 function notAStore(file: string): never {
   throw new Failure('config', `--backup: ${file} is a file, and changes goes through the backups of a store`, {
-    hint: 'backup-executor compare shows the differences between two files.',
+    hint: 'The command compare shows the differences between two files.',
   });
 }
 
@@ -115,7 +116,7 @@ async function findRoute(
     return routeThrough(await repository.at(location).list(signal), { last, since, before, now });
   }
   throw new Failure('config', `--backup: ${wanted} is not among the backups of a cluster`, {
-    hint: 'backup-executor list shows their IDs.',
+    hint: words`To see their IDs: ${LIST_COMMAND}`,
   });
 }
 
@@ -134,5 +135,5 @@ function commandFor({ path, backup, ...own }: Recovery, input: CommandInput): st
   // Without a destination, the executor only lists the versions of a secret.
   const to = own.overwrite === true ? undefined : argument;
   const typed = { ...input, argument, flags, options: { ...own, to, asOf: input.options.asOf } };
-  return repeatWith(backup, withAsOf(recoverCommand), typed) ?? flagsFor({ backup });
+  return repeatWith('undoChange', backup, withAsOf(recoverCommand), typed) ?? flagsFor({ backup });
 }

@@ -1,7 +1,8 @@
 import { backupAgainstLive, LIVE, LIVE_INPUT } from '../../../api/preview.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { Failure } from '../../../base/failure.ts';
-import { note } from '../../../base/words.ts';
+import { note, words } from '../../../base/words.ts';
+import { LIST_COMMAND } from '../../../printed/executor.ts';
 import { describeCompared } from '../../../recovery/describe-compared.ts';
 import { compareContents, contentsOf } from '../../inspect/compare.ts';
 import type { BackupToOpen } from '../../operations/open-backup.ts';
@@ -62,7 +63,7 @@ export const compareCommand: Command = {
     const keys = input.argument.split('\n');
     if (keys.length !== 2) {
       throw new Failure('config', `compare takes two backups, not ${input.argument === '' ? 0 : keys.length}`, {
-        hint: 'backup-executor list shows their IDs.',
+        hint: words`To see their IDs: ${LIST_COMMAND}`,
       });
     }
     const backup = backupAgainstLive(keys, input.settings);

@@ -4,6 +4,7 @@ import { Failure } from '../../../base/failure.ts';
 import { requireNewFile, writeNewFile } from '../../../base/new-file.ts';
 import { joinWords, toned, words } from '../../../base/words.ts';
 import { withLeader } from '../../../openbao/leader.ts';
+import { BAO } from '../../../printed/bao.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { generateRoot } from '../../operations/generate-root.ts';
 import { type Command, CONNECTION_SETTINGS } from '../command.ts';
@@ -52,7 +53,7 @@ export const generateRootCommand: Command = {
     const lines = [
       words`${toned('good', 'Generated a root token:')} ${file}`,
       "  It never expires. Repair an administrator's login with it, and then:",
-      '  1. Revoke it, and delete the file: bao token revoke -self',
+      `  1. Revoke it, and delete the file: ${BAO.revokeOwnToken()}`,
       "  2. If you have changed the servers' configuration for this, change it back, and restart them.",
     ];
     return { data: {}, text: joinWords(lines, '\n') };

@@ -2,12 +2,13 @@ import { backupListing } from '../../../api/backup-rows.ts';
 import type { Choice } from '../../../api/candidates.ts';
 import type { LossList } from '../../../api/losses.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
-import { shellWord } from '../../../base/shell.ts';
+import { shellWords } from '../../../base/shell.ts';
 import { joinWords, note, type Words } from '../../../base/words.ts';
 import { listKeptLosses } from '../../../history/losses.ts';
 import type { RetentionPlan } from '../../../history/retention.ts';
 import { hasLimit, type Limits } from '../../../history/retention-limits.ts';
 import { evaluateLatest, type LatestVerdict, mayBeAccepted } from '../../../history/verdict.ts';
+import { EXECUTOR_COMMANDS } from '../../../printed/executor.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { planOfHold, previewPlan } from '../../maintenance/plan.ts';
@@ -142,6 +143,6 @@ function choiceIn(verdict: Choice | undefined, input: CommandInput): Words[] {
 function dryRunOf(key: string, { settings, flags = {}, options: { asOf } }: CommandInput): string | undefined {
   if (settings.jobName !== undefined) return undefined;
   const shared = flagsAmong(flags, ['config', 'address', 'origin', ...STORE_SETTINGS, ...LOCATION_SETTINGS]);
-  const own = [nameIn(settings, key), '--dry-run', ...(typeof asOf === 'string' ? [`--as-of=${asOf}`] : [])];
-  return ['backup-executor restore', ...own.map(shellWord), ...flagWords(shared)].join(' ');
+  const own = typeof asOf === 'string' ? shellWords({ 'as-of': asOf }) : [];
+  return EXECUTOR_COMMANDS.previewRestore({ backup: nameIn(settings, key), flags: [...own, ...flagWords(shared)] });
 }

@@ -133,7 +133,8 @@ function repeated(input: CommandInput): CommandFor {
   return (choice) => {
     const argument = choice.path?.slice(namespaceIn(input.env).length) ?? input.argument;
     const options = { ...input.options, secretVersion: choice.version?.toString() };
-    return repeatWith(choice.backup, withAsOf(recoverCommand), { ...input, argument, options }) ?? flagsFor(choice);
+    const typed = { ...input, argument, options };
+    return repeatWith('resolveDoubt', choice.backup, withAsOf(recoverCommand), typed) ?? flagsFor(choice);
   };
 }
 

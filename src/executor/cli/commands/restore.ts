@@ -41,7 +41,7 @@ const DEFAULT_WAIT = '5m';
 /** `restore`: replaces the data of an OpenBao cluster by a backup. */
 export const restoreCommand: Command = {
   name: 'restore',
-  pluginCommand: 'kubectl openbao restore',
+  pluginCommand: 'restore',
   summary: 'replace the data of an OpenBao cluster with a backup',
   details:
     'The backup is verified before any of it is sent. ' +

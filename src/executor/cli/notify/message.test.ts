@@ -123,3 +123,15 @@ describe('the request', () => {
     },
   );
 });
+
+test('a command is in a message whole, or not at all', () => {
+  const hint = 'Run: backup-executor prune --max-count=1 --pin=kqzmtbxw';
+  const losses = [{ what: 'an engine', backup: 'old.snap' }];
+  for (let length = 1_000; length < 1_600; length += 7) {
+    const message = 'x'.repeat(length);
+    const ofFailure = describeRun(runOf({ failure: { code: 'store-failed', message, hint } })).text;
+    expect(ofFailure.includes('Run:')).toBe(ofFailure.endsWith(hint));
+    const ofHold = describeRun(runOf({ backup, held: { message, key: backup.key, losses } })).text;
+    expect(ofHold.includes('To see')).toBe(ofHold.endsWith('--seal-file=FILE'));
+  }
+});

@@ -93,15 +93,21 @@ function messageAbout(
 /** Some problems leave the exit code at 0, and still need a person. */
 function problemOf(run: NotifiedRun): Problem | undefined {
   const { failure, held, backup, inventory, withoutLeader } = run.report;
-  if (failure !== undefined) return { code: failure.code, text: `failed: ${sentence(failure)}` };
+  if (failure !== undefined) return { code: failure.code, text: `failed: ${describeFailed(failure)}` };
   if (withoutLeader === true) return attention('no-leader', 'no leader responds, so a standby was saved');
   if (held !== undefined) return attention('retention-held', describeHold(held, run));
   if (backup === undefined || inventory?.predecessor === undefined) return unreadSecret(run);
   return attention('predecessor-backups', predecessorAlarm(inventory.predecessor));
 }
 
-/** Characters for the reason of a hold and its losses, which leaves room for the subject. */
-const MAX_HOLD = MAX_TEXT - 350;
+/** Characters for a problem, which leaves room for the subject. */
+const MAX_PROBLEM = MAX_TEXT - 350;
+
+/** A hint that does not fit is left out: the rest of a command that was cut may do something else. */
+function describeFailed(failure: NonNullable<ExecutorReport['failure']>): string {
+  const whole = sentence(failure);
+  return whole.length <= MAX_PROBLEM ? whole : sentence({ ...failure, hint: undefined });
+}
 
 /** As many losses as fit, and the number of the others. */
 function describeHold(held: ReportedHold, { settings, flags = {} }: NotifiedRun): string {
@@ -109,15 +115,15 @@ function describeHold(held: ReportedHold, { settings, flags = {} }: NotifiedRun)
   const { losses = [] } = held;
   const setting = settings.jobName === undefined ? `--${SETTINGS.keepLostFor.flag}` : SETTINGS.keepLostFor.field;
   const routine = mayBeRoutine(held) ? ` If engines are removed on purpose, set ${setting}.` : '';
-  const textWith = (count: number): string => {
+  const textWith = (count: number, hasCommands = true): string => {
     const list = firstLosses(held, count);
     const commands = backupsWithLostData(list).map((id) => compareCommandLine(id, held.key, settings, flags));
-    const paths = commands.length === 0 ? '' : ` To see the paths: ${commands.join('; ')}`;
+    const paths = commands.length === 0 || !hasCommands ? '' : ` To see the paths: ${commands.join('; ')}`;
     return `${start}. It lacks: ${lossesInOneLine(list)}.${routine}${paths}`;
   };
   let count = 1;
-  while (count < losses.length && textWith(count + 1).length <= MAX_HOLD) count += 1;
-  return losses.length === 0 ? start : textWith(count);
+  while (count < losses.length && textWith(count + 1).length <= MAX_PROBLEM) count += 1;
+  return losses.length === 0 ? start : textWith(count, textWith(count).length <= MAX_PROBLEM);
 }
 
 function unreadSecret({ report: { rehearsal }, settings }: NotifiedRun): Problem | undefined {

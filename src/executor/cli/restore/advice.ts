@@ -2,9 +2,9 @@
 import { putsBack } from '../../../api/key-changes.ts';
 import { SETTINGS } from '../../../api/settings.ts';
 import { Failure } from '../../../base/failure.ts';
-import { shellWord } from '../../../base/shell.ts';
 import { joinWords } from '../../../base/words.ts';
 import { type Doubt, messagesBesidesPredecessors } from '../../../history/verdict.ts';
+import { EXECUTOR_COMMANDS } from '../../../printed/executor.ts';
 import type { GivenFlags } from '../../config/settings.ts';
 import type { RestorePlan } from '../../operations/restore/plan.ts';
 import { type CommandInput, OPEN_SETTINGS } from '../command.ts';
@@ -59,11 +59,8 @@ export function undoCommand(
   const repeated = flagWords({ ...withoutKeys(flags), address: addresses.join() });
   // The servers then check a backup with the keys that came back.
   const force = options.force === true && putsBack(keys, 'UnsealKeys') ? ['--force'] : [];
-  return ['backup-executor restore', shellWord(nameIn(settings, key)), ...repeated, ...force].join(' ');
+  return EXECUTOR_COMMANDS.undoRestore({ backup: nameIn(settings, key), flags: [...repeated, ...force] });
 }
-
-/** One run of the scheduled backup with its own login, if it is set up as in docs/servers/set-up.md. */
-const RUN_SERVICE = 'systemctl start backup-executor.service';
 
 /** What is known after a restore. */
 export interface Aftermath {
@@ -91,10 +88,10 @@ export function nextSteps(
   return [
     '  next: all logins are now those of the backup. Prove two of them:',
     `  - Log in as an administrator.${token}`,
-    '    If no login works, see: backup-executor generate-root --help',
+    `    If no login works, see: ${EXECUTOR_COMMANDS.help({ command: 'generate-root' })}`,
     `  - ${hasTakenOver ? 'Run' : "If these are the cluster's own servers, run"} the scheduled backup now, ` +
       'so that latest has this data:',
-    `      ${RUN_SERVICE}`,
+    `      ${EXECUTOR_COMMANDS.startService()}`,
     '    Its token may be expired or missing in this data. A backup with your token does not show that.',
     `    Without a schedule: ${backupCommand(input, backup)}`,
     ...(hasTakenOver
@@ -113,7 +110,7 @@ export function withNextSteps(failure: Failure, input: Pick<CommandInput, 'setti
   if (!hasNextSteps(input)) return failure;
   const next =
     'Once the servers are back, prove two logins of the backup: log in as an administrator, ' +
-    `and run the scheduled backup: ${RUN_SERVICE}`;
+    `and run the scheduled backup: ${EXECUTOR_COMMANDS.startService()}`;
   return failure.with({ hint: joinWords([failure.hintWords ?? '', next], '\n') });
 }
 
@@ -125,5 +122,5 @@ function backupCommand(
   const isOwnStore = manifest !== undefined && manifest.firstStored === undefined;
   const repeated =
     isOwnStore && options.asOf === undefined ? flagWords({ ...withoutKeys(flags), takeOver: undefined }) : [];
-  return ['backup-executor backup', ...repeated].join(' ');
+  return EXECUTOR_COMMANDS.backUp({ flags: repeated });
 }

@@ -4,7 +4,6 @@ import { type BackupKind, objectKey } from '../../../archive/keys.ts';
 import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
-import { shellWord } from '../../../base/shell.ts';
 import { retry } from '../../../base/time.ts';
 import { joinWords, sentences, warning, type Words, words } from '../../../base/words.ts';
 import { findLeader } from '../../../openbao/leader.ts';
@@ -20,6 +19,7 @@ import {
 import { hasStandbyReads } from '../../../openbao/state.ts';
 import { findSurvivor, openSurvivorSnapshot } from '../../../openbao/survivor.ts';
 import { BAD_CERTIFICATE } from '../../../openbao/tls.ts';
+import { BAO } from '../../../printed/bao.ts';
 import { UploadLost } from '../../../stores/failures.ts';
 import type { ObjectStore, StoredObject } from '../../../stores/store.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -126,7 +126,7 @@ async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResul
     input.signal.throwIfAborted();
     if (!hasStandbyReads(state)) throw error;
     if (other !== error) input.log(warning(words`the standby gave no backup: ${asFailure(other).words}`));
-    const save = `bao operator raft snapshot save -address=${shellWord(node.address)} survivor.snap`;
+    const save = BAO.saveSnapshot(node);
     const advice = `If the quorum is lost, first save what the standby has, with a token from before: ${save}`;
     throw failure.with({ cause: error, hint: sentences(failure.hintWords, advice) });
   } finally {

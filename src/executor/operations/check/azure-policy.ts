@@ -1,5 +1,5 @@
 import type { Target } from '../../../api/target.ts';
-import { shellWord } from '../../../base/shell.ts';
+import { CLOUD_COMMANDS } from '../../../printed/cloud.ts';
 import type { Holder, PolicyForm } from './policy-form.ts';
 
 const CONTAINERS = 'Microsoft.Storage/storageAccounts/blobServices/containers';
@@ -37,14 +37,11 @@ function azureRole({ azure, bucket, tags }: Target, folder: string, holder: Hold
   const scope =
     '/subscriptions/SUBSCRIPTION/resourceGroups/GROUP/providers/Microsoft.Storage/' +
     `storageAccounts/${azure.storageAccount ?? ''}/blobServices/default/containers/${azure.container ?? bucket}`;
-  // In double quotes, a shell of a person would expand the condition's "!".
-  const limit = `    --condition-version 2.0 --condition ${shellWord(conditionFor(folder, changes))} \\`;
+  const condition = fitsCondition(folder) ? conditionFor(folder, changes) : undefined;
   return [
     `The custom role "${role}" on the container, and on nothing above it:`,
-    `  az role definition create --role-definition '${JSON.stringify(definition)}'`,
-    `  az role assignment create --assignee PRINCIPAL --role "${role}" \\`,
-    ...(fitsCondition(folder) ? [limit] : []),
-    `    --scope ${shellWord(scope)}`,
+    `  ${CLOUD_COMMANDS.createAzureRole({ definition })}`,
+    `  ${CLOUD_COMMANDS.assignAzureRole({ role, scope, condition })}`,
   ];
 }
 

@@ -1,5 +1,5 @@
 import type { Target } from '../../../api/target.ts';
-import { shellWord } from '../../../base/shell.ts';
+import { CLOUD_COMMANDS } from '../../../printed/cloud.ts';
 import type { Holder, PolicyForm } from './policy-form.ts';
 
 /** Commands of gcloud that create a role, and bind it under a condition. */
@@ -27,12 +27,8 @@ function googleRole({ bucket }: Target, folder: string, holder: Holder): string[
   ].join(' || ');
   return [
     `A custom role with storage.objects.{${verbs.join()}}, bound on the bucket ${bucket} for one folder:`,
-    `  gcloud iam roles create ${role} --project PROJECT \\`,
-    `    --permissions ${permissions.join()}`,
-    `  gcloud storage buckets add-iam-policy-binding ${shellWord(`gs://${bucket}`)} \\`,
-    '    --member serviceAccount:NAME@PROJECT.iam.gserviceaccount.com \\',
-    `    --role projects/PROJECT/roles/${role} \\`,
-    `    --condition ${shellWord(`title=openbao-backups,expression=${expression}`)}`,
+    `  ${CLOUD_COMMANDS.createGoogleRole({ role, permissions })}`,
+    `  ${CLOUD_COMMANDS.bindGoogleRole({ bucket, role, expression })}`,
   ];
 }
 
@@ -48,16 +44,12 @@ function googleExtras({ kmsKey, gcs }: Target): string[] {
   return [
     ...(kmsKey === undefined
       ? []
-      : [
-          'The permission of the store itself to use the KMS key:',
-          `  gcloud storage service-agent --authorize-cmek ${kmsKey}`,
-        ]),
+      : ['The permission of the store itself to use the KMS key:', `  ${CLOUD_COMMANDS.allowKmsKey({ kmsKey })}`]),
     ...(account === undefined
       ? []
       : [
           `The permission to act as ${account}, for the identity that logs in:`,
-          `  gcloud iam service-accounts add-iam-policy-binding ${account} \\`,
-          '    --member MEMBER --role roles/iam.serviceAccountTokenCreator',
+          `  ${CLOUD_COMMANDS.allowImpersonation({ account })}`,
         ]),
   ];
 }

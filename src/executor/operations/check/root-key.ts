@@ -1,4 +1,4 @@
-import { rotateRootCommand } from '../../../api/key-changes.ts';
+import { describeRootRotation } from '../../../api/key-changes.ts';
 import type { BackupManifest } from '../../../archive/manifest.ts';
 import { Failure } from '../../../base/failure.ts';
 
@@ -35,6 +35,6 @@ export function rootKeyFailure({ seal, product }: Pick<BackupManifest, 'seal' | 
     hint:
       'Keep the earlier seal key on the servers until this note is gone, ' +
       'and elsewhere until the backups from before that are gone. ' +
-      `To store a new root key under the current seal key: ${rotateRootCommand(product)}`,
+      `To store a new root key under the current seal key: ${describeRootRotation(product)}`,
   });
 }

@@ -4,8 +4,9 @@ import { type BackupManifest, requireDescribed } from '../../../archive/manifest
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { parseJson } from '../../../base/json.ts';
-import { ofDestination, type Words, words } from '../../../base/words.ts';
+import { joinWords, ofDestination, type Words, words } from '../../../base/words.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
+import { EXECUTOR_COMMANDS, withFlagsOfRun } from '../../../printed/executor.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
@@ -81,10 +82,13 @@ async function finish(destination: Repository, manifest: BackupManifest): Promis
 
 /** The error for an object in the destination that has the key of a backup, and other content. */
 export function conflict(destination: Repository, key: string, difference: Words): Failure {
+  const verify = withFlagsOfRun('verify', ({ flags }) => EXECUTOR_COMMANDS.verify({ backup: key, flags }));
   return new Failure('object-exists', words`${destination.url} has another object as ${key}: ${difference}`, {
-    hint:
-      'Nothing is overwritten. Run backup-executor verify on both, and delete one that fails with its manifest. ' +
+    hint: joinWords([
+      'Nothing is overwritten. Verify both, and delete one that fails with its manifest. ',
       'If both pass, one was replaced, perhaps with stolen bucket credentials: keep both until you know which.',
+      words`\nIn the source: ${verify}\nIn the destination: ${ofDestination(verify)}`,
+    ]),
   });
 }
 

@@ -4,6 +4,7 @@ import { about, objectProblem, withKey } from '../../../archive/backup-names.ts'
 import { UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
 import { words } from '../../../base/words.ts';
+import { ANY_SECRET, BAO } from '../../../printed/bao.ts';
 import { apiPath } from '../../../recovery/kv-path.ts';
 import { describeUnread } from '../../../recovery/versions.ts';
 import type { SecretInBackup } from '../../inspect/find-secret.ts';
@@ -77,7 +78,7 @@ async function notFound(search: BackupSearch<object>, path: string): Promise<Mis
     return {
       code: 'object-missing',
       message: `${message}. ${withDeleted.manifest.key} has secrets there, but only as deleted`,
-      hint: 'Try bao kv undelete. Otherwise recover each of them without --recursive.',
+      hint: `Try ${BAO.undelete(ANY_SECRET)}. Otherwise recover each of them without --recursive.`,
     };
   }
   const replaced = await search.input.findReplaced?.();

@@ -2,8 +2,9 @@ import { posix } from 'node:path';
 import type { ReportedOlder } from '../../../api/report.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
-import { warning, words } from '../../../base/words.ts';
+import { sentences, warning, words } from '../../../base/words.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
+import { EXECUTOR_COMMANDS, withFlagsOfRun } from '../../../printed/executor.ts';
 import type { Unusable } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { isFailed, markDamaged, verifyByKey, verifyMarked, type VerifyOptions, type VerifyResult } from './stored.ts';
@@ -81,9 +82,10 @@ function resultOf(checked: VerifyResult): OlderBackups {
   const { key, result, failure } = checked;
   if (failure === undefined || !isFailed(checked)) return { older: { key, result } };
   const message = words`the latest backup passed, but an older one cannot be restored: ${failure.words}`;
-  const hint =
-    'Run backup-executor verify --all, and replace what fails with good copies if you have any. ' +
-    'The next rehearsal verifies those.';
+  const hint = sentences(
+    'Replace the backups that fail with good copies, if you have any. The next rehearsal verifies those.',
+    words`To find them: ${withFlagsOfRun('verify', EXECUTOR_COMMANDS.verifyAll)}`,
+  );
   return { older: { key, result }, failure: new Failure(failure.code, message, { hint, cause: failure }) };
 }
 

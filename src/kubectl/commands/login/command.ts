@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { action, commandForUser, commandOf } from '../../../advice/actions.ts';
 import { isExternal, type OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { findCondition } from '../../../api/condition.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
@@ -8,7 +9,8 @@ import { toned, warning, words } from '../../../base/words.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { ADMIN } from '../../../model/administrator.ts';
 import { EMERGENCY_LOGIN, EMERGENCY_MINUTES } from '../../../model/emergency-login.ts';
-import { type Access, kubectlCommand } from '../../connection/access.ts';
+import { BAO } from '../../../printed/bao.ts';
+import { type Access } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { type Endpoint, forwardTo } from '../../live/port-forward.ts';
 import { findCluster } from '../../state/find-cluster.ts';
@@ -84,7 +86,7 @@ export function splitOperands(
   const [name, ...rest] = operands.slice(0, operands.length - command.length);
   if (rest.length === 0) return { name, command };
   throw new Failure('config', 'login takes one cluster', {
-    hint: 'Put -- before a command: kubectl openbao login -- bao status',
+    hint: words`Put -- before a command: ${commandForUser('runInLogin', { cluster: name })}`,
   });
 }
 
@@ -92,7 +94,7 @@ export function splitOperands(
 function refuseCapturedShell({ stdin, stdout }: NodeJS.Process): void {
   if (!stdin.isTTY || stdout.isTTY) return;
   throw new Failure('config', 'login starts a shell, and prints no variables', {
-    hint: 'Run it without eval or a pipe, or give it a command: kubectl openbao login -- bao status',
+    hint: words`Run it without eval or a pipe, or give it a command: ${commandForUser('runInLogin', {})}`,
   });
 }
 
@@ -100,12 +102,12 @@ function requireServer(access: Access, cluster: Stored<OpenBaoCluster>): void {
   const { name } = cluster.metadata;
   if (isExternal(cluster)) {
     throw new Failure('config', `the servers of ${name} are external: the operator has no login there`, {
-      hint: 'Set BAO_ADDR to an address at which you reach them, and run bao login.',
+      hint: `Set BAO_ADDR to an address at which you reach them, and run ${BAO.logIn()}.`,
     });
   }
   if (cluster.status?.initialized === true) return;
   throw new Failure('config', `${name} is not initialized yet`, {
-    hint: `Wait for it: ${kubectlCommand(access, `wait --for=condition=Ready openbaocluster/${name} --timeout=5m`)}`,
+    hint: `Wait for it: ${commandOf(action('waitUntilReady', { cluster: name }), access.typed)}`,
   });
 }
 
@@ -128,7 +130,7 @@ async function login(
       log(warning(error.message));
     };
     token = password && (await logIn(tunnel, password, signal).catch(warnOfMfa));
-    const state = token === undefined ? 'Not logged in: run bao login' : `Logged in as ${ADMIN.username}`;
+    const state = token === undefined ? `Not logged in: run ${BAO.logIn()}` : `Logged in as ${ADMIN.username}`;
     log(`${cluster.metadata.name} is at ${tunnel.address}. ${state}.`);
     if (token === undefined && !connectOnly) for (const line of adviceWithoutPassword(access, cluster)) log(line);
     return await run(command, { ...tunnel, token }, context);
@@ -142,9 +144,9 @@ async function login(
 /** What works for a cluster that has no Secret with a password, such as one that came back from a backup. */
 export function adviceWithoutPassword(access: Pick<Access, 'typed'>, { metadata, status }: OpenBaoCluster): string[] {
   const isOff = status?.conditions?.some((one) => one.type === EMERGENCY_LOGIN && one.status === 'False');
-  const emergency = kubectlCommand(access, `openbao login ${metadata.name} --emergency`);
+  const emergency = commandOf(action('logIn', { cluster: metadata.name, emergency: true }), access.typed);
   return [
-    `With the saved password of ${ADMIN.username}: bao login -method=${ADMIN.mount} username=${ADMIN.username}`,
+    `With the saved password of ${ADMIN.username}: ${BAO.logInWithPassword(ADMIN)}`,
     ...(isOff ? [] : [`If no administrator can log in: ${emergency}`]),
   ];
 }

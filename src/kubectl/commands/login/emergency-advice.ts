@@ -1,14 +1,15 @@
 import * as z from 'zod';
+import { action, commandOf } from '../../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { messageOf } from '../../../base/failure.ts';
 import { printable } from '../../../base/layout.ts';
-import { shellWord } from '../../../base/shell.ts';
 import { warning, type Words } from '../../../base/words.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { ADMIN } from '../../../model/administrator.ts';
 import { EMERGENCY_POLICY } from '../../../model/emergency-login.ts';
 import { namesOf } from '../../../model/names.ts';
-import { type Access, kubectlCommand } from '../../connection/access.ts';
+import { BAO } from '../../../printed/bao.ts';
+import { type Access } from '../../connection/access.ts';
 
 /** Sends a request to OpenBao, and resolves with undefined if the path has nothing. */
 export type SendRequest = (
@@ -21,7 +22,7 @@ export type SendRequest = (
 const { mount, username, policy } = ADMIN;
 const USER_PATH = `auth/${mount}/users/${username}`;
 const MFA_PATH = 'identity/mfa/login-enforcement';
-const RESET_POLICY = `bao policy read ${EMERGENCY_POLICY} | bao policy write ${policy} -`;
+const RESET_POLICY = BAO.copyPolicy({ from: EMERGENCY_POLICY, to: policy });
 
 const mountsSchema = z.object({ data: z.record(z.string(), z.object({ accessor: z.string() })) });
 const policySchema = z.object({ data: z.object({ policy: z.string() }) });
@@ -55,7 +56,7 @@ export async function passwordAdvice(
   const onSecret =
     cluster.status?.awaitsFirstLogin === true
       ? `Put it into the Secret ${secret} too: until the first login of ${username}, the operator sets that password.`
-      : `Then remove the old one: ${kubectlCommand(access, `delete secret ${secret} --ignore-not-found`)}`;
+      : `Then remove the old one: ${commandOf(action('deleteSecret', { name: secret }), access.typed)}`;
   try {
     const accessor = mountsSchema.parse(await send('GET', 'sys/auth')).data[`${mount}/`]?.accessor;
     const rules = await readPolicy(send, policy);
@@ -83,12 +84,11 @@ async function readPolicy(send: SendRequest, name: string): Promise<string | und
 
 function passwordCommands(accessor: string | undefined, hasPolicy: boolean): string[] {
   return [
-    ...(accessor === undefined ? [`bao auth enable ${mount}`] : []),
+    ...(accessor === undefined ? [BAO.enableAuthMethod({ namespace: '', type: mount })] : []),
     ...(hasPolicy ? [] : [RESET_POLICY]),
-    ...(accessor === undefined ? [] : [`bao write -force sys/locked-users/${accessor}/unlock/${username}`]),
-    // Last, or a pasted line becomes the password. With an empty one, OpenBao reports success and keeps the old one.
-    `read -rs new && : "\${new:?is empty}" && printf %s "$new" | bao write ${USER_PATH} ` +
-      `password=- token_policies=${policy}`,
+    ...(accessor === undefined ? [] : [BAO.unlockUser({ accessor, username })]),
+    // Last, or a pasted line becomes the password.
+    BAO.setPassword(ADMIN),
   ];
 }
 
@@ -105,7 +105,7 @@ async function adviceOnUser(send: SendRequest, accessor: string): Promise<string
       ? []
       : [
           `The user can log in only from ${printable(cidrs.join(', '))}. To allow all addresses:`,
-          `  bao write ${USER_PATH} token_bound_cidrs=`,
+          `  ${BAO.allowAllAddresses(ADMIN)}`,
         ]),
     ...(await adviceOnEntity(send, accessor)),
   ];
@@ -117,10 +117,7 @@ async function adviceOnEntity(send: SendRequest, accessor: string): Promise<stri
   return [
     ...(entity?.disabled !== true
       ? []
-      : [
-          "The user's entity is disabled. To enable it:",
-          `  bao write ${shellWord(`identity/entity/id/${entity.id}`)} disabled=false`,
-        ]),
+      : ["The user's entity is disabled. To enable it:", `  ${BAO.enableEntity(entity)}`]),
     ...(await adviceOnMfa(send, [accessor, mount, entity?.id, ...(entity?.group_ids ?? [])])),
   ];
 }
@@ -130,7 +127,7 @@ async function adviceOnMfa(send: SendRequest, targets: readonly (string | undefi
   const list = enforcementsSchema.safeParse(await send('GET', MFA_PATH, undefined, { list: 'true' }));
   const commands = Object.entries(list.data?.data.key_info ?? {})
     .filter(([, enforcement]) => Object.values(enforcement).some((ids) => ids?.some((id) => targets.includes(id))))
-    .map(([name]) => `  bao delete ${printable(shellWord(`${MFA_PATH}/${name}`))}`);
+    .map(([name]) => `  ${BAO.deleteMfaEnforcement({ name })}`);
   if (commands.length === 0) return [];
   return ['The user needs a second factor. To remove that rule, for all users that it applies to:', ...commands];
 }

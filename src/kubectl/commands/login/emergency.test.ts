@@ -109,5 +109,5 @@ test.each([
     status: { conditions },
   } as never);
   expect(lines[0]).toContain('bao login -method=userpass username=admin');
-  expect(lines.join().includes('kubectl openbao login bao --emergency --namespace=team')).toBe(isShown);
+  expect(lines.join().includes('kubectl openbao login --emergency bao --namespace=team')).toBe(isShown);
 });

@@ -1,5 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import * as z from 'zod';
+import { action, commandOf } from '../../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { Failure } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
@@ -18,7 +19,7 @@ import {
   responseIn,
   responseRef,
 } from '../../../model/emergency-login.ts';
-import { type Access, kubectlCommand } from '../../connection/access.ts';
+import { type Access } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 
 /** What `kubectl auth whoami` creates. */
@@ -115,7 +116,7 @@ async function untilResponse(
     hint:
       'It has to be running, and as new as this plugin, ' +
       'and the clock of this machine has to be within five minutes of its own. ' +
-      `See: ${kubectlCommand(access, `openbao status ${cluster.metadata.name}`)}`,
+      `See: ${commandOf(action('status', { cluster: cluster.metadata.name }), access.typed)}`,
   });
 }
 

@@ -1,7 +1,9 @@
 import * as z from 'zod';
+import { commandForUser } from '../../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { Failure } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
+import { words } from '../../../base/words.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
@@ -11,6 +13,7 @@ import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { namesOf } from '../../../model/names.ts';
 import { OpenBaoNode } from '../../../openbao/node.ts';
 import { isRefusedFor } from '../../../openbao/refusal.ts';
+import { BAO } from '../../../printed/bao.ts';
 import type { Access, ReadOnlyClient } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import type { Endpoint } from '../../live/port-forward.ts';
@@ -27,7 +30,8 @@ const [POLL_INTERVAL, POLLS] = [2_000, 45];
 const RETRY_DELAYS = [5_000, 15_000];
 
 const WITHOUT_TOKEN =
-  'To log in yourself, add --connect-only and run bao login. If no administrator can, add --emergency instead.';
+  `To log in yourself, add --connect-only and run ${BAO.logIn()}. ` +
+  'If no administrator can, add --emergency instead.';
 
 /** The administrator's password cannot be used. The hint names flags of `login`. */
 export class NoAdminLogin extends Failure {}
@@ -87,10 +91,9 @@ async function untilRecreated(
     const now = await client.get(OpenBaoClusters, cluster.metadata);
     if (now?.status?.awaitsFirstLogin !== true) return undefined;
   }
+  const status = commandForUser('status', { cluster: cluster.metadata.name });
   throw new NoAdminLogin('config', `Secret ${name} is missing, and the operator has not created it again`, {
-    hint:
-      'It needs a cluster that is ready and not paused: see kubectl openbao status. ' +
-      'To log in without it, add --emergency.',
+    hint: words`It needs a cluster that is ready and not paused: see ${status}. To log in without it, add --emergency.`,
   });
 }
 

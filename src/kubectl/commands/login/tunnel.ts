@@ -72,7 +72,7 @@ function relay(client: Socket, sent: Buffer[], { address }: Endpoint): Promise<v
     const fail = (): void => {
       client.pause().off('data', pass);
       if (client.destroyed) resolve();
-      else reject(new Failure('server-unreachable', 'kubectl port-forward closed the connection without a response'));
+      else reject(new Failure('server-unreachable', 'the port-forward closed the connection without a response'));
     };
     upstream.write(Buffer.concat(sent));
     client

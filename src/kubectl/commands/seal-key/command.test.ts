@@ -68,7 +68,7 @@ function scene({ secret, members = [], needed = [right.id], spec = {}, status }:
     load: async (keys?: KeyEntries, onlyAdd = false) => {
       const state = await read();
       const loaded = await loadSealKeys(access, state, keys ? { keys, source: 'file' } : readMember, onlyAdd);
-      return { ...loaded, text: describeLoad(loaded, state, String).replaceAll(/\s+/g, ' ') };
+      return { ...loaded, text: describeLoad(loaded, state, []).replaceAll(/\s+/g, ' ') };
     },
   };
 }

@@ -1,3 +1,4 @@
+import { type Action, action, commandOf } from '../../../advice/actions.ts';
 import { emptyLocation, IF_DATA_EXPECTED } from '../../../advice/on-init.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -22,12 +23,15 @@ export interface LoadedKeys {
   readonly warnings: readonly string[];
 }
 
-/** What a load has done, and what the cluster does next. */
-export function describeLoad(loaded: LoadedKeys, state: SealKeyState, kubectl: (command: string) => string): string {
+/**
+ * What a load has done, and what the cluster does next.
+ * @param flags of kubectl that lead to the cluster, already quoted
+ */
+export function describeLoad(loaded: LoadedKeys, state: SealKeyState, flags: readonly string[]): string {
   const { secret, source, changed, keyIds, replacedKeyId: replaced } = loaded;
   const [current = '', ...others] = keyIds;
   const keys = `the key ${current}${others.length === 0 ? '' : `, and also ${others.join(', ')}`}`;
-  const [next, command] = nextStep(loaded, state);
+  const [next, step] = nextStep(loaded, state);
   const lines = [
     changed
       ? `Loaded from ${source}. Secret ${secret} has ${keys}.`
@@ -37,8 +41,8 @@ export function describeLoad(loaded: LoadedKeys, state: SealKeyState, kubectl: (
   ];
   return [
     ...lines.map((line) => wrap(line, 0)),
-    breakCommand(kubectl(command), '  '),
-    ...saveStep(loaded, state, kubectl),
+    breakCommand(commandOf(step, flags), '  '),
+    ...saveStep(loaded, state, flags),
   ].join('\n');
 }
 
@@ -49,22 +53,22 @@ export function describeLoad(loaded: LoadedKeys, state: SealKeyState, kubectl: (
 function saveStep(
   { source, unsavedKeyId: id }: LoadedKeys,
   { names, cluster }: SealKeyState,
-  kubectl: (command: string) => string,
+  flags: readonly string[],
 ): string[] {
   if (id === undefined) return [];
   const when = cluster === undefined ? 'once the cluster exists' : 'now';
   const text =
     `WARNING: ${source} lacks the current key ${id}, so it will NOT open new backups, not even after a restore. ` +
     `Unless you have a file with that key, save one ${when}:`;
-  const command = `openbao seal-key save ${names.cluster} --file=${names.cluster}-seal-key-${id}.yaml`;
-  return [wrap(text, 0), breakCommand(kubectl(command), '  ')];
+  const save = action('saveSealKey', { cluster: names.cluster, file: `${names.cluster}-seal-key-${id}.yaml` });
+  return [wrap(text, 0), breakCommand(commandOf(save, flags), '  ')];
 }
 
 function nextStep(
   { verified, keyIds: [current = ''] }: LoadedKeys,
   { names, cluster, spec, hasData, members, needed }: SealKeyState,
-): readonly [text: string, command: string] {
-  const status = `openbao status ${names.cluster}`;
+): readonly [text: string, step: Action] {
+  const status = action('status', { cluster: names.cluster });
   if (cluster === undefined) {
     const data = hasData ? 'It takes up its volumes.' : 'It starts from a backup only with spec.initFrom.';
     return [`The OpenBaoCluster ${names.cluster} does not exist yet. ${data} Apply it, then see:`, status];
@@ -80,14 +84,14 @@ function nextStep(
       status,
     ];
   if (sealed.length > 0)
-    return ['It opens the data. Sealed members read it when they restart:', `delete pod ${sealed.join(' ')}`];
+    return ['It opens the data. Sealed members read it when they restart:', action('deletePods', { pods: sealed })];
   return ['It opens the data: members can restart, and backups can be restored.', status];
 }
 
-function beforeData(cluster: string, verified: boolean, isPaused: boolean): readonly [text: string, command: string] {
-  const status = `openbao status ${cluster}`;
+function beforeData(cluster: string, verified: boolean, isPaused: boolean): readonly [text: string, step: Action] {
+  const status = action('status', { cluster });
   if (isPaused) return ['The cluster is paused: the operator continues only once you resume it. See:', status];
-  const wait = `wait --for=condition=Ready openbaocluster/${cluster} --timeout=15m`;
+  const wait = action('waitUntilReady', { cluster });
   return verified
     ? ['The operator restores the backup now, unless status shows another obstacle:', wait]
     : ['The operator continues with it:', status];

@@ -1,16 +1,17 @@
-import { action, commandOf } from '../../../advice/actions.ts';
+import { action, commandForUser, commandOf } from '../../../advice/actions.ts';
 import { type OpenBaoCluster, specOf } from '../../../api/cluster/resource.ts';
 import type { RotationStatus } from '../../../api/cluster/unseal-rotation.ts';
 import { blockingStall } from '../../../api/condition.ts';
 import { Failure } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
+import { words } from '../../../base/words.ts';
 import { Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { namesOf } from '../../../model/names.ts';
 import { keyIdIn, retiredKeysIn, rotationIn } from '../../../seal-keys/keys.ts';
 import { isFinal, nextKeyName, REQUESTED, type Rotation } from '../../../seal-keys/rotation.ts';
-import { type Access, kubectlCommand } from '../../connection/access.ts';
+import { type Access } from '../../connection/access.ts';
 import { type CommandProgress, warnIfInterrupted } from '../../jobs/wait-for-job.ts';
 import { notifyOperator } from './secret.ts';
 
@@ -74,7 +75,7 @@ export function followRotation(
   to: string,
   progress: CommandProgress,
 ): Promise<RotationResult> {
-  const cancel = kubectlCommand(access, `delete secret ${nextKeyName(namesOf(cluster))}`);
+  const cancel = commandOf(action('deleteSecret', { name: nextKeyName(namesOf(cluster)) }), access.typed);
   const what = `the rotation continues. Keep its file. Only while it is Pending, this cancels it: ${cancel}`;
   return warnIfInterrupted(progress, what, (waiting) => logSteps(access, cluster, to, waiting));
 }
@@ -116,7 +117,7 @@ function resultOf(
 ): RotationResult {
   if (secret === undefined || rotation?.to !== to || !isFinal(rotation.phase))
     throw new Failure('interrupted', whyNotFollowed(cluster, secret, to), {
-      hint: 'Keep the file, and see kubectl openbao status.',
+      hint: words`Keep the file, and see ${commandForUser('status', { cluster: cluster.metadata.name })}`,
     });
   const { from, phase, message = '' } = rotation;
   if (phase === 'Failed')

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { action, commandOf } from '../../../advice/actions.ts';
+import { action, commandForUser, commandOf } from '../../../advice/actions.ts';
 import { reportsMissingKey } from '../../../advice/on-seal-keys.ts';
 import { backupListing } from '../../../api/backup-rows.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
@@ -21,7 +21,7 @@ import {
   type SealKeyState,
   successorInBackups,
 } from '../../../seal-keys/state.ts';
-import { type Access, kubectlCommand } from '../../connection/access.ts';
+import { type Access } from '../../connection/access.ts';
 import { listBackups } from '../../jobs/list.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { listClusters } from '../../state/find-cluster.ts';
@@ -82,9 +82,10 @@ export function sealKeyLoadCommand({ connect, output, process, log, signal }: Co
         },
       );
       for (const line of loaded.warnings) log(warning(line));
-      output(loaded, () => describeLoad(loaded, state, (command) => kubectlCommand(access, command)));
-      if (state.cluster !== undefined && !(await untilKeyNoticed(access, state.cluster, signal)))
-        log(warning('the status of the cluster still reports a missing seal key: see kubectl openbao status'));
+      output(loaded, () => describeLoad(loaded, state, access.typed));
+      if (state.cluster === undefined || (await untilKeyNoticed(access, state.cluster, signal))) return;
+      const status = commandOf(action('status', { cluster: state.names.cluster }), access.typed);
+      log(warning(`the status of the cluster still reports a missing seal key: see ${status}`));
     });
 }
 
@@ -138,7 +139,8 @@ export async function loadSealKeys(
     });
   }
   if (onlyAdd && typeof from === 'function') throw new Failure('config', '--add: needs a file');
-  const hint = 'Name your copy of the key: kubectl openbao seal-key load FILE.';
+  const withFile = commandForUser('loadSealKey', { cluster: names.cluster, fromFile: true });
+  const hint = words`Name your copy of the key: ${withFile}`;
   const found =
     typeof from === 'function'
       ? (keysOfSecret(state) ?? (await keysOfMember(state, from, hint)))

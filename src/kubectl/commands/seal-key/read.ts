@@ -4,6 +4,7 @@ import type { ClusterSpec } from '../../../api/cluster/spec.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { Failure } from '../../../base/failure.ts';
 import { isFileContent } from '../../../base/named-file.ts';
+import { type Words } from '../../../base/words.ts';
 import { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../../kube/object.ts';
 import { observeMembers } from '../../../model/members.ts';
@@ -133,7 +134,7 @@ export function memberKeyReader(access: Pick<Access, 'flags'>, signal: AbortSign
 export async function keysOfMember(
   { members, needed, secret, names }: SealKeyState,
   readMember: ReadMemberKeys,
-  hint: string,
+  hint: Words,
 ): Promise<FoundSealKeys> {
   const wanted = lacking(needed, keysInData(secret?.data));
   const problems: string[] = [];

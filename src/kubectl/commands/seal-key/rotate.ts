@@ -23,7 +23,7 @@ import {
 import { digestOf, keyIdIn } from '../../../seal-keys/keys.ts';
 import { manualKeyField, nextKeyName, REQUESTED } from '../../../seal-keys/rotation.ts';
 import { isNextKeySet, keysOfBackups, managerOf } from '../../../seal-keys/state.ts';
-import { type Access, kubectlCommand } from '../../connection/access.ts';
+import { type Access } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
 import { findCluster } from '../../state/find-cluster.ts';
 import { clusterCommand, type Context } from '../context.ts';
@@ -87,9 +87,7 @@ export async function requestRotation(
       'config',
       `--file: ${file} was not written, since the rotation to ${underWay} had started before`,
       {
-        hint:
-          `To save that key: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}. ` +
-          'To replace it too, run this command again.',
+        hint: `To save that key: ${saveCommand(access, cluster)}. ` + 'To replace it too, run this command again.',
       },
     );
   }
@@ -179,7 +177,7 @@ async function request(
   await ask({ prompt: 'Type yes when it is saved', expected: 'yes', otherwise: 'the key was not changed' });
   const now = await readRotationState(access, cluster, signal);
   if (now.underWay !== undefined || (now.secret && keyIdIn(now.secret)) !== (secret && keyIdIn(secret)))
-    throw overtaken(access, file);
+    throw overtaken(access, cluster, file);
   // First, so that the request is found even if this process ends right after creating it.
   await notifyOperator(access, cluster, REQUESTED, signal);
   // The labels decide whether the Secret is deleted with the cluster.
@@ -189,7 +187,7 @@ async function request(
     .catch(async (error: unknown) => {
       if (!isRefusal(error, 'AlreadyExists')) throw error;
       const { underWay } = await readRotationState(access, cluster, signal);
-      if (underWay !== digestOf(keys.key)) throw overtaken(access, file);
+      if (underWay !== digestOf(keys.key)) throw overtaken(access, cluster, file);
     });
   if (!specOf(cluster).paused) log('The operator continues if you close this terminal.');
 }
@@ -205,10 +203,12 @@ function describeFile(cluster: Cluster, keys: KeyEntries, file: string): Words[]
   ];
 }
 
-function overtaken(access: Connection, file: string): Failure {
+function saveCommand({ typed }: Connection, { metadata }: Stored<OpenBaoCluster>): string {
+  return commandOf(action('saveSealKey', { cluster: metadata.name }), typed);
+}
+
+function overtaken(access: Connection, cluster: Stored<OpenBaoCluster>, file: string): Failure {
   return new Failure('config', `the seal key was changed in the meantime, so the key of ${file} is not used`, {
-    hint:
-      'That file will not open new backups. ' +
-      `Save the right one: ${kubectlCommand(access, 'openbao seal-key save --file=FILE')}`,
+    hint: 'That file will not open new backups. ' + `Save the right one: ${saveCommand(access, cluster)}`,
   });
 }

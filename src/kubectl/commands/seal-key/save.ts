@@ -1,9 +1,10 @@
 import type { Command } from 'commander';
+import { commandForUser } from '../../../advice/actions.ts';
 import { digestOf } from '../../../base/digest.ts';
 import type { HelpText } from '../../../base/help.ts';
 import { wrap } from '../../../base/layout.ts';
 import { writeNewFile } from '../../../base/new-file.ts';
-import { warning } from '../../../base/words.ts';
+import { warning, words } from '../../../base/words.ts';
 import { formatSealKeyFile, idsIn, type KeyEntries, keysInData, lacking } from '../../../seal-keys/key-file.ts';
 import { nextKeyName } from '../../../seal-keys/rotation.ts';
 import {
@@ -67,7 +68,7 @@ export async function saveSealKeys(
   const { names, secret, needed, hasData } = state;
   const hint = hasData
     ? 'No file was written. Restart no member, and keep every earlier copy of the key.'
-    : 'The cluster has no key yet: see kubectl openbao status.';
+    : words`The cluster has no key yet: see ${commandForUser('status', { cluster: names.cluster })}`;
   const { keys: found, source } = keysOfSecret(state) ?? (await keysOfMember(state, readMember, hint));
   const next = await readSecretIfAllowed(client, { namespace: names.namespace, name: nextKeyName(names) });
   const keys = keysToSave(state, found, keysInData(next?.data));

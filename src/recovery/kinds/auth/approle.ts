@@ -3,6 +3,7 @@ import { ROLES } from '../../../archive/lasting-entries.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
 import { isRefusedFor } from '../../../openbao/refusal.ts';
+import { BAO } from '../../../printed/bao.ts';
 import type { Item, ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import { compareFields, differingFields, listRoles, readRole, requireWritten } from '../role-fields.ts';
@@ -42,7 +43,7 @@ function explainRoleId(error: unknown, name: string): never {
   throw new Failure('config', `another role of the auth method has the role ID of ${name}`, {
     hint:
       'Give that role another role ID, and run the command again. ' +
-      'Or add --file, remove role_id from the file, and write it with bao write.',
+      `Or add --file, remove role_id from the file, and write it: ${BAO.writeAppRole()}`,
   });
 }
 
@@ -52,9 +53,7 @@ export const appRole: ItemKind<Values> = {
   noun: ['AppRole role', 'AppRole roles'],
   types: ['auth/approle'],
   parts: [ROLE_ID],
-  limits:
-    'Secret IDs do not come back with a deleted role. ' +
-    'Create new ones with: bao write -force auth/METHOD/role/NAME/secret-id',
+  limits: 'Secret IDs do not come back with a deleted role. ' + `Create new ones with: ${BAO.createSecretId()}`,
   list: (source) => listRoles(source, storedSettings),
   read: async (source, name) => {
     const role = {

@@ -5,7 +5,7 @@
 import { createHmac } from 'node:crypto';
 import * as z from 'zod';
 import { formatTime } from '../../../base/units.ts';
-import { baoCommand } from '../../kv-commands.ts';
+import { BAO } from '../../../printed/bao.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
 import type { ItemComparison, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
@@ -48,7 +48,7 @@ const taken = (...details: string[]): ItemComparison => ({ state: 'taken', detai
 export async function compareKey(target: ItemTarget, name: string, key: StoredTransitKey): Promise<ItemComparison> {
   const live = liveSchema.optional().parse(await requestLive(target, 'GET', `keys/${name}`));
   if (live === undefined) {
-    const undo = `It was soft-deleted, and comes back so. To use it: ${undoCommand(target, name)}`;
+    const undo = `It was soft-deleted, and comes back so. To use it: ${BAO.undeleteKey({ ...target, name })}`;
     return { state: 'missing', details: [describeKey(key), ...(key.isSoftDeleted ? [undo] : [])] };
   }
   const pair = { target, name, key, live };
@@ -66,7 +66,7 @@ export async function compareKey(target: ItemTarget, name: string, key: StoredTr
 function compareSoftDeleted({ target, name, key }: Pair): ItemComparison {
   const details = [
     'The live key is soft-deleted, so it cannot be compared.',
-    `To undo that: ${undoCommand(target, name)}`,
+    `To undo that: ${BAO.undeleteKey({ ...target, name })}`,
   ];
   return { state: key.isSoftDeleted ? 'kept' : 'taken', details };
 }
@@ -118,13 +118,8 @@ function differsAt({ live }: Pair, { number, created }: KeyVersion): ItemCompari
 
 function describeDisabled({ target, name }: Pair, disabled: readonly KeyVersion[]): string[] {
   if (disabled[0] === undefined) return [];
-  const setting = [`${target.mount}keys/${name}/config`, `min_decryption_version=${disabled[0].number}`];
-  const command = baoCommand('write', target.namespace, setting);
+  const command = BAO.allowKeyVersion({ ...target, name, version: disabled[0].number });
   return [`The live key does not allow ${describeVersions(disabled)} now. To allow that: ${command}`];
-}
-
-function undoCommand({ namespace, mount }: ItemTarget, name: string): string {
-  return baoCommand('write -f', namespace, [`${mount}keys/${name}/soft-delete-restore`]);
 }
 
 function describeKey({ type = 'unknown type', versions }: StoredTransitKey): string {

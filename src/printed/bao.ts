@@ -1,0 +1,140 @@
+/** The commands of `bao` and `vault` that we print. */
+import { sh } from '../base/shell.ts';
+
+/** A command on one line. Tenants choose paths and roles, and an administrator pastes the command. */
+export function baoLine(...words: readonly string[]): string {
+  return sh`bao ${words.map((word) => word.replace(/\p{Cc}/gu, '?'))}`;
+}
+
+interface InNamespace {
+  /** With its final slash; empty for the root namespace. */
+  readonly namespace: string;
+}
+interface OfSecret extends InNamespace {
+  readonly mount: string;
+  readonly name: string;
+}
+interface OfProgram {
+  /** The default is `bao`. */
+  readonly program?: 'bao' | 'vault';
+}
+interface OfUser {
+  readonly mount: string;
+  readonly username: string;
+}
+interface Unsealing extends OfProgram {
+  readonly migrate?: boolean | undefined;
+  readonly address?: string;
+  readonly caFile?: string;
+}
+
+/** The replacement of the root key with the unseal keys, or of the recovery keys. */
+export interface Rekey extends OfProgram {
+  readonly isRecovery?: boolean;
+}
+
+/** Stands for a secret whose name is not known, or must not be shown. */
+export const ANY_SECRET: OfSecret = { namespace: '', mount: '', name: 'PATH' };
+
+/** Flags as `bao` takes them, with one dash. One that is undefined or false is left out. */
+function flags(given: Readonly<Record<string, string | boolean | undefined>>): string[] {
+  return Object.entries(given).flatMap(([name, value = false]) => {
+    if (typeof value === 'string') return `-${name}=${value}`;
+    return value ? `-${name}` : [];
+  });
+}
+
+/** The flag overrides BAO_NAMESPACE, so that a command is right with and without that variable. */
+const within = ({ namespace }: InNamespace): string[] => flags({ namespace: namespace.slice(0, -1) || undefined });
+
+/** Operands, after `--` if the first would be taken for a flag. */
+const operands = (...words: readonly string[]): readonly string[] =>
+  words[0]?.startsWith('-') === true ? ['--', ...words] : words;
+
+const pathOf = ({ mount, name }: OfSecret): readonly string[] => operands(mount + name);
+const keyPath = ({ mount, name }: OfSecret, end: string): readonly string[] => operands(`${mount}keys/${name}/${end}`);
+const userPath = ({ mount, username }: OfUser): string => `auth/${mount}/users/${username}`;
+
+function rekeyOf({ program = 'bao', isRecovery }: Rekey): string {
+  const verb = program === 'vault' ? 'rekey' : 'rotate-keys';
+  return sh`${program} operator ${verb} ${flags({ target: isRecovery && 'recovery' })}`;
+}
+
+/** Words in capitals are for the reader to fill in. Each command has a case in integration/printed/bao.test.ts. */
+export const BAO = {
+  // Secrets
+  readSecret: (secret: OfSecret): string => sh`bao kv get ${within(secret)} ${pathOf(secret)}`,
+  readMetadata: (secret: OfSecret): string => sh`bao kv metadata get ${within(secret)} ${pathOf(secret)}`,
+  undelete: (secret: OfSecret & { readonly version?: number | undefined }): string =>
+    sh`bao kv undelete ${within(secret)} -versions=${String(secret.version ?? 'VERSION')} ${pathOf(secret)}`,
+  rollBack: (secret: OfSecret): string => sh`bao kv rollback ${within(secret)} -version=VERSION ${pathOf(secret)}`,
+  putSecret: ({ file, cas, ...secret }: OfSecret & { readonly file: string; readonly cas: boolean }): string => {
+    const put = sh`bao kv put ${within(secret)} ${flags({ cas: cas && '0' })} ${pathOf(secret)}`;
+    // bao takes an argument with = for a key and a value.
+    return `${put} ${file.includes('=') ? sh`- < ${file}` : sh`${`@${file}`}`}`;
+  },
+  /** @param settings flags of the command, not quoted */
+  putMetadata: ({ settings, ...secret }: OfSecret & { readonly settings: readonly string[] }): string =>
+    sh`bao kv metadata put ${within(secret)} ${settings} ${pathOf(secret)}`,
+  deleteMetadata: (secret: OfSecret): string => sh`bao kv metadata delete ${within(secret)} ${pathOf(secret)}`,
+
+  // Mounts and namespaces
+  listEngines: (where: InNamespace): string => sh`bao secrets list ${within(where)}`,
+  enableKv: (engine: InNamespace & { readonly mount: string; readonly engine: number }): string =>
+    sh`bao secrets enable ${within(engine)} ${flags({ path: engine.mount, version: String(engine.engine) })} kv`,
+  moveEngine: (move: InNamespace & { readonly from: string; readonly to: string }): string =>
+    sh`bao secrets move ${within(move)} ${operands(move.from, move.to)}`,
+  enableAuthMethod: (method: InNamespace & { readonly type: string; readonly path?: string }): string =>
+    sh`bao auth enable ${within(method)} ${flags({ path: method.path })} ${method.type}`,
+  createNamespace: ({ namespace }: InNamespace): string => {
+    const [, parent = '', name = ''] = /^(.*\/)?([^/]+)\/$/.exec(namespace) ?? [];
+    return sh`bao namespace create ${within({ namespace: parent })} ${operands(name)}`;
+  },
+
+  // Transit keys and roles
+  allowKeyVersion: ({ version, ...key }: OfSecret & { readonly version: number }): string =>
+    sh`bao write ${within(key)} ${keyPath(key, 'config')} min_decryption_version=${String(version)}`,
+  undeleteKey: (key: OfSecret): string => sh`bao write -f ${within(key)} ${keyPath(key, 'soft-delete-restore')}`,
+  writeAppRole: (): string => 'bao write auth/METHOD/role/NAME @FILE',
+  createSecretId: (): string => 'bao write -force auth/METHOD/role/NAME/secret-id',
+
+  // Logins and tokens
+  logIn: (): string => 'bao login',
+  logInWithPassword: ({ mount, username }: OfUser): string => sh`bao login -method=${mount} username=${username}`,
+  createBackupToken: (): string => 'bao token create -orphan -period=168h -policy=backup -field=token',
+  revokeOwnToken: (): string => 'bao token revoke -self',
+  unwrap: ({ field }: { readonly field: 'token' | 'secret_id' }): string =>
+    sh`bao unwrap -field=${field} WRAPPING-TOKEN`,
+  cancelRootGeneration: ({ address }: { readonly address: string }): string =>
+    sh`bao delete -address=${address} sys/generate-root/attempt`,
+
+  // The repair of an administrator's login
+  copyPolicy: ({ from, to }: { readonly from: string; readonly to: string }): string =>
+    sh`bao policy read ${from} | bao policy write ${to} -`,
+  unlockUser: ({ accessor, username }: { readonly accessor: string; readonly username: string }): string =>
+    baoLine('write', '-force', `sys/locked-users/${accessor}/unlock/${username}`),
+  /** With an empty password, OpenBao reports success and keeps the old one. */
+  setPassword: ({ policy, ...user }: OfUser & { readonly policy: string }): string =>
+    'read -rs new && : "${new:?is empty}" && printf %s "$new" | ' +
+    baoLine('write', userPath(user), 'password=-', `token_policies=${policy}`),
+  allowAllAddresses: (user: OfUser): string => baoLine('write', userPath(user), 'token_bound_cidrs='),
+  enableEntity: ({ id }: { readonly id: string }): string =>
+    baoLine('write', `identity/entity/id/${id}`, 'disabled=false'),
+  deleteMfaEnforcement: ({ name }: { readonly name: string }): string =>
+    baoLine('delete', `identity/mfa/login-enforcement/${name}`),
+
+  // Servers and their keys
+  initialize: (): string => 'bao operator init',
+  unseal: ({ program = 'bao', migrate, address, caFile }: Unsealing): string =>
+    sh`${program} operator unseal ${flags({ migrate, address, 'ca-cert': caFile })}`,
+  listPeers: (): string => 'bao operator raft list-peers',
+  listRateLimits: (): string => 'bao list sys/quotas/rate-limit',
+  saveSnapshot: ({ address }: { readonly address: string }): string =>
+    sh`bao operator raft snapshot save -address=${address} survivor.snap`,
+  migrateStorage: ({ program = 'bao' }: OfProgram): string => sh`${program} operator migrate -config=FILE`,
+  /** For an automatic seal only: under a Shamir seal, OpenBao before 2.5.2 loses its unseal keys with it. */
+  rotateRootKey: (): string => 'bao write -f sys/rotate/root',
+  rotateEncryptionKey: ({ program = 'bao' }: OfProgram): string => sh`${program} operator rotate`,
+  beginRekey: (rekey: Rekey): string => `${rekeyOf(rekey)} -init -key-shares=SHARES -key-threshold=THRESHOLD`,
+  giveKeyToRekey: rekeyOf,
+};
