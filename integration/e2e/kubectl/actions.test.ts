@@ -160,7 +160,7 @@ testCommands(runnerOn<OtherAction>(terminal), {
     await asAdmin('bao write apps/db value=wrong');
     const completedBy = await refusalOf('kubectl openbao restore --wait');
     await run(
-      { command: 'restore', operands: [cluster], options: [`--backup=${shortId(made.good)}`] },
+      { command: 'restore', operands: [cluster], options: ['--wait', `--backup=${shortId(made.good)}`] },
       { completedBy },
     );
     await untilTrue('Ready');
@@ -316,6 +316,6 @@ testCommands(runnerOn<OtherAction>(terminal), {
     await store().damage(made.bucket, manifestKey(damaged));
     const completedBy = await refusalOf('kubectl openbao browse apps/');
     const given = { command: 'browse', operands: ['apps/', cluster], options: [`--backup=${shortId(good)}`] };
-    expect(await run(given, { ...inLogin, completedBy })).toMatch(/^db\b/m);
+    expect(await run(given, { ...inLogin, completedBy })).toContain('apps/db');
   },
 });

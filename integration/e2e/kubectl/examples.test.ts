@@ -60,13 +60,16 @@ const EFFECTS: Readonly<Record<string, Effect>> = {
   // The cases of `rescue` in disk-actions.test.ts have a cluster that needs one.
   rescue: shows('the cluster has a quorum'),
   card: async () => expect(await type('cat openbao-card.txt')).toContain(made.bucket),
-  report: async () => expect(await type('tar -tzf report.tar.gz')).toContain('.yaml'),
+  report: async () => expect(await type('tar -tzf report.tar.gz')).toContain('openbaocluster.json'),
   async backup(screen) {
     const key = /\S+\.snap/.exec(screen)?.[0];
     expect(await store().objects(made.bucket)).toContainEqual(expect.objectContaining({ key }));
   },
   async restore(screen, example) {
-    if (example.includes('--help')) { shows('Examples:')(screen); return; }
+    if (example.includes('--help')) {
+      shows('Examples:')(screen);
+      return;
+    }
     await untilReady();
     await expectSecret('secret/app/db');
     await type('kubectl openbao backup --wait');

@@ -161,7 +161,7 @@ test('deleted and changed roles come back, also into an auth method that was ena
 
 test('compare names what differs between two backups', async () => {
   const ids = `${good.id} ${await backUp()}`;
-  await type('recover', 'Compare two backups', { replace: [/(?<=compare )\w+ \w+/, ids], isInLogin: true });
+  await type('recover', 'Compare two backups', { replace: [/(?<=compare )\w+ \w+/, ids] });
 });
 
 test('all examples are typed', () => expect(examples.left()).toEqual([]));

@@ -1,3 +1,4 @@
+import { administratorLogin } from './recover-login.ts';
 import type { Command } from 'commander';
 import type { Candidate } from '../../api/candidates.ts';
 import { readCompared } from '../../api/difference.ts';
@@ -34,7 +35,8 @@ const HELP: HelpText = {
   details:
     'Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). ' +
     `With ${LIVE} in place of one backup, it shows what a restore of the other would change in the running OpenBao. ` +
-    `Values are never shown. Your token needs read on ${SNAPSHOT_PATH}.`,
+    `Values are never shown. Your token needs read on ${SNAPSHOT_PATH}. ` +
+    'Without a token, it logs in as the administrator.',
   examples: [
     { comment: 'What has changed since a backup?', command: 'kubectl openbao compare kqzmtbxw latest' },
     { comment: 'What would a restore of it change?', command: 'kubectl openbao compare kqzmtbxw live' },
@@ -69,7 +71,8 @@ export function compareCommand(context: Context): Command {
           ...{ log, signal, copy, sandbox, unsealKeys, commandFor },
           liveSnapshot: snapshot,
         });
-      await withLiveServer(access, cluster, { env: process.env, log, signal }, async (live) => {
+      const findLogin = () => administratorLogin(access, cluster, { log, signal });
+      await withLiveServer(access, cluster, { env: process.env, log, signal, findLogin }, async (live) => {
         await requireAllNames(live);
         if (isLive) {
           const { preview = unreadableResult(), keys } = await compare((done) => streamLiveSnapshot(live, done));
