@@ -88,7 +88,6 @@ function commandsWith(flags: readonly string[]) {
     // Looking
     showVersion: () => kubectl`version`,
     get: ({ kind, name }: { kind: string; name?: string | undefined }) => kubectl`get ${kind} ${name}`,
-
     describeComponent: ({ kind, cluster, component }: OfCluster & { kind: string; component: Component }) =>
       // eslint-disable-next-line @stylistic/max-len -- The tag quotes each value, so the command stays one template.
       kubectl`describe ${kind} --selector=app.kubernetes.io/instance=${cluster},app.kubernetes.io/component=${component}`,

@@ -47,7 +47,7 @@ export function describePolicies({ policy, policies, policyNotes }: ReportedResu
           'Or, so that stolen bucket credentials cannot delete: this one for backups without retention,',
           policies.writer,
           '',
-          'and this one for backup-executor prune, which runs elsewhere:',
+          'and this one for backup-executor prune when it runs elsewhere:',
           policies.prune,
         ]),
     ...(policyNotes === undefined ? [] : ['', ...policyNotes]),

@@ -34,6 +34,7 @@ test('a hint names the command of the program that its reader has, with the flag
   expect(render(LIST_COMMAND, machine)).toBe("backup-executor list '--bucket=a b'");
   expect(render(CHECK_COMMAND, machine)).toBe("backup-executor check '--bucket=a b' --jwt-role=backup");
   expect(render(ofDestination(LIST_COMMAND), machine)).toBe('backup-executor list --config=offsite.yaml');
+  expect(machine.flagsFor?.('prune')).toEqual(['--config=offsite.yaml']);
   expect(render(LIST_COMMAND, job)).toBe('kubectl openbao list bao --namespace=prod');
   expect(render(CHECK_COMMAND, job)).toBe('kubectl openbao doctor bao --namespace=prod');
 });

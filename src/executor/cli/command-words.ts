@@ -79,10 +79,13 @@ export function flagsOfRun(
   flags: GivenFlags,
   destination?: string,
 ): Pick<Audience, 'flagsFor' | 'flagsForDestination'> {
-  return {
-    flagsFor: (command) => flagWords(flagsAmong(flags, REPEATED_SETTINGS[command as CommandWithFlags])),
-    flagsForDestination: () => flagWords({ config: destination }),
-  };
+  const flagsForDestination = (): string[] => flagWords({ config: destination });
+  const flagsFor = (command: string): string[] =>
+    // A copy can fill only its destination, and must never advise deleting in its source.
+    command === 'prune' && destination !== undefined
+      ? flagsForDestination()
+      : flagWords(flagsAmong(flags, REPEATED_SETTINGS[command as CommandWithFlags]));
+  return { flagsFor, flagsForDestination };
 }
 
 /** The flags of kubectl that lead to the cluster of a Job. */

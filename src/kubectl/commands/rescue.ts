@@ -65,7 +65,6 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
         servers: serversThrough(kubectlExec(access), signal),
         confirm: () => (options.yes === true ? Promise.resolve() : confirm(QUESTION, process, signal)),
       };
-
       const plan = await rescue(ctx, cluster, options);
       // Before the wait, which may fail or be interrupted.
       for (const text of [describeResult(plan, access.typed), describeNewerBackup(plan.comparison, commands)])

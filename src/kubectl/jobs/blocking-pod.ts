@@ -7,7 +7,6 @@ import { type Access, type ReadOnlyClient } from '../connection/access.ts';
 import { AD_HOC } from './ad-hoc-job.ts';
 
 const COMPONENT = 'app.kubernetes.io/component';
-
 const JOB_NAME = 'batch.kubernetes.io/job-name';
 
 /** Why a Job waits for another pod. */
