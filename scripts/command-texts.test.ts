@@ -22,6 +22,7 @@ test.each([
 test.each([
   "hint('Write it as for bao kv get, such as secret/app/db.')",
   "hint('kubectl is not on the PATH')",
+  "program('kubectl openbao')",
   "hint('It is a tar archive, compressed with gzip several times')",
   "hint('Edit /etc/backup-executor.yaml and openbao status files')",
   "x = { description: 'Run bao login ' + 'first' }",

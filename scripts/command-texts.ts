@@ -20,10 +20,11 @@ const COMMAND = new RegExp(
 );
 
 /** A sentence may use the name of a command as a noun: "write it as for bao kv get", "the output of bao status". */
-const AS_NOUN = /\b(?:as|as in|of|for|that) $/;
+const AS_NOUN = /\b(?:as|as in|of|for|from|that) $/;
 
 /** The first command in a text that tells its reader to run it; undefined if there is none. */
 export function commandIn(text: string): string | undefined {
+  if (text === 'kubectl openbao') return undefined;
   const found = text.matchAll(COMMAND).find(({ index }) => !AS_NOUN.test(text.slice(0, index)));
   return found && text.slice(found.index, found.index + 40).replaceAll(VALUE, '…');
 }

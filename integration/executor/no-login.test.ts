@@ -159,6 +159,6 @@ describe('bad input', () => {
     await server.shell(`echo '{"recovery_shares":0,"recovery_threshold":0}' | bao write sys/init -`);
     await until('the server is active', () => server.shell('bao status | grep "HA Mode *active"'));
     const { exitCode, output } = await generate(server);
-    expect([exitCode, output]).toEqual([2, expect.stringMatching(/has no recovery keys.*backup-executor recover/s)]);
+    expect([exitCode, output]).toEqual([2, expect.stringMatching(/has no recovery keys.*The command recover/s)]);
   });
 });

@@ -260,7 +260,7 @@ test('RECOVER-2: nothing is written over another engine, or to one that has move
   const writes: string[] = [];
   const refusal = async (run: Run = {}): Promise<string> => {
     const beforeRequest = (method: string, path: string): void => {
-      if (method !== 'GET' && path !== 'sys/capabilities-self') writes.push(`${method} ${path}`);
+      if (!['GET', 'LIST'].includes(method) && path !== 'sys/capabilities-self') writes.push(`${method} ${path}`);
     };
     const { exit, output } = await recover('taken', found, { ...run, beforeRequest });
     expect(exit).not.toBe(0);

@@ -130,7 +130,6 @@ function inherit(command: Command, program: Command): Command {
 
 /** The program with its global flags. */
 export function rootCommand(version: string): Command {
-  // eslint-disable-next-line local/no-command-texts -- This is the program's name.
   const program = new Command('kubectl openbao')
     .description('Shows, backs up and restores the OpenBao clusters that openbao-operator runs.')
     .version(version)

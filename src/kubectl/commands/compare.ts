@@ -1,4 +1,3 @@
-import { administratorLogin } from './recover-login.ts';
 import type { Command } from 'commander';
 import type { Candidate } from '../../api/candidates.ts';
 import { readCompared } from '../../api/difference.ts';
@@ -27,6 +26,7 @@ import {
   sandboxOption,
   unsealKeysOption,
 } from './flags.ts';
+import { administratorLogin } from './recover-login.ts';
 import { repeatCommand } from './repeat.ts';
 
 type CompareFlags = AsOfFlag & CopyFlag & OpenFlags;
