@@ -75,7 +75,10 @@ const EFFECTS: Readonly<Record<string, Effect>> = {
   prune: shows(/keep|kept/i),
   check: shows(/ok +store: write/),
   async backup(screen, example) {
-    if (example.includes('--help')) { shows('Examples:')(screen); return; }
+    if (example.includes('--help')) {
+      shows('Examples:')(screen);
+      return;
+    }
     if (example.includes('--config')) expect((await list('bao.yaml')).join()).toContain('-scheduled-');
     else await succeed('backup-executor verify --bucket=openbao-backups --cluster=production', IN_MINIO);
   },
