@@ -9,7 +9,7 @@ import { nameOf } from '../archive/backup-names.ts';
 import { isFromElsewhere } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
 import { type CallerContext, type Lineage, sinceTakeOver } from './lineage.ts';
-import { hasMemberAt } from './raft-log.ts';
+import { hasMemberAt, sharesNoMember } from './raft-log.ts';
 
 /**
  * For how many other servers, or sets of servers, retention keeps backups. This is a bound for servers that change
@@ -65,6 +65,19 @@ export function findStrangerDoubt(
     : 'and neither is of the servers that you have named';
   const apart = `backup ${nameOf(latest.key)} has no server in common with the older ${nameOf(other.key)}`;
   return { alternative: other.key, message: `${apart}, ${whose}. It may be of a clone` };
+}
+
+/**
+ * The same question for a backup of another origin: whether it has no server in common with `latest`, while a restore
+ * names its servers, or new ones.
+ */
+export function mayBeOfNamedServers(
+  other: ListedBackup,
+  latest: ListedBackup,
+  { raftAddress = '', clusterId = latest.cluster.id }: CallerContext,
+): boolean {
+  if (hasOperatorOrigin(latest) || !sharesNoMember(other, latest) || hasMemberAt(latest, raftAddress)) return false;
+  return hasMemberAt(other, raftAddress) || clusterId !== latest.cluster.id;
 }
 
 /** Returns the first of `others` that was read from one of these addresses, unless `latest` was too. */

@@ -5,7 +5,7 @@
 import { nameOf } from '../archive/backup-names.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
-import { findStrangerDoubt } from './clones.ts';
+import { findStrangerDoubt, mayBeOfNamedServers } from './clones.ts';
 import { listedEngines } from './counts.ts';
 import { wasTest, withoutLegacyCounts } from './earlier-releases.ts';
 import {
@@ -258,6 +258,7 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
   // A clone that has replaced its servers no longer shows another log, but its Raft index is still behind.
   const isOfOtherServers = (backup: ListedBackup): boolean =>
     isOtherLog(backup, latest) ||
+    mayBeOfNamedServers(backup, latest, query) ||
     (backup.finished <= latest.started && latest.raft.index < backup.raft.index && latest.raft.members !== undefined);
   const other = isAsked
     ? others.findLast(mayBeNewerOfSameServers)
