@@ -2161,3 +2161,27 @@
     steps:
       - { do: loseSlowly, engine: apps, rounds: 5 }
       - { do: backUp }
+- id: latest/clone-data-of-other-origin
+  says: a restore takes the backup of a clone that has its own origin and a further server
+  history:
+    site: servers
+    seed: 980604
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: true, retention: {}, asTest: false }
+      - { do: cloneGrows }
+      - { do: cloneBacksUp }
+- id: last-copy/of-lost-engine
+  says: the backups before an acceptance are deleted although the only later one with a lost engine is damaged
+  history:
+    site: servers
+    seed: 981128
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: loseSlowly, engine: secret, rounds: 5 }
+      - { do: accept }
+      - { do: damageSnapshot, row: 0 }
+      - { do: disableEngines }
+      - { do: setRetention, retention: { monthly: 12 } }

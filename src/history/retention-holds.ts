@@ -13,6 +13,7 @@ import { isFromElsewhere, sourceUrl } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
 import { MAX_OTHER_SERVERS } from './clones.ts';
+import { listedEngines } from './counts.ts';
 import { type Break, byScope, type History, openRestores, restoredKey } from './history.ts';
 import { isAlarm } from './kept-losses.ts';
 import type { CallerContext, Lineage } from './lineage.ts';
@@ -54,8 +55,28 @@ export function holdingBreaks(
   const variants = doubtful.size === 0 ? [history] : [trusted, history];
   const breaks = variants
     .flatMap((variant) => findBreaks(variant, newest, context))
-    .filter(({ isOfPredecessor }) => isOfPredecessor !== true);
+    .filter(({ isOfPredecessor }) => isOfPredecessor !== true)
+    .map((each) => withSoundBackup(each, trusted.backups, newest, doubtful));
   return [...new Map(breaks.map((each) => [each.message + each.lacks, each])).values()].sort(byScope);
+}
+
+/**
+ * Adds the newest sound backup with the lost data to a loss whose own backups are all doubtful. The search for breaks
+ * does not find one from before an acceptance.
+ */
+function withSoundBackup(
+  found: Break,
+  sound: readonly ListedBackup[],
+  { origin, cluster }: ListedBackup,
+  doubtful: ReadonlySet<string>,
+): Break {
+  const { kind, engine, withData } = found;
+  if (kind !== 'EntriesLost' || withData.some((key) => !doubtful.has(key))) return found;
+  const standIn = sound
+    .filter((backup) => canBeLatest(backup) && backup.origin === origin && backup.cluster.id === cluster.id)
+    .filter(({ key }) => withData.some((damaged) => key < damaged))
+    .findLast((backup) => engine === undefined || listedEngines(backup)?.has(engine.id) === true);
+  return standIn === undefined ? found : { ...found, withData: [standIn.key, ...withData] };
 }
 
 /**
