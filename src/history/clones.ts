@@ -68,8 +68,8 @@ export function findStrangerDoubt(
 }
 
 /**
- * The same question for a backup of another origin: whether it has no server in common with `latest`, while a restore
- * names its servers, or new ones.
+ * Whether a backup of another origin may be the cluster's, and `latest` that of a clone: the two have no server in
+ * common, and a restore names the servers of that backup, or new ones.
  */
 export function mayBeOfNamedServers(
   other: ListedBackup,

@@ -1,5 +1,5 @@
 /** The commands of `bao` and `vault` that we print. */
-import { sh } from '../base/shell.ts';
+import { sh, type ShellFlags } from '../base/shell.ts';
 
 /** A command on one line. Tenants choose paths and roles, and an administrator pastes the command. */
 export function baoLine(...words: readonly string[]): string {
@@ -37,7 +37,7 @@ export interface Rekey extends OfProgram {
 export const ANY_SECRET: OfSecret = { namespace: '', mount: '', name: 'PATH' };
 
 /** Flags as `bao` takes them, with one dash. One that is undefined or false is left out. */
-function flags(given: Readonly<Record<string, string | boolean | undefined>>): string[] {
+function flags(given: ShellFlags): string[] {
   return Object.entries(given).flatMap(([name, value = false]) => {
     if (typeof value === 'string') return `-${name}=${value}`;
     return value ? `-${name}` : [];

@@ -22,7 +22,7 @@ const repeat = ({ command, operands, flags }: CommandLine): string => line(comma
 
 /**
  * Words in capitals are for the reader to fill in. Each command has a case in integration/printed/executor.test.ts,
- * which has a run print it.
+ * which takes it from the output of a run where one can be made to print it.
  */
 export const EXECUTOR_COMMANDS = {
   // The user's own command, changed for a purpose

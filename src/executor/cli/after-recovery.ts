@@ -14,11 +14,11 @@ import { hasStore, openRepository } from '../config/repository.ts';
 import { policyOf } from '../config/retention.ts';
 import { planOfHold } from '../maintenance/plan.ts';
 import { holdIn } from '../repository/inventory.ts';
-import { type CommandInput, LOCATION_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
-import { flagsAmong, flagWords } from './command-words.ts';
+import { type CommandInput, SERVER_SETTINGS } from './command.ts';
+import { flagsAmong, flagWords, OF_STORE } from './command-words.ts';
 import { listGivenUp } from './explain-hold.ts';
 
-const OF_BACKUP = ['config', 'origin', ...SERVER_SETTINGS, ...STORE_SETTINGS, ...LOCATION_SETTINGS];
+const OF_BACKUP = [...OF_STORE, 'origin', ...SERVER_SETTINGS];
 
 /**
  * The step that follows a complete recovery into the live server; undefined if its engine causes no alarm. Never

@@ -60,7 +60,8 @@ export function optionWords({ options: known = [] }: Command, options: Options):
   });
 }
 
-const OF_STORE = ['config', ...STORE_SETTINGS, ...LOCATION_SETTINGS] as const;
+/** The settings that lead a printed command to the same backups. */
+export const OF_STORE = ['config', ...STORE_SETTINGS, ...LOCATION_SETTINGS] as const;
 
 /** The settings that a hint repeats for each command. `prune` must keep all that the run would have kept. */
 export const REPEATED_SETTINGS: Readonly<Record<CommandWithFlags, readonly SettingName[]>> = {

@@ -6,11 +6,10 @@ import { field, joinWords, paragraph, toned, type Words, words } from '../../bas
 import type { Hold } from '../../history/retention-holds.ts';
 import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import type { GivenFlags } from '../config/settings.ts';
-import { LOCATION_SETTINGS, STORE_SETTINGS } from './command.ts';
-import { flagsAmong, flagWords, kubectlOfJob } from './command-words.ts';
+import { flagsAmong, flagWords, kubectlOfJob, OF_STORE } from './command-words.ts';
 
 /** The flags that lead `compare` to the same backups. */
-const OF_BACKUPS: readonly string[] = ['config', 'sealFile', ...STORE_SETTINGS, ...LOCATION_SETTINGS];
+const OF_BACKUPS: readonly string[] = [...OF_STORE, 'sealFile'];
 
 /**
  * Explains why retention is held, all that accepting gives up, and how to accept in the environment of this run.

@@ -95,7 +95,7 @@ describe('the time to suggest', () => {
 
 test.each([
   [{ count: 1, overwritten: { count: 3, first: 'T', last: 'U' } }, [expect.stringContaining('--as-of=T')]],
-  [{ count: 0, versioned: true }, [expect.stringContaining('how to read their versions')]],
+  [{ count: 0, versioned: true }, [expect.stringContaining('how to read their versions: kubectl openbao list')]],
   [{ count: 1, versioned: true }, []],
   [{ count: 0 }, []],
 ] as const)('check points out overwritten and hidden backups: %j', (found, lines) => {

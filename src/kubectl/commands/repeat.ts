@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { action, commandOf, type RepeatAction } from '../../advice/actions.ts';
-import { shellWord } from '../../base/shell.ts';
+import { shellWords } from '../../base/shell.ts';
 import { type Access } from '../connection/access.ts';
 import type { WaitFlag } from './flags.ts';
 
@@ -38,6 +38,5 @@ function limitIn({ waitLimit }: WaitFlag): string | undefined {
 }
 
 function flagOf(name: string, value: unknown): string[] {
-  if (typeof value === 'string') return [`--${name}=${shellWord(value)}`];
-  return value === true ? [`--${name}`] : [];
+  return shellWords({ [name]: typeof value === 'string' ? value : value === true });
 }

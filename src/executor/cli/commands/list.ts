@@ -22,7 +22,7 @@ import { shadowingObjectHint } from '../../repository/unlisted.ts';
 import { LATEST_SETTINGS } from '../backup-selector.ts';
 import { offerChoice } from '../choice.ts';
 import { type Command, type CommandInput, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
-import { flagsAmong, flagWords, nameIn } from '../command-words.ts';
+import { flagsAmong, flagWords, nameIn, OF_STORE } from '../command-words.ts';
 import { explainHold, explainKeptLosses } from '../explain-hold.ts';
 import { listNotes, listRows } from '../list-rows.ts';
 
@@ -142,7 +142,7 @@ function choiceIn(verdict: Choice | undefined, input: CommandInput): Words[] {
  */
 function dryRunOf(key: string, { settings, flags = {}, options: { asOf } }: CommandInput): string | undefined {
   if (settings.jobName !== undefined) return undefined;
-  const shared = flagsAmong(flags, ['config', 'address', 'origin', ...STORE_SETTINGS, ...LOCATION_SETTINGS]);
+  const shared = flagsAmong(flags, [...OF_STORE, 'address', 'origin']);
   const own = typeof asOf === 'string' ? shellWords({ 'as-of': asOf }) : [];
   return EXECUTOR_COMMANDS.previewRestore({ backup: nameIn(settings, key), flags: [...own, ...flagWords(shared)] });
 }
