@@ -2185,3 +2185,26 @@
       - { do: damageSnapshot, row: 0 }
       - { do: disableEngines }
       - { do: setRetention, retention: { monthly: 12 } }
+- id: green-backup/vanished-backups
+  says: a backup reports success, although the snapshot of one whose clock was ahead has vanished
+  history:
+    site: servers
+    seed: 982579
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: lifecycleRule, days: 0, onlyLarge: true }
+- id: full-offer/unnamed-in-offer
+  says: an offer leaves out a lost engine that a killed restore had brought back after a take-over
+  history:
+    site: servers
+    seed: 982518
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: restore, row: 1, onTerminal: true, fromCopy: false, takesOver: false, diesAfter: 0 }
+      - { do: restore, row: 1, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 6 }
+      - { do: disableEngines }

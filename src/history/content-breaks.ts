@@ -68,12 +68,35 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
       if (previous !== undefined) compareEngines(peaks, undefined, previous);
     }
     const ofTotal = previous ? compareTotals(previous, backup, largest) : [];
-    const found = [...ofTotal, ...compareEngines(peaks, previous, backup)];
+    const ofEngines = compareEngines(peaks, previous, backup);
+    const found = [...ofTotal, ...ofEngines, ...enginesOfAttempts(takeOver, backup, ofEngines)];
     largest = largerOf(ofTotal.some((loss) => loss.found.keepsAll) ? undefined : largest, backup);
     losses.push(...found.map((loss) => ({ ...loss, at })));
     if (backup.contents !== undefined) previous = backup;
   }
   return losses;
+}
+
+/**
+ * Returns the losses of the engines that only a restore with an unknown result may have brought back, and that are gone
+ * in the next backup. Smaller counts are no loss here, since that restore may have changed nothing.
+ */
+function enginesOfAttempts(
+  takeOver: TakeOver | undefined,
+  backup: ListedBackup,
+  known: readonly DetectedLoss[],
+): DetectedLoss[] {
+  return (takeOver?.laterAttempts ?? [])
+    .filter(({ cluster }) => cluster.id === backup.cluster.id)
+    .flatMap((attempted) => {
+      const peaks = new Map<string, Map<Measure, EngineSample>>();
+      compareEngines(peaks, undefined, attempted);
+      return compareEngines(peaks, attempted, backup);
+    })
+    .filter(
+      ({ found: { engine } }) =>
+        engine?.hasVanished === true && !known.some(({ found }) => found.engine?.id === engine.id),
+    );
 }
 
 /** Returns the new peak of the total. It skips backups of earlier releases, so that an upgrade opens no break. */

@@ -24,6 +24,8 @@ export interface TakeOver {
    * data, but does not show which servers are the cluster.
    */
   readonly clusterId?: string | undefined;
+  /** The backups of later restores with an unknown result. The servers may have had their data. */
+  readonly laterAttempts?: readonly ListedBackup[];
 }
 
 /** A backup that is compared with its neighbours in a lineage, and the restores that came just before it. */
@@ -159,7 +161,10 @@ function takeOversIn(
     const key = restoredKey(backups, restore);
     const restored = backups.find((backup) => backup.key === key);
     const clusterId = restore.clusterId ?? confirmedBy(next, restore, restored);
+    const earlier = found.get(at);
     if (clusterId !== undefined) found.set(at, { key, restored, clusterId });
+    else if (earlier && restored)
+      found.set(at, { ...earlier, laterAttempts: [...(earlier.laterAttempts ?? []), restored] });
   }
   // A take-over before the first compared backup no longer matters.
   found.delete(0);

@@ -6,6 +6,7 @@ import { parseObjectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { byKey } from '../base/paths.ts';
 import { type AcceptanceContext, acceptedName, backupName, isAccepted } from './acceptance.ts';
+import { type ListedBackup } from './backup.ts';
 import { isOtherLog } from './raft-log.ts';
 
 /** The time at which the store received each snapshot, by the store's clock. */
@@ -64,6 +65,19 @@ export function isOriginalUpload(finished: Date, stored: Date): boolean {
  */
 function isAhead(started: Date, stored: Date): boolean {
   return started.getTime() > stored.getTime() + CLOCK_SKEW_MS;
+}
+
+/** Whether a backup was stored before the accepted one, although a clock that was ahead has given it a later key. */
+export function isMisdatedBefore(
+  { started }: BackupManifest,
+  stored: Date,
+  accepted: string | undefined,
+  history: readonly ListedBackup[],
+): boolean {
+  const limit =
+    history.find(({ key }) => backupName(key) === backupName(accepted ?? ''))?.stored ??
+    parseObjectKey(accepted ?? '')?.time;
+  return limit !== undefined && isAhead(started, stored) && stored <= limit;
 }
 
 /** The amount by which correctly set clocks may differ. */

@@ -18,7 +18,7 @@ import { type Break, byScope, type History, openRestores, restoredKey } from './
 import { isAlarm } from './kept-losses.ts';
 import type { CallerContext, Lineage } from './lineage.ts';
 import { advisedBackup, listLosses, type OfferedBackup } from './losses.ts';
-import { acceptanceContext, isOriginalUpload } from './order.ts';
+import { acceptanceContext, isMisdatedBefore, isOriginalUpload } from './order.ts';
 import { sharesNoMember } from './raft-log.ts';
 import type { AssessedBackup, KeepRule } from './retention-reasons.ts';
 
@@ -253,7 +253,8 @@ const isAbandoned = ({ modified }: Leftover, { now, abandonedAfter }: Grace): bo
 
 /**
  * Returns the backups of those leftovers whose snapshot should be in the store. A snapshot is not expected if a later
- * backup is accepted, or if the backup may still be on its way here as a copy.
+ * backup is accepted, or if the backup may still be on its way here as a copy. The store's time of the manifest stands
+ * in for that of the snapshot.
  */
 export function expectedBackups(
   leftovers: readonly Leftover[],
@@ -264,7 +265,9 @@ export function expectedBackups(
   return leftovers.flatMap((leftover) => {
     const { manifest, modified } = leftover;
     if (manifest === undefined || isAccepted(manifest.key, acceptance)) return [];
-    return isOriginalUpload(manifest.finished, modified) || isAbandoned(leftover, grace) ? manifest : [];
+    if (isMisdatedBefore(manifest, modified, accepted, backups)) return [];
+    const isExpected = isOriginalUpload(manifest.finished, modified) || isAbandoned(leftover, grace);
+    return isExpected ? { ...manifest, stored: modified } : [];
   });
 }
 

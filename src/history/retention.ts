@@ -269,11 +269,16 @@ function findMissing(
     ...stored,
     manifests: [...stored.manifests, ...expected],
     damaged: keys.union(stored.damaged ?? new Set<string>()),
+
     // They count as received now. Without a time of arrival, each would count as the first backup of its period.
     received: new Map([...(stored.received ?? []), ...expected.map(({ key }) => [key, now] as const)]),
   };
   // A backup that is later than the verified one is not reported, because a later run may be deleting it right now.
-  const isKept = ({ reasons }: AssessedBackup): boolean => reasons.some((reason) => reason !== 'AfterVerified');
+  // The store's clock decides, since a clock that was ahead gives an earlier backup a later date.
+  const verifiedAt = stored.verified.stored ?? stored.verified.finished;
+  const earlier = new Set(expected.filter(({ stored: time = now }) => time < verifiedAt).map(({ key }) => key));
+  const isKept = ({ key, reasons }: AssessedBackup): boolean =>
+    reasons.some((reason) => reason !== 'AfterVerified' || earlier.has(key));
   return assessByRules(all, stored.verified, policy, now).flatMap((assessment) =>
     keys.has(assessment.key) && isKept(assessment) ? assessment.key : [],
   );

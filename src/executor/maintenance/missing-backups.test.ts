@@ -104,3 +104,13 @@ test('latest refuses while the listing ends before a backup whose run has notice
   cut.mockRestore();
   expect((await latest()).key).not.toBe(listed);
 });
+
+test('the missing snapshot of a backup whose clock was ahead is reported until a later backup is accepted', async () => {
+  const store = emptyStore();
+  const key = await addBackup(store, -5 * DAY, 1, { stored: ago(2 * DAY) });
+  await store.delete(key);
+  const { held } = await backUp(store, 2 * HOUR);
+  expect(held).toMatchObject({ reason: 'SnapshotsMissing', message: expect.stringContaining(key) });
+  const after = await backUp(store, HOUR, {}, held?.key);
+  expect([after.held, after.deleted]).toEqual([undefined, [manifestKey(key)]]);
+});
