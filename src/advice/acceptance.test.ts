@@ -26,8 +26,8 @@ test('of two losses, the condition names both, compares the backup of each, and 
 });
 
 test.each([
-  [HELD_FOR_TWO.losses, '- 198 more, which kubectl openbao list shows'],
-  [[], '- 198 losses, which kubectl openbao list shows'],
+  [HELD_FOR_TWO.losses, '- 198 more, which the command list shows'],
+  [[], '- 198 losses, which the command list shows'],
 ])('losses that did not fit are counted, with the command that shows them', (losses, line) => {
   const lines = linesOf({ retentionHeld: { ...HELD_FOR_TWO, losses, moreLosses: 198 } });
   expect(lines).toContain(line);

@@ -5,7 +5,7 @@ import { action, command, commandOf } from './actions.ts';
 test('the operator and the plugin print one command, which differs only in its flags', () => {
   const given = { cluster: 'bao', backup: 'a.snap' };
   const restore = 'kubectl openbao restore bao --backup=a.snap';
-  expect(command('restore', given)).toBe(restore);
+
   expect(command('restore', given, 'team')).toBe(`${restore} --namespace=team`);
   expect(commandOf(action('restore', given), ['--context=east'])).toBe(`${restore} --context=east`);
 });
@@ -22,7 +22,7 @@ test.each([
 });
 
 test('the flags of kubectl do not reach a command in a pod', () => {
-  expect(command('runInPod', { pod: 'bao-0', command: command('unseal', {}) }, 'team')).toBe(
+  expect(command('runInPod', { pod: 'bao-0', command: commandOf(action('unseal', {})) }, 'team')).toBe(
     'kubectl exec -it bao-0 --namespace=team -- bao operator unseal',
   );
 });
@@ -33,8 +33,8 @@ test.each(['a b', "it's", '$(echo a)', 'a;echo b'])('the backup %s stays one arg
       .toString()
       .split('\n')
       .at(-2);
-  expect(lastArgument(command('restore', { cluster: 'bao', backup }))).toBe(`--backup=${backup}`);
-  expect(lastArgument(command('acceptBackup', { cluster: 'bao', backup }))).toBe(
+  expect(lastArgument(commandOf(action('restore', { cluster: 'bao', backup })))).toBe(`--backup=${backup}`);
+  expect(lastArgument(commandOf(action('acceptBackup', { cluster: 'bao', backup })))).toBe(
     `openbao.org/accepted-backup=${backup}`,
   );
 });

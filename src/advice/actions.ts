@@ -241,8 +241,11 @@ export function commandOf({ action: name, arguments: given }: Action, flags: rea
   return commandsWith(flags)[name](given as never);
 }
 
-/** The command for an action in a message of the operator, which knows at most the namespace that its reader needs. */
-export function command<Name extends keyof Commands>(name: Name, given: ArgumentsOf<Name>, namespace?: string): string {
+/**
+ * The command for an action in a message of the operator, which does not know its reader's context. It always names the
+ * namespace, since the reader's current one may have objects with the same names.
+ */
+export function command<Name extends keyof Commands>(name: Name, given: ArgumentsOf<Name>, namespace: string): string {
   return commandOf(action(name, given), shellWords({ namespace }));
 }
 

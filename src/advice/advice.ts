@@ -2,7 +2,7 @@ import { type Candidate, describeChoice } from '../api/candidates.ts';
 import { describeLostData, type LossList } from '../api/losses.ts';
 import { withoutStop } from '../base/failure.ts';
 import type { Words } from '../base/words.ts';
-import { type Action, command, commandOf } from './actions.ts';
+import { type Action, commandOf } from './actions.ts';
 
 /** Backups of which a person chooses one. */
 export interface Offer {
@@ -96,7 +96,7 @@ export const GIVES_UP = 'The acceptance gives up:';
 
 /** One item for each loss, and one for those that did not fit. */
 export function lossItems({ losses = [], moreLosses = 0 }: LossList): string[] {
-  const more = `${moreLosses}${losses.length > 0 ? ' more' : ' losses'}, which ${command('listBackups', {})} shows`;
+  const more = `${moreLosses}${losses.length > 0 ? ' more' : ' losses'}, which the command list shows`;
   return [...losses.map(describeLostData), ...(moreLosses > 0 ? [more] : [])];
 }
 

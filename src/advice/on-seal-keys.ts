@@ -2,6 +2,7 @@ import type { UnusableSecret } from '../api/cluster/status.ts';
 import type { RotationStatus } from '../api/cluster/unseal-rotation.ts';
 import type { Condition } from '../api/condition.ts';
 import { isInherited } from '../health/history.ts';
+import { namesOf } from '../model/names.ts';
 import { missingSealKey } from '../seal-keys/keys.ts';
 import { isFinal } from '../seal-keys/rotation.ts';
 import { type Action, action } from './actions.ts';
@@ -56,7 +57,7 @@ export function sealKeyProblem(observed: ObservedCluster): string | undefined {
   const { conditions = [], backup } = cluster.status ?? {};
   const problem =
     typeof sealKeys === 'object'
-      ? missingSealKey(sealKeys, backup?.lastSuccess, hasInheritedBackup(observed))
+      ? missingSealKey(namesOf(cluster), sealKeys, backup?.lastSuccess, hasInheritedBackup(observed))
       : conditions.find(({ reason }) => reason === 'SealKeyMissing')?.message;
   return problem ?? stalledBySealKey(observed)?.message;
 }

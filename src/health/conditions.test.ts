@@ -55,7 +55,7 @@ describe('backups are healthy', () => {
   const now = new Date('2026-01-02T12:00:00Z');
   const lastSuccess = { key: 'k', kind: 'manual', bytes: 1, time: '2026-01-01T03:00:10Z' };
   const sealKeys = { state: 'present', ids: ['k1', 'k0'] } as const;
-  const seen = { stuck: undefined, now, cronJob: 'bao-backup', sealKeys };
+  const seen = { stuck: undefined, now, names: { namespace: 'team', cluster: 'bao', backup: 'bao-backup' }, sealKeys };
   const lastFailure = { time: '2026-01-02T03:00:10Z', job: 'j', code: 'yielded', message: 'yielded' };
 
   test.each([

@@ -3,7 +3,9 @@ import type { Condition, Finding } from '../api/condition.ts';
 import type { Reason } from '../api/reasons.ts';
 import { controlCharacterProblem } from '../api/target-rules.ts';
 import { sentence } from '../base/failure.ts';
+import { shellWords } from '../base/shell.ts';
 import { formatBytes } from '../base/units.ts';
+import { type ClusterNames } from '../model/names.ts';
 import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 import { type BackupHealth, backupHealth, type HealthProblem } from './backup-health.ts';
@@ -87,8 +89,7 @@ export interface BackupHealthFacts extends Pick<Readiness, 'storageHint'> {
   /** Why a run that should have started has not. */
   readonly stuck: string | undefined;
   readonly sealKeys: SealKeys;
-  /** Name of the CronJob that makes backups. */
-  readonly cronJob: string;
+  readonly names: Pick<ClusterNames, 'namespace' | 'cluster' | 'backup'>;
   /** Key of the backup that `spec.initFrom` has restored. */
   readonly startedWith?: string | undefined;
   readonly now: Date;
@@ -99,7 +100,7 @@ export function healthFinding(backup: BackupSpec, status: BackupStatus, seen: Ba
   const { lastSuccess, count = 0 } = status;
   const unusable = unusableBackup(status);
   const problems: Partial<Record<HealthProblem, string | undefined>> = {
-    SealKeyMissing: missingSealKey(seen.sealKeys, lastSuccess, isInherited(status, seen.startedWith)),
+    SealKeyMissing: missingSealKey(seen.names, seen.sealKeys, lastSuccess, isInherited(status, seen.startedWith)),
     ...(unusable && { [unusable.reason]: unusable.message }),
     PodStuck: seen.stuck,
     LastRunFailed: (lastSuccess && nameProblem(backup)) ?? failureMessage(status, seen.storageHint),
@@ -147,12 +148,12 @@ function tooOldMessage(
 function lateMessage(
   { timeout }: BackupSpec,
   { dueSince }: BackupStatus,
-  { cronJob, now }: BackupHealthFacts,
+  { names: { namespace, backup }, now }: BackupHealthFacts,
 ): string | undefined {
   if (dueSince === undefined || now <= lateFrom(dueSince, timeout)) return undefined;
   return (
     `no backup since the one due at ${dueSince}. ` +
-    `Run ${sharedKubectlCommands().describe({ kind: 'cronjob', name: cronJob })}, ` +
+    `Run ${sharedKubectlCommands(shellWords({ namespace })).describe({ kind: 'cronjob', name: backup })}, ` +
     'and check for quotas and for a run that is still active'
   );
 }

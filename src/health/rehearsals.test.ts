@@ -74,7 +74,7 @@ function findingFor(
 ) {
   const backup = backupSchema.parse({ jwtAuthRole: 'backup', target: { bucket: 'b' }, rehearsal: spec });
   if (backup.rehearsal === undefined) throw new Error('has no rehearsals');
-  const seen = { sealKeys, stuck, isPaused, now: NOW };
+  const seen = { names: { namespace: 'team', cluster: 'bao' }, sealKeys, stuck, isPaused, now: NOW };
   return restorableFinding(backup, backup.rehearsal, { lastSuccess: newest, rehearsal, ...status }, seen);
 }
 

@@ -6,7 +6,7 @@ import type { ReportedRehearsal } from '../api/report.ts';
 import { sentence } from '../base/failure.ts';
 import { formatDuration } from '../base/units.ts';
 import type { AuditSetUp } from '../model/audit-fit.ts';
-import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
+import { type ClusterPlace, missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 import { latestAuditMisfit } from './backup-audit.ts';
 import type { BackupStatus } from './history.ts';
 import { type JobOutcome, problemOf } from './job-outcome.ts';
@@ -82,6 +82,7 @@ function describe({ key, level, seconds, why }: ReportedRehearsal): string {
 export interface RehearsalEvidence {
   /** Why a rehearsal that should have started has not. */
   readonly stuck: string | undefined;
+  readonly names: ClusterPlace;
   readonly sealKeys: SealKeys;
   /** What members get from the spec; undefined for external servers. */
   readonly auditSetUp?: AuditSetUp | undefined;
@@ -101,7 +102,7 @@ export function restorableFinding(
   const { lastFailure, level = 0 } = status.rehearsal ?? {};
   const message = rehearsalInWords(status.rehearsal);
   const obstacle = [
-    because('SealKeyMissing', missingSealKey(seen.sealKeys, status.lastSuccess)),
+    because('SealKeyMissing', missingSealKey(seen.names, seen.sealKeys, status.lastSuccess)),
     because('ScheduleNotValid', rehearsalProblem(backup, rehearsal)),
     because('PodStuck', seen.stuck),
     lastFailure && because(failureReason(lastFailure), `${lastFailure.job}: ${sentence(lastFailure)}`),

@@ -9,7 +9,7 @@ import { ACTIVE, GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
 type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
 
 /** One member as its pod shows it. OpenBao itself puts the labels on its pod. */
-export interface Member {
+export interface Member extends Pick<ClusterNames, 'namespace' | 'cluster'> {
   readonly pod: string;
   readonly uid: string;
   readonly ready: boolean;
@@ -52,7 +52,7 @@ export interface Member {
 
 /** The members of a StatefulSet that have a pod, by ordinal. */
 export function observeMembers(
-  { cluster, members }: ClusterNames,
+  { namespace, cluster, members }: ClusterNames,
   pods: readonly Stored<Pod>[],
   moment: Moment,
 ): Member[] {
@@ -60,7 +60,7 @@ export function observeMembers(
   return memberNames(members)
     .map((name) => known.get(name))
     .filter((pod) => pod !== undefined)
-    .map((pod) => observe(pod, moment));
+    .map((pod) => ({ namespace, cluster, ...observe(pod, moment) }));
 }
 
 /** What is known besides the pods. */
@@ -72,7 +72,7 @@ interface Moment {
   readonly losing?: ReadonlySet<string>;
 }
 
-function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Member {
+function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Omit<Member, 'namespace' | 'cluster'> {
   const { name, uid, labels = {} } = pod.metadata;
   const readiness = readinessOf(pod);
   const state = stateIn(labels, readiness.ready);

@@ -45,7 +45,7 @@ export interface SharedKubectlCommands {
 }
 
 /** @param flags as for {@link kubectlWith} */
-export function sharedKubectlCommands(flags: readonly string[] = []): SharedKubectlCommands {
+export function sharedKubectlCommands(flags: readonly string[]): SharedKubectlCommands {
   const kubectl = kubectlWith(flags);
   return {
     describe: ({ kind, name }) => kubectl`describe ${kind} ${name}`,

@@ -75,7 +75,7 @@ export function formatSealKeyFile(name: string, keys: KeyEntries): string {
   const secret = { apiVersion: 'v1', data: dataOfKeys(keys), immutable: true, kind: 'Secret', metadata };
   return [
     '# Seal keys of OpenBao. They decrypt its data and backups: keep this file safe, and apart from them.',
-    `# To put them back: ${sharedKubectlCommands().loadSealKey({ fromFile: true })}`,
+    `# To put them back: ${sharedKubectlCommands([]).loadSealKey({ fromFile: true })}`,
     ...ids,
     stringify(secret, { lineWidth: 0, sortMapEntries: true }),
   ].join('\n');

@@ -1,9 +1,11 @@
 import type { ClusterSpec } from '../api/cluster/spec.ts';
 import { LOADED, RETIRED_PREFIX } from '../api/cluster/unseal-rotation.ts';
 import { digestOf } from '../base/digest.ts';
+import { shellWords } from '../base/shell.ts';
 import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
+import { type ClusterNames } from '../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../model/server-pod.ts';
 import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './rotation.ts';
@@ -122,7 +124,17 @@ export function sealKeysOf(spec: ClusterSpec, secret: Stored<Secret> | undefined
   return { state: 'present', ids: [...new Set(ids)] };
 }
 
-const LOAD = sharedKubectlCommands().loadSealKey({});
+/** The names that lead a command to a cluster. */
+export type ClusterPlace = Pick<ClusterNames, 'namespace' | 'cluster'>;
+
+/** The command that puts a seal key into a cluster. */
+export function howToLoad(
+  { cluster, namespace }: ClusterPlace,
+  how: { fromFile?: boolean; add?: boolean } = {},
+): string {
+  return sharedKubectlCommands(shellWords({ namespace })).loadSealKey({ cluster, ...how });
+}
+
 const RESTART_NONE = 'Restart no member: running members may have the only copy';
 
 /**
@@ -130,6 +142,7 @@ const RESTART_NONE = 'Restart no member: running members may have the only copy'
  * @param isInherited whether the backup is from before the cluster, whose members then never had its key
  */
 export function missingSealKey(
+  names: ClusterPlace,
   keys: SealKeys,
   backup: (BackupKeys & { readonly key: string }) | undefined,
   isInherited = false,
@@ -138,7 +151,7 @@ export function missingSealKey(
   if (keys.state === 'missing') {
     return (
       `backups need the seal key, but the cluster has none: its Secret is gone or empty. ${RESTART_NONE}. ` +
-      `Run ${LOAD}: it takes the key from a running member, or from your copy`
+      `Run ${howToLoad(names)}: it takes the key from a running member, or from your copy`
     );
   }
   const { key = '', sealKeyId, rootSealKeyId } = backup ?? {};
@@ -154,6 +167,6 @@ export function missingSealKey(
     rootSealKeyId !== undefined && lacking.includes(rootSealKeyId)
       ? `Seal key ${rootSealKeyId} still encrypts the root key, so new backups need it too: ` +
         'set it as previous_key in spec.unseal.config'
-      : `Put the seal key back with ${LOAD}. To replace it afterwards, use seal-key rotate`;
+      : `Put the seal key back with ${howToLoad(names)}. To replace it afterwards, use seal-key rotate`;
   return `${problem}. ${RESTART_NONE}. ${fix}`;
 }

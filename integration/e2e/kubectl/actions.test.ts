@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect } from '@jest/globals';
 import { parse } from 'yaml';
-import { command } from '../../../src/advice/actions.ts';
+import { action, commandOf } from '../../../src/advice/actions.ts';
 import { DEFAULT_AUDIENCE } from '../../../src/api/audience.ts';
 import { acceptedKey, manifestKey } from '../../../src/archive/keys.ts';
 import { shortId } from '../../../src/archive/short-id.ts';
@@ -88,7 +88,7 @@ testCommands(runnerOn<OtherAction>(terminal), {
     const fields = ['role_type=jwt', 'user_claim=sub', `bound_audiences=${DEFAULT_AUDIENCE}`, subject];
     const repair = { role: 'auth/jwt/role/backup', fields };
     const { output } = await terminal().type('kubectl openbao status --output=json');
-    expect(output).toContain(JSON.stringify(command('writeJwtBackupRole', repair)));
+    expect(output).toContain(JSON.stringify(commandOf(action('writeJwtBackupRole', repair))));
     await run(repair, inLogin);
     await backUp();
     await untilTrue('BackupReady');
@@ -140,7 +140,7 @@ testCommands(runnerOn<OtherAction>(terminal), {
     made.job = /now-\d+/.exec(await run({ cronJob: 'bao-backup', prefix: 'now' }))?.[0] ?? '';
     made.bad = (await endOf(space(), made.job)).report?.backup?.key ?? '';
     expect((await untilTrue('RetentionHeld')).message).toContain(
-      command('acceptBackup', { cluster, backup: made.bad }),
+      commandOf(action('acceptBackup', { cluster, backup: made.bad })),
     );
   },
   showJobLog: async (run) => expect(await run({ job: made.job })).toContain(made.bad),
@@ -305,7 +305,7 @@ testCommands(runnerOn<OtherAction>(terminal), {
   async giveAdminToken(run) {
     // The operator takes a token only while it needs one. A change of the spec has it log in now.
     await asAdmin('bao policy list | grep ^openbao-operator | grep -v emergency | xargs -n1 bao policy delete');
-    await type(command('patchSpec', { cluster, spec: { backup: { timeZone: 'Europe/Lisbon' } } }));
+    await type(commandOf(action('patchSpec', { cluster, spec: { backup: { timeZone: 'Europe/Lisbon' } } })));
     await untilCondition(space(), cluster, { type: 'OperatorAccess', status: 'False', reason: 'RightsMissing' });
     await run({ cluster }, inLogin);
     await untilTrue('OperatorAccess');

@@ -1,6 +1,6 @@
 /** The printed commands that replace volumes, or choose the data of a cluster that is created again. */
 import { afterAll, beforeAll, expect } from '@jest/globals';
-import { command } from '../../../src/advice/actions.ts';
+import { action, commandOf } from '../../../src/advice/actions.ts';
 import { acceptedValue } from '../../../src/api/cluster/disk-check.ts';
 import { PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
 import { COPY_PREFIX } from '../../../src/kubectl/rescue/scripts.ts';
@@ -149,7 +149,7 @@ testCommands(runnerOn<DiskAction>(terminal), {
     );
     const choice = { cluster, uid: metadata.uid, value: status?.diskCheck ? acceptedValue(status.diskCheck) : '' };
     expect((await terminal().type('kubectl openbao status --output=json')).output).toContain(
-      command('acceptDisks', choice),
+      commandOf(action('acceptDisks', choice)),
     );
     await run(choice);
     await expectValue('first');

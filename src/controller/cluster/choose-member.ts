@@ -83,7 +83,7 @@ function whoLags(others: readonly Member[], lagging: Replication['lagging']): Wa
     if (state === undefined || awaitsCertificate(member, state)) continue;
     return {
       reason: lagOf(state),
-      fix: `See the log of ${member.pod}. To restart it: ${command('deletePods', { pods: [member.pod] })}`,
+      fix: `See the log of ${member.pod}. To restart it: ${command('deletePods', { pods: [member.pod] }, member.namespace)}`,
       isPolled: true,
     };
   }
@@ -105,10 +105,10 @@ function whoCannotVote(
   if (peers === undefined) return undefined;
   const silent = members.find(({ pod }) => !peers.some(({ node_id: id, voter }) => voter && id === pod));
   if (silent === undefined) return undefined;
-  const { pod, version = '' } = silent;
+  const { pod, namespace, version = '' } = silent;
   const given = leading?.version ?? '';
   const fix = haveCompatibleHeartbeats(given, version)
-    ? `See the log of the leader. To restart ${pod}: ${command('deletePods', { pods: [pod] })}`
+    ? `See the log of the leader. To restart ${pod}: ${command('deletePods', { pods: [pod] }, namespace)}`
     : `The leader runs OpenBao ${given} and does not receive heartbeats of ${version}. ` +
       `Set spec.version back to ${given} until ` +
       `${pod} is a voter, then to ${version} again`;
@@ -130,7 +130,7 @@ function awaitsCertificate({ current }: Member, { failure }: ServerState): boole
 
 /** What to wait for when a member is missing or not ready, so that no other can be replaced. */
 export function whatToWaitFor(
-  { members: set }: Pick<ClusterNames, 'members'>,
+  { namespace, members: set }: Pick<ClusterNames, 'namespace' | 'members'>,
   members: readonly Member[],
   replicas: number,
 ): Wait {
@@ -140,7 +140,7 @@ export function whatToWaitFor(
       reason: `${leaving.pod} is still terminating`,
       fix:
         'If its node is lost, make sure that the node is off. ' +
-        `Then run ${command('deletePods', { pods: [leaving.pod], force: true })}`,
+        `Then run ${command('deletePods', { pods: [leaving.pod], force: true }, namespace)}`,
       isPolled: false,
     };
   }
@@ -156,7 +156,7 @@ export function whatToWaitFor(
   const absent = memberNames(set, replicas).find((name) => !members.some(({ pod }) => pod === name)) ?? set;
   return {
     reason: `${absent} has no pod`,
-    fix: `See ${command('describe', { kind: 'statefulset', name: set })}`,
+    fix: `See ${command('describe', { kind: 'statefulset', name: set }, namespace)}`,
     isPolled: false,
   };
 }

@@ -107,7 +107,7 @@ function serverFindings(ctx: ReadContext, observed: ClusterObservation, done: Do
     ...parts.upgrade,
     ...(isObserved(set) ? [] : [waitingFinding('waiting for Kubernetes to process the last change of members')]),
     ...apartFindings(lastFinding(MEMBERS_JOINED, ctx, done)),
-    ...splitFindings(running.leadership.states),
+    ...splitFindings(names.namespace, running.leadership.states),
     ...done.members.volumes,
     ...running.setUp.findings,
     ...(running.keyProblem === undefined ? [] : [needsAttention(running.keyProblem)]),

@@ -46,7 +46,7 @@ test.each([
     true,
     {},
     '3 of 3 members are ready; no member is the leader. ' +
-      'If this lasts, run kubectl logs bao-0: a common cause is a full volume ' +
+      'If this lasts, run kubectl logs bao-0 --namespace=team: a common cause is a full volume ' +
       '("no space left on device")',
   ],
   ['the operator cannot get in', false, {}, '3 of 3 members are ready; the operator has not logged in to OpenBao yet'],
@@ -66,7 +66,7 @@ test.each([
   const [ready] = clusterFindings(members, specOf({ spec }), true);
   expect(ready?.message).toBe(
     '1 of 3 members are ready; bao-1, bao-2: sealed. Members unseal themselves when they start: ' +
-      `check that ${needed} and no volume is full, then run kubectl delete pod bao-1 bao-2`,
+      `check that ${needed} and no volume is full, then run kubectl delete pod bao-1 bao-2 --namespace=team`,
   );
 });
 

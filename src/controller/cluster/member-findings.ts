@@ -61,9 +61,10 @@ function growthFinding(message: string | undefined, isChanging: boolean): Findin
 /** Why members that are all ready do not serve yet. */
 function whyIdle(members: readonly Member[], isSetUp: boolean): string | undefined {
   if (!isSetUp) return 'the operator has not logged in to OpenBao yet';
-  if (members.some(({ active }) => active)) return undefined;
+  const [first] = members;
+  if (first === undefined || members.some(({ active }) => active)) return undefined;
   return (
-    `no member is the leader. If this lasts, run ${command('showPodLog', { pod: members[0]?.pod ?? '' })}: ` +
+    `no member is the leader. If this lasts, run ${command('showPodLog', { pod: first.pod }, first.namespace)}: ` +
     'a common cause is a full volume ' +
     '("no space left on device")'
   );
@@ -72,13 +73,13 @@ function whyIdle(members: readonly Member[], isSetUp: boolean): string | undefin
 /** Describes members that stay sealed. Every member is sealed briefly at startup. */
 function sealProblem(members: readonly Member[], { unseal }: ClusterSpec): string | undefined {
   const sealed = members.filter(({ idle, empty, sealed: isSealed }) => idle && !empty && isSealed === true);
-  if (sealed.length === 0) return undefined;
+  if (sealed[0] === undefined) return undefined;
   const pods = sealed.map(({ pod }) => pod);
   const needed = unseal.type === 'static' ? 'the Secret with the seal key exists' : 'the service of the seal responds';
   return (
     `${pods.join(', ')}: sealed. ` +
     `Members unseal themselves when they start: check that ${needed} and no volume is full, then run ` +
-    command('deletePods', { pods })
+    command('deletePods', { pods }, sealed[0].namespace)
   );
 }
 
@@ -92,11 +93,12 @@ function problemIn(members: readonly Member[], spec: ClusterSpec): string | unde
 
 /** Members without data report themselves as sealed too, but a restart does not help them. */
 function joinProblem(members: readonly Member[]): string | undefined {
-  const pods = members.filter(({ empty }) => empty).map(({ pod }) => pod);
-  if (pods.length === 0) return undefined;
+  const waiting = members.filter(({ empty }) => empty);
+  const [first] = waiting;
+  if (first === undefined) return undefined;
   return (
-    `${pods.join(', ')}: not initialized. ` +
-    `An empty member gets its data from the leader: see ${command('showPodLog', { pod: pods[0] ?? '' })}`
+    `${waiting.map(({ pod }) => pod).join(', ')}: not initialized. ` +
+    `An empty member gets its data from the leader: see ${command('showPodLog', { pod: first.pod }, first.namespace)}`
   );
 }
 

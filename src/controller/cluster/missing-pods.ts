@@ -24,7 +24,7 @@ export async function checkMissingPods(ctx: ReadContext): Promise<MissingPods> {
   );
   if (set === undefined || missing === undefined) return {};
   const unreadable =
-    `pod ${missing} does not exist. ` + `See ${command('describe', { kind: 'statefulset', name: members })}`;
+    `pod ${missing} does not exist. ` + `See ${command('describe', { kind: 'statefulset', name: members }, namespace)}`;
   const refusal = await readPodRefusal(ctx, 'StatefulSet', set, unreadable);
   const why = refusal === unreadable ? refusal : refusal && `Kubernetes cannot create pod ${missing}: ${refusal}`;
   const isNew = operator.now().getTime() - Date.parse(set.metadata.creationTimestamp) < FIRST_TRY_MS;

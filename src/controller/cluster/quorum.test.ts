@@ -21,7 +21,7 @@ test('two empty members of three are a lost quorum, with the survivor and no adv
   const message =
     'the quorum is lost: bao-0 is empty, bao-2 is empty. bao-1 still has the data. ' +
     'Delete no volume that has data, and restore no ' +
-    'backup. Recover from bao-1 with kubectl openbao rescue';
+    'backup. Recover from bao-1 with kubectl openbao rescue bao --namespace=team';
   expect(stalled).toMatchObject({ status: 'True', reason: 'QuorumLost', message });
   expect(ready?.message).toBe(`1 of 3 members are ready; ${message}`);
 });
@@ -45,7 +45,7 @@ test.each<[string, Partial<Member>[], boolean?]>([
 test('an empty member is not called sealed', () => {
   expect(findingsOf([{ active: true }, {}, EMPTY]).ready?.message).toBe(
     '2 of 3 members are ready; bao-2: not initialized. ' +
-      'An empty member gets its data from the leader: see kubectl logs bao-2',
+      'An empty member gets its data from the leader: see kubectl logs bao-2 --namespace=team',
   );
 });
 

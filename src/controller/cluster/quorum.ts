@@ -48,8 +48,10 @@ export async function withRaftState(
  */
 export function quorumFinding(members: readonly Member[], caution?: string): Finding<'Stalled'> | undefined {
   const quorum = findLostQuorum(members);
-  if (quorum === undefined) return undefined;
+  const [any] = members;
+  if (quorum === undefined || any === undefined) return undefined;
   const { lost, survivors } = quorum;
+  const rescue = command('rescue', { cluster: any.cluster }, any.namespace);
   const causes = lost.map((member) => {
     const why = absenceOf(member) ?? member.problem;
     return `${member.pod} ${member.empty ? 'is empty' : `is down${why ? ` (${why})` : ''}`}`;
@@ -59,7 +61,7 @@ export function quorumFinding(members: readonly Member[], caution?: string): Fin
   const message =
     `the quorum is lost: ${causes.join(', ')}. ${describeSurvivors(survivors)}. ` +
     `Delete no volume that has data${onBackups}. ` +
-    `${first} from ${namesOf(survivors)} with ${command('rescue', {})}`;
+    `${first} from ${namesOf(survivors)} with ${rescue}`;
   return { type: 'Stalled', status: 'True', reason: 'QuorumLost', message };
 }
 

@@ -139,18 +139,18 @@ test.each(['CERT_HAS_EXPIRED', 'CERT_SIGNATURE_FAILURE', 'UNABLE_TO_VERIFY_LEAF_
 );
 
 test.each<[string, object, RegExp]>([
-  ['its node is lost', { leaving: true, ready: false }, /bao-1 is still terminating.*bao-1 --force/],
+  ['its node is lost', { leaving: true, ready: false }, /bao-1 is still terminating.*bao-1 --force --namespace=team/],
   ['it does not come up', { ready: false, problem: 'ImagePullBackOff' }, /bao-1.*ImagePullBackOff.*undo the last/],
 ])('the status has the fix when a member is missing because %s', (_why, change, words) => {
-  const { reason, fix = '' } = whatToWaitFor({ members: 'bao' }, three({}, change), 3);
+  const { reason, fix = '' } = whatToWaitFor({ namespace: 'team', members: 'bao' }, three({}, change), 3);
   expect(`${reason} ${fix}`).toMatch(words);
 });
 
 test('the status names the member that has no pod', () => {
   const members = [member(0), member(2)];
-  expect(whatToWaitFor({ members: 'bao' }, members, 3)).toMatchObject({
+  expect(whatToWaitFor({ namespace: 'team', members: 'bao' }, members, 3)).toMatchObject({
     reason: 'bao-1 has no pod',
-    fix: expect.stringContaining('kubectl describe statefulset bao'),
+    fix: expect.stringContaining('kubectl describe statefulset bao --namespace=team'),
   });
 });
 

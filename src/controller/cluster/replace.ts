@@ -57,7 +57,7 @@ async function replaceMember(ctx: ClusterContext, member: Member): Promise<Wait 
 
 /** How to save data whose only volume is being deleted. */
 function howToSave({ names, spec }: ClusterContext): string {
-  const backup = command('startJob', { cronJob: names.backup, prefix: 'save' });
+  const backup = command('startJob', { cronJob: names.backup, prefix: 'save' }, names.namespace);
   const first = spec.backup === undefined ? 'Set spec.backup, and back up now' : 'Back up now';
   const then = 'Then set spec.replicas to 3: the others copy the data, and this member gets a new volume';
   return (
@@ -98,7 +98,7 @@ function failedHandOver(ctx: ClusterContext, { members, leader }: ReplaceInput):
   const fix = [
     'The logs of the new members show why they do not serve',
     undoAdvice(ctx) ?? 'Fix that',
-    ...(reelected === undefined ? [] : [howToRetry(member)]),
+    ...(reelected === undefined ? [] : [howToRetry(ctx, member)]),
   ].join('. ');
   return {
     reason: `${what}. Do not delete ${member}: it may be the only member that can lead`,

@@ -160,10 +160,11 @@ export function isStuck(run: Run, now: Date): boolean {
 
 function whyNotStarted({ job, pod }: Run, now: Date, otherwise: string | undefined): string | undefined {
   if (pod !== undefined) return pod.status?.phase === 'Pending' ? (startProblemOf(pod) ?? otherwise) : undefined;
+  const { name, namespace = '' } = job.metadata;
   const begun = job.status?.startTime;
   return begun === undefined || now.getTime() - new Date(begun).getTime() < FIRST_TRY_MS
     ? undefined
-    : `Kubernetes has not created its pod. See ${command('describe', { kind: 'job', name: job.metadata.name })}`;
+    : `Kubernetes has not created its pod. See ${command('describe', { kind: 'job', name }, namespace)}`;
 }
 
 /** Whether a run reads a snapshot now, or is about to. Stopping the leader meanwhile would freeze the cluster. */

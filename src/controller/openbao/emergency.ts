@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { command } from '../../advice/actions.ts';
+import { action, command, commandOf } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { findCondition, type Finding } from '../../api/condition.ts';
 import { asFailure, Failure, sentence, withoutStop } from '../../base/failure.ts';
@@ -118,7 +118,7 @@ export async function maintainEmergencyLogin(
     return role === undefined && policy !== 'granted' ? SWITCHED_OFF : switchOff(logins, isRemoved);
   if (role === undefined || isRemoved || !(await fit(logins, role)))
     return prepare(logins, whyMissing(logins, policy), isTokenGiven);
-  return (await isEdited(send, policy)) ? prepare(logins, MAY_FAIL, isTokenGiven) : AVAILABLE;
+  return (await isEdited(send, policy)) ? prepare(logins, MAY_FAIL, isTokenGiven) : available(logins);
 }
 
 /** Why the login is not known to work. */
@@ -171,7 +171,7 @@ async function prepare(
     return { type, status, reason: 'NotPrepared', message };
   };
   try {
-    if ((await isTokenGiven()) && (await grantByAdministrator(logins, EMERGENCY))) return AVAILABLE;
+    if ((await isTokenGiven()) && (await grantByAdministrator(logins, EMERGENCY))) return available(logins);
   } catch (error) {
     return missing(withoutStop(sentence(asFailure(error))));
   }
@@ -184,12 +184,11 @@ export function tokenWantedSince({ status }: OpenBaoCluster): Date | undefined {
   return condition === undefined || condition.status === 'True' ? undefined : new Date(condition.lastTransitionTime);
 }
 
-const AVAILABLE: Finding = {
-  type,
-  status: 'True',
-  reason: 'Available',
-  message: `${command('logIn', { emergency: true })} gives the token of an administrator`,
-};
+function available({ names: { cluster, namespace } }: Logins): Finding {
+  const logIn = command('logIn', { cluster, emergency: true }, namespace);
+  return { type, status: 'True', reason: 'Available', message: `${logIn} gives the token of an administrator` };
+}
+
 const SWITCHED_OFF: Finding = {
   type,
   status: 'False',
@@ -202,5 +201,5 @@ const NOT_SWITCHED_OFF: Finding = {
   reason: 'NotSwitchedOff',
   message:
     'spec.emergencyLogin is false, but the operator cannot remove the login from OpenBao. Remove it yourself: ' +
-    command('deleteLogin', { policy: EMERGENCY.policy, role: rolePath(EMERGENCY.role) }),
+    commandOf(action('deleteLogin', { policy: EMERGENCY.policy, role: rolePath(EMERGENCY.role) })),
 };

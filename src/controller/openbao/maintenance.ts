@@ -125,9 +125,9 @@ async function maintain(
   // New members have no votes on purpose.
   const voters = ctx.sets.other === undefined ? memberNames(names.members, spec.replicas) : [];
   await giveVotes(send, voters, peers);
-  const membership = joinedFinding(ready, peers, voters);
+  const membership = joinedFinding(names.namespace, ready, peers, voters);
   const behind = membership.status === 'True' ? await openbao.findBehind(send, ready) : [];
-  const joined = behindFinding(behind) ?? membership;
+  const joined = behindFinding(names.namespace, behind) ?? membership;
   const { logins, backupLogin, tokenKeys } = await maintainLogins(ctx, send);
   const findings = [...logins, joined, await openbao.maintainEmergencyLogin(send)];
   const awaitsFirstLogin = await keepAdministrator?.(send);

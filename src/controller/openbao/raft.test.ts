@@ -80,11 +80,11 @@ test.each([0, 4])('no member leaves or steps down while one that stays has no vo
 
 test('a member that was taken out and came back is reported with the command to make it join', () => {
   const peers = [{ node_id: 'bao-0', leader: true, voter: true }];
-  expect(joinedFinding(['bao-0'], peers)).toMatchObject({ status: 'True' });
-  expect(joinedFinding(['other-0'], peers)).toMatchObject({ status: 'True' });
-  expect(joinedFinding(['bao-0', 'bao-2'], peers)).toMatchObject({
+  expect(joinedFinding('team', ['bao-0'], peers)).toMatchObject({ status: 'True' });
+  expect(joinedFinding('team', ['other-0'], peers)).toMatchObject({ status: 'True' });
+  expect(joinedFinding('team', ['bao-0', 'bao-2'], peers)).toMatchObject({
     status: 'False',
-    message: expect.stringMatching(/^bao-2: .*: kubectl delete pvc\/data-bao-2 pod\/bao-2$/),
+    message: expect.stringMatching(/^bao-2: .*: kubectl delete pvc\/data-bao-2 pod\/bao-2 --namespace=team$/),
   });
 });
 
@@ -164,14 +164,14 @@ const state = (pod: string, role: ServerState['role'], clusterId: string): Serve
 test('members that lead clusters of their own are named, with the fix', () => {
   const states = [state('bao-0', 'active', 'a'), state('bao-1', 'active', 'b'), state('bao-2', 'standby', 'a')];
   const message = expect.stringMatching(
-    /^bao-0 and bao-1 are leaders of .* kubectl delete pvc\/data-bao-1 pod\/bao-1$/,
+    /^bao-0 and bao-1 are leaders of .* kubectl delete pvc\/data-bao-1 pod\/bao-1 --namespace=team$/,
   );
-  expect(splitFindings(states)).toEqual([
+  expect(splitFindings('team', states)).toEqual([
     { type: 'Stalled', status: 'True', reason: 'SeveralClusters', message },
     { type: 'Ready', status: 'False', reason: 'SeveralClusters', message },
   ]);
 });
 
 test('two that lead the same cluster are at a hand-over', () => {
-  expect(splitFindings([state('bao-0', 'active', 'a'), state('bao-1', 'active', 'a')])).toEqual([]);
+  expect(splitFindings('team', [state('bao-0', 'active', 'a'), state('bao-1', 'active', 'a')])).toEqual([]);
 });

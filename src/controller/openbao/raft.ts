@@ -52,6 +52,7 @@ export const MEMBERS_JOINED = 'MembersJoined';
  * @param voters the members that are to have a vote
  */
 export function joinedFinding(
+  namespace: string,
   ready: readonly string[],
   peers: readonly Peer[],
   voters: readonly string[] = [],
@@ -76,7 +77,7 @@ export function joinedFinding(
   const message =
     `${outsiders.join(' and ')}: removed from the Raft cluster, and running again with stale data. ` +
     'Delete their volumes, so that ' +
-    `they rejoin: ${command('deleteMembers', { pods: outsiders })}`;
+    `they rejoin: ${command('deleteMembers', { pods: outsiders }, namespace)}`;
   return { type, status: 'False', reason: 'NotJoined', message };
 }
 
@@ -84,13 +85,13 @@ export function joinedFinding(
  * Reports members that look ready and get no data from the leader, as behind a network fault that Kubernetes does not
  * notice.
  */
-export function behindFinding(behind: readonly string[]): Finding | undefined {
+export function behindFinding(namespace: string, behind: readonly string[]): Finding | undefined {
   const [first] = behind;
   if (first === undefined) return undefined;
   const message =
     `${behind.join(' and ')}: behind the leader, and no help to the quorum. Drain no node. ` +
     'If this lasts, check that members reach ' +
-    `each other at port ${RAFT_PORT}, and see ${command('showPodLog', { pod: first })}`;
+    `each other at port ${RAFT_PORT}, and see ${command('showPodLog', { pod: first }, namespace)}`;
   return { type: MEMBERS_JOINED, status: 'Unknown', reason: 'Behind', message };
 }
 
@@ -226,7 +227,7 @@ const DESCRIPTIONS: Readonly<Record<RaftStep['action'], string>> = {
  * Reports members that lead separate clusters, which happens if they were set up separately. Clients would read
  * from either at random. Two leaders of one cluster do not count: one is stepping down.
  */
-export function splitFindings(states: readonly ServerState[]): Finding[] {
+export function splitFindings(namespace: string, states: readonly ServerState[]): Finding[] {
   const leaders = states.filter(({ role, clusterId }) => role === 'active' && clusterId !== undefined);
   if (new Set(leaders.map(({ clusterId }) => clusterId)).size < 2) return [];
   const pods = leaders.map(({ address }) => /\/\/([^.:]+)/.exec(address)?.[1] ?? address);
@@ -235,7 +236,7 @@ export function splitFindings(states: readonly ServerState[]): Finding[] {
     `${pods.join(' and ')} are leaders of separate Raft clusters with different data. ` +
     'Decide which data to keep, then delete the ' +
     'volume and pod of the other members, so that they rejoin. ' +
-    `For ${last}: ${command('deleteMembers', { pods: [last] })}`;
+    `For ${last}: ${command('deleteMembers', { pods: [last] }, namespace)}`;
   const finding = { reason: 'SeveralClusters', message } as const;
   return [
     { type: 'Stalled', status: 'True', ...finding },

@@ -58,6 +58,6 @@ export function describeReelection(member: string): string {
 }
 
 /** A sentence with the command that lets a member step down again. */
-export function howToRetry(member: string): string {
-  return `To try again as it is: ${command('forgetStepDowns', { pod: member })}`;
+export function howToRetry({ names }: ReadContext, member: string): string {
+  return `To try again as it is: ${command('forgetStepDowns', { pod: member }, names.namespace)}`;
 }

@@ -10,6 +10,7 @@ import { findAbsentees, hostOf, membersAmong, readAutopilotMembers } from '../..
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
 import { hasStandbyReads, type ServerState } from '../../openbao/state.ts';
+import { BAO } from '../../printed/bao.ts';
 import { phaseStart, type RestoreContext, type RestoreReadContext } from './context.ts';
 import { isReplaced, type RestoredServers } from './members.ts';
 
@@ -132,7 +133,7 @@ function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): str
 function unsealTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const sealed = states.filter(({ role }) => role === 'sealed');
   if (sealed.length === 0) return undefined;
-  const commands = sealed.map(({ address }) => commandAt(ctx, address, command('unseal', {})));
+  const commands = sealed.map(({ address }) => commandAt(ctx, address, BAO.unseal({})));
   return (
     `${sealed.length} of ${states.length} servers are sealed. ` +
     'Unseal each of them with the unseal keys of the cluster that was backed ' +
@@ -157,7 +158,7 @@ function restartTask(ctx: RestoreReadContext, states: readonly ServerState[]): s
   const pods = standbys.map(({ address }) => podAt(ctx, address)).filter((pod) => pod !== undefined);
   const [next] = pods.filter((pod) => !hasStartedSince(pod, phaseStart(ctx.restore), ctx.wanted.force));
   if (next === undefined) return undefined;
-  const { name, namespace } = next.metadata;
+  const { name, namespace = ctx.names.namespace } = next.metadata;
   return (
     `the data is restored, but ${name} still applies policies and mounts from before. ` +
     'Restart it, and unseal it if it does not unseal ' +

@@ -1,7 +1,7 @@
-import { command } from '../../advice/actions.ts';
 import { describeMisfit, describeWaived, type FitSubject } from '../../archive/describe-fit.ts';
 import { type BackupSide, type Fit, fitOf, type Misfit } from '../../archive/fit.ts';
 import { withoutStop } from '../../base/failure.ts';
+import { howToLoad } from '../../seal-keys/keys.ts';
 import type { RestoreObservation } from './observed.ts';
 
 function backupIn({ job }: RestoreObservation): BackupSide {
@@ -53,8 +53,9 @@ function whyKeyIsMissing(reason: Misfit, seen: RestoreObservation): string | und
   }
   if (reason !== 'SealKeyMissing') return undefined;
   const lacking = [sealKeyId, rootSealKeyId].filter((id) => id !== '' && !sealKeyIds.includes(id)).join(' and ');
+  const load = howToLoad({ cluster, namespace: seen.restore.metadata.namespace ?? '' }, { fromFile: true, add: true });
   return (
     `the backup needs seal key ${lacking}, but ${uses}. Add that key with ` +
-    `${command('loadSealKey', { fromFile: true, add: true })}, or restore into a new cluster that has it`
+    `${load}, or restore into a new cluster that has it`
   );
 }

@@ -6,6 +6,7 @@ import { PATHS } from '../../model/server-pod.ts';
 import type { RestoreMarker } from '../../openbao/restore-marker.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { waitUntilRestored } from '../../openbao/wait-until-restored.ts';
+import { BAO } from '../../printed/bao.ts';
 import { markBeforeRestore } from '../cluster/seal-key/mark.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { type RestoreContext, type RestoreReadContext, timeInPhase } from './context.ts';
@@ -98,7 +99,7 @@ export async function isReplaced(ctx: RestoreReadContext, marker: Marked | undef
 function migrationTask({ names }: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const waiting = states.filter(({ seal }) => seal?.migration === true);
   if (waiting.length === 0) return undefined;
-  const unseal = command('unseal', { migrate: true, caFile: `${PATHS.tls}/ca.crt` });
+  const unseal = BAO.unseal({ migrate: true, caFile: `${PATHS.tls}/ca.crt` });
   const commands = waiting.map(({ address }) => {
     const [pod = ''] = new URL(address).hostname.split('.');
     return command('runInPod', { pod, command: unseal }, names.namespace);

@@ -65,7 +65,7 @@ test.each<[string, Partial<RestoreObservation>]>([
   [
     'Failed: the backup needs seal key k0, but OpenBaoCluster bao uses k1. ' +
       'Add that key with kubectl openbao seal-key load ' +
-      `FILE --add, or restore into a new cluster that has it. ${UNCHANGED}`,
+      `FILE --for=bao --add --namespace=team, or restore into a new cluster that has it. ${UNCHANGED}`,
     {
       due: 'check',
       job: ended({ verified: { key: 'a.snap', sealKeyId: 'k0' } }),

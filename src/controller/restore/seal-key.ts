@@ -24,15 +24,19 @@ export async function retiredKeyObstacle(ctx: RestoreReadContext): Promise<strin
   const found = rotationIn(spec, secret);
   const rotation = found && mayNeedOldKey(found.phase) ? found : undefined;
   const needed = retiredKeyFor(spec, secret, restore.status ?? {}) ?? rotation?.from;
-  return needed && whyMembersLack(needed, rotation);
+  return needed && whyMembersLack(ctx, needed, rotation);
 }
 
-function whyMembersLack(needed: string, rotation: Rotation | undefined): string | undefined {
+function whyMembersLack(
+  { names: { cluster, namespace } }: RestoreReadContext,
+  needed: string,
+  rotation: Rotation | undefined,
+): string | undefined {
   if (rotation !== undefined && rotation.from !== needed) {
     return (
       `the backup needs seal key ${needed}, the data may still need ${rotation.from}, ` +
       'and OpenBao takes only one earlier key. Delete ' +
-      `this OpenBaoRestore, and let the rotation end first: ${command('rotateSealKey', {})}`
+      `this OpenBaoRestore, and let the rotation end first: ${command('rotateSealKey', { cluster }, namespace)}`
     );
   }
   return rotation?.phase === 'AwaitingRestore'

@@ -4,6 +4,8 @@ import type { Member } from '../../model/members.ts';
 export function member(ordinal: number, more: Partial<Member> = {}): Member {
   const version = more.version ?? '2.4.0';
   return {
+    namespace: 'team',
+    cluster: 'bao',
     pod: `bao-${ordinal}`,
     uid: String(ordinal),
     ready: true,

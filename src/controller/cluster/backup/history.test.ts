@@ -145,7 +145,7 @@ test('RET-3: a run that deleted no old backup is reported, and the next pods kno
 });
 
 test.each([
-  ['Kubernetes has not created its pod. See kubectl describe job slow', undefined],
+  ['Kubernetes has not created its pod. See kubectl describe job slow --namespace=team', undefined],
   ['ImagePullBackOff: no such image', { reason: 'ImagePullBackOff', message: 'no such image' }],
 ])('a run that cannot start is reported: %s', async (why, waiting) => {
   const kube = await withBackups();

@@ -101,7 +101,7 @@ export function backupReport(
   const health = {
     stuck: stuck.backup,
     storageHint: hint,
-    cronJob: names.backup,
+    names,
     startedWith: initFrom?.backup,
     sealKeys,
     now: operator.now(),
@@ -205,7 +205,13 @@ function rehearsalFindings(
   const { spec } = observed;
   const now = ctx.operator.now();
   if (spec.rehearsal !== undefined) {
-    const evidence = { stuck: stuckRehearsal(observed, now), isPaused: ctx.spec.paused, sealKeys, now };
+    const evidence = {
+      names: ctx.names,
+      stuck: stuckRehearsal(observed, now),
+      isPaused: ctx.spec.paused,
+      sealKeys,
+      now,
+    };
     const auditSetUp = ctx.spec.external ? undefined : setUpOfSpec(ctx.spec, ctx.cluster.status?.served);
     return [restorableFinding(spec, spec.rehearsal, status, { ...evidence, auditSetUp })];
   }

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { command } from '../../../advice/actions.ts';
 import { Failure } from '../../../base/failure.ts';
 import { parseJson } from '../../../base/json.ts';
 import { matches } from '../../../kube/apply.ts';
@@ -8,7 +7,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { hasNeverUnsealed, isReady } from '../../../model/members.ts';
 import { addressOf, memberNames, selectorOf, volumeOf } from '../../../model/names.ts';
 import { RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
-import { availableKeys, digestOf, sealKeyIds, sealKeyIn } from '../../../seal-keys/keys.ts';
+import { availableKeys, digestOf, howToLoad, sealKeyIds, sealKeyIn } from '../../../seal-keys/keys.ts';
 import { CONFIGURATION_FILE } from '../../manifests/configuration.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { isObserved } from '../../model/rollout.ts';
@@ -63,7 +62,7 @@ export function lostKeyFailure({ names }: ReadContext): Failure {
     `Secret ${names.unsealKey} with the seal key is missing, and members cannot unseal without it`,
     {
       hint:
-        `Restart no member. Run ${command('loadSealKey', {})}: it takes the key from a running member, ` +
+        `Restart no member. Run ${howToLoad(names)}: it takes the key from a running member, ` +
         'or from your copy. The ' +
         'operator never creates a new seal key for a cluster that has data.',
     },
@@ -77,7 +76,7 @@ function missingKeyFailure({ names }: ReadContext, ids: readonly string[], neede
   return new SealKeyFailure(message, {
     hint:
       `Restore ${missing}, and restart no member before that: running members may have the only copy. ` +
-      `Run ${command('loadSealKey', {})}. If you are changing ` +
+      `Run ${howToLoad(names)}. If you are changing ` +
       `the key, keep ${missing} as previous_key in spec.unseal.config until a backup shows that the ` +
       'data does not need it: see ' +
       '"Change the seal key"',
@@ -122,7 +121,7 @@ export async function keptKeyProblem(ctx: ReadContext): Promise<string | undefin
   return (
     `the disk of ${pods.map(({ metadata }) => metadata.name).join(' and ')} has data that the seal key in Secret ` +
     `${names.unsealKey} does not open. ` +
-    `Load the saved one with ${command('loadSealKey', { fromFile: true })}. ` +
+    `Load the saved one with ${howToLoad(names, { fromFile: true })}. ` +
     'If the disk is of another cluster, see the manual under "Kept disks"'
   );
 }

@@ -179,9 +179,8 @@ async function waitForBackup(ctx: ReadContext, run: Run | undefined, name: strin
   const failure = run?.outcome?.failure;
   if (failure === undefined) return waitFor(ctx, run, name);
   const cause = withoutStop(sentence(failure));
-  return (
-    `waiting for a backup. Job ${name} failed: ${cause}. ` + `Once that is fixed: ${command('backUp', { wait: false })}`
-  );
+  const backUp = command('backUp', { cluster: ctx.names.cluster, wait: false }, ctx.names.namespace);
+  return `waiting for a backup. Job ${name} failed: ${cause}. Once that is fixed: ${backUp}`;
 }
 
 const laterOf = (time: string, other = time): string => (other > time ? other : time);

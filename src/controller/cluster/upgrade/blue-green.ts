@@ -49,7 +49,7 @@ async function removeMembers(ctx: ClusterContext, others: ClusterNames): Promise
   const [from, to] = [memberNames(others.members), memberNames(ctx.names.members)];
   const stay = memberNames(ctx.names.members, ctx.sets.active?.spec?.replicas);
   const reelected = findReelected(ctx, from);
-  if (reelected !== undefined) return `${describeReelection(reelected)}. ${howToRetry(reelected)}`;
+  if (reelected !== undefined) return `${describeReelection(reelected)}. ${howToRetry(ctx, reelected)}`;
   try {
     const step = await takeRaftStep(ctx, (peers) => stepToLeave(from, to, peers));
     return step ?? (await deleteVolumes(ctx, others, { go: from, stay }));
