@@ -24,3 +24,35 @@
       - { do: followStatus, line: 0 }
       - { do: backUp }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: before, losesDisk: -1, returns: retired }
+- id: reaches-health/QuorumLost
+  says: scaling up with an audit device that OpenBao refuses loses the quorum, and no printed command helps
+  needs: [breakAuditDevice, scale]
+  history:
+    site: kubernetes
+    seed: 984227
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: breakAuditDevice, mistake: prefix }
+      - { do: scale }
+- id: reaches-health/MembersMissing
+  says: with an audit device that OpenBao refuses, a restore and a lost volume leave no leader and no advice
+  needs: [breakAuditDevice, restore, loseVolume]
+  history:
+    site: kubernetes
+    seed: 984287
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: breakAuditDevice, mistake: prefix }
+      - { do: restore, row: -1, fromCopy: false, patienceSeconds: 120 }
+      - { do: loseVolume, member: 0 }
+      - { do: backUp }
+- id: reaches-health/kept-disks
+  says: after the namespace is lost twice, first with its volumes kept, the printed commands do not unseal the members
+  needs: [loseNamespace]
+  history:
+    site: kubernetes
+    seed: 984147
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: later, losesDisk: -1, returns: all }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after, losesDisk: -1, returns: all }
