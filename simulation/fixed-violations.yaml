@@ -2208,3 +2208,16 @@
       - { do: restore, row: 1, onTerminal: true, fromCopy: false, takesOver: false, diesAfter: 0 }
       - { do: restore, row: 1, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 6 }
       - { do: disableEngines }
+- id: latest/older-data
+  says: recover writes a secret of a clone into production, whose later backups then have it
+  history:
+    site: servers
+    seed: 984594
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: clone, ownOrigin: false, retention: {}, asTest: false }
+      - { do: disableEngines }
+      - { do: cloneBacksUp }
+      - { do: recover }

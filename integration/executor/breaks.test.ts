@@ -1,7 +1,10 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../src/api/report.ts';
 import { shortId } from '../../src/archive/short-id.ts';
 import { FaultProxy } from '../faults/proxy.ts';
+import { Folder } from '../servers/folder.ts';
 import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -55,6 +58,40 @@ test.concurrent(
     expect([taken.held, taken.inventory?.count]).toEqual([undefined, 2]);
   },
 );
+
+test.concurrent("recover writes no value that may be a clone's, and offers both sides", async () => {
+  await using resources = new AsyncDisposableStack();
+  const first = resources.use(await OpenBaoServer.start());
+  const second = resources.use(await OpenBaoServer.start({ sealKey: first.sealKey, nodes: 3 }));
+  await withEngine(first, 4);
+  const production = await ExecutorHarness.on(first, minio());
+  const clone = production.with(second);
+  const { key = '' } = (await backUp(production)).backup ?? {};
+  expect((await restore(clone, key, '--test')).exitCode).toBe(0);
+  const token = await first.adminToken();
+  await second.sendToLeader('apps/1', { method: 'POST', headers: { 'x-vault-token': token }, body: { at: 'clone' } });
+  const { key: ofClone = '' } = (await backUp(clone)).backup ?? {};
+  await first.request('DELETE', 'apps/1');
+
+  const sealFile = join(resources.use(await Folder.start()).address, 'seal.json');
+  await writeFile(
+    sealFile,
+    JSON.stringify({ seal: [{ static: { current_key_id: 'test-key', current_key: first.sealKey } }] }),
+  );
+  const recover = (...args: string[]) =>
+    production.run(['recover', ...args, '--origin=production'], { token, env: { REHEARSAL_SEAL_FILE: sealFile } });
+  const offer = `clone[^]*--backup=${shortId(key)}[^]*--backup=${shortId(ofClone)}`;
+  for (const args of [
+    ['apps/1', '--to=apps/1', '--yes'],
+    ['apps/', '--recursive', '--yes'],
+  ]) {
+    const { exitCode, stderr } = await recover(...args);
+    expect([exitCode, stderr]).toEqual([25, expect.stringMatching(offer)]);
+  }
+  expect((await first.request('GET', 'apps/1')).status).toBe(404);
+  expect((await recover('apps/1', '--to=apps/1', '--yes', `--backup=${shortId(key)}`)).exitCode).toBe(0);
+  expect(await first.read('apps/1')).toEqual({ at: 1 });
+});
 
 test.concurrent('without retention a lost engine is reported, and its acceptance outlasts the setting', async () => {
   await using openbao = await OpenBaoServer.start();

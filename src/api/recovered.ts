@@ -44,6 +44,11 @@ export const originSchema = z.object({
   /** Whether the search has ruled out that restored backup. Absent from older executors. */
   isRestoredSearched: z.boolean().optional(),
   /**
+   * Key of a backup of other servers, for as long as it is open which of the two are a clone. Absent for a backup that
+   * the user has named, and from older executors.
+   */
+  ofOtherServers: z.string().optional(),
+  /**
    * Key of the newest backup that was passed over because a restore has discarded its data. Absent from older
    * executors.
    */

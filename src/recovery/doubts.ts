@@ -50,6 +50,7 @@ export function doubtAboutSecret(secret: RecoveredSecret, named: Named, commandF
   const isLatest = named.secretVersion === undefined;
   const doubts = [
     ...(isLatest ? [...ofLostVersion(secret), ...ofNewerBackups(secret)] : []),
+    ...ofClone(secret),
     // After a restore, one number can stand for two versions.
     ...(secret.isUndisputed === true ? [] : ofRestore(secret, 'this value')),
   ];
@@ -73,6 +74,7 @@ export function doubtAboutFolder(
   const outdated = (folder.outdated ?? []).filter(({ name }) => wanted.has(name));
   const doubts = [
     ...ofNewerBackups(folder),
+    ...(names.length === 0 ? [] : ofClone(folder)),
     ...(discarded.length === 0 ? [] : ofRestore(folder, `the values of ${some(discarded)}`)),
     ...[...Map.groupBy(outdated, ({ backup }) => backup)].map(([backup, group]): Doubt => ({
       reason: `a newer backup has a later, deleted version of ${some(group.map(({ name }) => name))}`,
@@ -90,7 +92,7 @@ export function doubtAboutItems(found: RecoveredItems, commandFor: CommandFor): 
   if (found.isNamed) return undefined;
   return refusal(
     found,
-    [...ofNewerBackups(found), ...ofRestore(found, 'the backup that has it')],
+    [...ofNewerBackups(found), ...ofClone(found), ...ofRestore(found, 'the backup that has it')],
     undefined,
     commandFor,
   );
@@ -144,6 +146,12 @@ function ofNewerBackups({ damaged, moved = [], movedTo }: Origin): Doubt[] {
     other: ['the later values', movedTo === undefined ? "use the engine's new path" : { backup, path: movedTo }],
   });
   return [...(damaged.length === 0 ? [] : [ofDamaged]), ...moved.slice(0, 1).map(ofMoved)];
+}
+
+function ofClone({ ofOtherServers: backup }: Origin): Doubt[] {
+  if (backup === undefined) return [];
+  const reason = `the backup that has it may be of a clone: ${backup} is of other servers`;
+  return [{ reason, other: ['what those servers had', { backup }] }];
 }
 
 function ofRestore({ rolledBackTo, isRestoredSearched }: Origin, what: string): Doubt[] {

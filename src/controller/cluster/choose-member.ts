@@ -81,11 +81,8 @@ function whoLags(others: readonly Member[], lagging: Replication['lagging']): Wa
   for (const member of others) {
     const state = lagging.get(member.pod);
     if (state === undefined || awaitsCertificate(member, state)) continue;
-    return {
-      reason: lagOf(state),
-      fix: `See the log of ${member.pod}. To restart it: ${command('deletePods', { pods: [member.pod] }, member.namespace)}`,
-      isPolled: true,
-    };
+    const restart = command('deletePods', { pods: [member.pod] }, member.namespace);
+    return { reason: lagOf(state), fix: `See the log of ${member.pod}. To restart it: ${restart}`, isPolled: true };
   }
   return undefined;
 }

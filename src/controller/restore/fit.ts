@@ -53,7 +53,7 @@ function whyKeyIsMissing(reason: Misfit, seen: RestoreObservation): string | und
   }
   if (reason !== 'SealKeyMissing') return undefined;
   const lacking = [sealKeyId, rootSealKeyId].filter((id) => id !== '' && !sealKeyIds.includes(id)).join(' and ');
-  const load = howToLoad({ cluster, namespace: seen.restore.metadata.namespace ?? '' }, { fromFile: true, add: true });
+  const load = howToLoad({ cluster, namespace: seen.restore.metadata.namespace }, { fromFile: true, add: true });
   return (
     `the backup needs seal key ${lacking}, but ${uses}. Add that key with ` +
     `${load}, or restore into a new cluster that has it`

@@ -1,6 +1,6 @@
 import type { Found } from '../../../api/recovered-folder.ts';
 import type { BackupOpener, WithBackup } from '../../operations/open-backup.ts';
-import { backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
+import { backupOfOtherServers, backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
 import { rollbackOf } from '../../operations/recover/discarded.ts';
 import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
 import type { SearchInput } from '../../operations/recover/search.ts';
@@ -42,7 +42,11 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
       throw error;
     }
   };
-  const search = { backups, withBackup, findReplaced, findRolledBack, isNamed, log };
+  const findOfOtherServers: SearchInput['findOfOtherServers'] = async ({ key }) =>
+    repository && !isNamed
+      ? backupOfOtherServers((history ??= await repository.list(signal)), selector, key)
+      : undefined;
+  const search = { backups, withBackup, findReplaced, findRolledBack, findOfOtherServers, isNamed, log };
   const version = typeof secretVersion === 'string' ? Number(secretVersion) : undefined;
   const found: Promise<Found> =
     options.recursive === true ? searchFolder(search, path) : searchSecret(search, path, version);

@@ -6,6 +6,7 @@ import { words } from '../../../base/words.ts';
 import { canBeLatest, type ListedBackup } from '../../../history/backup.ts';
 import { wasTest } from '../../../history/earlier-releases.ts';
 import { type History, isAfter } from '../../../history/history.ts';
+import { isOtherLog } from '../../../history/raft-log.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -66,6 +67,19 @@ function keptForData(
   const keys = new Set(evaluateLatest(catalogue, selector).breaks.flatMap(({ withData }) => withData));
   // Never continue with the backups of a predecessor.
   return catalogue.backups.filter(({ key, cluster }) => keys.has(key) && cluster.id === latest.cluster.id).reverse();
+}
+
+/**
+ * Returns the key of a backup from the other side, if two sets of servers back up as the cluster and no person has said
+ * which is the clone.
+ */
+export function backupOfOtherServers(history: History, selector: BackupQuery, key: string): string | undefined {
+  const { latest, doubts } = evaluateLatest(history, selector);
+  const { alternative } = doubts.find(({ reason }) => reason === 'OtherServers') ?? {};
+  const own = history.backups.find((backup) => backup.key === key);
+  if (alternative === undefined || own === undefined) return undefined;
+  const sides = history.backups.filter((backup) => backup !== own && [alternative, latest?.key].includes(backup.key));
+  return (sides.find((side) => isOtherLog(side, own)) ?? sides[0])?.key;
 }
 
 /** Key of the newest pre-restore backup of an origin. `latest` and `--before` never select those. */

@@ -43,7 +43,7 @@ async function itemsOf(search: BackupSearch<object>, hit: Hit<ItemsInBackup>): P
   return {
     ...place,
     ...origin,
-    ...sourceOf(search, hit),
+    ...(await sourceOf(search, hit)),
     isNamed: search.input.isNamed === true,
     ...contents,
     engineSettings,
@@ -87,7 +87,7 @@ async function secretOf(
   return {
     secret: {
       ...hit.found.secret,
-      ...sourceOf(search, hit),
+      ...(await sourceOf(search, hit)),
       // Only backups that are newer than the first one with the secret can have a later version.
       ...(await newerBackups(search, newest, secret)),
       ...(!isThere && lostVersion(input, newest, hit, version)),
@@ -148,7 +148,7 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
           .filter((each) => !isShared(rollback, each))
           .map(({ name }) => name);
   const more = await findMore(search, hit);
-  return { folder: { ...folder, ...origin, ...sourceOf(search, hit), ...more, replaced, discarded } };
+  return { folder: { ...folder, ...origin, ...(await sourceOf(search, hit)), ...more, replaced, discarded } };
 }
 
 /** Whether the restored backup has a value too. KV version 1 has no times, so that is never known there. */
@@ -163,10 +163,10 @@ function mayHavePath(backup: BackupFacts, known: BackupFacts, mountId = ''): boo
 }
 
 /** The backup that the values are from. */
-function sourceOf(
+async function sourceOf(
   search: BackupSearch<object>,
   { backup: { manifest, rollback }, clusterId }: Hit<object>,
-): Pick<Origin, 'backup' | 'made' | 'clusterId' | 'rolledBackTo' | 'isRestoredSearched'> {
+): Promise<Pick<Origin, 'backup' | 'made' | 'clusterId' | 'rolledBackTo' | 'isRestoredSearched' | 'ofOtherServers'>> {
   const restored = search.backups.find((each) => each.manifest.key === rollback?.key);
   return {
     backup: manifest.key,
@@ -174,6 +174,7 @@ function sourceOf(
     clusterId,
     rolledBackTo: rollback?.key,
     isRestoredSearched: restored && !restored.rollback && !search.failures.has(restored),
+    ofOtherServers: await search.input.findOfOtherServers?.(manifest),
   };
 }
 

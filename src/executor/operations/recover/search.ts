@@ -19,6 +19,8 @@ export interface SearchInput {
   readonly findReplaced?: (mayHave?: (backup: BackupFacts) => boolean) => Promise<string | undefined>;
   /** Finds the restore that has discarded the data of a backup. */
   readonly findRolledBack?: (backup: BackupFacts) => Promise<Rollback | undefined>;
+  /** Finds the key of a backup of other servers, if either those or the servers of this backup are a clone. */
+  readonly findOfOtherServers?: (backup: BackupFacts) => Promise<string | undefined>;
   /** Whether the user has named the only backup. */
   readonly isNamed?: boolean;
   readonly log: (line: Words) => void;
