@@ -2221,3 +2221,16 @@
       - { do: disableEngines }
       - { do: cloneBacksUp }
       - { do: recover }
+- id: last-copy/of-lost-engine
+  says: a take-over excuses the loss of an engine that only a later backup with a slow clock has
+  history:
+    site: kubernetes
+    seed: 986656
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: restore, row: -1, fromCopy: false, patienceSeconds: 120 }
+      - { do: setRetention, retention: { maxCount: 1 } }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUpWithWrongClock, hours: -3 }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }

@@ -135,6 +135,17 @@ function followsAccepted(
   return acceptances.some((acceptance) => acceptance.origin === origin && backupName(acceptance.key) < backupName(key));
 }
 
+/**
+ * Returns the position of the first backup after a restore. A backup that is dated before its predecessor had a clock
+ * that was behind, so the store's clock places it. Otherwise a take-over would excuse the loss of later data.
+ */
+function positionOf(restore: Restore, compared: readonly ListedBackup[]): number {
+  const isMisdatedLater = ({ started, stored = started }: ListedBackup, at: number): boolean =>
+    stored > restore.received &&
+    compared.slice(0, at).some((earlier) => earlier.started > started && isAfter(restore, earlier));
+  return compared.findLastIndex((backup, at) => isAfter(restore, backup) && !isMisdatedLater(backup, at)) + 1;
+}
+
 /** Finds the confirmed take-overs. The map's key is the position of the first backup after each take-over. */
 function takeOversIn(
   compared: readonly ListedBackup[],
@@ -147,7 +158,7 @@ function takeOversIn(
     ),
   );
   for (const restore of restores.filter((each) => each.takesOver === true && !isAfter(each, newest))) {
-    const at = compared.findLastIndex((backup) => isAfter(restore, backup)) + 1;
+    const at = positionOf(restore, compared);
     const next = compared.slice(at).find(canBeLatest) ?? compared[at];
     if (next === undefined || !isOfRestoredServers(next, restore, backups, addresses)) continue;
     if (
@@ -181,7 +192,7 @@ function otherRestoresIn(
   for (const restore of restores) {
     const { servers, takesOver, clusterId } = restore;
     if (servers === undefined || takesOver === true || clusterId === undefined) continue;
-    const at = compared.findLastIndex((backup) => isAfter(restore, backup)) + 1;
+    const at = positionOf(restore, compared);
     const key = restoredKey(backups, restore);
     const own = [...addresses, compared[at]?.source?.address ?? []].flat();
     const restored = backups.find((backup) => backup.key === key);
