@@ -65,7 +65,7 @@ export function byFinish(a: ListedBackup, b: ListedBackup): number {
  * Returns when a backup was finished, but no later than the store received it. This corrects a clock that was ahead,
  * and is valid for copies too.
  */
-function finishTime({ finished, stored = finished }: ListedBackup): number {
+export function finishTime({ finished, stored = finished }: ListedBackup): number {
   return Math.min(finished.getTime(), stored.getTime());
 }
 

@@ -4,7 +4,7 @@ import { parseObjectKey } from '../../archive/keys.ts';
 import { Failure } from '../../base/failure.ts';
 import { joinWords, words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { isFuture, latestBackup, type LatestFilter } from '../../history/latest.ts';
+import { finishTime, isFuture, latestBackup, type LatestFilter } from '../../history/latest.ts';
 import type { LatestQuery } from '../../history/verdict.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 
@@ -70,7 +70,8 @@ export function newerUnusable(
 }
 
 function mayHaveNewerData(stored: Date, manifest: ListedBackup | undefined, selected: ListedBackup): boolean {
-  if (stored < (selected.stored ?? selected.finished)) return false;
+  // After a move of the bucket, the store's times of the two can be in any order.
+  if (stored.getTime() < finishTime(selected)) return false;
   return manifest?.cluster.id !== selected.cluster.id || manifest.raft.index > selected.raft.index;
 }
 
