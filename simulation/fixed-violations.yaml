@@ -2234,3 +2234,30 @@
       - { do: backUpWithWrongClock, hours: -3 }
       - { do: disableEngine, engine: apps }
       - { do: backUp }
+- id: latest/older-data
+  says: after a move of the bucket, a restore passes over the newest backup, whose clock was ahead
+  history:
+    site: servers
+    seed: 988797
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: loseSlowly, engine: secret, rounds: 2 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: moveBucket }
+- id: last-copy/of-lost-engine
+  says: a checker blames retention for deleting the backup of a recovered secret, which a person had given up
+  history:
+    site: servers
+    seed: 988192
+    setup:
+      { members: 1, retention: { monthly: 12 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: disableEngine, engine: secret }
+      - { do: backUp }
+      - { do: recover }
+      - { do: accept }
+      - { do: disableEngine, engine: secret }

@@ -56,3 +56,39 @@
     steps:
       - { do: loseNamespace, keepsVolumes: true, loadsKey: later, losesDisk: -1, returns: all }
       - { do: loseNamespace, keepsVolumes: false, loadsKey: after, losesDisk: -1, returns: all }
+- id: reaches-health/failure-url
+  says: a backup of an earlier origin that is dated ahead passes for a shared folder, and no acceptance ends that
+  needs: [backUpWithWrongClock, changeOrigin, rebuildServers]
+  history:
+    site: servers
+    seed: 988434
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: changeOrigin, onWorkstation: old }
+      - { do: rebuildServers, sameAddresses: false }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: rebuildServers, sameAddresses: false }
+- id: reaches-health/SourceUnusable
+  says: when all volumes are lost and the only backup of kind manual is damaged, no printed command helps
+  needs: [restoreByExecutor, damageSnapshot, loseAllVolumes]
+  history:
+    site: kubernetes
+    seed: 988826
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: restoreByExecutor, row: 1, onTerminal: true }
+      - { do: damageSnapshot, row: -1 }
+      - { do: loseAllVolumes }
+- id: ends/busy-program
+  says: with the store down and an audit volume full, four nights take more than 20000 timers and requests
+  needs: [storeOutage, fillAuditVolume, nights]
+  history:
+    site: kubernetes
+    seed: 988134
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: storeOutage }
+      - { do: fillAuditVolume }
+      - { do: nights, count: 1 }
+      - { do: nights, count: 3 }

@@ -67,6 +67,8 @@ export class Model {
   /** When each secret was written, by any cluster. */
   readonly #since = new Map<string, number>();
   readonly #removedInPlace = new Set<string>();
+  /** Recovered secrets whose backups an acceptance has given up, until a new snapshot has them. */
+  #givenUp = new Set<string>();
 
   constructor(world: World, site: Site) {
     this.#world = world;
@@ -113,12 +115,14 @@ export class Model {
 
   /** The lost secrets whose last copy has to stay. */
   protectedLosses(): string[] {
-    return [...this.lost].filter((secret) => !this.keptLosses.hasExpired(secret, this.#world.clock.now()));
+    return [...this.lost.difference(this.#givenUp)].filter(
+      (secret) => !this.keptLosses.hasExpired(secret, this.#world.clock.now()),
+    );
   }
 
   /** The lost secrets that have to raise an alarm. */
   alarmingLosses(): string[] {
-    return [...this.lost].filter((secret) => !this.keptLosses.covers(secret));
+    return [...this.lost.difference(this.#givenUp)].filter((secret) => !this.keptLosses.covers(secret));
   }
 
   /** The live secrets of the engine at a path. */
@@ -175,6 +179,9 @@ export class Model {
     if (this.isDataGone && entries !== undefined) this.#setLive(secretsIn(entries));
     this.isDataGone &&= entries === undefined;
     this.lost.clear();
+    const accepted = this.lastOfProduction()?.secrets ?? new Set();
+    const backedUp = new Set(this.backups().flatMap(({ snapshot }) => [...snapshot.secrets]));
+    this.#givenUp = backedUp.difference(accepted).intersection(this.live);
     this.acceptedAt = this.#world.clock.now();
   }
 
@@ -259,7 +266,9 @@ export class Model {
       isOfEmptySuccessor: this.isDataGone,
     });
     const snapshot = this.snapshots.in(archive);
-    if (isOfProduction && snapshot) this.keptLosses.noteSnapshot(this.lost, snapshot, this.lastOfProduction());
+    if (!isOfProduction || snapshot === undefined) return;
+    this.keptLosses.noteSnapshot(this.lost, snapshot, this.lastOfProduction());
+    this.#givenUp = this.#givenUp.difference(snapshot.secrets);
   }
 
   #noteUnlisted({ report }: Run): void {
