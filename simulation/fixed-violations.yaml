@@ -2261,3 +2261,17 @@
       - { do: recover }
       - { do: accept }
       - { do: disableEngine, engine: secret }
+- id: latest/older-data
+  says: after a move of the bucket, a restore passes over the newest backup, whose clock was behind
+  history:
+    site: servers
+    seed: 990835
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: lifecycleRule, days: 0, onlyLarge: true }
+      - { do: nights, count: 1 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: accept }
+      - { do: moveBucket }
+      - { do: backUpWithWrongClock, hours: -3 }

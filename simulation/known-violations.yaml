@@ -92,3 +92,18 @@
       - { do: fillAuditVolume }
       - { do: nights, count: 1 }
       - { do: nights, count: 3 }
+- id: comes-to-rest/writes
+  says: after a backup dated ahead and a restore, a copy takes the restored backup only in its second run
+  needs: [backUpWithWrongClock, restore]
+  history:
+    site: servers
+    seed: 990307
+    setup: { members: 1, retention: {}, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: restore, row: 4, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }

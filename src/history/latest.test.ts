@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { aManifest } from '../archive/testing/manifest.ts';
-import { latestBackup } from './latest.ts';
+import { findMisdated, latestBackup } from './latest.ts';
 
 const NOW = new Date('2026-12-18T12:00:00Z');
 
@@ -42,4 +42,13 @@ test('the order in which backups were copied does not decide which is the latest
   const lost = { ...made('lost', 10_000, 1), stored: new Date('2026-12-18T09:00:05Z') };
   const since = { ...made('since', 4_001, 2), stored: new Date('2026-12-18T09:00:00Z') };
   expect(latestBackup([lost, since], NOW)?.key).toBe('since');
+});
+
+test('in a moved bucket, a higher index with an earlier date is a doubt, unless a restore explains it', () => {
+  const latest = { ...made('latest', 4_001, 2), stored: new Date('2026-12-18T09:00:00Z') };
+  const other = { ...made('other', 10_000, 1), stored: new Date('2026-12-18T09:00:05Z') };
+  const restore = { record: 'restore', time: latest.started, received: latest.stored };
+  const backups = [other, latest];
+  expect(findMisdated({ backups, restores: [] }, latest)).toBe(other);
+  expect(findMisdated({ backups, restores: [restore] }, latest)).toBeUndefined();
 });

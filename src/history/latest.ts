@@ -3,7 +3,9 @@ import { nameToRestore } from '../archive/backup-names.ts';
 import { ADOPTED } from '../archive/manifest.ts';
 import { joinWords, type Words, words } from '../base/words.ts';
 import type { ListedBackup } from './backup.ts';
-import { CLOCK_SKEW_MS, countSurpassing } from './order.ts';
+import { type History, isAfter } from './history.ts';
+import { CLOCK_SKEW_MS, countSurpassing, isOriginalUpload } from './order.ts';
+import { isOtherLog } from './raft-log.ts';
 
 /** Whether a time is further in the future than clock skew explains. */
 export function isFuture(time: Date, now: Date): boolean {
@@ -74,23 +76,30 @@ export function finishTime({ finished, stored = finished }: ListedBackup): numbe
  * has a higher Raft index, and the store received it later.
  */
 export function findMisdated(
-  backups: readonly ListedBackup[],
+  { backups, restores }: Pick<History, 'backups' | 'restores'>,
   latest: ListedBackup,
   before?: Date,
 ): ListedBackup | undefined {
   const { stored, finished } = latest;
-  // In a copy of the bucket, the store's times are those of the copying, and say nothing about the order.
-  if (stored === undefined || stored.getTime() > finished.getTime() + CLOCK_SKEW_MS) return undefined;
-  return backups.findLast(
-    ({ stored: time = stored, ...other }) =>
+  if (stored === undefined) return undefined;
+  // In a copy of the bucket, the store's times may be those of the copying. A restore or other servers then explain a
+  // higher index better.
+  const isExplained = (other: ListedBackup): boolean =>
+    !isOriginalUpload(finished, stored) &&
+    (isOtherLog(latest, other) || restores.some((restore) => isAfter(restore, other)));
+  return backups.findLast((other) => {
+    const { stored: time = stored } = other;
+    return (
       other.kind !== 'pre-restore' &&
       other.origin === latest.origin &&
       other.cluster.id === latest.cluster.id &&
       other.raft.index > latest.raft.index &&
       other.finished < finished &&
       time > stored &&
-      (before === undefined || time < before),
-  );
+      (before === undefined || time < before) &&
+      !isExplained(other)
+    );
+  });
 }
 
 /** Returns the message that `latest` is ambiguous, for a backup that {@link findMisdated} has found. */

@@ -68,7 +68,7 @@ function marker(
   viewer: LatestQuery,
   { latest, breaks, predecessors }: LatestVerdict,
 ): (backup: ListedBackup) => string[] {
-  const isAmbiguous = latest !== undefined && findMisdated(catalogue.backups, latest) !== undefined;
+  const isAmbiguous = latest !== undefined && findMisdated(catalogue, latest) !== undefined;
   const plainMark = isAmbiguous ? 'latest by date' : 'latest';
   const latestMark = findUnusable(catalogue, viewer) === undefined ? plainMark : 'latest usable';
   const withLostData = new Set(breaks.flatMap(({ withData }) => withData));
@@ -97,7 +97,7 @@ export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: La
 function notesOnLatest(catalogue: Catalogue, viewer: LatestQuery, verdict: LatestVerdict): Words[] {
   const { latest, predecessors } = verdict;
   if (latest === undefined) return [];
-  const misdated = findMisdated(catalogue.backups, latest);
+  const misdated = findMisdated(catalogue, latest);
   const ofPredecessors = sentences(
     `${predecessors.length} backup(s) are of an earlier cluster with this name, so latest is ambiguous. ` +
       'Restore one by its ID.',

@@ -22,7 +22,7 @@ export function toReportedVerdict(
   const { latest, doubts } = verdict;
   if (latest === undefined) return reportFutureBackup(catalogue, query);
   const unusable = findUnusable(catalogue, query);
-  const misdated = findMisdated(catalogue.backups, latest, query.before);
+  const misdated = findMisdated(catalogue, latest, query.before);
   const further: ReportedDoubt[] = [
     ...(unusable === undefined ? [] : [{ reason: 'Unusable' as const, alternative: unusable }]),
     ...(misdated === undefined ? [] : [{ reason: 'Misdated' as const, alternative: misdated.key }]),

@@ -230,7 +230,7 @@ function selectLatest(
   if (ambiguous !== undefined) throw new LatestRefused(ambiguous, verdict, true);
   if (doubts.length > 0 && selector.refusal) throw new LatestRefused(selector.refusal(doubts), verdict);
   for (const message of messagesBesidesPredecessors(evaluated)) selector.warn?.(message);
-  const misdated = findMisdated(history.backups, found.manifest, selector.before);
+  const misdated = findMisdated(history, found.manifest, selector.before);
   if (misdated !== undefined) {
     const hint = 'A clock was probably wrong. Name the backup that you want, or make a new backup.';
     const failure = new Failure('config', misdatedMessage(found.manifest, misdated), { hint });
