@@ -2275,3 +2275,15 @@
       - { do: accept }
       - { do: moveBucket }
       - { do: backUpWithWrongClock, hours: -3 }
+- id: latest/clone-data-of-other-origin
+  says: a restore with the earlier origin takes the backup of a clone, although a later backup was accepted instead
+  history:
+    site: servers
+    seed: 992436
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: clone, ownOrigin: false, retention: {}, asTest: false }
+      - { do: changeOrigin, onWorkstation: old }
+      - { do: lifecycleRule, days: 0, onlyLarge: false }
+      - { do: cloneBacksUp }

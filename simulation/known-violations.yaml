@@ -107,3 +107,20 @@
       - { do: backUp }
       - { do: backUpWithWrongClock, hours: 3 }
       - { do: restore, row: 4, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }
+- id: latest/older-data
+  says: recover writes the secret of a clone whose manifest, of the first release, names no members
+  needs: [backUpWithWrongClock, pinExecutor, cloneBacksUp, recover]
+  history:
+    site: servers
+    seed: 992063
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: storeFull }
+      - { do: pinExecutor, release: 0 }
+      - { do: storeFull }
+      - { do: write, engine: secret, count: 1 }
+      - { do: disableEngine, engine: secret }
+      - { do: clone, ownOrigin: false, retention: {}, asTest: false }
+      - { do: cloneBacksUp }
+      - { do: recover }

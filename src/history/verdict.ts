@@ -243,7 +243,7 @@ function doubtsOfStrangers(
 /**
  * Returns a doubt if a backup of another origin, with the same cluster ID, may be the right one.
  * - If the query names the origin of `latest`, that is a newer backup which may come from the same servers, after their
- *   origin has changed.
+ * origin has changed, or which a person has accepted in place of `latest`.
  * - Otherwise it is a backup of other servers, unless the servers of `latest` were accepted or have taken over since.
  */
 function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {
@@ -255,18 +255,24 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
     (byFinish(backup, latest) > 0 ||
       (backup.raft.index > latest.raft.index && Number(backup.stored) > Number(latest.stored))) &&
     !isOtherLog(backup, latest);
+  const wasAcceptedInstead = (backup: ListedBackup): boolean =>
+    byFinish(backup, latest) > 0 &&
+    history.acceptances.some(({ key }) => key === backup.key) &&
+    findLineage(history, backup, {}).backups.some(({ key }) => key === latest.key);
   // A clone that has replaced its servers no longer shows another log, but its Raft index is still behind.
   const isOfOtherServers = (backup: ListedBackup): boolean =>
     isOtherLog(backup, latest) ||
     mayBeOfNamedServers(backup, latest, query) ||
     (backup.finished <= latest.started && latest.raft.index < backup.raft.index && latest.raft.members !== undefined);
   const other = isAsked
-    ? others.findLast(mayBeNewerOfSameServers)
+    ? others.findLast((backup) => mayBeNewerOfSameServers(backup) || wasAcceptedInstead(backup))
     : others.findLast((backup) => isOfOtherServers(backup) && !isSuperseded(history, backup, latest, query));
   if (other === undefined) return [];
   const [theirs, which] = [
     other.origin ?? 'none',
-    isAsked ? 'is newer, and may be of the same servers' : 'is of other servers',
+    isAsked
+      ? `is newer, and ${wasAcceptedInstead(other) ? 'was accepted' : 'may be of the same servers'}`
+      : 'is of other servers',
   ];
   return [
     {
