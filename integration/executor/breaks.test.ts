@@ -23,16 +23,21 @@ const backUp = async (harness: ExecutorHarness, ...flags: string[]): Promise<Rep
 const restore = async (harness: ExecutorHarness, ...args: string[]) =>
   harness.run(['restore', ...args, '--origin=production'], { token: await harness.openbao.adminToken() });
 
+/** Production with secrets, and empty servers that have its seal key and its bucket. */
+async function startWithClone(resources: AsyncDisposableStack, secrets: number) {
+  const first = resources.use(await OpenBaoServer.start());
+  // The servers of tests all have the same names, so this clone differs by having three.
+  const second = resources.use(await OpenBaoServer.start({ sealKey: first.sealKey, nodes: 3 }));
+  await withEngine(first, secrets);
+  const production = await ExecutorHarness.on(first, minio());
+  return { first, second, production, clone: production.with(second) };
+}
+
 test.concurrent(
   "RET-3: a clone with production's configuration deletes nothing, until its servers take over",
   async () => {
     await using resources = new AsyncDisposableStack();
-    const first = resources.use(await OpenBaoServer.start());
-    // The servers of tests all have the same names, so this clone differs by having three.
-    const second = resources.use(await OpenBaoServer.start({ sealKey: first.sealKey, nodes: 3 }));
-    await withEngine(first, 60);
-    const production = await ExecutorHarness.on(first, minio());
-    const clone = production.with(second);
+    const { first, production, clone } = await startWithClone(resources, 60);
     await backUp(production);
     const { key = '' } = (await backUp(production)).backup ?? {};
 
@@ -61,11 +66,7 @@ test.concurrent(
 
 test.concurrent("recover writes no value that may be a clone's, and offers both sides", async () => {
   await using resources = new AsyncDisposableStack();
-  const first = resources.use(await OpenBaoServer.start());
-  const second = resources.use(await OpenBaoServer.start({ sealKey: first.sealKey, nodes: 3 }));
-  await withEngine(first, 4);
-  const production = await ExecutorHarness.on(first, minio());
-  const clone = production.with(second);
+  const { first, second, production, clone } = await startWithClone(resources, 4);
   const { key = '' } = (await backUp(production)).backup ?? {};
   expect((await restore(clone, key, '--test')).exitCode).toBe(0);
   const token = await first.adminToken();

@@ -5,12 +5,11 @@
 import type { Condition, Finding } from '../api/condition.ts';
 import { type BackupStatus, hasSeveralPredecessors, successorBackup } from '../health/history.ts';
 import { BACKUPS_INTACT, isRecentLoss, type LostBackups } from '../health/intact.ts';
-import type { ClusterNames } from '../model/names.ts';
+import type { ClusterPlace } from '../model/names.ts';
 import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
 import { action } from './actions.ts';
 import { type Advice, conditionMessage } from './advice.ts';
 
-type Names = Pick<ClusterNames, 'namespace' | 'cluster'>;
 /** The stored conditions of a cluster. */
 type Known = readonly Pick<Condition, 'type'>[];
 
@@ -20,7 +19,7 @@ type Known = readonly Pick<Condition, 'type'>[];
  */
 export function retentionFinding(
   status: BackupStatus,
-  { namespace, cluster }: Names,
+  { namespace, cluster }: ClusterPlace,
   accepted: string | undefined,
 ): Finding[] {
   const type = 'RetentionHeld';
@@ -49,7 +48,7 @@ export function retentionFinding(
 }
 
 /** Whether backups of an earlier cluster with this name wait for a decision. */
-export function predecessorFinding(status: BackupStatus, names: Names, known: Known = []): Finding[] {
+export function predecessorFinding(status: BackupStatus, names: ClusterPlace, known: Known = []): Finding[] {
   const type = 'PredecessorBackups';
   const choice = predecessorChoice(status, names.cluster);
   if (choice !== undefined)
@@ -88,7 +87,7 @@ export function predecessorChoice(status: BackupStatus, cluster: string): Advice
 /** Whether backups have recently vanished or changed. A cluster that never lost one has no such condition. */
 export function intactFinding(
   { lastLoss }: BackupStatus,
-  { namespace, cluster }: Names,
+  { namespace, cluster }: ClusterPlace,
   now: Date,
   known: Known = [],
 ): Finding[] {

@@ -5,7 +5,7 @@ import { controlCharacterProblem } from '../api/target-rules.ts';
 import { sentence } from '../base/failure.ts';
 import { shellWords } from '../base/shell.ts';
 import { formatBytes } from '../base/units.ts';
-import { type ClusterNames } from '../model/names.ts';
+import type { ClusterNames } from '../model/names.ts';
 import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 import { type BackupHealth, backupHealth, type HealthProblem } from './backup-health.ts';

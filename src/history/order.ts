@@ -6,7 +6,7 @@ import { parseObjectKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { byKey } from '../base/paths.ts';
 import { type AcceptanceContext, acceptedName, backupName, isAccepted } from './acceptance.ts';
-import { type ListedBackup } from './backup.ts';
+import type { ListedBackup } from './backup.ts';
 import { isOtherLog } from './raft-log.ts';
 
 /** The time at which the store received each snapshot, by the store's clock. */

@@ -269,7 +269,6 @@ function findMissing(
     ...stored,
     manifests: [...stored.manifests, ...expected],
     damaged: keys.union(stored.damaged ?? new Set<string>()),
-
     // They count as received now. Without a time of arrival, each would count as the first backup of its period.
     received: new Map([...(stored.received ?? []), ...expected.map(({ key }) => [key, now] as const)]),
   };

@@ -243,7 +243,7 @@ function doubtsOfStrangers(
 /**
  * Returns a doubt if a backup of another origin, with the same cluster ID, may be the right one.
  * - If the query names the origin of `latest`, that is a newer backup which may come from the same servers, after their
- * origin has changed, or which a person has accepted in place of `latest`.
+ *   origin has changed, or which a person has accepted in place of `latest`.
  * - Otherwise it is a backup of other servers, unless the servers of `latest` were accepted or have taken over since.
  */
 function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQuery): Doubt[] {

@@ -2,14 +2,14 @@ import { isTrue } from '../kube/conditions.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { TOOL_COMMANDS } from '../printed/tools.ts';
-import { type ClusterNames, isPartOf, memberNames } from './names.ts';
+import { type ClusterNames, type ClusterPlace, isPartOf, memberNames } from './names.ts';
 import { hasOnlyOwnGate } from './permit.ts';
 import { ACTIVE, GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
 
 type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
 
 /** One member as its pod shows it. OpenBao itself puts the labels on its pod. */
-export interface Member extends Pick<ClusterNames, 'namespace' | 'cluster'> {
+export interface Member extends ClusterPlace {
   readonly pod: string;
   readonly uid: string;
   readonly ready: boolean;
@@ -72,7 +72,7 @@ interface Moment {
   readonly losing?: ReadonlySet<string>;
 }
 
-function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Omit<Member, 'namespace' | 'cluster'> {
+function observe(pod: Stored<Pod>, { updateRevision, now, losing }: Moment): Omit<Member, keyof ClusterPlace> {
   const { name, uid, labels = {} } = pod.metadata;
   const readiness = readinessOf(pod);
   const state = stateIn(labels, readiness.ready);

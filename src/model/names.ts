@@ -41,6 +41,9 @@ export interface ClusterNames {
   readonly rehearsalAccount: string;
 }
 
+/** The names that lead a command to a cluster. */
+export type ClusterPlace = Pick<ClusterNames, 'namespace' | 'cluster'>;
+
 /** Port of the API. */
 export const API_PORT = 8200;
 /** Port on which members talk Raft to each other. */

@@ -3,7 +3,7 @@ import type { OpenBaoRestore, RestoreStatus } from '../api/restore.ts';
 import { parseObjectKey } from '../archive/keys.ts';
 import { backupName } from '../history/acceptance.ts';
 import type { Kind, Stored } from '../kube/object.ts';
-import type { ClusterNames } from './names.ts';
+import type { ClusterPlace } from './names.ts';
 
 /** How OpenBaoRestores are found in the API. */
 export const OpenBaoRestores: Kind<OpenBaoRestore> = {
@@ -92,7 +92,7 @@ interface RestoreSource {
 /** Restores of a cluster that have not ended, the oldest first. */
 export function restoresOf(
   { restores }: RestoreSource,
-  { namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>,
+  { namespace, cluster }: ClusterPlace,
 ): Stored<OpenBaoRestore>[] {
   const age = ({ metadata }: Stored<OpenBaoRestore>): string => `${metadata.creationTimestamp} ${metadata.name}`;
   return restores
@@ -125,6 +125,6 @@ export function restoreAfter(
 /**
  * Whether the data of a cluster is being replaced, or about to be: its members and backups have to stay as they are.
  */
-export function isBeingRestored(operator: RestoreSource, names: Pick<ClusterNames, 'namespace' | 'cluster'>): boolean {
+export function isBeingRestored(operator: RestoreSource, names: ClusterPlace): boolean {
   return restoresOf(operator, names).some(({ status }) => ACTIVE.has(status?.phase ?? 'Pending'));
 }

@@ -5,7 +5,7 @@ import { shellWords } from '../base/shell.ts';
 import type { Secret } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { textIn } from '../kube/secret-value.ts';
-import { type ClusterNames } from '../model/names.ts';
+import type { ClusterPlace } from '../model/names.ts';
 import { PATHS, UNSEAL_KEY_FILE } from '../model/server-pod.ts';
 import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { hasBothKeys, manualKeyField, recordedRotation, type Rotation } from './rotation.ts';
@@ -123,9 +123,6 @@ export function sealKeysOf(spec: ClusterSpec, secret: Stored<Secret> | undefined
   const ids = [...availableKeys(spec, secret, digestOf(key)), ...usableRetiredKeys(spec, secret)];
   return { state: 'present', ids: [...new Set(ids)] };
 }
-
-/** The names that lead a command to a cluster. */
-export type ClusterPlace = Pick<ClusterNames, 'namespace' | 'cluster'>;
 
 /** The command that puts a seal key into a cluster. */
 export function howToLoad(

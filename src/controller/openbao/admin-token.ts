@@ -6,7 +6,7 @@ import { Failure } from '../../base/failure.ts';
 import type { Ref } from '../../kube/object.ts';
 import { adminTokenSecret } from '../../model/administrator.ts';
 import { OWN_AUTH_PATH, SNAPSHOT_POLICY, subjectOf } from '../../model/backup-login.ts';
-import type { ClusterNames } from '../../model/names.ts';
+import type { ClusterPlace } from '../../model/names.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
 import { findBackupLogin, type WantedLogin } from './backup-login.ts';
@@ -14,14 +14,14 @@ import { firstLoginRequests, type OperatorIdentity } from './operator-login.ts';
 import { privilegeRequests, sendAll } from './privileges.ts';
 
 /** See {@link adminTokenSecret}. */
-export function adminTokenRef({ namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>): Ref {
+export function adminTokenRef({ namespace, cluster }: ClusterPlace): Ref {
   return { namespace, name: adminTokenSecret(cluster) };
 }
 
 /**
  * The hint on how to give the operator access. The token of a login may be revoked before the operator comes to use it.
  */
-export function adminTokenHint({ namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>): string {
+export function adminTokenHint({ namespace, cluster }: ClusterPlace): string {
   const give = command('giveAdminToken', { cluster }, namespace);
   return `Give it the token of an administrator, which it uses once to create its login: ${give}`;
 }
@@ -119,7 +119,7 @@ export function backupRequests(
 }
 
 /** Attributes a failure to the administrator's token. */
-export function aboutAdminToken(failure: Failure, names: Pick<ClusterNames, 'namespace' | 'cluster'>): Failure {
+export function aboutAdminToken(failure: Failure, names: ClusterPlace): Failure {
   const { name } = adminTokenRef(names);
   return new Failure(failure.code, `Secret ${name}: its token cannot let the operator in: ${failure.message}`, {
     cause: failure,

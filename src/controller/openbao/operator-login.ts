@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject, sign } from 'node:crypto';
 import { canaryOf } from '../../api/canary.ts';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
-import type { ClusterNames } from '../../model/names.ts';
+import type { ClusterPlace } from '../../model/names.ts';
 import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import type { ClusterContext } from '../model/context.ts';
 import type { KubernetesIdentity } from '../model/token-issuer.ts';
@@ -38,7 +38,7 @@ export interface OperatorIdentity {
  * Whom the operator's token is for when it logs in to a cluster. The administrators of that cluster can see the token,
  * and must not get into another one with it. A cluster that is deleted and made again is still the same.
  */
-export function loginAudience({ namespace, cluster }: Pick<ClusterNames, 'namespace' | 'cluster'>): string {
+export function loginAudience({ namespace, cluster }: ClusterPlace): string {
   return `openbao.org/${namespace}/${cluster}`;
 }
 

@@ -7,15 +7,13 @@ import type { BackupStatus } from '../../../health/history.ts';
 import type { BucketAssessment } from '../../../health/intact.ts';
 import { type JobOutcome, problemOf } from '../../../health/job-outcome.ts';
 import { type EventDetails, MAX_NOTE_BYTES } from '../../../kube/events.ts';
-import type { ClusterNames } from '../../../model/names.ts';
+import type { ClusterPlace } from '../../../model/names.ts';
 import type { ReadContext } from '../../model/context.ts';
 
 const action = 'Backup';
 
-type Names = Pick<ClusterNames, 'namespace' | 'cluster'>;
-
 /** The events for a backup run that has ended, given the status that includes it. */
-export function runEvents(outcome: JobOutcome, { retentionHeld }: BackupStatus, names: Names): EventDetails[] {
+export function runEvents(outcome: JobOutcome, { retentionHeld }: BackupStatus, names: ClusterPlace): EventDetails[] {
   const { job, report } = outcome;
   const failure = problemOf(outcome);
   const { key = '' } = report?.backup ?? {};
@@ -37,7 +35,7 @@ export function runEvents(outcome: JobOutcome, { retentionHeld }: BackupStatus, 
 function heldNote(
   job: string,
   held: NonNullable<BackupStatus['retentionHeld']>,
-  { namespace, cluster }: Names,
+  { namespace, cluster }: ClusterPlace,
 ): string {
   const { message, backup, losses = [], moreLosses = 0 } = held;
   if (losses.length + moreLosses === 0) return `${job}: retention is held: ${message}`;
