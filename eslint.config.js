@@ -64,6 +64,7 @@ const MODULES = {
 const LAYERS = {
   controller: ['model', 'manifests', 'openbao', 'cluster', 'restore', 'run'],
   executor: ['repository', 'maintenance', 'inspect', 'operations', 'config', 'cli'],
+  recovery: ['common', 'live', 'kinds', 'items', 'kv', 'views'],
   kubectl: ['connection', 'redaction', 'state', 'diagnosis', 'jobs', 'live', 'rescue', 'render', 'commands'],
 };
 

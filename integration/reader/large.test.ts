@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { readCompared } from '../../src/api/difference.ts';
 import { Namespace } from '../../src/reader/testing/namespace.ts';
 import { Storage } from '../../src/reader/testing/storage.ts';
-import type { Browsed } from '../../src/recovery/browsed.ts';
+import type { Browsed } from '../../src/recovery/views/browsed.ts';
 import { type Run, runExecutor } from '../executor/program.ts';
 import { addSecrets, changeSecrets, type ManySecrets, nameOf, sampleOf, valuesOf } from '../servers/many-secrets.ts';
 

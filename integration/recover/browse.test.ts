@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { asFailure, sentence } from '../../src/base/failure.ts';
 import { type BrowseOptions, browseWith } from '../../src/kubectl/commands/browse.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
-import { type Browsed, describeBrowsed } from '../../src/recovery/browsed.ts';
+import { type Browsed, describeBrowsed } from '../../src/recovery/views/browsed.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import type { OpenBaoServer } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import type { RecoveredSecret } from '../../src/api/recovered.ts';
 import type { ClusterBackups, RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
-import { encryptorFor } from '../../src/recovery/envelope.ts';
+import { encryptorFor } from '../../src/recovery/common/envelope.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';

@@ -13,7 +13,7 @@ import { searchSecret } from '../../src/executor/operations/recover/recover.ts';
 import { recoverInto } from '../../src/kubectl/commands/recover-into.ts';
 import type { RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
-import { namespaceIn } from '../../src/recovery/kv-path.ts';
+import { namespaceIn } from '../../src/recovery/common/paths.ts';
 import { CLUSTER, ExecutorHarness } from '../executor/harness.ts';
 import { targetEnv } from '../executor/program.ts';
 import { ExecutorContainer } from '../sandbox/executor-container.ts';

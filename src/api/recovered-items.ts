@@ -21,7 +21,7 @@ export const itemsSchema = z.object({
   namespace: z.string(),
   /** The API path of the mount in its namespace, such as `transit/`, `auth/approle/` or `sys/`. */
   mount: z.string(),
-  /** As `Kind.types` has it. */
+  /** As `ItemKind.types` has it. */
   type: z.string(),
   mountId: z.string().optional(),
   /** The body of the request that enables a secrets engine. Absent for other mounts. */

@@ -9,7 +9,7 @@ import { Keyring, type Keys } from './keys.ts';
 import { PlainEngine } from './kv/plain-engine.ts';
 import { KvSelection, type LatestScope } from './kv/selection.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
-import { isCoreEntry, isPolicy, isRole, NamespaceStorage } from './namespace-storage.ts';
+import { isCoreEntry, isLastingAuthEntry, isPolicy, NamespaceStorage } from './namespace-storage.ts';
 import { OtherEngine } from './other-engine.ts';
 import { requireSignedSums } from './signed-sums.ts';
 import type { StoredMount } from './tables.ts';
@@ -121,7 +121,7 @@ export class Collector {
   #addToNamespace(key: string, value: Buffer): void {
     const [, namespace = ''] = PLACE.exec(key) ?? [];
     const relative = key.slice(namespace.length);
-    if (isCoreEntry(relative) || (this.hasPolicies && isPolicy(relative)) || isRole(relative))
+    if (isCoreEntry(relative) || (this.hasPolicies && isPolicy(relative)) || isLastingAuthEntry(relative))
       this.storage(namespace).entries.set(relative, this.#hold(value));
   }
 

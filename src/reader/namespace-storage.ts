@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { type PolicySettings, policySettingsIn } from '../api/policy-settings.ts';
-import { ROLES } from '../archive/lasting-entries.ts';
+import { isLastingEntry } from '../archive/lasting-entries.ts';
 import { parseJson } from '../base/json.ts';
 import { malformedSnapshot, UnknownLayout } from './failures.ts';
 import type { Keyring } from './keys.ts';
@@ -42,9 +42,9 @@ export function isPolicy(key: string): boolean {
   return key.startsWith(POLICY_FOLDERS.acl) || key.startsWith(POLICY_FOLDERS.password);
 }
 
-/** Whether an entry is a role of an auth method. @param key relative to the namespace */
-export function isRole(key: string): boolean {
-  return key.startsWith('auth/') && key.startsWith(ROLES, key.indexOf('/', 'auth/'.length) + 1);
+/** Whether an entry is one that lasts of an auth method. @param key relative to the namespace */
+export function isLastingAuthEntry(key: string): boolean {
+  return key.startsWith('auth/') && isLastingEntry('auth', '', key.slice(key.indexOf('/', 'auth/'.length) + 1));
 }
 
 /** A text as it stands in the key of an entry. */

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { forEachConcurrently } from '../../../src/base/concurrently.ts';
 import { retry } from '../../../src/base/time.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
-import { keysIn } from '../../../src/recovery/kv-path.ts';
+import { keysIn } from '../../../src/recovery/common/paths.ts';
 import { shared } from '../../servers/shared.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';

@@ -9,7 +9,7 @@ import { listedEngines } from '../../history/counts.ts';
 import type { Hold } from '../../history/retention-holds.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
 import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
-import type { FolderReport } from '../../recovery/recover-folder.ts';
+import type { FolderReport } from '../../recovery/kv/recover-folder.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
 import { policyOf } from '../config/retention.ts';
 import { planOfHold } from '../maintenance/plan.ts';

@@ -2,7 +2,7 @@
 import process from 'node:process';
 import { nameOf } from '../../archive/backup-names.ts';
 import { sideOf } from '../../archive/facts.ts';
-import { describePreview } from '../../recovery/describe-preview.ts';
+import { describePreview } from '../../recovery/views/describe-preview.ts';
 import { clusterAccess } from '../config/server.ts';
 import { loginCredentials } from '../config/server-login.ts';
 import { snapshotLimits } from '../config/snapshot-limits.ts';

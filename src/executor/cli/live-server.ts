@@ -1,6 +1,6 @@
 import { withLeader } from '../../openbao/leader.ts';
 import { login } from '../../openbao/login.ts';
-import { namespaceIn } from '../../recovery/kv-path.ts';
+import { namespaceIn } from '../../recovery/common/paths.ts';
 import { type LiveSession, readPermissions } from '../../recovery/live/permissions.ts';
 import { clusterAccess } from '../config/server.ts';
 import { loginCredentials } from '../config/server-login.ts';

@@ -9,9 +9,9 @@ import {
   UnreadableEntry,
   wasDeleted,
 } from '../../archive/opened-backup.ts';
+import type { KvPath } from '../../recovery/common/paths.ts';
 import { ITEM_KINDS, kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
-import type { KvPath } from '../../recovery/kv-path.ts';
-import { changedSettings } from '../../recovery/kv-settings.ts';
+import { changedSettings } from '../../recovery/kv/settings.ts';
 import { listItems, mountIn, type MountInBackup } from './items.ts';
 import { walkFolder } from './walk-folder.ts';
 

@@ -1,9 +1,9 @@
 import type { Miss, RecoveredSecret, RecoveredVersion, SecretLocation } from '../../api/recovered.ts';
 import { type Metadata, type OpenedBackup, UnreadableEntry, wasDeleted } from '../../archive/opened-backup.ts';
 import { firstNames } from '../../base/first-names.ts';
-import { apiPath, asFolder, folderPath } from '../../recovery/kv-path.ts';
-import { changedSettings } from '../../recovery/kv-settings.ts';
-import { printableName } from '../../recovery/versions.ts';
+import { printableName } from '../../recovery/common/names.ts';
+import { apiPath, asFolder, folderPath } from '../../recovery/common/paths.ts';
+import { changedSettings } from '../../recovery/kv/settings.ts';
 import { locate, type NotInBackup } from './locate.ts';
 
 /** A secret in one backup. */

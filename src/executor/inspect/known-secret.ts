@@ -2,7 +2,7 @@ import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
-import { apiPath } from '../../recovery/kv-path.ts';
+import { apiPath } from '../../recovery/common/paths.ts';
 import { locate } from './locate.ts';
 import { requestSandbox, type SandboxLogin, sandboxTables } from './sandbox-backup.ts';
 

@@ -19,7 +19,7 @@ import { Failure, type FailureCode } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
 import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
 import { compareNames } from '../../reader/folders.ts';
-import { apiPath, keysIn, type KvPath } from '../../recovery/kv-path.ts';
+import { apiPath, keysIn, type KvPath } from '../../recovery/common/paths.ts';
 import { sandboxStorage } from './sandbox-storage.ts';
 
 /** What a request to a sandbox takes. */

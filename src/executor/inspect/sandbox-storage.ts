@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { isLastingEntry } from '../../archive/lasting-entries.ts';
 import { type MountStorage, type TableName, UnreadableEntry } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
-import { keysIn } from '../../recovery/kv-path.ts';
+import { keysIn } from '../../recovery/common/paths.ts';
 
 type Request = (method: string, path: string, query?: Record<string, string>) => Promise<unknown>;
 

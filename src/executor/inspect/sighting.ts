@@ -2,9 +2,9 @@
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { type OpenedBackup, UnreadableEntry, type Values, wasDeleted } from '../../archive/opened-backup.ts';
-import { folderRefusal } from '../../recovery/changes/failures.ts';
+import { asFolder } from '../../recovery/common/paths.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
-import { asFolder } from '../../recovery/kv-path.ts';
+import { folderRefusal } from '../../recovery/views/changes/failures.ts';
 import { isNamed, listItems } from './items.ts';
 import { findMount, type InMount } from './locate.ts';
 

@@ -1,6 +1,6 @@
 import { type Metadata, type OpenedBackup, UnreadableEntry } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import { inFolder, type KvPath } from '../../recovery/kv-path.ts';
+import { inFolder, type KvPath } from '../../recovery/common/paths.ts';
 
 /**
  * Visits every secret below a folder, several at a time.

@@ -3,19 +3,19 @@ import { type Followed, readFollowed, readProgress } from '../../api/changes.ts'
 import { engineOf } from '../../api/kv-engine.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import type { HelpText } from '../../base/help.ts';
+import { apiPath, folderPath } from '../../recovery/common/paths.ts';
+import { liveLocation, resolvePath } from '../../recovery/live/mounts.ts';
+import { type Permissions, readPermissions } from '../../recovery/live/permissions.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
 import {
   describePathChanges,
   describeProgress,
   type Recovery,
   type ShownChanges,
   withCommands,
-} from '../../recovery/changes/describe.ts';
-import { changesFailure, whyUnfollowable } from '../../recovery/changes/failures.ts';
-import { pathToFollow, PERIOD_HELP, periodOf } from '../../recovery/changes/request.ts';
-import { apiPath, folderPath } from '../../recovery/kv-path.ts';
-import { liveLocation, resolvePath } from '../../recovery/live/mounts.ts';
-import { type Permissions, readPermissions } from '../../recovery/live/permissions.ts';
-import type { LiveServer } from '../../recovery/live/server.ts';
+} from '../../recovery/views/changes/describe.ts';
+import { changesFailure, whyUnfollowable } from '../../recovery/views/changes/failures.ts';
+import { pathToFollow, PERIOD_HELP, periodOf } from '../../recovery/views/changes/request.ts';
 import type { Access } from '../connection/access.ts';
 import { unreadableResult } from '../jobs/exec-executor.ts';
 import { copyOption } from '../jobs/use-copy.ts';

@@ -2,23 +2,23 @@ import type { RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { Failure } from '../../base/failure.ts';
-import { doubtAboutSecret, flagsFor } from '../../recovery/doubts.ts';
+import { doubtAboutSecret, flagsFor } from '../../recovery/common/doubts.ts';
+import { requireRecoverFlags } from '../../recovery/common/flags.ts';
+import { apiPath, secretPath } from '../../recovery/common/paths.ts';
+import { isInPlace } from '../../recovery/common/run.ts';
 import type { ItemsOutcome, ItemsReport } from '../../recovery/items/outcome.ts';
 import { recoverItems } from '../../recovery/items/recover-items.ts';
-import { apiPath, secretPath } from '../../recovery/kv-path.ts';
-import { liveLocation } from '../../recovery/live/mounts.ts';
-import { readPermissions } from '../../recovery/live/permissions.ts';
-import type { LiveServer } from '../../recovery/live/server.ts';
 import {
   type FolderOutcome,
   type FolderRecovery,
   type FolderReport,
-  isInPlace,
   recoverFolder,
-  requireFolderFlags,
-} from '../../recovery/recover-folder.ts';
-import { type SecretOutcome, writeVersion } from '../../recovery/recover-secret.ts';
-import { chooseVersion, describeSecret } from '../../recovery/versions.ts';
+} from '../../recovery/kv/recover-folder.ts';
+import { type SecretOutcome, writeVersion } from '../../recovery/kv/recover-secret.ts';
+import { chooseVersion, describeSecret } from '../../recovery/kv/versions.ts';
+import { liveLocation } from '../../recovery/live/mounts.ts';
+import { readPermissions } from '../../recovery/live/permissions.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
 import type { CommandProgress } from '../jobs/wait-for-job.ts';
 import { type ClusterBackups, failureFor, type RecoverOptions, search } from './recover-search.ts';
 
@@ -107,7 +107,7 @@ async function intoItems(run: Run, found: RecoveredItems): Promise<ItemsOutcome>
 }
 
 async function intoSecret(run: Run, secret: RecoveredSecret): Promise<Recovered> {
-  requireFolderFlags(run.options, false);
+  requireRecoverFlags(run.options, false);
   const { live, permissions, options, terminal, commandFor } = run;
   const { path } = secret;
   await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);

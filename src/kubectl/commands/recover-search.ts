@@ -2,21 +2,22 @@
 import type { Miss } from '../../api/recovered.ts';
 import type { Found } from '../../api/recovered-folder.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
-import type { CommandFor } from '../../recovery/doubts.ts';
-import { createOneTimeKey } from '../../recovery/envelope.ts';
-import { apiPath, folderPath } from '../../recovery/kv-path.ts';
-import { hiddenFolderFailure } from '../../recovery/live/folder-access.ts';
+import { parseTime } from '../../base/parse-time.ts';
+import type { CommandFor } from '../../recovery/common/doubts.ts';
+import { createOneTimeKey } from '../../recovery/common/envelope.ts';
+import { type RecoverFlags, searchArguments } from '../../recovery/common/flags.ts';
+import { apiPath, folderPath } from '../../recovery/common/paths.ts';
+import { hiddenFolderFailure } from '../../recovery/kv/folder-access.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import type { LiveSession } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
-import type { FolderFlags } from '../../recovery/recover-folder.ts';
 import type { CopyFlag } from '../jobs/use-copy.ts';
 import { failureFrom } from '../jobs/wait-for-job.ts';
-import { type AsOfFlag, type BackupFlags, executorAsOfFlags, executorBackupFlags, type OpenFlags } from './flags.ts';
+import { type AsOfFlag, executorAsOfFlags, type OpenFlags } from './flags.ts';
 import type { Executor } from './look-into.ts';
 
 /** The flags of `recover`. */
-export interface RecoverOptions extends AsOfFlag, BackupFlags, CopyFlag, FolderFlags, OpenFlags {}
+export interface RecoverOptions extends AsOfFlag, CopyFlag, RecoverFlags, OpenFlags {}
 
 /** The backups of a cluster. */
 export interface ClusterBackups extends Pick<Executor, 'runExecutor'> {
@@ -35,12 +36,7 @@ export interface ClusterBackups extends Pick<Executor, 'runExecutor'> {
  * @param path from the root namespace
  */
 export async function search(source: ClusterBackups, path: string, options: RecoverOptions): Promise<Found> {
-  const flags = [
-    ...(options.recursive === true ? ['--recursive'] : []),
-    ...searchFlags(options, source),
-    ...(options.secretVersion === undefined ? [] : [`--secret-version=${options.secretVersion}`]),
-    ...executorAsOfFlags(options),
-  ];
+  const flags = [...searchFlags(options, source), ...executorAsOfFlags(options)];
   const key = await createOneTimeKey();
   // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
   const report = await source
@@ -56,8 +52,13 @@ export async function search(source: ClusterBackups, path: string, options: Reco
 }
 
 function searchFlags(options: RecoverOptions, { lastGood }: ClusterBackups): string[] {
-  const flags = executorBackupFlags(options);
-  return flags.length === 0 && lastGood !== undefined ? [`--fallback=${lastGood}`] : flags;
+  // A bad time is refused before a pod is started.
+  const before = options.before === undefined ? undefined : parseTime(options.before, '--before').toISOString();
+  const isChosen = (before ?? options.backup) !== undefined;
+  return [
+    ...searchArguments({ ...options, before }),
+    ...(isChosen || lastGood === undefined ? [] : [`--fallback=${lastGood}`]),
+  ];
 }
 
 /**

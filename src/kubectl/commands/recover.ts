@@ -3,10 +3,9 @@ import { adviceAfterRecovery } from '../../advice/on-backups.ts';
 import type { HelpText } from '../../base/help.ts';
 import { describeEarlierTarget } from '../../health/earlier-targets.ts';
 import type { BackupStatus } from '../../health/history.ts';
-import type { CommandFor } from '../../recovery/doubts.ts';
+import type { CommandFor } from '../../recovery/common/doubts.ts';
+import { applyChoice, RECOVER_FLAGS, requireRecoverFlags } from '../../recovery/common/flags.ts';
 import { mayBeItem } from '../../recovery/kinds/kinds.ts';
-import { namespaceIn } from '../../recovery/kv-path.ts';
-import { requireFolderFlags } from '../../recovery/recover-folder.ts';
 import { copyOption, keyWith } from '../jobs/use-copy.ts';
 import { logAttention } from '../render/attention.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
@@ -40,37 +39,22 @@ const HELP: HelpText = {
 /** `kubectl openbao recover`. The user's token goes to the live server only. */
 export function recoverCommand(context: Context): Command {
   const { output, process, log, signal } = context;
-  return newCommand('recover', 'recover secrets, policies, keys, a CA or roles from a backup', HELP)
+  const recover = newCommand('recover', 'recover secrets, policies, keys, a CA or roles from a backup', HELP);
+  for (const { flags, description } of Object.values(RECOVER_FLAGS)) recover.option(flags, description);
+  return recover
     .argument('<PATH>', 'path of a secret or folder, as for bao kv get, or of a policy, key or role')
     .addArgument(clusterArgument())
-    .option('--recursive', 'recover everything below PATH, and enable its engine if that is gone')
-    .option('--to <path>', 'write to this path instead of PATH, also in another engine or namespace')
-    .option('--overwrite', 'also replace secrets, policies and roles that differ; never a key')
-    .option(
-      '--before <time>',
-      'use a backup from before a time, such as 2026-12-18T09:30:00Z; default: the latest that has PATH',
-    )
-    .option('--backup <ID>', 'ID or name of the backup to use')
     .addOption(asOfOption())
     .addOption(copyOption())
     .addOption(unsealKeysOption())
     .addOption(sandboxOption())
-    .option('--secret-version <number>', 'version to recover, also from an older backup; default: the latest')
-    .option('--file <path>', 'write its values to a new JSON file instead of OpenBao')
-    .option('--yes', 'do not ask for confirmation')
-    .option('--other-cluster', 'allow a backup of another cluster: for private keys, and to overwrite with --yes')
     .action(async (path: string, _name: unknown, options: RecoverOptions, command: Command) => {
-      requireFolderFlags(options, mayBeItem(path));
+      requireRecoverFlags(options, mayBeItem(path));
       await lookInto(context, command, async ({ live, access, cluster, backup, runExecutor }) => {
         const { retentionHeld, earlierTargets } = cluster.status?.backup ?? {};
         const lastGood = retentionHeld?.lastGood;
         const commandFor: CommandFor = (choice) => {
-          const operand = choice.path?.slice(namespaceIn(process.env).length) ?? path;
-          const changes = {
-            backup: choice.backup,
-            before: undefined,
-            secretVersion: choice.version?.toString() ?? options.secretVersion,
-          };
+          const { path: operand, ...changes } = applyChoice(choice, { ...options, path }, live.namespace);
           return repeatCommand('resolveDoubt', command, access, {
             operands: [operand, cluster.metadata.name],
             changes,

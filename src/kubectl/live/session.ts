@@ -11,7 +11,7 @@ import { OpenBaoNode } from '../../openbao/node.ts';
 import type { ClientOptions } from '../../openbao/route.ts';
 import { verifyToken } from '../../openbao/token.ts';
 import { BAO } from '../../printed/bao.ts';
-import { namespaceIn } from '../../recovery/kv-path.ts';
+import { namespaceIn } from '../../recovery/common/paths.ts';
 import { ignoreForbidden } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import { type Access } from '../connection/access.ts';

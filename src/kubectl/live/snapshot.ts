@@ -1,6 +1,6 @@
 import { ABORTED_READ } from '../../openbao/limits.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../../openbao/snapshot.ts';
-import { unreadLiveData } from '../../recovery/live/unread.ts';
+import { unreadLiveData } from '../../recovery/views/unread.ts';
 import type { PluginSession } from './session.ts';
 
 /**

@@ -1,9 +1,9 @@
 /** The text of a recovery of items. It has no content but the `details` of a comparison. */
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { shellWord } from '../../base/shell.ts';
-import { leadingNames, type MaySee } from '../describe-folder.ts';
+import { leadingNames, type MaySee, printableName } from '../common/names.ts';
+import { describeUnread, warningsAboutBackup } from '../common/other-backups.ts';
 import type { ItemKind } from '../kinds/kind.ts';
-import { describeUnread, printableName, warningsAboutBackup } from '../versions.ts';
 import type { ItemDestination } from './destination.ts';
 import { itemKindOf } from './kind-of.ts';
 import type { KnownItem, PlannedItem } from './plan.ts';

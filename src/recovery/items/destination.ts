@@ -4,11 +4,11 @@ import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import { BAO } from '../../printed/bao.ts';
+import { secretPath } from '../common/paths.ts';
 import type { ItemKind, Place } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
-import { secretPath } from '../kv-path.ts';
-import { type LiveEngine, liveEngines, resolvePath } from '../live/mounts.ts';
-import { findMovedEngine } from '../live/moved-engine.ts';
+import { type LiveEngine, liveEngines, namespaceGone, resolvePath } from '../live/mounts.ts';
+import { requireUnmoved } from '../live/moved-engine.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import type { LiveServer } from '../live/server.ts';
 import { itemKindOf } from './kind-of.ts';
@@ -24,6 +24,8 @@ export interface ItemDestination extends Place {
   /** The name that `--to` gives one item. */
   readonly name?: string | undefined;
 }
+
+const OTHER_NAMESPACE = 'To write to another namespace, use --to.';
 
 /** Below an item are other endpoints, which a name with a slash would reach. */
 const ONE_SEGMENT = /^[^/]+$/;
@@ -45,7 +47,7 @@ export async function findDestination(
   const { namespace, mount: there, rest } = await resolvePath(live, mountPath.slice(0, -1));
   // The name of a namespace that is gone must not become part of the path of an engine.
   if (there === undefined && mountPath.startsWith(found.namespace) && namespace.length < found.namespace.length)
-    throw namespaceGone(found);
+    throw namespaceGone(found.namespace, OTHER_NAMESPACE);
   if (to === undefined) await requireAsInBackup(live, found, namespace);
   if (there === undefined) {
     const destination = { namespace, mount: `${rest}/`, type, enable, to, name, action: 'enable' } as const;
@@ -99,24 +101,18 @@ function formOfPath({ folder, names }: ItemKind): string {
 async function requireAsInBackup(live: LiveServer, found: RecoveredItems, namespace: string): Promise<void> {
   const { mount } = found;
   if (namespace !== found.namespace) {
-    if (namespace.length < found.namespace.length) throw namespaceGone(found);
+    if (namespace.length < found.namespace.length) throw namespaceGone(found.namespace, OTHER_NAMESPACE);
     const message = `${found.namespace}${mount}: belongs to the namespace ${namespace} now, but not in the backup`;
     throw new Failure('config', message, { hint: 'To write to that namespace or another path, add --to.' });
   }
-  const moved = await findMovedEngine(live, found, await liveEngines(live, namespace));
-  if (moved === undefined) return;
-  const to = (moved.namespace + moved.path + found.path.slice((namespace + mount).length)).slice(live.namespace.length);
-  throw new Failure('config', `${namespace}${mount}: was moved to ${moved.namespace}${moved.path} since the backup`, {
-    hint: `To write it there, add --to=${shellWord(to)}`,
-  });
-}
-
-function namespaceGone({ namespace }: RecoveredItems): Failure {
-  return new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
-    hint:
-      `Create it with ${BAO.createNamespace({ namespace })}, and run the command again. ` +
-      'To write to another namespace, use --to.',
-  });
+  const below = found.path.slice((namespace + mount).length);
+  await requireUnmoved(
+    live,
+    found,
+    await liveEngines(live, namespace),
+    (moved) =>
+      `To write it there, add --to=${shellWord((moved.namespace + moved.path + below).slice(live.namespace.length))}`,
+  );
 }
 
 function otherMount({ type }: RecoveredItems, path: string, namespace: string, there: LiveEngine): Failure {

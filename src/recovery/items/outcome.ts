@@ -3,9 +3,8 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import { words } from '../../base/words.ts';
-import { leadingNames, type MaySee } from '../describe-folder.ts';
+import { leadingNames, type MaySee, printableName } from '../common/names.ts';
 import { pathInMount } from '../kinds/kinds.ts';
-import { printableName } from '../versions.ts';
 import { countItems, nameItems } from './describe.ts';
 import type { ItemDestination } from './destination.ts';
 import { pathIn, type PlannedItem } from './plan.ts';
@@ -97,8 +96,11 @@ export function reportOfPlan(
   const items = plan
     .filter((item) => maySee(pathInMount(item)))
     .map((item) => ({
-      ...{ kind: item.kind.noun[0], path: pathIn(destination, item), state: item.state },
-      ...{ written: written.has(item), details: item.comparison?.details },
+      kind: item.kind.noun[0],
+      path: pathIn(destination, item),
+      state: item.state,
+      written: written.has(item),
+      details: item.comparison?.details,
     }));
   return {
     ...ofSearch,

@@ -3,8 +3,7 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import type { Item, ItemComparison, ItemKind, ItemTarget, LiveState, Place, Right } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
-import type { RecoveringUser } from '../live/folder-session.ts';
-import { type Capability, ignoreForbidden, type Permissions } from '../live/permissions.ts';
+import { type Capability, ignoreForbidden, type Permissions, type RecoveringUser } from '../live/permissions.ts';
 import type { ItemDestination } from './destination.ts';
 import { itemKindOf, pathsToRead } from './kind-of.ts';
 

@@ -3,11 +3,12 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { confirm } from '../../base/prompt.ts';
 import { note, warning } from '../../base/words.ts';
-import type { MaySee } from '../describe-folder.ts';
-import { type CommandFor, doubtAboutItems } from '../doubts.ts';
-import type { RecoveringUser } from '../live/folder-session.ts';
+import { type CommandFor, doubtAboutItems } from '../common/doubts.ts';
+import type { RecoverFlags } from '../common/flags.ts';
+import type { MaySee } from '../common/names.ts';
+import type { RecoverTerminal } from '../common/run.ts';
 import { identifyServer, requireConsentToOverwrite, type ServerIdentity } from '../live/identity.ts';
-import type { FolderFlags, FolderTerminal } from '../recover-folder.ts';
+import type { RecoveringUser } from '../live/permissions.ts';
 import { countItems, describeFound, describeItemPlan, nameItems, warningsAboutItems } from './describe.ts';
 import { findDestination } from './destination.ts';
 import { failureAfter, type ItemsOutcome, type Planned, reportOfPlan } from './outcome.ts';
@@ -28,8 +29,8 @@ export interface ItemRecovery extends RecoveringUser {
 export async function recoverItems(
   session: ItemRecovery,
   given: RecoveredItems,
-  flags: FolderFlags,
-  terminal: FolderTerminal,
+  flags: RecoverFlags,
+  terminal: RecoverTerminal,
 ): Promise<ItemsOutcome> {
   const { log } = terminal;
   const { items, unreadable } = knownItems(given);
@@ -63,8 +64,8 @@ function asKept(item: PlannedItem): PlannedItem {
 async function requireConsent(
   wanted: readonly PlannedItem[],
   server: ServerIdentity,
-  flags: FolderFlags,
-  { process, signal }: FolderTerminal,
+  flags: RecoverFlags,
+  { process, signal }: RecoverTerminal,
 ): Promise<void> {
   if (wanted.length === 0) return;
   if (wanted.some(({ kind }) => kind.hasPrivateKeys)) requireSameCluster(server, flags);
@@ -75,7 +76,7 @@ async function requireConsent(
 }
 
 /** The administrators of that cluster could use a private key from then on, so a typed yes is not enough. */
-function requireSameCluster({ isSame, isOther }: ServerIdentity, { otherCluster }: FolderFlags): void {
+function requireSameCluster({ isSame, isOther }: ServerIdentity, { otherCluster }: RecoverFlags): void {
   if (isSame || otherCluster === true) return;
   const where = isOther ? 'another cluster' : 'a server that does not show its cluster in sys/health';
   throw new Failure('config', `nothing was written: this would copy private keys into ${where}`, {

@@ -2,9 +2,9 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { writePrivateFile } from '../../base/new-file.ts';
 import { warning } from '../../base/words.ts';
-import { type CommandFor, doubtAboutItems } from '../doubts.ts';
+import { type CommandFor, doubtAboutItems } from '../common/doubts.ts';
+import type { RecoverTerminal } from '../common/run.ts';
 import { pathInMount } from '../kinds/kinds.ts';
-import type { FolderTerminal } from '../recover-folder.ts';
 import { countItems, describeFound, warningsAboutItems } from './describe.ts';
 import { itemKindOf, pathsToRead } from './kind-of.ts';
 import { forbiddenItemsFailure, type ItemsOutcome, reportOfSearch, unreadableItemsFailure } from './outcome.ts';
@@ -20,7 +20,7 @@ export function saveItems(
   given: RecoveredItems,
   file: string,
   { maySee, mayRead, commandFor }: ItemAccess & { readonly commandFor: CommandFor },
-  log: FolderTerminal['log'],
+  log: RecoverTerminal['log'],
 ): ItemsOutcome {
   requireNoPrivateKeys(given);
   const { items: all, unreadable } = knownItems(given);

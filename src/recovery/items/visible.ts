@@ -1,9 +1,9 @@
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
-import type { MaySee } from '../describe-folder.ts';
+import type { MaySee } from '../common/names.ts';
+import { addressable } from '../common/odd-names.ts';
 import { kindsOf } from '../kinds/kinds.ts';
-import type { RecoveringUser } from '../live/folder-session.ts';
-import { addressable } from '../odd-secrets.ts';
+import type { RecoveringUser } from '../live/permissions.ts';
 import { itemKindOf, pathsToRead } from './kind-of.ts';
 
 /** What a user may get of the items in a backup, by their paths in the mount. */

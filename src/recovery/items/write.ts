@@ -1,6 +1,6 @@
 import { asFailure, Failure } from '../../base/failure.ts';
+import { isSameJson } from '../../base/json.ts';
 import type { ItemTarget } from '../kinds/kind.ts';
-import { isSameJson } from '../kv-settings.ts';
 import type { LiveServer } from '../live/server.ts';
 import { isOfOneWrite, progressOf } from '../live/writes.ts';
 import { enableEngine, type ItemDestination } from './destination.ts';

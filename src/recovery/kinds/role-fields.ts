@@ -21,7 +21,7 @@ export function withoutEmpty(fields: Values): Values {
 }
 
 /**
- * The stored roles of a mount, for `Kind.list`. A damaged one is listed too, so that it does not look deleted.
+ * The stored roles of a mount, for `ItemKind.list`. A damaged one is listed too, so that it does not look deleted.
  * @param fieldsOf gives a stored role the names of the API, and leaves out what differs in a recovered role
  */
 export async function listRoles(

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
-import type { Destination } from '../destination.ts';
+import type { Consent } from '../common/flags.ts';
 import type { LiveServer } from './server.ts';
 
 const healthSchema = z.object({ cluster_id: z.string() });
@@ -12,12 +12,6 @@ export interface ServerIdentity {
   readonly isOther: boolean;
   /** Whether it is known to be of this cluster. */
   readonly isSame: boolean;
-}
-
-/** The flags that replace the confirmation prompt. */
-export interface Consent {
-  readonly yes?: boolean | undefined;
-  readonly otherCluster?: boolean | undefined;
 }
 
 /** The response of `sys/health`; undefined behind a proxy that does not pass this path on. */
@@ -35,18 +29,6 @@ export async function identifyServer(live: LiveServer, backupId: string | undefi
     isOther,
     isSame: liveId !== undefined && liveId === backupId,
   };
-}
-
-/** Names the server, and what `--to` means there. */
-export function describeServer(
-  { description }: ServerIdentity,
-  { isNamed, path, namespace, engine }: Destination,
-): string {
-  if (!isNamed) return description;
-  return (
-    `${description}\nDestination: ${path}, ` +
-    `in KV version ${engine}${namespace && `, in the namespace ${namespace}`}`
-  );
 }
 
 /**

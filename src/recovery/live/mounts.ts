@@ -3,8 +3,8 @@ import { engineOf } from '../../api/kv-engine.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { folderNames } from '../../base/paths.ts';
-import { ELSEWHERE, toFlag } from '../kv-commands.ts';
-import { type KvPath } from '../kv-path.ts';
+import { BAO } from '../../printed/bao.ts';
+import type { KvPath } from '../common/paths.ts';
 import { ignoreForbidden } from './permissions.ts';
 import type { LiveServer } from './server.ts';
 
@@ -93,38 +93,15 @@ function isOfClosed(error: unknown, namespace: string): boolean {
 }
 
 /**
- * A namespace `team/` with an engine `kv/` serves the same paths as an engine `team/kv/`, but has other administrators.
- * @throws {Failure} `config` if a namespace has taken the beginning of the engine's path
- */
-export async function requireSameNamespace(live: LiveServer, location: KvPath): Promise<void> {
-  const { namespace, mount } = location;
-  const first = mount.slice(0, mount.indexOf('/') + 1);
-  if (first === mount || (await liveEngines(live, namespace + first)) === undefined) return;
-  throw new Failure(
-    'config',
-    `${namespace}${mount}: belongs to the namespace ${namespace}${first} now, but not in the backup`,
-    {
-      hint: `To write to that namespace, use ${toFlag(live.namespace, location)}. ${ELSEWHERE}`,
-    },
-  );
-}
-
-/** The engine of a backup, wherever it is mounted now. */
-export async function engineById(
-  live: LiveServer,
-  { namespace, mountId }: SecretLocation,
-): Promise<LiveEngine | undefined> {
-  return (await liveEngines(live, namespace))?.find(({ uuid }) => uuid !== undefined && uuid === mountId);
-}
-
-/**
  * The location that the live server's policies apply to: an engine can have been upgraded, moved or replaced since the
  * backup. It is that of the backup if the token sees no such engine.
  */
 export async function liveLocation(live: LiveServer, location: SecretLocation): Promise<KvPath> {
   const { namespace, mount, name } = location;
   try {
-    const same = await engineById(live, location);
+    const same = (await liveEngines(live, namespace))?.find(
+      ({ uuid }) => uuid !== undefined && uuid === location.mountId,
+    );
     if (same !== undefined) return { namespace, mount: same.path, engine: engineOf(same), name };
     const other = await engineAt(live, location);
     if (other === undefined) return location;
@@ -138,4 +115,16 @@ export async function liveLocation(live: LiveServer, location: SecretLocation): 
     if (isOfClosed(error, namespace)) return location;
     throw error;
   }
+}
+
+/**
+ * The failure for a namespace that the live server does not show.
+ * @param otherwise a sentence with the other ways to get the data
+ */
+export function namespaceGone(namespace: string, otherwise: string): Failure {
+  return new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
+    hint:
+      `Create it with ${BAO.createNamespace({ namespace })}, and run the command again. ` +
+      `Its policies and auth methods do not come back with it. ${otherwise}`,
+  });
 }

@@ -1,6 +1,7 @@
 /** Finds an engine of a backup that the live server has at another path. A move keeps its UUID. */
 import type { SecretLocation } from '../../api/recovered.ts';
-import { keysIn } from '../kv-path.ts';
+import { Failure } from '../../base/failure.ts';
+import { keysIn } from '../common/paths.ts';
 import { type LiveEngine, liveEngines } from './mounts.ts';
 import type { LiveServer } from './server.ts';
 
@@ -9,14 +10,32 @@ export interface MovedEngine extends LiveEngine {
   readonly namespace: string;
 }
 
+/** Where a backup has an engine. */
+type EngineInBackup = Pick<SecretLocation, 'namespace' | 'mount' | 'mountId'>;
+
 /**
- * Looks in the engine's own namespace, and then in all others that the token may list.
+ * Nothing may be written beside an engine that has moved.
  * @param engines those of its own namespace
- * @returns undefined if the engine is in its place, or is not found
+ * @param hintFor says how to write to its new place
+ * @throws {Failure} `config` if the live server has the engine at another path
  */
-export async function findMovedEngine(
+export async function requireUnmoved(
   live: LiveServer,
-  { namespace, mount, mountId }: Pick<SecretLocation, 'namespace' | 'mount' | 'mountId'>,
+  engine: EngineInBackup,
+  engines: readonly LiveEngine[] | undefined,
+  hintFor: (moved: MovedEngine) => string,
+): Promise<void> {
+  const moved = await findMovedEngine(live, engine, engines);
+  if (moved === undefined) return;
+  const [from, to] = [engine.namespace + engine.mount, moved.namespace + moved.path];
+  const what = engine.mount.startsWith('auth/') ? 'auth method' : 'secrets engine';
+  throw new Failure('config', `${from}: the ${what} was moved to ${to} since the backup`, { hint: hintFor(moved) });
+}
+
+/** Looks in the engine's own namespace, and then in all others that the token may list. */
+async function findMovedEngine(
+  live: LiveServer,
+  { namespace, mount, mountId }: EngineInBackup,
   engines: readonly LiveEngine[] = [],
 ): Promise<MovedEngine | undefined> {
   if (mountId === undefined) return undefined;

@@ -98,3 +98,9 @@ export async function readPermissions(live: LiveServer): Promise<Permissions> {
   };
   return { allow, readAll, requireRead };
 }
+
+/** The live server of a recovery. */
+export interface RecoveringUser extends LiveSession {
+  /** Whether the user has the keys of the backups, so that with `--to` the token needs no right to the original. */
+  readonly hasKeys?: boolean;
+}

@@ -98,7 +98,10 @@ const NAMES: Dialect['names'] = {
   XAmzContentChecksumMismatch: MEANINGS.damaged,
 };
 
-/** The third and fourth mean that another write of the key is in progress. */
+/**
+ * Errors that are retried. `OperationAborted` and `ConditionalRequestConflict` mean that another write of the key is in
+ * progress.
+ */
 const RETRYABLE: ReadonlySet<string> = new Set([
   'RequestTimeout',
   'SlowDown',

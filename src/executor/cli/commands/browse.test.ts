@@ -3,7 +3,7 @@ import type { NamesScope } from '../../../archive/opened-backup.ts';
 import { Namespace } from '../../../reader/testing/namespace.ts';
 import { at, CONFIDENTIAL, opened } from '../../../reader/testing/reading.ts';
 import { Storage } from '../../../reader/testing/storage.ts';
-import type { Browsed } from '../../../recovery/browsed.ts';
+import type { Browsed } from '../../../recovery/views/browsed.ts';
 import { execute, type Printed } from '../../testing/command-line.ts';
 import { temporaryFiles } from '../../testing/files.ts';
 

@@ -1,6 +1,6 @@
 import type { Names } from '../../../api/names.ts';
-import { browsedOf, describeBrowsed, placeOf } from '../../../recovery/browsed.ts';
-import { namespaceIn } from '../../../recovery/kv-path.ts';
+import { namespaceIn } from '../../../recovery/common/paths.ts';
+import { browsedOf, describeBrowsed, placeOf } from '../../../recovery/views/browsed.ts';
 import { listNames } from '../../inspect/list-names.ts';
 import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';

@@ -10,7 +10,7 @@ import type { Version } from '../../../reader/testing/kv.ts';
 import { Namespace } from '../../../reader/testing/namespace.ts';
 import { CONFIDENTIAL } from '../../../reader/testing/reading.ts';
 import { Storage } from '../../../reader/testing/storage.ts';
-import type { ShownChanges } from '../../../recovery/changes/describe.ts';
+import type { ShownChanges } from '../../../recovery/views/changes/describe.ts';
 import { backUp } from '../../testing/backed-up.ts';
 import { execute } from '../../testing/command-line.ts';
 import { temporaryFiles } from '../../testing/files.ts';

@@ -4,16 +4,16 @@ import { manifestKey, parseObjectKey } from '../../../archive/keys.ts';
 import { Failure } from '../../../base/failure.ts';
 import { type Words, words } from '../../../base/words.ts';
 import { LIST_COMMAND } from '../../../printed/executor.ts';
+import { flagsFor } from '../../../recovery/common/doubts.ts';
+import { namespaceIn } from '../../../recovery/common/paths.ts';
 import {
   describePathChanges,
   describeProgress,
   type Recovery,
   withCommands,
-} from '../../../recovery/changes/describe.ts';
-import { changesFailure, whyUnfollowable } from '../../../recovery/changes/failures.ts';
-import { pathToFollow, PERIOD_HELP, periodOf } from '../../../recovery/changes/request.ts';
-import { flagsFor } from '../../../recovery/doubts.ts';
-import { namespaceIn } from '../../../recovery/kv-path.ts';
+} from '../../../recovery/views/changes/describe.ts';
+import { changesFailure, whyUnfollowable } from '../../../recovery/views/changes/failures.ts';
+import { pathToFollow, PERIOD_HELP, periodOf } from '../../../recovery/views/changes/request.ts';
 import { type BackupsInRange, routeThrough } from '../../operations/changes/backups.ts';
 import { follow, type FollowInput } from '../../operations/changes/follow.ts';
 import type { Repository } from '../../repository/repository.ts';

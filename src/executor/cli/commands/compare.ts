@@ -3,7 +3,7 @@ import { nameOf } from '../../../archive/backup-names.ts';
 import { Failure } from '../../../base/failure.ts';
 import { note, words } from '../../../base/words.ts';
 import { LIST_COMMAND } from '../../../printed/executor.ts';
-import { describeCompared } from '../../../recovery/describe-compared.ts';
+import { describeCompared } from '../../../recovery/views/describe-compared.ts';
 import { compareContents, contentsOf } from '../../inspect/compare.ts';
 import type { BackupToOpen } from '../../operations/open-backup.ts';
 import { LATEST } from '../../repository/select.ts';

@@ -1,8 +1,9 @@
 import process from 'node:process';
 import type { RecoveredFolder } from '../../../api/recovered-folder.ts';
-import { describeFolder } from '../../../recovery/describe-folder.ts';
-import { FULL_ACCESS } from '../../../recovery/live/folder-access.ts';
-import { isInPlace, recoverFolder, saveFolder } from '../../../recovery/recover-folder.ts';
+import { isInPlace } from '../../../recovery/common/run.ts';
+import { describeFolder } from '../../../recovery/kv/describe-folder.ts';
+import { FULL_ACCESS } from '../../../recovery/kv/folder-access.ts';
+import { recoverFolder, saveFolder } from '../../../recovery/kv/recover-folder.ts';
 import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandResult } from '../command.ts';
 import { type RecoverRun, resultOfWrites } from './recover-run.ts';

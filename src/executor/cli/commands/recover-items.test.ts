@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { missSchema } from '../../../api/recovered.ts';
 import { Namespace } from '../../../reader/testing/namespace.ts';
 import { Storage } from '../../../reader/testing/storage.ts';
-import { withholdDoubtful } from '../../../recovery/doubts.ts';
-import { createOneTimeKey } from '../../../recovery/envelope.ts';
+import { withholdDoubtful } from '../../../recovery/common/doubts.ts';
+import { createOneTimeKey } from '../../../recovery/common/envelope.ts';
 import { execute } from '../../testing/command-line.ts';
 import { temporaryFiles } from '../../testing/files.ts';
 

@@ -1,9 +1,9 @@
 import process from 'node:process';
 import type { RecoveredItems } from '../../../api/recovered-items.ts';
+import { isInPlace } from '../../../recovery/common/run.ts';
 import { recoverItems } from '../../../recovery/items/recover-items.ts';
 import { saveItems } from '../../../recovery/items/save.ts';
 import { ALL_ITEMS } from '../../../recovery/items/visible.ts';
-import { isInPlace } from '../../../recovery/recover-folder.ts';
 import { stepAfterRecovery } from '../after-recovery.ts';
 import type { CommandResult } from '../command.ts';
 import { liveServerOf } from '../live-server.ts';

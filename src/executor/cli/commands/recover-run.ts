@@ -1,8 +1,8 @@
 import { joinWords, type Words } from '../../../base/words.ts';
-import type { CommandFor } from '../../../recovery/doubts.ts';
+import type { CommandFor } from '../../../recovery/common/doubts.ts';
 import type { ItemsOutcome } from '../../../recovery/items/outcome.ts';
-import type { FolderOutcome } from '../../../recovery/recover-folder.ts';
-import type { SearchIn } from '../../../recovery/replaced.ts';
+import type { FolderOutcome } from '../../../recovery/kv/recover-folder.ts';
+import type { SearchIn } from '../../../recovery/kv/replaced.ts';
 import type { CommandInput, CommandResult } from '../command.ts';
 import type { WithLiveServer } from '../live-server.ts';
 

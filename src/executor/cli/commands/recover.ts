@@ -1,9 +1,9 @@
 import type { Found } from '../../../api/recovered-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
-import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/doubts.ts';
+import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/common/doubts.ts';
+import { applyChoice, RECOVER_FLAGS, type RecoverFlags, requireRecoverFlags } from '../../../recovery/common/flags.ts';
+import { namespaceIn, secretPath } from '../../../recovery/common/paths.ts';
 import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
-import { namespaceIn, secretPath } from '../../../recovery/kv-path.ts';
-import { type FolderFlags, requireFolderFlags } from '../../../recovery/recover-folder.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
@@ -37,41 +37,18 @@ export const recoverCommand: Command = {
   },
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...OPEN_SETTINGS, ...SERVER_SETTINGS],
   options: [
-    {
-      flags: '--recursive',
-      description: 'recover everything below the path, and enable its engine if that is gone',
-    },
-    {
-      flags: '--to <path>',
-      description: 'write to this path of the server: the original one, or another',
-    },
-    {
-      flags: '--overwrite',
-      description: 'also replace what differs, but never a key',
-    },
-    { flags: '--yes', description: 'do not ask before writing to the server' },
-    {
-      flags: '--other-cluster',
-      description: 'allow a backup of another cluster: for private keys, and to overwrite with --yes',
-    },
-    {
-      flags: '--before <time>',
-      description: 'only backups that were finished before it, such as 2026-12-18T09:30:00Z',
-    },
-    {
-      flags: '--backup <backup>',
-      description: 'only this backup: its ID or name, or the path of a snapshot file',
-    },
+    ...Object.values({
+      ...RECOVER_FLAGS,
+      backup: {
+        ...RECOVER_FLAGS.backup,
+        description: 'only this backup: its ID or name, or the path of a snapshot file',
+      },
+    }),
     WITHOUT_MANIFEST,
     {
       flags: '--fallback <backup>',
       description: 'a backup to search last, if the others do not have the secret',
     },
-    {
-      flags: '--secret-version <number>',
-      description: 'version to write, also from an older backup; default: the latest',
-    },
-    { flags: '--file <path>', description: 'new file to write the values to, as JSON' },
     {
       flags: '--for <key>',
       description: 'encrypt the secret for the program that gave this key: kubectl openbao recover',
@@ -116,8 +93,8 @@ export const recoverCommand: Command = {
   },
 };
 
-function requireFlags(flags: FolderFlags, mayBeItem: boolean): void {
-  requireFolderFlags(flags, mayBeItem);
+function requireFlags(flags: RecoverFlags, mayBeItem: boolean): void {
+  requireRecoverFlags(flags, mayBeItem);
   if (flags.yes !== true || flags.recursive === true || flags.to !== undefined || mayBeItem) return;
   throw new Failure('config', '--yes: works only with --recursive or --to', {
     hint: 'To write one secret to the server, add --to with its path.',
@@ -131,9 +108,12 @@ function writesToServer({ recursive, to, file }: CommandInput['options']): boole
 /** The user's command with a choice. */
 function repeated(input: CommandInput): CommandFor {
   return (choice) => {
-    const argument = choice.path?.slice(namespaceIn(input.env).length) ?? input.argument;
-    const options = { ...input.options, secretVersion: choice.version?.toString() };
-    const typed = { ...input, argument, options };
+    const { path, ...changes } = applyChoice(
+      choice,
+      { ...input.options, path: input.argument },
+      namespaceIn(input.env),
+    );
+    const typed = { ...input, argument: path, options: { ...input.options, ...changes } };
     return repeatWith('resolveDoubt', choice.backup, withAsOf(recoverCommand), typed) ?? flagsFor(choice);
   };
 }
@@ -173,7 +153,7 @@ async function encryptForPlugin(
   find: () => Promise<Found>,
 ): Promise<CommandResult> {
   requireJwe(options.envelope);
-  const { encryptorFor } = await import('../../../recovery/envelope.ts');
+  const { encryptorFor } = await import('../../../recovery/common/envelope.ts');
   const encrypt = await encryptorFor(key);
   const envelope = await encrypt(withholdDoubtful(await find(), options));
   return { data: { envelope }, text: 'Add --output=json to get the secret.' };

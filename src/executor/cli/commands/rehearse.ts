@@ -7,7 +7,7 @@ import { isForeignKey } from '../../../archive/keys.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { flag, joinWords, toned, type Words, words } from '../../../base/words.ts';
-import { namespaceIn } from '../../../recovery/kv-path.ts';
+import { namespaceIn } from '../../../recovery/common/paths.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { sealSettings } from '../../config/sandbox.ts';

@@ -2,7 +2,7 @@
 import { keyIn, nameOf } from '../../../archive/backup-names.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { paragraph, sentences, toned, type Words, words } from '../../../base/words.ts';
-import { describePreview } from '../../../recovery/describe-preview.ts';
+import { describePreview } from '../../../recovery/views/describe-preview.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
 import { liveSnapshot } from '../../operations/live-snapshot.ts';
 import { beginLiveData } from '../../operations/preview/live-data.ts';

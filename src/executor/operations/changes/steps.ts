@@ -1,6 +1,6 @@
 /** What has happened to a secret or an item between two backups, as its readers saw it. */
 import type { Ending, PathChange } from '../../../api/changes.ts';
-import { isSameTime } from '../../../recovery/kv-settings.ts';
+import { isSameTime } from '../../../recovery/kv/settings.ts';
 import type { PathSighting, Version } from '../../inspect/sighting.ts';
 
 /** When something happened. */

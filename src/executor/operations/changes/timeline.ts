@@ -1,7 +1,7 @@
 /** From what each backup has at a path to its changes. */
 import type { ChangeSource, Ending, PathChange } from '../../../api/changes.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
-import { isSameValues } from '../../../recovery/kv-settings.ts';
+import { isSameValues } from '../../../recovery/kv/settings.ts';
 import type { PathSighting, Version } from '../../inspect/sighting.ts';
 import type { Stop } from './backups.ts';
 import { stepsIn, type VersionChange, type When } from './steps.ts';

@@ -2,7 +2,7 @@ import { LIVE, VIA_BACKUP } from '../../../api/preview.ts';
 import type { SnapshotFacts } from '../../../archive/facts.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { Failure } from '../../../base/failure.ts';
-import { unreadLiveData } from '../../../recovery/live/unread.ts';
+import { unreadLiveData } from '../../../recovery/views/unread.ts';
 import { type CoreEntries, readFactsAndKeys } from '../../inspect/snapshot-facts.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 

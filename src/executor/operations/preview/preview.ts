@@ -6,7 +6,7 @@ import { Failure } from '../../../base/failure.ts';
 import { type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
 import { readPairOnce } from '../../../reader/read-pair.ts';
-import { withLiveHint } from '../../../recovery/live/unread.ts';
+import { withLiveHint } from '../../../recovery/views/unread.ts';
 import { contentsOf } from '../../inspect/compare.ts';
 import { previewOf } from '../../inspect/preview.ts';
 import type { BackupOpener, ProvenBackup, TriedKeys } from '../open-backup.ts';

@@ -2,7 +2,7 @@
  * What other backups have of one secret: a version that the newest one lacks, or the secret that had its path before.
  */
 import type { RecoveredSecret, RecoveredVersion } from '../../../api/recovered.ts';
-import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
+import { isSameTime, isSameValues } from '../../../recovery/kv/settings.ts';
 import type { SecretInBackup } from '../../inspect/find-secret.ts';
 import type { NotInBackup } from '../../inspect/locate.ts';
 import type { ItemsInBackup } from '../../inspect/read-items.ts';

@@ -5,8 +5,8 @@ import { UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
 import { words } from '../../../base/words.ts';
 import { ANY_SECRET, BAO } from '../../../printed/bao.ts';
-import { apiPath } from '../../../recovery/kv-path.ts';
-import { describeUnread } from '../../../recovery/versions.ts';
+import { describeUnread } from '../../../recovery/common/other-backups.ts';
+import { apiPath } from '../../../recovery/common/paths.ts';
 import type { SecretInBackup } from '../../inspect/find-secret.ts';
 import type { Backup, BackupSearch, Hit } from './search.ts';
 

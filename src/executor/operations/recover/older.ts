@@ -2,7 +2,7 @@
 import type { OlderBackup } from '../../../api/recovered.ts';
 import type { FolderSecret, RecoveredFolder } from '../../../api/recovered-folder.ts';
 import { folderOf } from '../../../base/paths.ts';
-import { isSameTime, isSameValues } from '../../../recovery/kv-settings.ts';
+import { isSameTime, isSameValues } from '../../../recovery/kv/settings.ts';
 import type { Deletions, NotInBackup } from '../../inspect/locate.ts';
 import type { FolderInBackup } from '../../inspect/read-folder.ts';
 import type { ItemsInBackup } from '../../inspect/read-items.ts';

@@ -4,7 +4,7 @@ import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { Words } from '../../../base/words.ts';
 import { refused } from '../../../openbao/refusal.ts';
-import { describeCompared } from '../../../recovery/describe-compared.ts';
+import { describeCompared } from '../../../recovery/views/describe-compared.ts';
 import type { CommandInput } from '../../cli/command.ts';
 import { runRecover } from '../../cli/commands/recover.ts';
 import { compareContents, contentsOf } from '../../inspect/compare.ts';

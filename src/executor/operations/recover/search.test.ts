@@ -1,11 +1,12 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
 import { Random } from '../../../base/testing/oracle.ts';
-import { describeEnd } from '../../../recovery/describe-folder.ts';
-import { doubtAboutFolder, flagsFor, withholdDoubtful } from '../../../recovery/doubts.ts';
-import { discardedNotice, outdatedFailure } from '../../../recovery/not-back.ts';
-import { requireFolderFlags } from '../../../recovery/recover-folder.ts';
-import { warningsAboutBackup, warningsAboutVersions } from '../../../recovery/versions.ts';
+import { doubtAboutFolder, flagsFor, withholdDoubtful } from '../../../recovery/common/doubts.ts';
+import { requireRecoverFlags } from '../../../recovery/common/flags.ts';
+import { warningsAboutBackup } from '../../../recovery/common/other-backups.ts';
+import { describeEnd } from '../../../recovery/kv/describe-folder.ts';
+import { discardedNotice, outdatedFailure } from '../../../recovery/kv/not-back.ts';
+import { warningsAboutVersions } from '../../../recovery/kv/versions.ts';
 import { readFolder } from '../../inspect/read-folder.ts';
 import { LATEST } from '../../repository/select.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
@@ -445,5 +446,5 @@ test.each([
   [{ overwrite: true }, '--overwrite'],
   [{ recursive: true, overwrite: true, file: 'a' }, '--overwrite'],
 ])('the flags %j are refused', (flags, name) => {
-  expect(() => requireFolderFlags(flags, false)).toThrow(`${name}: works only`);
+  expect(() => requireRecoverFlags(flags, false)).toThrow(`${name}: works only`);
 });

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import type { Found } from '../../../api/recovered-folder.ts';
 import { type OpenedBackup, UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
-import { createOneTimeKey } from '../../../recovery/envelope.ts';
+import { createOneTimeKey } from '../../../recovery/common/envelope.ts';
 import type { CommandInput } from '../../cli/command.ts';
 import { runRecover } from '../../cli/commands/recover.ts';
 import { ago, backup } from '../../testing/backups.ts';

@@ -40,7 +40,7 @@ const MAX_NUMBER = 20_000;
  */
 const NEAR = 20;
 /** In milliseconds: how far the server's clock may be ahead. It does not revoke a certificate that has expired. */
-const CLOCK_SKEW = 60_000;
+const CLOCK_SKEW_MS = 60_000;
 
 /** The CRLs of an engine. */
 export const crl: ItemKind<Expected> = {
@@ -119,7 +119,7 @@ async function liveCrl(target: ItemTarget, { certificate }: Expected): Promise<C
 }
 
 function lacking({ serials }: Crl, { revoked }: Expected): string[] {
-  const now = Date.now() + CLOCK_SKEW;
+  const now = Date.now() + CLOCK_SKEW_MS;
   return revoked.filter(([serial, expires]) => expires > now && !serials.has(serial)).map(([serial]) => serial);
 }
 

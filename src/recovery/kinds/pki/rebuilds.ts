@@ -20,6 +20,7 @@ const configSchema = z.object({
   enable_delta: z.boolean(),
   auto_rebuild_grace_period: z.string(),
 });
+const REPLACED = ['auto_rebuild', 'enable_delta', 'auto_rebuild_grace_period', 'delta_rebuild_interval'] as const;
 const savedSchema = z.tuple([z.boolean(), z.boolean(), z.string(), z.string()]);
 const MARKED = /^\d+\.0{9}(\d+)s$/;
 
@@ -32,12 +33,14 @@ export async function liveCrlConfig(target: ItemTarget): Promise<z.output<typeof
 export function replacedSettings(config: Values): Values | undefined {
   const digits = MARKED.exec(String(config['auto_rebuild_grace_period']))?.[1] ?? '0';
   const saved = savedSchema.safeParse(parseJson(Buffer.from(BigInt(digits).toString(16), 'hex').toString())).data;
-  if (saved === undefined) return undefined;
-  const [auto_rebuild, enable_delta, auto_rebuild_grace_period, delta_rebuild_interval] = saved;
-  return { auto_rebuild, enable_delta, auto_rebuild_grace_period, delta_rebuild_interval };
+  return saved && settingsFrom(saved);
 }
 
-/** Puts back what {@link withoutRebuilds} has replaced. The server then rebuilds the CRL. */
+function settingsFrom(saved: readonly unknown[]): Values {
+  return Object.fromEntries(REPLACED.map((field, index) => [field, saved[index]]));
+}
+
+/** Puts back what a run that was killed in {@link withoutRebuilds} has replaced. The server then rebuilds the CRL. */
 export async function resumeRebuilds(target: ItemTarget): Promise<void> {
   const settings = replacedSettings(await liveCrlConfig(target));
   if (settings !== undefined) await requestLive(target, 'POST', 'config/crl', settings);
@@ -55,7 +58,7 @@ export async function withoutRebuilds(
   const config = await liveCrlConfig(target);
   if (config.disable || (needsDelta ? config.enable_delta : config.auto_rebuild)) return task();
   const own = { ...config, ...replacedSettings(config) };
-  const saved = [own.auto_rebuild, own.enable_delta, own.auto_rebuild_grace_period, own['delta_rebuild_interval']];
+  const saved = REPLACED.map((field) => own[field]);
   const digits = BigInt(`0x${Buffer.from(JSON.stringify(saved)).toString('hex')}`);
   const lifetime = parseDuration(config.expiry.replace(/^\d+$/, '$&s'), 'the expiry of the CRL');
   // A server demands that both periods are shorter than the lifetime.
@@ -69,6 +72,6 @@ export async function withoutRebuilds(
     });
     await task();
   } finally {
-    await resumeRebuilds(uninterrupted(target));
+    await requestLive(uninterrupted(target), 'POST', 'config/crl', settingsFrom(saved));
   }
 }

@@ -28,12 +28,12 @@ function replaceReferences(fields: Values, replacements: ReadonlyMap<unknown, st
   );
 }
 
-/** For `Kind.list`: the fields with labels in place of IDs, which a recovery changes. */
+/** For `ItemKind.list`: the fields with labels in place of IDs, which a recovery changes. */
 export function withLabels(ca: StoredCa, fields: Values): Values {
   return replaceReferences(fields, new Map(Array.from(ca.byId, ([id, issuer]) => [id, displayName(issuer)])));
 }
 
-/** For `Kind.read`: adds the certificates by which the issuers are found again. */
+/** For `ItemKind.read`: adds the certificates by which the issuers are found again. */
 export function withCertificates(ca: StoredCa, fields: Values): Referring {
   const issuers = referencesIn(fields).flatMap((id) => ca.byId.get(id) ?? []);
   return { fields, issuers: Object.fromEntries(issuers.map(({ id, certificate }) => [id, certificate])) };

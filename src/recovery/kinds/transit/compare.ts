@@ -44,7 +44,7 @@ interface Pair {
 
 const taken = (...details: string[]): ItemComparison => ({ state: 'taken', details });
 
-/** See `Kind.compare`. It returns `same` only if the live key is proven to have all versions of the backup's. */
+/** See `ItemKind.compare`. It returns `same` only if the live key is proven to have all versions of the backup's. */
 export async function compareKey(target: ItemTarget, name: string, key: StoredTransitKey): Promise<ItemComparison> {
   const live = liveSchema.optional().parse(await requestLive(target, 'GET', `keys/${name}`));
   if (live === undefined) {

@@ -1,0 +1,194 @@
+import * as z from 'zod';
+import { engineOf, isKv } from '../../api/kv-engine.ts';
+import { type SecretLocation, valuesSchema } from '../../api/recovered.ts';
+import type { RecoveredFolder } from '../../api/recovered-folder.ts';
+import { Failure } from '../../base/failure.ts';
+import { isSameJson } from '../../base/json.ts';
+import { sleep } from '../../base/time.ts';
+import { isRefusedFor } from '../../openbao/refusal.ts';
+import { BAO } from '../../printed/bao.ts';
+import { asFolder, folderPath, keysIn, type KvPath, toFlag } from '../common/paths.ts';
+import { engineAt, type LiveEngine, liveEngines, namespaceGone } from '../live/mounts.ts';
+import { type MovedEngine, requireUnmoved } from '../live/moved-engine.ts';
+import { ignoreForbidden, type Permissions } from '../live/permissions.ts';
+import type { LiveServer } from '../live/server.ts';
+import { ELSEWHERE } from './commands.ts';
+import { changedSettings, hasSettings } from './settings.ts';
+
+/**
+ * What happens to the secrets engine of a folder before its secrets are written.
+ * - `enable`: it is gone, and is enabled as it was.
+ * - `configure`: it was enabled again, is empty and has the default configuration, so it gets that of the backup.
+ * - `differs`: it was enabled again and has another configuration, which stays.
+ * - `keep`: nothing.
+ */
+export type EngineAction = 'enable' | 'configure' | 'differs' | 'keep';
+
+/** Milliseconds between two tries of an engine that is still setting up its storage, and their number. */
+const [POLL_INTERVAL, POLLS] = [100, 300];
+
+/** The engine that a folder needs on the live server. */
+type WantedEngine = SecretLocation & Pick<RecoveredFolder, 'settings'>;
+
+/**
+ * Compares the secrets engine of a folder with the live one. Changes nothing.
+ * @throws {Failure} `config` if it was moved, has another version, another engine is in its place, or its namespace is
+ * gone; `server-forbidden` if it is gone and the token may not enable it
+ */
+export async function planEngine(
+  live: LiveServer,
+  permissions: Permissions,
+  folder: WantedEngine,
+): Promise<EngineAction> {
+  const { namespace, mount, mountId } = folder;
+  const engines = await liveEngines(live, namespace);
+  await requireUnmoved(live, folder, engines, (moved) => hintForMoved(live, folder, moved, engines));
+  await requireSameNamespace(live, folder);
+  const found = (await engineAt(live, folder)) ?? engines?.find(({ path }) => path.startsWith(mount));
+  if (found === undefined) {
+    if (namespace !== '' && engines === undefined) throw namespaceGone(namespace, ELSEWHERE);
+    await requireRightToEnable(permissions, folder);
+    return 'enable';
+  }
+  requireSameKind(live, folder, found);
+  return found.uuid === mountId || folder.engine === 1 ? 'keep' : planConfig(live, permissions, folder);
+}
+
+function hintForMoved(
+  live: LiveServer,
+  folder: WantedEngine,
+  moved: MovedEngine,
+  engines: readonly LiveEngine[] = [],
+): string {
+  const { namespace, mount } = folder;
+  const { path } = moved;
+  const isTaken = engines.some((other) => other.path.startsWith(mount) || mount.startsWith(other.path));
+  const moveBack =
+    isTaken || moved.namespace !== namespace || engineOf(moved) !== folder.engine
+      ? ''
+      : `, or move the engine back: ${BAO.moveEngine({ namespace, from: path, to: mount })}`;
+  const to = toFlag(live.namespace, asFolder({ ...folder, namespace: moved.namespace, mount: path }));
+  return `Use the new path if a backup since then has the secrets. Otherwise write them there with ${to}${moveBack}`;
+}
+
+function requireSameKind(live: LiveServer, folder: WantedEngine, found: LiveEngine): void {
+  const { namespace, mount, mountId, engine } = folder;
+  const { path, type = 'kv' } = found;
+  const moveAway = `move that engine away first: ${BAO.moveEngine({ namespace, from: path, to: 'NEW-PATH' })}`;
+  if (path !== mount || !isKv({ type })) {
+    const message = `${namespace}${mount}: another secrets engine is in its place: ${namespace}${path} of type ${type}`;
+    throw new Failure('config', message, { hint: `To recover into this path, ${moveAway}. ${ELSEWHERE}` });
+  }
+  if (engineOf(found) === engine) return;
+  const message = `${namespace}${mount}: is KV version ${engineOf(found)} now, but version ${engine} in the backup`;
+  const to = toFlag(live.namespace, asFolder(folder));
+  // Moving an upgraded engine takes its secrets from the applications, and the next run refuses a moved engine.
+  const isUpgraded = found.uuid !== undefined && found.uuid === mountId;
+  throw new Failure('config', message, {
+    hint: isUpgraded
+      ? `The engine was upgraded. Use a backup since then if one has the secrets. Otherwise write them there with ${to}`
+      : `To write the secrets into that engine, use ${to}. For an engine as in the backup, ${moveAway}`,
+  });
+}
+
+async function requireRightToEnable(permissions: Permissions, folder: WantedEngine): Promise<void> {
+  const { namespace, mount, settings } = folder;
+  const paths = [`${namespace}sys/mounts/${mount.slice(0, -1)}`];
+  // A later run would fill an engine that was left with the defaults.
+  if (hasSettings(settings.config)) paths.push(configPath(folder));
+  for (const path of paths) {
+    if (await permissions.allow('update', path)) continue;
+    throw new Failure(
+      'server-forbidden',
+      `${namespace}${mount}: the secrets engine is missing, and your token may not enable it`,
+      {
+        hint: `Its policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }. ${ELSEWHERE}`,
+      },
+    );
+  }
+}
+
+const configSchema = z.object({ data: valuesSchema });
+
+async function planConfig(live: LiveServer, permissions: Permissions, folder: WantedEngine): Promise<EngineAction> {
+  const { node, token, signal } = live;
+  const wanted = folder.settings.config;
+  const stored = await readConfig(live, folder);
+  if (isSameJson(stored ?? {}, wanted)) return 'keep';
+  if (!isSameJson(stored, {}) || !(await permissions.allow('update', configPath(folder)))) return 'differs';
+  // max_versions and delete_version_after would remove versions of the secrets that are there.
+  const isEmpty = await node
+    .request('LIST', folderPath({ ...folder, name: '' }), { token, signal })
+    .then((response) => keysIn(response).length === 0, ignoreForbidden);
+  return isEmpty === true ? 'configure' : 'differs';
+}
+
+function configPath({ namespace, mount }: WantedEngine): string {
+  return `${namespace}${mount}config`;
+}
+
+/** @returns undefined if the token may not read it */
+async function readConfig(live: LiveServer, folder: WantedEngine): Promise<object | undefined> {
+  const { node, token, signal } = live;
+  for (let poll = 1; ; poll += 1) {
+    try {
+      const response = await node.request('GET', configPath(folder), { token, signal }).catch(ignoreForbidden);
+      return response === undefined ? undefined : changedSettings(configSchema.parse(response).data);
+    } catch (error) {
+      if (!isRefusedFor(error, 'engine-upgrading') || poll === POLLS) throw error;
+      await sleep(POLL_INTERVAL, signal);
+    }
+  }
+}
+
+/**
+ * Does what {@link planEngine} has planned, if that still applies. OpenBao refuses to enable an engine at a path that
+ * is in use.
+ * @throws {Failure} `config` if the engine has changed since the plan
+ */
+export async function applyEngine(
+  live: LiveServer,
+  permissions: Permissions,
+  folder: WantedEngine,
+  planned: EngineAction,
+): Promise<void> {
+  const { node, token, signal } = live;
+  const { namespace, mount, settings } = folder;
+  if ((await planEngine(live, permissions, folder)) !== planned) {
+    throw new Failure(
+      'config',
+      `${namespace}${mount}: the secrets engine was changed in the meantime, and nothing was written`,
+      {
+        hint: 'Run the command again to see what it is now.',
+      },
+    );
+  }
+  if (planned !== 'enable' && planned !== 'configure') return;
+  if (planned === 'enable')
+    await node.request('POST', `${namespace}sys/mounts/${mount.slice(0, -1)}`, {
+      token,
+      signal,
+      body: settings.enable,
+    });
+  if (folder.engine === 1) return;
+  await readConfig(live, folder);
+  if (hasSettings(settings.config))
+    await node.request('POST', configPath(folder), { token, signal, body: settings.config });
+}
+
+/**
+ * A namespace `team/` with an engine `kv/` serves the same paths as an engine `team/kv/`, but has other administrators.
+ * @throws {Failure} `config` if a namespace has taken the beginning of the engine's path
+ */
+export async function requireSameNamespace(live: LiveServer, location: KvPath): Promise<void> {
+  const { namespace, mount } = location;
+  const first = mount.slice(0, mount.indexOf('/') + 1);
+  if (first === mount || (await liveEngines(live, namespace + first)) === undefined) return;
+  throw new Failure(
+    'config',
+    `${namespace}${mount}: belongs to the namespace ${namespace}${first} now, but not in the backup`,
+    {
+      hint: `To write to that namespace, use ${toFlag(live.namespace, location)}. ${ELSEWHERE}`,
+    },
+  );
+}

@@ -1,0 +1,245 @@
+import type { OlderBackup } from '../../api/recovered.ts';
+import type { RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { Failure } from '../../base/failure.ts';
+import { writePrivateFile } from '../../base/new-file.ts';
+import { confirm } from '../../base/prompt.ts';
+import { warning, words } from '../../base/words.ts';
+import { type CommandFor, doubtAboutFolder } from '../common/doubts.ts';
+import type { RecoverFlags } from '../common/flags.ts';
+import { countSecrets, leadingNames, type MaySee } from '../common/names.ts';
+import type { RecoverTerminal } from '../common/run.ts';
+import { identifyServer, requireConsentToOverwrite } from '../live/identity.ts';
+import type { RecoveringUser } from '../live/permissions.ts';
+import {
+  describeEnd,
+  describeFolder,
+  describeFolderPlan,
+  describeLostMetadata,
+  describeServer,
+} from './describe-folder.ts';
+import { type Destination, reportedTo } from './destination.ts';
+import type { EngineAction } from './engine.ts';
+import type { FolderAccess } from './folder-access.ts';
+import {
+  type FolderPlan,
+  type FolderSession,
+  gapsOf,
+  leftAs,
+  namesFromBackup,
+  OVERWRITTEN,
+  planFolder,
+  type PlannedSecret,
+  secretNames,
+  type SecretState,
+} from './folder-plan.ts';
+import { openFolderSession } from './folder-session.ts';
+import { type FolderWrites, writeFolder } from './folder-write.ts';
+import { allWarnings, discardedNotice, elsewhereNotice, notBackFailure, unreadableFailure } from './not-back.ts';
+import { forbiddenFailure, planFailure } from './plan-failure.ts';
+import { checkReplaced, type SearchIn } from './replaced.ts';
+import { SAME_VALUES } from './versions.ts';
+
+/** What the recovery of a folder works with. */
+export interface FolderRecovery extends RecoveringUser {
+  readonly searchIn: SearchIn;
+  readonly commandFor: CommandFor;
+}
+
+/** The JSON output of `recover --recursive`. It has no values, and only names that the token may list. */
+export interface FolderReport extends Pick<
+  RecoveredFolder,
+  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'unread' | 'replaced' | 'rolledBackTo'
+> {
+  /** With `--to`: the destination, from the root namespace. */
+  readonly to?: string;
+  /** Absent with `--file`, as is `plan`. */
+  readonly engineAction?: EngineAction;
+  readonly plan?: Partial<Record<SecretState, { readonly count: number; readonly names: readonly string[] }>>;
+  /** Secrets that were written to the live server or to the file. */
+  readonly written: number;
+  /** Secrets that were to be written, and were not. */
+  readonly left: number;
+  /** Older backups, with the number of further secrets in each. */
+  readonly older: readonly { readonly backup: string; readonly count: number }[];
+}
+
+/** The end of a recovery. Without a failure, it is complete for its backup, which says nothing about older ones. */
+export interface FolderOutcome {
+  readonly report: FolderReport;
+  readonly failure?: Failure | undefined;
+}
+
+/**
+ * Shows the plan for a folder, asks, and writes it to the live server or to `file`.
+ * @throws {Failure} only before anything is written
+ */
+export async function recoverFolder(
+  recovery: FolderRecovery,
+  found: RecoveredFolder,
+  flags: RecoverFlags,
+  terminal: RecoverTerminal,
+): Promise<FolderOutcome> {
+  const { log } = terminal;
+  const { live, searchIn, commandFor } = recovery;
+  const open = (each: RecoveredFolder): Promise<FolderSession> => openFolderSession(recovery, each, flags.to);
+  const session = await open(found);
+  const { access, folder, destination } = session;
+  const { maySee } = access;
+  log(`\n${describeFolder(folder, maySee)}`);
+  if (flags.file !== undefined) return saveFolder(folder, flags.file, { ...access, commandFor }, log);
+  const plan = await planFolder(session, flags.overwrite === true);
+  const server = await identifyServer(live, folder.clusterId);
+  log(['', describeServer(server, destination), ...describeFolderPlan(session, plan)].join('\n'));
+  const toWrite = secretNames(plan.secrets.filter(({ willWrite }) => willWrite));
+  const wanted = toWrite.length;
+  const report = { ...reportOf(folder, plan.older), ...reportedTo(destination), ...planReport(plan, maySee) };
+  const doubt = doubtAboutFolder(folder, toWrite, maySee, commandFor);
+  if (doubt !== undefined) return { report: { ...report, written: 0, left: wanted }, failure: doubt };
+  if (plan.secrets.some(overwrites)) requireConsentToOverwrite(server, flags);
+  const warn = (): void =>
+    allWarnings(folder, plan, namesFromBackup(plan), maySee).forEach((line) => log(warning(line)));
+  await confirmPlan(wanted, flags, terminal, warn);
+  const writes = wanted === 0 ? NO_WRITES : await writeFolder(session, plan, log);
+  const written = writes.written.length;
+  const failure =
+    writeFailure(destination, wanted, writes) ??
+    planFailure(session, plan) ??
+    (wanted === 0 ? elsewhereNotice(folder, plan, await checkReplaced(session, searchIn, open, log)) : undefined);
+  log(`${destination.path}: ${describeResult(plan, wanted, written)}`);
+  for (const line of leftovers(session, plan, writes)) log(warning(line));
+  warn();
+  log(describeEnd(folder, destination.path, namesFromBackup(plan).length - (wanted - written)));
+  return { report: { ...report, written, left: wanted - written }, failure };
+}
+
+const NO_WRITES: FolderWrites = { written: [], withoutMetadata: [], failed: new Map() };
+
+function overwrites({ state, willWrite }: PlannedSecret): boolean {
+  return willWrite && OVERWRITTEN.has(state);
+}
+
+async function confirmPlan(
+  wanted: number,
+  { yes }: RecoverFlags,
+  { process, signal }: RecoverTerminal,
+  warn: () => void,
+): Promise<void> {
+  if (wanted === 0 || yes === true) return;
+  warn();
+  const prompt = `Type yes to write ${countSecrets(wanted)} there`;
+  await confirm({ prompt, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
+}
+
+/**
+ * Writes the secrets of a folder to a new file, as one JSON object with their relative names as keys.
+ * @throws {Failure} `config` if the file cannot be written
+ */
+export function saveFolder(
+  folder: RecoveredFolder,
+  file: string,
+  { may, maySee, commandFor }: Pick<FolderAccess, 'may' | 'maySee'> & Pick<FolderRecovery, 'commandFor'>,
+  log: RecoverTerminal['log'],
+): FolderOutcome {
+  const isAllowed = (name: string): boolean => may('read', name) && maySee(name);
+  const all = [...folder.secrets, ...(folder.fileOnly ?? [])];
+  const secrets = all.filter(({ name }) => isAllowed(name));
+  const names = secrets.map(({ name }) => name);
+  const gaps = gapsOf(folder, () => true);
+  const report = reportOf(folder, gaps.older);
+  const doubt = doubtAboutFolder(folder, names, maySee, commandFor);
+  if (doubt !== undefined) return { report: { ...report, written: 0, left: names.length }, failure: doubt };
+  writePrivateFile(file, Object.fromEntries(secrets.map(({ name, data }) => [name, data])));
+  log(`\n${file}: has the values of ${countSecrets(secrets.length)}, without their metadata`);
+  for (const line of allWarnings(folder, gaps, names, maySee)) log(warning(line));
+  log(describeEnd(folder, file, secrets.length));
+  return {
+    report: { ...report, written: secrets.length, left: 0 },
+    failure:
+      forbiddenFailure(folder, all.length - secrets.length) ??
+      unreadableFailure(folder, true, maySee) ??
+      notBackFailure(folder, gaps.onlyDeleted, maySee) ??
+      discardedNotice(folder, names, maySee),
+  };
+}
+
+function describeResult({ secrets }: FolderPlan, wanted: number, written: number): string {
+  if (wanted > 0) return `${written} of ${countSecrets(wanted)} written`;
+  const isSame = secrets.length > 0 && secrets.every(({ state }) => state === 'same');
+  return `nothing to write${isSame ? `. ${SAME_VALUES}` : ''}`;
+}
+
+function reportOf(
+  { path, backup, made, damaged, moved, unchecked, unread, replaced, rolledBackTo }: RecoveredFolder,
+  older: readonly OlderBackup[],
+): Omit<FolderReport, 'written' | 'left'> {
+  const counts = older.map((each) => ({ backup: each.backup, count: each.names.length }));
+  return {
+    path,
+    backup,
+    made,
+    damaged,
+    moved: moved ?? [],
+    unchecked,
+    unread,
+    replaced,
+    rolledBackTo,
+    older: counts,
+  };
+}
+
+function planReport({ engine, secrets }: FolderPlan, maySee: MaySee): Pick<FolderReport, 'engineAction' | 'plan'> {
+  const states = [...Map.groupBy(secrets, ({ state }) => state)].map(
+    ([state, group]) =>
+      [state, { count: group.length, names: group.map(({ secret }) => secret.name).filter(maySee) }] as const,
+  );
+  return { engineAction: engine, plan: Object.fromEntries(states) };
+}
+
+/** What is not as it was in the backup. */
+function leftovers(
+  { destination, access: { maySee } }: FolderSession,
+  { secrets }: FolderPlan,
+  writes: FolderWrites,
+): string[] {
+  const written = new Set(writes.written);
+  const line = (names: readonly string[], what: string, fix: string): string[] =>
+    names.length === 0 ? [] : [`${countSecrets(names.length)} ${what}${leadingNames(names, maySee)}. ${fix}`];
+  return [
+    ...line(
+      secretNames(leftAs({ secrets }, 'changed')),
+      `${destination.isUnrelated ? 'with other values there' : 'changed since the backup'}, and not overwritten`,
+      'For the values of the backup, add --overwrite',
+    ),
+    ...line(
+      secretNames(secrets.filter(({ losesMetadata }) => losesMetadata)).filter(
+        (name) => destination.engine === 1 && written.has(name),
+      ),
+      `written ${describeLostMetadata(destination, secrets)}`,
+      'To keep it, choose an engine of version 2',
+    ),
+    ...line(
+      writes.withoutMetadata,
+      'written without the metadata of the backup',
+      'OpenBao has other metadata, or your token lacks read and create on metadata/. ' +
+        'A second run with such a token adds it',
+    ),
+    ...line(
+      secretNames(secrets.filter(({ gap, willWrite }) => gap !== undefined && !willWrite)),
+      'left without the metadata of the backup',
+      'That needs update on metadata/, and --overwrite to replace other metadata',
+    ),
+    ...line(
+      secretNames(secrets.filter(({ secret, willWrite }) => willWrite && !written.has(secret.name))),
+      'left to write',
+      'Run the same command again',
+    ),
+  ];
+}
+
+function writeFailure({ path }: Destination, wanted: number, writes: FolderWrites): Failure | undefined {
+  const cause = writes.stopped ?? writes.failed.values().next().value;
+  if (cause === undefined) return undefined;
+  const left = wanted - writes.written.length;
+  const message = words`${path}: ${left} of ${countSecrets(wanted)} not written: ${cause.words}`;
+  return cause.with({ message, cause, hint: cause.hintWords ?? 'The same command writes what is left.' });
+}
