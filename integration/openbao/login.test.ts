@@ -155,6 +155,32 @@ test('an AppRole logs in until its secret ID is used up', async () => {
   });
 });
 
+describe('an AppRole with the right secret', () => {
+  /** Enables an auth method with one role, which needs no secret ID. */
+  async function appRoleAt(mount: string, role: object): Promise<Credentials> {
+    await server().write(`sys/auth/${mount}`, { type: 'approle' });
+    const path = `auth/${mount}/role/backup`;
+    await server().write(path, { bind_secret_id: false, secret_id_bound_cidrs: ['0.0.0.0/0', '::/0'], ...role });
+    const { role_id: roleId } = (await server().read(`${path}/role-id`)) as { role_id: string };
+    return { kind: 'approle', mount, roleId };
+  }
+  const backUp = (credentials: Credentials): Promise<unknown> =>
+    withLogin(node(), credentials, testTimeout(), (token) =>
+      readSnapshot(node(), token, DEFAULT_SNAPSHOT_LIMITS, testTimeout()),
+    );
+
+  test.each([
+    ['bound', { token_policies: ['backup'], token_bound_cidrs: ['192.0.2.0/24'] }, /^Check token_bound_cidrs/],
+    ['powerless', { token_no_default_policy: true }, /^The token's policy needs: .*$/],
+    ['single-use', { token_num_uses: 1 }, /policy needs: .*\n.*token_num_uses and token_bound_cidrs/],
+  ])('and a %s token gets the hint that fits', async (mount, role, hint) => {
+    await expect(backUp(await appRoleAt(mount, role))).rejects.toMatchObject({
+      code: 'server-forbidden',
+      hint: expect.stringMatching(hint),
+    });
+  });
+});
+
 test('a token of an OpenBao namespace is refused with the reason', async () => {
   await server().write('sys/namespaces/team', {});
   const made = await server().request('POST', 'team/auth/token/create', { policies: ['default'] });

@@ -1,4 +1,5 @@
-import { Failure } from '../base/failure.ts';
+import * as z from 'zod';
+import { asFailure, Failure } from '../base/failure.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { byPlace, type Words, words } from '../base/words.ts';
 import { BAO } from '../printed/bao.ts';
@@ -39,6 +40,11 @@ export interface Session {
   readonly warning?: string | undefined;
   /** Revokes the token if the login made it; a token that was given stays. Never rejects. */
   end(): Promise<void>;
+  /**
+   * For `catch` before {@link end}: a forbidden request blames the policy, so this corrects the failure if the server
+   * refuses the token of a login altogether. A given token was verified at the start.
+   */
+  readonly explain: (error: unknown) => Promise<never>;
 }
 
 /**
@@ -73,7 +79,14 @@ async function useToken(node: OpenBaoNode, given: GivenToken, signal: AbortSigna
   await verifyToken(node, given, signal);
   const { warning } = await renewToken(node, given, signal);
   signal.throwIfAborted();
-  return { token: given.token, warning, end: () => Promise.resolve() };
+  return {
+    token: given.token,
+    warning,
+    end: () => Promise.resolve(),
+    explain: (error) => {
+      throw error;
+    },
+  };
 }
 
 /** Milliseconds for renewing a token at a server that may be the cause of the failure. */
@@ -93,7 +106,11 @@ export async function withLogin<T>(
 ): Promise<Renewal & { readonly result: T }> {
   if (credentials.kind !== 'token') {
     const session = await login(node, credentials, signal);
-    return { result: await work(session.token).finally(() => session.end()) };
+    return {
+      result: await work(session.token)
+        .catch(session.explain)
+        .finally(() => session.end()),
+    };
   }
   try {
     const result = await work(credentials.token);
@@ -116,14 +133,52 @@ async function useMethod(node: OpenBaoNode, attempt: Attempt, body: object, sign
     const hint = hintFor(error instanceof Refused ? error.serverText : '', attempt);
     throw error.with({ code: 'login-refused', message: words`${error.words} (${role})`, hint, cause: error });
   }
-  const token = (response as { auth?: { client_token?: string } } | undefined)?.auth?.client_token;
-  if (!token) throw new Failure('login-refused', `${node.address}: POST ${path}: gave no token`);
+  return sessionOf(response, node, attempt, signal);
+}
+
+/** @throws {Failure} `login-refused` if the response to a login has no token */
+function sessionOf(response: unknown, node: OpenBaoNode, attempt: Attempt, signal: AbortSignal): Session {
+  const { client_token: token, num_uses: uses } = loginSchema.safeParse(response).data?.auth ?? {};
+  if (!token) throw new Failure('login-refused', `${node.address}: POST ${attempt.path}: gave no token`);
   return {
     token,
     end: async () => {
       await node.request('POST', 'auth/token/revoke-self', { token }).catch(() => undefined);
     },
+    explain: async (error) => {
+      if (!(error instanceof Failure) || error.code !== 'server-forbidden') throw error;
+      const refusal = await verifyToken(node, { kind: 'token', token }, signal).catch(asFailure);
+      throw refusal?.code === 'login-refused' ? tokenRefused(error, attempt, Boolean(uses)) : error;
+    },
   };
+}
+
+const loginSchema = z.object({
+  auth: z.object({
+    client_token: z.string().optional(),
+    /** Requests that the token is good for; 0 is any number. */
+    num_uses: z.number().optional(),
+  }),
+});
+
+/**
+ * The failure of a request with a token that the server has just issued, and now refuses. It does not say why. An
+ * AppRole checks its `token_bound_cidrs` only when the token is used.
+ * @param hasFewUses whether the forbidden request may have used up the token, so that its refusal shows nothing
+ */
+function tokenRefused(forbidden: Failure, { role }: Attempt, hasFewUses: boolean): Failure {
+  const check =
+    `token_bound_cidrs of ${role}: if set, it must include the address from which the server sees this request, ` +
+    "which may be a proxy's.";
+  if (hasFewUses) {
+    const hint = words`${forbidden.hintWords ?? ''}\nIf it has that, check token_num_uses and ${check}`;
+    return forbidden.with({ hint, cause: forbidden });
+  }
+  return forbidden.with({
+    message: words`${forbidden.words}; the login worked, but the server refuses every request with its token`,
+    hint: `Check ${check} Otherwise the token has expired or was revoked since the login.`,
+    cause: forbidden,
+  });
 }
 
 const REFUSALS: ReadonlySet<string> = new Set(['server-failed', 'server-forbidden']);

@@ -24,5 +24,5 @@ export async function* liveSnapshot(
   resources.defer(() => leader.close());
   const session = await login(leader, credentials(), signal);
   resources.defer(() => session.end());
-  yield* (await readSnapshot(leader, session.token, limits, signal)).chunks;
+  yield* (await readSnapshot(leader, session.token, limits, signal).catch(session.explain)).chunks;
 }

@@ -157,7 +157,9 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
       const chunks = await repository.read(backup.key, signal, { borrowed: true });
       const snapshot = { bytes: archive.bytes, chunks: verifiedBytes(chunks, archive, backup.key) };
       const { sealType } = input.side;
-      posted = await postSnapshot(leader, session.token, snapshot, { force: input.force, sealType, signal });
+      posted = await postSnapshot(leader, session.token, snapshot, { force: input.force, sealType, signal }).catch(
+        session.explain,
+      );
     } catch (error) {
       await session.end();
       throw error;
