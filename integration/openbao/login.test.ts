@@ -179,6 +179,20 @@ describe('an AppRole with the right secret', () => {
       hint: expect.stringMatching(hint),
     });
   });
+
+  test('is told which enforcement demands MFA of it', async () => {
+    const credentials = await appRoleAt('guarded', { token_policies: ['backup'] });
+    const made = await server().request('POST', 'identity/mfa/method/totp', { issuer: 'test' });
+    const { data } = JSON.parse(made.body.toString()) as { data: { method_id: string } };
+    const { accessor } = (await server().read('sys/auth/guarded')) as { accessor: string };
+    const enforcement = 'identity/mfa/login-enforcement/machines';
+    await server().write(enforcement, { mfa_method_ids: [data.method_id], auth_method_accessors: [accessor] });
+    await expect(backUp(credentials)).rejects.toMatchObject({
+      code: 'login-refused',
+      message: expect.stringContaining('requires MFA'),
+      hint: expect.stringContaining(enforcement),
+    });
+  });
 });
 
 test('a token of an OpenBao namespace is refused with the reason', async () => {

@@ -41,3 +41,12 @@ test('a token that the refused request may have used up gets each possible cause
   const { hint } = await failureOf({ client_token: 's.new', num_uses: 1 });
   for (const cause of [POLICY, 'token_bound_cidrs', 'token_num_uses']) expect(hint).toContain(cause);
 });
+
+test('a login that needs a second factor names the enforcement that demands it', async () => {
+  const requirement = { mfa_request_id: 'r1', mfa_constraints: { everyone: { any: [{ type: 'totp' }] } } };
+  expect(await failureOf({ client_token: '', mfa_requirement: requirement })).toMatchObject({
+    code: 'login-refused',
+    message: expect.stringContaining('requires MFA'),
+    hint: expect.stringContaining('identity/mfa/login-enforcement/everyone'),
+  });
+});

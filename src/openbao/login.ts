@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { asFailure, Failure } from '../base/failure.ts';
+import { printable } from '../base/layout.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { byPlace, type Words, words } from '../base/words.ts';
 import { BAO } from '../printed/bao.ts';
@@ -138,7 +139,12 @@ async function useMethod(node: OpenBaoNode, attempt: Attempt, body: object, sign
 
 /** @throws {Failure} `login-refused` if the response to a login has no token */
 function sessionOf(response: unknown, node: OpenBaoNode, attempt: Attempt, signal: AbortSignal): Session {
-  const { client_token: token, num_uses: uses } = loginSchema.safeParse(response).data?.auth ?? {};
+  const {
+    client_token: token,
+    num_uses: uses,
+    mfa_requirement: mfa,
+  } = loginSchema.safeParse(response).data?.auth ?? {};
+  if (!token && mfa) throw needsSecondFactor(node, attempt, Object.keys(mfa.mfa_constraints ?? {}));
   if (!token) throw new Failure('login-refused', `${node.address}: POST ${attempt.path}: gave no token`);
   return {
     token,
@@ -158,8 +164,20 @@ const loginSchema = z.object({
     client_token: z.string().optional(),
     /** Requests that the token is good for; 0 is any number. */
     num_uses: z.number().optional(),
+    /** In place of a token. Its constraints have the names of the login enforcements that apply. */
+    mfa_requirement: z.object({ mfa_constraints: z.record(z.string(), z.unknown()).nullish() }).nullish(),
   }),
 });
+
+/** The failure of a login that the server has accepted only as the first step of MFA. */
+function needsSecondFactor({ address }: OpenBaoNode, { path, role }: Attempt, names: readonly string[]): Failure {
+  const paths = names.map((name) => `identity/mfa/login-enforcement/${printable(name)}`);
+  return new Failure('login-refused', `${address}: POST ${path}: the login requires MFA (${role})`, {
+    hint:
+      `This program cannot give a second factor. Change ${paths.join(' and ') || 'the login enforcement'} so that it ` +
+      'does not apply to this login, or use a token or an auth method without MFA.',
+  });
+}
 
 /**
  * The failure of a request with a token that the server has just issued, and now refuses. It does not say why. An
