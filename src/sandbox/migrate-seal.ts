@@ -4,13 +4,21 @@ import { join, resolve } from 'node:path';
 import { SERVER_ENV } from '../api/sandbox.ts';
 import { WRONG_KEYS } from '../api/unseal-keys.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import { words } from '../base/words.ts';
+import { byPlace, field, flag, type Words, words } from '../base/words.ts';
 import { makeRootToken } from '../openbao/root-token.ts';
 import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { initializeWithSeal, sendSnapshot, takeSandboxSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
 import { type Seal, sealStanzas } from './seal-configuration.ts';
-import { quoteLogOf, type Server, type ServerInput, startServer, waitUntilActive, waitUntilStored } from './server.ts';
+import {
+  PROGRAM_SETTING,
+  quoteLogOf,
+  type Server,
+  type ServerInput,
+  startServer,
+  waitUntilActive,
+  waitUntilStored,
+} from './server.ts';
 import { ANY_KEY_HINT } from './wrong-key.ts';
 
 /** The encrypted root key, and the type of its seal. */
@@ -62,6 +70,8 @@ function sealFailure({ type }: Seal, cause: Failure): Failure {
   const message = words`the ${type} seal did not unseal the backup: ${cause.words}`;
   if (cause.reason === WRONG_KEYS)
     return new Failure('rehearsal-failed', message, { cause, reason: WRONG_KEYS, hint: ANY_KEY_HINT });
+  if (LACKS_SEAL.test(cause.message))
+    return new Failure('rehearsal-failed', message, { cause, hint: missingSealHint(type) });
   return new Failure('rehearsal-failed', message, {
     cause,
     hint:
@@ -70,6 +80,19 @@ function sealFailure({ type }: Seal, cause: Failure): Failure {
       'The seal does not get the login to the store or to the cluster: give it a variable with a prefix, ' +
       `such as ${SERVER_ENV}VAULT_TOKEN.`,
   });
+}
+
+/** What OpenBao from 2.6 on, earlier versions, and Vault print for a type of seal that they do not include. */
+const LACKS_SEAL = /unknown wrapper|unknown KMS type|has PKCS#11 disabled|requires the Vault Enterprise HSM binary/i;
+
+function missingSealHint(type: string): Words {
+  const ofExternal = field('spec.backup.rehearsal.sealSecretRef');
+  const plugin = byPlace({
+    kubernetes: words`in ${field('spec.unseal.plugin')}, or for external servers in the Secret of ${ofExternal}`,
+    machine: words`with its stanza plugin "kms" in ${flag('seal-file')}, and its folder in ${flag('plugin-dir')}`,
+  });
+  const program = words`Set ${PROGRAM_SETTING} to one that includes it`;
+  return words`The sandbox's program lacks the ${type} seal. ${program}, or add the seal's plugin ${plugin}.`;
 }
 
 /** OpenBao needs an existing folder for plugin downloads. The configured one may exist only on the members' volumes. */
