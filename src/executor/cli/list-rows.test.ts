@@ -44,3 +44,15 @@ test('latest is reported as refused if a restore has replaced its data, without 
   );
   expect(await list(store)).not.toContain('--accepted-backup');
 });
+
+test('the newest backup that Vault made is named if OpenBao made others', async () => {
+  const ofVault = [4, 3].map((hours) => ({ ...backup(hours * HOUR), product: 'vault' as const }));
+  // The manifest of an earlier release has no product.
+  const earlier = { ...backup(2 * HOUR), openbao: { version: '1.14.8' } };
+  const ofOpenBao = { ...backup(HOUR), product: 'openbao' as const };
+  const named = (age: number): string => `${shortId(backup(age).key)} is the newest backup that Vault made`;
+  expect(await list(storeWith(...ofVault, ofOpenBao))).toContain(named(3 * HOUR));
+  expect(await list(storeWith(...ofVault, earlier, ofOpenBao))).toContain(named(2 * HOUR));
+  for (const ofOne of [[...ofVault, earlier], [ofOpenBao]])
+    expect(await list(storeWith(...ofOne))).not.toContain('Vault');
+});

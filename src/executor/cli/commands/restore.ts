@@ -34,6 +34,7 @@ import { dryRun, logLines, planText, type Prepared, warningsOf } from '../restor
 import { PREVIEW_HINT } from '../restore/preview.ts';
 import { restoredResult } from '../restore/result.ts';
 import { requireSigned, tryKeys } from '../restore/try-keys.ts';
+import { offerVaultBackup } from '../restore/vault-backup.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
@@ -131,7 +132,9 @@ export const restoreCommand: Command = {
       requireSigned(trial, plan.archive);
       return await replace(input, { restore, plan, trial }, { ...stated, destination });
     };
-    return await withBackup(input, use, {
+    const useOrOffer: typeof use = (backup, repository, source) =>
+      use(backup, repository, source).catch(offerVaultBackup(source, restoreCommand, input));
+    return await withBackup(input, useOrOffer, {
       refusal: refuseLatest,
       addresses: cluster.addresses,
       askServers: async () => {

@@ -220,7 +220,7 @@ async function findTarget(
   }
 }
 
-/** @throws {Failure} `restore-refused` unless the servers may take the backup */
+/** @throws {Failure} `restore-refused`, with the misfit as its `reason`, unless the servers may take the backup */
 function requireFit(
   { side, force, backup }: RestoreInput,
   servers: ServerSide,
@@ -229,7 +229,7 @@ function requireFit(
   const fit = fitOf(side, servers, { isForced: force });
   if (fit.fits) return { fit, subject };
   const { message, hint } = describeMisfit(fit.reason, subject);
-  throw new Failure('restore-refused', about(backup.key, message), { hint });
+  throw new Failure('restore-refused', about(backup.key, message), { hint, reason: fit.reason });
 }
 
 /** Returns which servers these are, or nothing if they cannot be asked, which the restore itself then reports. */
