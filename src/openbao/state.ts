@@ -11,9 +11,10 @@ export interface ServerState {
   readonly role: 'active' | 'standby' | 'sealed' | 'uninitialized' | 'unknown';
   /** For messages, such as `is sealed`. */
   readonly description: string;
+  /** Only of an active one, a standby or a sealed member. */
+  readonly product?: ServerHealth['product'];
   /** The active server that it knows; only of an active one or a standby, as all below. */
   readonly leaderAddress?: string;
-  readonly product?: ServerHealth['product'];
   readonly version?: string;
   readonly clusterId?: string | undefined;
   readonly appliedIndex?: number;
@@ -34,7 +35,7 @@ export async function readState(node: OpenBaoNode, signal: AbortSignal): Promise
     if (!initialized) return { address, role: 'uninitialized', description: 'is not initialized' };
     if (sealed) {
       const seal = await node.sealStatus(signal).catch(() => undefined);
-      return { address, role: 'sealed', description: 'is sealed', seal };
+      return { address, role: 'sealed', description: 'is sealed', product, seal };
     }
     const { isSelf, ...leadership } = await node.leadership(signal);
     const { leaderAddress, appliedIndex } = leadership;

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { ServerState } from './state.ts';
-import { whatIsMissing } from './wait-until-restored.ts';
+import { ReplayServer } from './testing/replay-server.ts';
+import { waitUntilRestored, whatIsMissing } from './wait-until-restored.ts';
 
 const server = (role: ServerState['role'], more: Partial<ServerState> = {}): ServerState => ({
   address: 'https://bao',
@@ -22,4 +23,19 @@ test.each<[string, ServerState[], RegExp | undefined]>([
   const problem = whatIsMissing(states);
   if (missing) expect(problem).toMatch(missing);
   else expect(problem).toBeUndefined();
+});
+
+test.each([
+  ['vault', { version: '2.0.1', enterprise: false }],
+  ['bao', { version: '2.6.2' }],
+])('a sealed server is unsealed with its own program: %s', async (program, health) => {
+  const body = { initialized: true, sealed: true, type: 'shamir', ...health };
+  await using sealed = await ReplayServer.start(() => ({ body }));
+  const cluster = { addresses: [sealed.address], timeout: 5_000 };
+  const waiting = waitUntilRestored(
+    cluster,
+    { marker: undefined },
+    { timeout: 0, signal: AbortSignal.timeout(60_000) },
+  );
+  await expect(waiting).rejects.toThrow(`: ${program} operator unseal -address=${sealed.address}`);
 });

@@ -1,3 +1,4 @@
+import { cliOf } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
@@ -137,11 +138,8 @@ function withCommand(state: ServerState, needsRestart: boolean): ServerState {
   const migration = state.seal?.migration;
   const [url = ''] = state.address.split(' ');
   const action = needsRestart && migration !== true ? 'Once it has restarted, unseal' : 'Unseal';
-  return {
-    ...state,
-    description:
-      `is sealed. ${action} it with the keys of the backup: ` + BAO.unseal({ migrate: migration, address: url }),
-  };
+  const command = BAO.unseal({ program: cliOf(state.product), migrate: migration, address: url });
+  return { ...state, description: `is sealed. ${action} it with the keys of the backup: ${command}` };
 }
 
 function needsUnsealKeys({ seal }: ServerState): boolean {

@@ -47,6 +47,15 @@ test('sealed servers are named with the command for each, and by their address w
   );
 });
 
+test('a sealed Vault is unsealed with its own program', async () => {
+  const { ctx, openbao } = setUp({});
+  const body = { initialized: true, sealed: true, version: '1.19.0' };
+  openbao.intercept = ({ path }) => (path === 'sys/health' ? { body } : undefined);
+  const { userTask } = await EXTERNAL.observeFailure(ctx, new Error('3 of 3 servers are not back'));
+  expect(userTask).toContain('vault operator unseal');
+  expect(userTask).not.toContain('bao operator');
+});
+
 test('standbys restart one after the other, and the restore is complete when each has restarted', async () => {
   const before = '2026-12-18T09:00:00Z';
   const later = '2026-12-18T10:04:00Z';

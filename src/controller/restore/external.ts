@@ -1,4 +1,5 @@
 import { command } from '../../advice/actions.ts';
+import { cliOf } from '../../api/product.ts';
 import { describeSteps, serverCommandFor } from '../../archive/describe-fit.ts';
 import { serverSideOf } from '../../archive/fit.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
@@ -133,7 +134,9 @@ function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): str
 function unsealTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const sealed = states.filter(({ role }) => role === 'sealed');
   if (sealed.length === 0) return undefined;
-  const commands = sealed.map(({ address }) => commandAt(ctx, address, BAO.unseal({})));
+  const commands = sealed.map(({ address, product }) =>
+    commandAt(ctx, address, BAO.unseal({ program: cliOf(product) })),
+  );
   return (
     `${sealed.length} of ${states.length} servers are sealed. ` +
     'Unseal each of them with the unseal keys of the cluster that was backed ' +

@@ -142,6 +142,12 @@ describe.each<[string, (kube: OperatorFixture) => void, string, string]>([
     'bao operator unseal',
   ],
   [
+    'sealed servers of Vault',
+    responding('sys/health', () => ({ body: { initialized: true, sealed: true, version: '1.19.0' } })),
+    'Sealed',
+    'vault operator unseal',
+  ],
+  [
     'servers that are not initialized',
     (kube) => {
       for (const server of ['openbao-0', 'openbao-1']) kube.openbao.start(server);

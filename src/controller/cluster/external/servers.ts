@@ -1,5 +1,6 @@
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
 import type { Finding } from '../../../api/condition.ts';
+import { cliOf } from '../../../api/product.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Failure } from '../../../base/failure.ts';
 import { isAboutCertificate } from '../../../base/network.ts';
@@ -100,9 +101,10 @@ function diagnose(states: readonly ServerState[]): Diagnosis {
   const roles = new Set(states.map(({ role }) => role));
   if (roles.has('standby')) return { reason: 'NoLeader', fix: whereTheLeaderIs(states) };
   if (roles.has('sealed')) {
+    const program = cliOf(states.find(({ product }) => product !== undefined)?.product);
     return {
       reason: 'Sealed',
-      fix: `Unseal it (${BAO.unseal({})}), or check its log if it should unseal itself`,
+      fix: `Unseal it (${BAO.unseal({ program })}), or check its log if it should unseal itself`,
     };
   }
   if (roles.has('uninitialized')) {
