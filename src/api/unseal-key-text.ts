@@ -76,13 +76,24 @@ function plainLine(line: string): string {
 
 function readLine(line: string, hasFingerprints: boolean): KeyReading[] {
   if (line.includes('-----BEGIN PGP MESSAGE-----')) return [ENCRYPTED];
-  const readings = (line.replace(TOKEN, ' ').match(LONG_WORD) ?? []).flatMap((word) => {
+  const readings = (line.replace(TOKEN, ' ').match(LONG_WORD) ?? []).flatMap((word): KeyReading[] => {
     const reading = readKey(word);
+    const decoded = 'problem' in reading ? textIn(word) : undefined;
+    if (decoded !== undefined) return findKeys(decoded).filter(({ isInComment }) => !isInComment);
     const isOther = !looksRandom(word) || (hasFingerprints && PGP_FINGERPRINT.test(word));
     return 'problem' in reading && isOther ? [] : [reading];
   });
   const labelled = LABELLED.exec(line)?.[1];
   return readings.length === 0 && labelled !== undefined ? [readKey(labelled.trimEnd())] : readings;
+}
+
+/**
+ * The text that a word has in base64, like each value of a Kubernetes Secret, in which bank-vaults keeps its keys.
+ * Undefined for other bytes: those of a key, or of a piece of one, are random.
+ */
+function textIn(word: string): string | undefined {
+  const decoded = Buffer.from(word, 'base64').toString('latin1');
+  return /^[\t\n\r -~]+$/.test(decoded) ? decoded : undefined;
 }
 
 /**

@@ -39,7 +39,35 @@ async function fromFile(content: string | Buffer, threshold = 3) {
   return { ...(await source(threshold)), logged };
 }
 
+/** A Secret with these values, as `kubectl get` prints it. */
+function secretOf(values: Readonly<Record<string, string>>): object {
+  const data = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, btoa(value)]));
+  const metadata = { name: 'vault-unseal-keys', resourceVersion: '3294990', uid: UUID };
+  return { apiVersion: 'v1', data, kind: 'Secret', metadata, type: 'Opaque' };
+}
+
+const UUID = '3b339df1-e1d1-bae1-8d53-e03518c16a3b';
+const bankVaults = (token = 'hvs.Q7fK2mXw9LpR4tZc8VbN3hJd', keys = HEX): object =>
+  secretOf({
+    'vault-root': token,
+    'vault-test': 'vault-test',
+    ...Object.fromEntries(keys.map((key, at) => [`vault-unseal-${at}`, key])),
+  });
+
 test.each([
+  ['the Secret of bank-vaults in YAML', stringify(bankVaults())],
+  ['that Secret in JSON', JSON.stringify(bankVaults(), undefined, 4)],
+  ['that Secret with the root token of an old Vault', stringify(bankVaults(UUID))],
+  [
+    'a Secret with lines of base64',
+    stringify(
+      bankVaults(
+        undefined,
+        BASE64.map((key) => `${key}\n`),
+      ),
+    ),
+  ],
+  ['a Secret with the text of init', stringify(secretOf({ 'init.txt': PRINTED }))],
   ['lines of base64', BASE64.join('\n')],
   ['lines of hex, with a comment', `# ours\n\n${HEX.join('\n').toUpperCase()}\n`],
   ['the text of init', PRINTED],
@@ -72,6 +100,12 @@ test.each([
     'got only 2; line 1 (key 3) is no unseal key (60 characters)',
   ],
   ['one commented out', `#${BASE64.join('\n')}`, 'got only 2; line 1 is commented out'],
+  [
+    'one cut off in a Secret',
+    stringify(secretOf({ key: FIRST_HEX.slice(6) })),
+    'line 3 is no unseal key (60 characters)',
+  ],
+  ['one commented out in a Secret', stringify(secretOf({ keys: `#${BASE64.join('\n')}` })), 'got only 2'],
   ['only prose', 'ask Alice', 'has no unseal key'],
   ['encrypted ones', `Unseal Key 1: ${FIRST.repeat(9)}`, 'line 1 seems to be encrypted with PGP'],
   ['the only key of another seal', FIRST_HEX.slice(2), 'a seal with another threshold'],
