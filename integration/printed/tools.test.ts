@@ -71,6 +71,11 @@ testCommands(runnerOf(TOOL_COMMANDS, type), {
   unxz: unpacks('xz < saved.snap > given', FROM_FILE),
   bunzip2: unpacks('bzip2 < saved.snap > given', FROM_FILE),
   decodeBase64: unpacks('base64 < saved.snap > given', FROM_FILE),
+  async dropStart(run) {
+    const headers = 'HTTP/1.1 200 OK\r\n\r\n';
+    const behindHeaders = unpacks(`{ printf '${headers}'; cat saved.snap; } > given`, FROM_FILE);
+    await behindHeaders((_given, reading) => run({ bytes: headers.length }, reading));
+  },
   async decryptAge(run) {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     await writeFile(join(folder().address, 'identity'), privateKey.export({ type: 'pkcs1', format: 'pem' }));

@@ -8,6 +8,7 @@ import { BAO } from '../printed/bao.ts';
 import { TOOL_COMMANDS } from '../printed/tools.ts';
 import { about } from './backup-names.ts';
 import { SNAPSHOT_FILES } from './contents.ts';
+import { GZIP_SIGNATURE } from './gzip-header.ts';
 import { entryAt } from './state.ts';
 import { type FileAtStart, filesAtStart } from './tar.ts';
 
@@ -40,6 +41,11 @@ const ofDisk = (what: string): Kind => ({
     'Keep it: it may have all the data. ' +
     'Start a server without a network on a copy of the data folder, and save a snapshot there.',
 });
+const SAVE_AGAIN = 'the snapshot again, and let the program write the file itself, without > or a pipe.';
+const savedAsText = (encoding: string): Kind => ({
+  what: `a snapshot that was saved as text in ${encoding}, as the > of PowerShell does`,
+  hint: `That changes its bytes, and cannot be repaired. Save or copy ${SAVE_AGAIN}`,
+});
 
 /** By their first bytes, read as Latin-1. */
 const SIGNATURES: readonly (readonly [RegExp, Kind])[] = [
@@ -51,6 +57,16 @@ const SIGNATURES: readonly (readonly [RegExp, Kind])[] = [
   [/^\xfd7zXZ\0/, packed('compressed with xz', TOOL_COMMANDS.unxz())],
   [/^BZh[1-9]/, packed('compressed with bzip2', TOOL_COMMANDS.bunzip2())],
   [/^H4sI/, packed('encoded in Base64', TOOL_COMMANDS.decodeBase64())],
+  // The second byte of the gzip signature is not ASCII, so each code page makes another character of it.
+  [/^\xff\xfe\x1f\0..\x08\0/s, savedAsText('UTF-16')],
+  [/^(\xef\xbb\xbf)?\x1f[\xc2-\xef][\x80-\xbf]{1,2}\x08/, savedAsText('UTF-8')],
+  [
+    /^\xff\xfe/,
+    {
+      what: 'a text in UTF-16, as the > of PowerShell writes it',
+      hint: `If it has a snapshot in Base64, save it as ASCII. Otherwise save ${SAVE_AGAIN}`,
+    },
+  ],
   [/^(age-encryption\.org\/|-----BEGIN AGE )/, encrypted('age', TOOL_COMMANDS.decryptAge())],
   // The first packet has the session key: for a passphrase in version 4, or for a public key in version 3.
   [
@@ -93,12 +109,33 @@ const SIGNATURES: readonly (readonly [RegExp, Kind])[] = [
 /**
  * Why a saved file is no snapshot; undefined if it may be one, damaged or not, or is of no known kind.
  * @param start its first bytes, unpacked if it is gzip data
+ * @param isPacked whether it is gzip data
  */
-export function foreignFile(key: string, start: Buffer): Failure | undefined {
+export function foreignFile(key: string, start: Buffer, isPacked: boolean): Failure | undefined {
   const files = filesAtStart(start);
   const text = start.toString('latin1');
-  const kind = files === undefined ? SIGNATURES.find(([pattern]) => pattern.test(text))?.[1] : kindOf(files);
+  const kind =
+    files === undefined
+      ? (behindText(start, isPacked) ?? SIGNATURES.find(([pattern]) => pattern.test(text))?.[1])
+      : kindOf(files);
   return kind && new Failure('snapshot-unproven', about(key, `is ${kind.what}`), { hint: kind.hint });
+}
+
+/** Lines in any encoding of single bytes or in UTF-8, which may have the colours of a terminal. */
+// eslint-disable-next-line no-control-regex -- these tell binary data from text
+const TEXT = /^[\t\n\r\x1b -\xff]+$/;
+
+/** A snapshot after what a program has printed before it. The text is not quoted: it may have a token. */
+function behindText(start: Buffer, isPacked: boolean): Kind | undefined {
+  const bytes = start.indexOf(GZIP_SIGNATURE);
+  const text = start.toString('latin1', 0, Math.max(0, bytes));
+  if (!TEXT.test(text)) return undefined;
+  const before = text.startsWith('HTTP/') ? 'HTTP headers, as curl -i saves them' : `${bytes} bytes of text`;
+  const unpack = isPacked ? `Unpack it with ${TOOL_COMMANDS.gunzip()} first. ` : '';
+  return {
+    what: `a snapshot behind ${before}`,
+    hint: `${unpack}Remove that beginning with ${TOOL_COMMANDS.dropStart({ bytes })}, ${NAME_IT}`,
+  };
 }
 
 /** The files of Raft storage, and the keyring of file storage. */

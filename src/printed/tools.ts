@@ -11,6 +11,7 @@ export const TOOL_COMMANDS = {
   unxz: (): string => 'xz -d < FILE > NEW',
   bunzip2: (): string => 'bzip2 -d < FILE > NEW',
   decodeBase64: (): string => 'base64 -d < FILE > NEW',
+  dropStart: ({ bytes }: { readonly bytes: number }): string => sh`tail -c +${String(bytes + 1)} FILE > NEW`,
   decryptAge: (): string => 'age -d -i IDENTITY -o NEW FILE',
   decryptGpg: (): string => 'gpg -d -o NEW FILE',
 

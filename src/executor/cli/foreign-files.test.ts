@@ -27,6 +27,9 @@ function tar(files: Readonly<Record<string, Buffer | string | undefined>>): Buff
 
 const beginning = (hex: string): Buffer => Buffer.concat([Buffer.from(hex, 'hex'), noise(5_000)]);
 const BOLT = beginning('00000000000000000400000000000000edda0ced02000000');
+const HEADERS = 'HTTP/1.1 200 OK\r\nContent-Type: application/gzip\r\n\r\n';
+const behind = (text: string): Buffer => Buffer.concat([Buffer.from(text), SNAPSHOT]);
+const inUtf16 = (text: string): Buffer => Buffer.from(`\uFEFF${text}`, 'utf16le');
 
 async function verify(content: Buffer | string): Promise<string> {
   writeFileSync(path, content);
@@ -55,6 +58,13 @@ test.each<[string, Buffer | string, RegExp]>([
   ['a snapshot in three layers of gzip', gzipSync(gzipSync(SNAPSHOT)), /gunzip </],
   ['zstd', zstdCompressSync(SNAPSHOT), /zstd -d/],
   ['Base64', SNAPSHOT.toString('base64'), /base64 -d/],
+  ['one behind HTTP headers', behind(HEADERS), /behind HTTP headers.*\n.*tail -c \+52 FILE > NEW/],
+  ['one behind a line', behind('Größe: 9\n'), /behind 11 bytes of text.*\n.*tail -c \+12 FILE > NEW/],
+  ['one behind a line, in gzip', gzipSync(behind(HEADERS)), /behind HTTP headers.*\n.*gunzip < FILE > NEW/],
+  ['one from PowerShell', inUtf16(SNAPSHOT.toString('latin1')), /UTF-16.*PowerShell.*\n.*cannot be repaired/],
+  ['one that was decoded as UTF-8 first', inUtf16(SNAPSHOT.toString()), /UTF-16.*PowerShell.*\n.*cannot be repaired/],
+  ['one that was saved as UTF-8', SNAPSHOT.toString(), /UTF-8.*PowerShell.*\n.*cannot be repaired/],
+  ['Base64 from PowerShell', inUtf16(SNAPSHOT.toString('base64')), /UTF-16.*PowerShell.*\n.*Base64/],
   ['zip', beginning('504b0304'), /unzip FILE/],
   ['7z', beginning('377abcaf271c'), /7-Zip/],
   ['xz', beginning('fd377a585a00'), /xz -d/],

@@ -41,7 +41,7 @@ export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): Snapsh
     const body = await source.read(key, signal);
     const outer = await peek(options?.borrowed ? borrow(body) : body);
     const { head, chunks, close } = isGzip(outer.head) ? await peek(gunzip(outer.chunks)) : outer;
-    const failure = foreignFile(key, head);
+    const failure = foreignFile(key, head, outer.isPacked);
     if (failure === undefined) return chunks;
     await close();
     throw failure;
@@ -58,6 +58,8 @@ export function unwrapping(source: Pick<SnapshotReader, 'url' | 'read'>): Snapsh
 interface Peeked {
   /** The first bytes of the stream, decompressed if they are gzip data. */
   readonly head: Buffer;
+  /** Whether the stream is gzip data. */
+  readonly isPacked: boolean;
   /** The whole stream, including its beginning. The caller has to read it to its end, or to call `close`. */
   readonly chunks: AsyncIterable<Buffer>;
   readonly close: () => Promise<unknown>;
@@ -82,7 +84,8 @@ export async function peek(source: AsyncIterable<Buffer>): Promise<Peeked> {
     }
   }
   const start = first.subarray(0, HEAD_BYTES);
-  return { head: isGzip(start) ? unpackStart(start) : start, chunks: whole(), close };
+  const isPacked = isGzip(start);
+  return { head: isPacked ? unpackStart(start) : start, isPacked, chunks: whole(), close };
 }
 
 function isGzip(bytes: Buffer): boolean {
