@@ -191,6 +191,9 @@ CA-1: A CA comes back with its keys, roles and revocations, also after a killed 
 ROLE-1: A deleted role of AppRole, Kubernetes or JWT reads as before, a login with it works, and what was written since stays.
 ITEM-1: The plugin shows and recovers policies and keys only as far as the token may, and its refusal does not show whether a backup has one.
 ITEM-2: recover never replaces a policy that changes after the plan.
+CHECKED-1: recover counts a write only once it has read it back as the backup has it, and says so if it could not.
+CHECKED-2: recover takes only a 404 for a missing entry, and never an empty response, one that awaits approval, or a listing that was cut.
+CHECKED-3: recover succeeds at the first run through a load balancer or a standby, and across a change of the leader.
 READ-1: Without a server, a backup shows the namespaces, mounts, audit devices, policies, secrets and versions that OpenBao or Vault had.
 READ-2: Without a server, two backups differ in just what had changed on the server between them.
 READ-3: A backup is read with the seal key, the unseal keys or the root key of its time, and not with those from before a rotation.

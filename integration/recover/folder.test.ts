@@ -173,7 +173,7 @@ test.each([1, 2] as const)(
     expect(await recover(mount, found, { overwrite: true, atPrompt })).toMatchObject({
       exit: 2,
       report: { written: 1, left: 2 },
-      output: expect.stringContaining('2 secrets left to write: a, b.'),
+      output: expect.stringContaining('2 secrets not written: a, b'),
     });
     expect(await Promise.all(['a', 'b', 'c'].map((name) => valueAt(at(name))))).toEqual([
       'meanwhile',
@@ -377,7 +377,7 @@ test('RECOVER-4: wherever a run breaks off, it says what is left, and the same c
     const { exit, output, report } = await recover('broken', found, { beforeRequest });
     expect({ exit, output }).toEqual({
       exit: 10,
-      output: expect.stringMatching(/left to write: .*Run the same command again/),
+      output: expect.stringMatching(/not (written|checked): [^]*The same command writes what is left/),
     });
     const again = await recover('broken', found);
     expect(again).toMatchObject({

@@ -71,7 +71,7 @@ test('a run that is interrupted says what is left, and the same command writes t
   };
 
   expect(await plugin(`${ACL}cut/`, { recursive: true, beforeRequest })).toMatchObject({
-    ...ends(3, /2 policies left to write: cut\/b, cut\/c/),
+    ...ends(3, /2 policies not written: cut\/b, cut\/c[^]*The same command writes what is left/),
     report: { written: 1, left: 2 },
   });
   expect(await plugin(`${ACL}cut/`, { recursive: true })).toMatchObject({

@@ -11,9 +11,8 @@ import { OpenBaoNode } from '../../src/openbao/node.ts';
 import { readBackup } from '../../src/reader/read-backup.ts';
 import { type KnownItem, planItems } from '../../src/recovery/items/plan.ts';
 import { writeItems } from '../../src/recovery/items/write.ts';
-import type { Place } from '../../src/recovery/kinds/kind.ts';
 import { readPermissions } from '../../src/recovery/live/permissions.ts';
-import type { LiveServer } from '../../src/recovery/live/server.ts';
+import type { LiveServer, Place } from '../../src/recovery/live/server.ts';
 import { OracleServer } from '../reader/oracle-server.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -88,9 +87,9 @@ async function recover(
   const states = plan
     .filter(({ state }) => state !== 'same')
     .map(({ kind, name, state }) => [kind.folder + name, state] as const);
-  const failures = [...failed.values(), ...(stopped === undefined || isKilled ? [] : [stopped])].map(
-    ({ message }) => message,
-  );
+  const failures = [...new Set([...failed.values(), stopped ?? []].flat())]
+    .filter(({ code }) => code !== 'interrupted')
+    .map(({ message }) => message);
   return { states: Object.fromEntries(states), failures, isKilled };
 }
 
@@ -180,7 +179,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       expect(failures).toEqual(
         program === 'bao'
           ? [expect.stringContaining('not_after_bound'), expect.stringContaining('cel/roles/never')]
-          : [expect.stringContaining('serial_number_source')],
+          : [expect.stringContaining('serial_number_source'), expect.stringContaining('max_ttl')],
       );
       expect(await engine.verify(await engine.issue('inter'), [made.root, made.inter], ['root', 'inter'])).toContain(
         'leaf: OK',

@@ -1,9 +1,11 @@
 /** Runs `kubectl openbao recover` against a real server, without Kubernetes. */
 import { PassThrough } from 'node:stream';
 import { asFailure, sentence } from '../../src/base/failure.ts';
+import type { Words } from '../../src/base/words.ts';
 import { recoverInto, type RecoveryEnd } from '../../src/kubectl/commands/recover-into.ts';
 import type { ClusterBackups, RecoverOptions } from '../../src/kubectl/commands/recover-search.ts';
 import { OpenBaoNode } from '../../src/openbao/node.ts';
+import { LeaderNode } from '../../src/recovery/live/leader.ts';
 import type { LiveServer } from '../../src/recovery/live/server.ts';
 
 /** The flags, and what happens around a run. Without `atPrompt` it has `--yes`, and no terminal. */
@@ -14,6 +16,8 @@ export interface PluginRun extends RecoverOptions {
   readonly atPrompt?: () => Promise<string>;
   /** Runs before each request to the live server. */
   readonly beforeRequest?: (method: string, path: string) => unknown;
+  /** Runs after each response. */
+  readonly afterRequest?: (method: string, path: string) => unknown;
 }
 
 /** A run that has ended. */
@@ -29,7 +33,7 @@ export async function runPlugin(
   { address, token }: { readonly address: string; readonly token: string },
   source: ClusterBackups,
   path: string,
-  { namespace = '', atPrompt, beforeRequest, ...options }: PluginRun,
+  { namespace = '', atPrompt, beforeRequest, afterRequest, ...options }: PluginRun,
 ): Promise<PluginResult> {
   const { signal } = new AbortController();
   const node = new OpenBaoNode({ timeout: 30_000 }, address);
@@ -37,18 +41,22 @@ export async function runPlugin(
   const stdin = Object.assign(new PassThrough(), { isTTY: atPrompt !== undefined });
   const stderr = new PassThrough();
   stderr.once('data', () => void atPrompt?.().then((line) => stdin.write(`${line}\n`)));
+  const log = (line: Words) => lines.push(String(line));
+  using leader = new LeaderNode(node, { log, signal });
   const request: LiveServer['node']['request'] = async (method, target, rest) => {
     await beforeRequest?.(method, target);
-    return node.request(method, target, rest);
+    const response = await leader.request(method, target, rest);
+    await afterRequest?.(method, target);
+    return response;
   };
   const { report, failure } = await recoverInto(
-    { node: { request, address: 'live' }, token, namespace, signal },
+    { node: { request, address: 'live', mayBeBehind: (at) => leader.mayBeBehind(at) }, token, namespace, signal },
     source,
     { path, yes: atPrompt === undefined, ...options },
     {
       process: { stdin, stderr, env: {} } as unknown as NodeJS.Process,
       signal,
-      log: (line) => lines.push(String(line)),
+      log,
     },
   ).catch((error: unknown) => ({ report: undefined, failure: asFailure(error) }));
   node.close();

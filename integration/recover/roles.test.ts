@@ -1,12 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { shellWord } from '../../src/base/shell.ts';
 import { authority } from '../../src/base/testing/certificates.ts';
-import type { ClusterBackups } from '../../src/kubectl/commands/recover-search.ts';
-import { EXECUTOR } from '../bundles.ts';
 import { OracleServer } from '../reader/oracle-server.ts';
 import { ExecutorContainer } from '../sandbox/executor-container.ts';
 import { OwnServer } from '../sandbox/own-servers.ts';
@@ -15,8 +12,9 @@ import { serviceAccount, tokenIssuer } from '../servers/identities.ts';
 import { shared } from '../servers/shared.ts';
 import { serveTokenReviews } from '../servers/token-review.ts';
 import { until } from '../servers/until.ts';
-import { type PluginRun, runPlugin } from './plugin.ts';
-import { backUp, ends, helpersFor } from './programs.ts';
+import type { PluginRun } from './plugin.ts';
+import { ends, helpersFor } from './programs.ts';
+import { backUpFor } from './sandboxed.ts';
 
 const folder = shared(() => Folder.start());
 const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
@@ -309,21 +307,10 @@ describe('the plugin', () => {
   test('gives a role ID only to a token that may read it', async () => {
     await server().write('sys/auth/machines', { type: 'approle' });
     await server().write(ROLE, { role_id: 'planted' });
-    const { bucket } = await backUp(server(), folder());
+    const programs = await backUpFor(machine(), server(), folder());
     await remove(ROLE);
-    const [keys, file] = [join(folder().address, 'keys'), join(folder().address, 'role.json')];
-    await writeFile(keys, server().access.keys.join('\n'));
-    const flags = ['--provider=file', `--bucket=${bucket}`, '--cluster=bao', `--unseal-keys-file=${keys}`];
-    const source: ClusterBackups = {
-      runExecutor: async ([command, ...args]) => {
-        const line = [pinnedNode(), EXECUTOR, command, ...flags, '--output=json', ...args];
-        const script = `${line.map(shellWord).join(' ')} 2>/dev/null`;
-        const { output } = await machine().run(['sh', '-c', script], { PATH: '/openbao:/usr/bin' });
-        return JSON.parse(output) as Record<string, unknown>;
-      },
-    };
-    const plugin = (token: string, run: PluginRun = {}) =>
-      runPlugin({ address: server().access.container.address, token }, source, ROLE, run);
+    const file = join(folder().address, 'role.json');
+    const plugin = (token: string, run: PluginRun = {}) => programs.plugin(ROLE, { ...run, token });
     const rights = { [ROLE]: ['read', 'create'], 'auth/machines/role/mine*': ['read', 'create'] };
 
     const without = await tokenWith('without', rights);

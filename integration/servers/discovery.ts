@@ -31,15 +31,20 @@ export async function publishKeys(): Promise<Discovery> {
 
 /** An HTTP server of this process whose `url` leads to it from containers with {@link HOST_FROM_CONTAINERS}. */
 export async function serveContainers(listener: RequestListener): Promise<{ readonly url: string } & AsyncDisposable> {
-  const server = await LocalServer.start(listener, { host: await bridgeAddress() }).catch((error: unknown) => {
-    // Where the engine runs in a virtual machine, what listens on the loopback interface is reached.
-    if ((error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL') throw error;
-    return LocalServer.start(listener);
-  });
+  const server = await listenForContainers((host) => LocalServer.start(listener, { host }));
   return {
     url: `http://${HOST_FROM_CONTAINERS.host}:${new URL(server.address).port}`,
     [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
   };
+}
+
+/** Starts something that listens at a host which containers reach as {@link HOST_FROM_CONTAINERS}. */
+export async function listenForContainers<T>(start: (host: string) => Promise<T>): Promise<T> {
+  return start(await bridgeAddress()).catch((error: unknown) => {
+    // Where the engine runs in a virtual machine, what listens on the loopback interface is reached.
+    if ((error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL') throw error;
+    return start('127.0.0.1');
+  });
 }
 
 /**

@@ -1,13 +1,13 @@
 import type { ClientRequest, OutgoingHttpHeaders } from 'node:http';
 import * as z from 'zod';
 import { Failure, type FailureCode } from '../base/failure.ts';
-import { parseExactJson, parseJson } from '../base/json.ts';
+import { isRecord, parseExactJson, parseJson } from '../base/json.ts';
 import { isAboutCertificate } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
 import type { Words } from '../base/words.ts';
 import { type Call, Connection, responseTo } from './connection.ts';
 import { withinQuota } from './rate-limit.ts';
-import { isNotFound, notOpenBao, refused, ServerFailure, STATE_PATH } from './refusal.ts';
+import { awaitsApproval, isNotFound, notOpenBao, refused, ServerFailure, STATE_PATH } from './refusal.ts';
 import { type ClientOptions, type Route, routeTo } from './route.ts';
 import { shortText, STATE_LIMIT } from './short-text.ts';
 import { SnapshotConnection } from './snapshot-connection.ts';
@@ -147,6 +147,8 @@ export interface RequestOptions {
   readonly exact?: boolean;
   /** Return the body of a 404 too: KV version 2 names the version of a deleted secret there. */
   readonly readNotFound?: boolean;
+  /** Refuse a success without `data`, so that only a 404 means that nothing is there. */
+  readonly needsData?: boolean;
   /** Size limit of the response in bytes. The default is 4 MiB, and a few kB for the state of a server. */
   readonly maxBytes?: number;
   readonly signal?: AbortSignal;
@@ -273,7 +275,10 @@ export class OpenBaoNode {
     const content = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const headers: OutgoingHttpHeaders = {
       ...(token && { 'x-vault-token': token }),
-      ...(content && { 'content-type': 'application/json', 'content-length': content.length }),
+      ...(content && {
+        'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+        'content-length': content.length,
+      }),
     };
     const limit = maxBytes ?? (STATE_PATH.test(path) ? STATE_LIMIT : undefined);
     const response = await withinQuota(
@@ -283,13 +288,20 @@ export class OpenBaoNode {
     return this.#parse(method, path, response, reading);
   }
 
-  #parse(method: string, path: string, response: RawResponse, { exact, readNotFound }: RequestOptions): unknown {
+  #parse(method: string, path: string, response: RawResponse, options: RequestOptions): unknown {
+    const { exact, readNotFound, needsData } = options;
     const parse = exact ? parseExactJson : parseJson;
     if (isNotFound({ method, ...response })) return readNotFound ? parse(response.body) : undefined;
     if (response.status >= 300) throw refused({ server: this.address, method, path, ...response });
-    if (response.body === '') return undefined;
-    const json = parse(response.body);
-    if (json === undefined) throw notOpenBao(this.address, path);
+    if (response.body === '' && !needsData) return undefined;
+    return this.#requireCarriedOut(method, path, parse(response.body), needsData);
+  }
+
+  /** @param json the body of a successful response */
+  #requireCarriedOut(method: string, path: string, json: unknown, needsData = false): unknown {
+    const { data, wrap_info: wrapping } = isRecord(json) ? json : {};
+    if (isRecord(wrapping)) throw awaitsApproval(this.address, `${method} ${path}`, wrapping['accessor']);
+    if (json === undefined || (needsData && !isRecord(data))) throw notOpenBao(this.address, path);
     return json;
   }
 

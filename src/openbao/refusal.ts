@@ -62,7 +62,7 @@ export function isNotFound({ method, status, body }: Pick<Refusal, 'method' | 's
 }
 
 /** What a policy calls the right that a request needs. */
-const CAPABILITIES: Record<string, string> = { GET: 'read', LIST: 'list', DELETE: 'delete' };
+const CAPABILITIES: Record<string, string> = { GET: 'read', LIST: 'list', DELETE: 'delete', PATCH: 'patch' };
 
 /** A failure of one server. Its message is the address, and then the problem. */
 export class ServerFailure extends Failure {
@@ -82,8 +82,8 @@ const REASONS = [
   // It quotes the name of a transit key, which could match a later pattern.
   ['key-exists', /key ".*" already exists/],
   ['check-and-set', /check-and-set/],
-  // A new KV engine refuses all requests until it has set up its storage.
-  ['engine-upgrading', /upgrad/i],
+  // A new KV or PKI engine refuses requests until it has set up its storage.
+  ['engine-upgrading', /upgrad(e|ing) from non-versioned|until migration has completed/i],
   ['no-such-role', /invalid role name/i],
   ['role-id-in-use', /role_id already in use/],
   ['wrong-password', /invalid username or password/],
@@ -147,6 +147,18 @@ export function notOpenBao(server: string, path: string): Failure {
   return new ServerFailure('server-failed', server, problem, { hint: CHECK_ADDRESS });
 }
 
+/**
+ * The failure for a response with `wrap_info`. We never ask for one, so a control group has held the request back.
+ * @param request its method and path
+ */
+export function awaitsApproval(server: string, request: string, accessor: unknown): Failure {
+  const problem = `${request}: was not carried out, and awaits approval (accessor ${printable(String(accessor))})`;
+  return new ServerFailure('server-failed', server, problem, {
+    reason: 'awaits-approval',
+    hint: 'Use a token whose policies have no control_group for this path.',
+  });
+}
+
 /** Whether a refusal comes from a proxy or another service, not from OpenBao. */
 export function isForeign({ body }: Pick<Refusal, 'body'>): boolean {
   return body !== '' && errorsOf(parseJson(body)) === undefined;
@@ -167,9 +179,15 @@ function meaningOf(refusal: Refusal, text: string): Meaning {
   if (isForeign(refusal)) return { ...failed, hint: addressHint(text) };
   if (status === 403) return forbidden(refusal, text);
   if (status === 429) return { ...failed, hint: RAISE_QUOTA };
+  if (text.includes('refused JSON input due to high complexity')) return { ...failed, hint: raiseJsonLimit(text) };
   if (/\bis sealed\b/i.test(text)) return { code: 'server-sealed', problem: text };
   if (/active (cluster )?node not found|no active/i.test(text)) return { code: 'no-leader', problem: text };
   return failed;
+}
+
+function raiseJsonLimit(text: string): string {
+  const setting = text.includes('number of strings') ? 'max_request_json_strings' : 'max_request_json_memory';
+  return `Raise ${setting} in the listener of each server, and restart them. Until then, this request is refused.`;
 }
 
 function forbidden({ method, path }: Refusal, text: string): Meaning {

@@ -5,7 +5,7 @@ import { ConfigMap } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { until } from '../../servers/until.ts';
 import { openKubeFixture } from './fixture.ts';
-import { TcpProxy } from './tcp-proxy.ts';
+import { TcpProxy } from '../../faults/tcp-proxy.ts';
 
 test('it knows what changed while the API server could not be reached', async () => {
   await using shop = await openKubeFixture();

@@ -5,7 +5,7 @@ import { whileLeading } from '../../../src/kube/leader-election.ts';
 import { createMetrics } from '../../../src/telemetry/metrics.ts';
 import { until } from '../../servers/until.ts';
 import { type KubeFixture, openKubeFixture } from './fixture.ts';
-import { TcpProxy } from './tcp-proxy.ts';
+import { TcpProxy } from '../../faults/tcp-proxy.ts';
 
 interface Candidate {
   leads(): boolean;

@@ -1,6 +1,7 @@
 import { withLeader } from '../../openbao/leader.ts';
 import { login } from '../../openbao/login.ts';
 import { namespaceIn } from '../../recovery/common/paths.ts';
+import { LeaderNode } from '../../recovery/live/leader.ts';
 import { type LiveSession, readPermissions } from '../../recovery/live/permissions.ts';
 import { clusterAccess } from '../config/server.ts';
 import { loginCredentials } from '../config/server-login.ts';
@@ -23,8 +24,10 @@ export function liveServerOf({ settings, env, log, signal }: CommandInput): With
       // An agent may have replaced the token during the search.
       const session = await login(node, loginCredentials(settings, env), signal);
       try {
-        const live = { node, token: session.token, namespace: namespaceIn(env), signal };
-        return await work({ live, permissions: await readPermissions(live) });
+        using leader = new LeaderNode(node, { log, signal });
+        const live = { node: leader, token: session.token, namespace: namespaceIn(env), signal };
+        const permissions = await readPermissions(live).catch(session.explain);
+        return await work({ live, permissions });
       } finally {
         await session.end();
       }

@@ -2,8 +2,9 @@
 import { isKv } from '../../api/kv-engine.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import type { Mount, MountStorage, OpenedBackup, TableName, Values } from '../../archive/opened-backup.ts';
-import type { ItemKind, ItemSource, Place } from '../../recovery/kinds/kind.ts';
+import type { ItemKind, ItemSource } from '../../recovery/kinds/kind.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
+import { type Place } from '../../recovery/live/server.ts';
 
 /** A secrets engine, an auth method or `sys/`, in a backup. */
 export interface MountInBackup extends Place {

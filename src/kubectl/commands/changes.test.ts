@@ -23,7 +23,7 @@ test('the command to recover keeps the flags that reach and open the backup, and
   const kept = '--as-of=2026-12-19 --copy=far --unseal-keys-file=keys --sandbox';
 
   expect(printedFor(`changes path --since=3d --before=2026-12-20 -o json ${kept}`)).toBe(
-    `kubectl openbao recover 'secret/a b' bao --backup=${shortId(KEY)} ${kept} --secret-version=2 --namespace=vault`,
+    `kubectl openbao recover 'secret/a b' bao --backup=${shortId(KEY)} --secret-version=2 ${kept} --namespace=vault`,
   );
 });
 

@@ -9,12 +9,11 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { warning } from '../../base/words.ts';
 import type { Stored } from '../../kube/object.ts';
-import type { LiveServer } from '../../recovery/live/server.ts';
 import type { Access } from '../connection/access.ts';
 import { execInSandboxPod, type ExecOptions } from '../jobs/exec-executor.ts';
 import { type CopyFlag, keyWith } from '../jobs/use-copy.ts';
 import type { CommandProgress } from '../jobs/wait-for-job.ts';
-import { withLiveServer } from '../live/session.ts';
+import { type PluginSession, withLiveServer } from '../live/session.ts';
 import { findAppliedCluster } from '../state/find-cluster.ts';
 import type { Context } from './context.ts';
 import type { AsOfFlag, BackupFlags, OpenFlags } from './flags.ts';
@@ -32,7 +31,7 @@ export interface Executor extends Pick<CommandProgress, 'log'> {
 
 /** What such a command works with. */
 export interface LookIntoContext extends Executor {
-  readonly live: LiveServer;
+  readonly live: PluginSession;
   readonly access: Access;
   readonly cluster: Stored<OpenBaoCluster>;
   /** The value of `--backup`, as the selected store has it. */

@@ -6,6 +6,7 @@ import type { BackupStatus } from '../../health/history.ts';
 import type { CommandFor } from '../../recovery/common/doubts.ts';
 import { applyChoice, RECOVER_FLAGS, requireRecoverFlags } from '../../recovery/common/flags.ts';
 import { mayBeItem } from '../../recovery/kinds/kinds.ts';
+import { LeaderNode } from '../../recovery/live/leader.ts';
 import { copyOption, keyWith } from '../jobs/use-copy.ts';
 import { logAttention } from '../render/attention.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
@@ -68,7 +69,8 @@ export function recoverCommand(context: Context): Command {
           onEngineRecovered: (isNew) => logAttention(adviceAfterRecovery(cluster, isNew), access, log),
         };
         const given = { ...options, backup, path };
-        const { report, failure } = await recoverInto(live, source, given, { process, log, signal });
+        using node = new LeaderNode(live.node, { log, signal });
+        const { report, failure } = await recoverInto({ ...live, node }, source, given, { process, log, signal });
         output(report);
         if (failure !== undefined) throw failure;
       });

@@ -5,12 +5,13 @@ import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import { BAO } from '../../printed/bao.ts';
 import { secretPath } from '../common/paths.ts';
-import type { ItemKind, Place } from '../kinds/kind.ts';
+import type { ItemKind } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
+import { mountPath } from '../live/enable.ts';
 import { type LiveEngine, liveEngines, namespaceGone, resolvePath } from '../live/mounts.ts';
 import { requireUnmoved } from '../live/moved-engine.ts';
 import type { LiveSession } from '../live/permissions.ts';
-import type { LiveServer } from '../live/server.ts';
+import type { LiveServer, Place } from '../live/server.ts';
 import { itemKindOf } from './kind-of.ts';
 
 /** The mount that gets the items. */
@@ -43,10 +44,10 @@ export async function findDestination(
 ): Promise<ItemDestination> {
   const { live } = session;
   const { type, enable } = found;
-  const { mountPath, to, name } = wantedPlace(found, typed && secretPath(live.namespace, typed));
-  const { namespace, mount: there, rest } = await resolvePath(live, mountPath.slice(0, -1));
+  const { wantedMount, to, name } = wantedPlace(found, typed && secretPath(live.namespace, typed));
+  const { namespace, mount: there, rest } = await resolvePath(live, wantedMount.slice(0, -1));
   // The name of a namespace that is gone must not become part of the path of an engine.
-  if (there === undefined && mountPath.startsWith(found.namespace) && namespace.length < found.namespace.length)
+  if (there === undefined && wantedMount.startsWith(found.namespace) && namespace.length < found.namespace.length)
     throw namespaceGone(found.namespace, OTHER_NAMESPACE);
   if (to === undefined) await requireAsInBackup(live, found, namespace);
   if (there === undefined) {
@@ -54,15 +55,15 @@ export async function findDestination(
     await requireCanEnable(session, destination);
     return destination;
   }
-  if (rest !== '' || !isOfType(there, type)) throw otherMount(found, mountPath, namespace, there);
+  if (rest !== '' || !isOfType(there, type)) throw otherMount(found, wantedMount, namespace, there);
   return { namespace, mount: there.path, type, to, name, action: 'keep' };
 }
 
 function wantedPlace(
   found: RecoveredItems,
   path: string | undefined,
-): { mountPath: string; to?: string; name?: string } {
-  if (path === undefined) return { mountPath: found.namespace + found.mount };
+): { wantedMount: string; to?: string; name?: string } {
+  if (path === undefined) return { wantedMount: found.namespace + found.mount };
   const to = found.path.endsWith('/') ? `${path}/` : path;
   return { to, ...splitDestination(found, to) };
 }
@@ -73,7 +74,7 @@ function isOfType({ type: live = '' }: LiveEngine, type: string): boolean {
 }
 
 /** A folder keeps its place in the mount, and one item its folder. */
-function splitDestination(found: RecoveredItems, to: string): { mountPath: string; name?: string } {
+function splitDestination(found: RecoveredItems, to: string): { wantedMount: string; name?: string } {
   const below = found.path.slice((found.namespace + found.mount).length);
   const [item] = [...found.items, ...found.unreadable];
   const kind = item && itemKindOf(found, item);
@@ -84,13 +85,13 @@ function splitDestination(found: RecoveredItems, to: string): { mountPath: strin
   };
   if (found.path.endsWith('/') || kind === undefined) {
     if (!to.endsWith(`/${below}`)) refuse(`MOUNT/${below}`);
-    return { mountPath: to.slice(0, to.length - below.length) };
+    return { wantedMount: to.slice(0, to.length - below.length) };
   }
   const end = to.lastIndexOf(`/${kind.folder}`) + 1;
   const name = to.slice(end + kind.folder.length);
   const isValid = kind.folder + name === below || (kind.names ?? ONE_SEGMENT).test(name);
   if (end === 0 || !isValid) refuse(formOfPath(kind));
-  return { mountPath: to.slice(0, end), name: kind.isLowerCase === true ? name.toLowerCase() : name };
+  return { wantedMount: to.slice(0, end), name: kind.isLowerCase === true ? name.toLowerCase() : name };
 }
 
 function formOfPath({ folder, names }: ItemKind): string {
@@ -147,19 +148,9 @@ async function requireCanEnable(
         : 'Check the path and the policies of your token.',
     });
   }
-  const path = enablePath({ namespace, mount });
+  const path = mountPath({ namespace, mount });
   if (await permissions.allow('update', path)) return;
   throw new Failure('server-forbidden', where, {
     hint: `To enable it, the token's policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }`,
   });
-}
-
-function enablePath({ namespace, mount }: Place): string {
-  return `${namespace}sys/mounts/${mount.slice(0, -1)}`;
-}
-
-/** Enables the secrets engine, if that was planned. OpenBao refuses a path that is in use. */
-export async function enableEngine({ node, token, signal }: LiveServer, destination: ItemDestination): Promise<void> {
-  if (destination.action !== 'enable') return;
-  await node.request('POST', enablePath(destination), { token, signal, body: destination.enable });
 }

@@ -2,9 +2,9 @@
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
-import { words } from '../../base/words.ts';
 import { leadingNames, type MaySee, printableName } from '../common/names.ts';
 import { pathInMount } from '../kinds/kinds.ts';
+import { failureOfWrites } from '../live/writes.ts';
 import { countItems, nameItems } from './describe.ts';
 import type { ItemDestination } from './destination.ts';
 import { pathIn, type PlannedItem } from './plan.ts';
@@ -25,9 +25,12 @@ export interface ItemsReport extends Pick<
   RecoveredItems,
   'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'rolledBackTo' | 'unread'
 > {
-  /** Items that were written to the live server or to the file, and those that were to be written and were not. */
+  /** Items that were written to the file, or to the live server and read back. */
   readonly written: number;
+  /** Items that were to be written, and are not known to be back. */
   readonly left: number;
+  /** Those of them that may be back, but could not be read. */
+  readonly notChecked?: number;
   /** With `--to`: the destination, from the root namespace. */
   readonly to?: string;
   /** Absent with `--file`. */
@@ -117,7 +120,12 @@ export function reportOfPlan(
 export function failureAfter(planned: Planned, writes: ItemWrites): Failure | undefined {
   const { found, plan, maySee } = planned;
   return (
-    writeFailure(planned, writes) ??
+    failureOfWrites(
+      found.path,
+      plan.filter(({ willWrite }) => willWrite),
+      writes,
+      countItems,
+    ) ??
     forbiddenItemsFailure(
       found,
       plan.filter(({ state }) => state === 'forbidden'),
@@ -127,14 +135,6 @@ export function failureAfter(planned: Planned, writes: ItemWrites): Failure | un
     unreadableItemsFailure(found, maySee) ??
     (plan.some(({ willWrite }) => willWrite) ? undefined : nothingWritten(planned))
   );
-}
-
-function writeFailure({ found, plan }: Planned, { written, failed, stopped }: ItemWrites): Failure | undefined {
-  const cause = stopped ?? failed.values().next().value;
-  if (cause === undefined) return undefined;
-  const left = countItems(plan.filter((item) => item.willWrite && !written.has(item)));
-  const message = words`${found.path}: ${left} not written: ${cause.words}`;
-  return cause.with({ message, cause, hint: cause.hintWords ?? 'The same command writes what is left.' });
 }
 
 /** Fails if the token may not recover some items. */

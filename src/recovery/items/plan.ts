@@ -1,9 +1,10 @@
 /** Holds the items of a backup against the live server and the token's rights. Changes nothing. */
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import type { Item, ItemComparison, ItemKind, ItemTarget, LiveState, Place, Right } from '../kinds/kind.ts';
+import type { Item, ItemComparison, ItemKind, ItemTarget, LiveState, Right } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import { type Capability, ignoreForbidden, type Permissions, type RecoveringUser } from '../live/permissions.ts';
+import type { Place } from '../live/server.ts';
 import type { ItemDestination } from './destination.ts';
 import { itemKindOf, pathsToRead } from './kind-of.ts';
 

@@ -9,6 +9,7 @@ import type { MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import { identifyServer, requireConsentToOverwrite, type ServerIdentity } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
+import { groupUnwritten, reportUnchecked } from '../live/writes.ts';
 import { countItems, describeFound, describeItemPlan, nameItems, warningsAboutItems } from './describe.ts';
 import { findDestination } from './destination.ts';
 import { failureAfter, type ItemsOutcome, type Planned, reportOfPlan } from './outcome.ts';
@@ -50,7 +51,7 @@ export async function recoverItems(
   await requireConsent(wanted, server, flags, terminal);
   const writes = await writeItems(session.live, destination, wanted, log);
   const done = { ...planned, plan: plan.map((item) => (writes.kept.has(item) ? asKept(item) : item)) };
-  const report = reportOfPlan(done, writes.written);
+  const report = { ...reportOfPlan(done, writes.written), ...reportUnchecked(writes) };
   log(`\n${destination.to ?? found.path}: ${describeResult(done, writes)}`);
   for (const limit of report.limits ?? []) log(note(limit));
   for (const line of [...leftovers(done, writes), ...warningsAboutItems(found, maySee)]) log(warning(line));
@@ -84,8 +85,10 @@ function requireSameCluster({ isSame, isOther }: ServerIdentity, { otherCluster 
   });
 }
 
-function describeResult({ plan }: Planned, { written }: ItemWrites): string {
+function describeResult({ plan }: Planned, { written, failed, stopped }: ItemWrites): string {
   if (written.size > 0) return `${countItems([...written])} written`;
+  // A write that has failed may have left a part.
+  if (failed.size > 0 || stopped !== undefined) return 'nothing is known to be back';
   const isSame = plan.length > 0 && plan.every(({ state }) => state === 'same');
   // A backup that was made after a mistake has the wrong policy too.
   const earlier =
@@ -95,14 +98,17 @@ function describeResult({ plan }: Planned, { written }: ItemWrites): string {
 }
 
 /** What is not as it was in the backup, beyond what the failure says. */
-function leftovers({ found, plan, maySee }: Planned, { written }: ItemWrites): string[] {
+function leftovers({ found, plan, maySee }: Planned, writes: ItemWrites): string[] {
   if (!found.path.endsWith('/')) return [];
   const changed = plan.filter(({ state, willWrite }) => state === 'changed' && !willWrite);
-  const left = plan.filter((item) => item.willWrite && !written.has(item));
+  const left = groupUnwritten(
+    plan.filter(({ willWrite }) => willWrite),
+    writes,
+  );
   return [
     ...nameItems(changed, ' changed since the backup, and not overwritten', maySee).map(
       (line) => `${line}. To replace what OpenBao has, add --overwrite`,
     ),
-    ...nameItems(left, ' left to write', maySee).map((line) => `${line}. Run the same command again`),
+    ...Array.from(left, ([label, items]) => nameItems(items, ` ${label}`, maySee)).flat(),
   ];
 }

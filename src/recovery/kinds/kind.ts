@@ -6,15 +6,7 @@
 import type * as z from 'zod';
 import type { MountStorage, OpenedBackup, Values } from '../../archive/opened-backup.ts';
 import type { Capability } from '../live/permissions.ts';
-import type { LiveServer } from '../live/server.ts';
-
-/** A secrets engine, an auth method, or `sys/`. */
-export interface Place {
-  /** With a trailing slash; empty for the root namespace. */
-  readonly namespace: string;
-  /** Its API path in that namespace, such as `transit/` or `auth/approle/`. */
-  readonly mount: string;
-}
+import type { LiveServer, Place } from '../live/server.ts';
 
 /** A mount in a backup. */
 export interface ItemSource extends Place {
@@ -115,7 +107,7 @@ export interface ItemKind<Content = unknown> {
   limitsOf?(item: Item<Content>): string | undefined;
   /** What a token needs to compare and write an item, besides `read` on its path. */
   rights(item: Item<Content>, state: LiveState): readonly Right[];
-  /** Changes nothing. It is called for the plan, and again right before `write`. */
+  /** Changes nothing. It is called for the plan, right before `write`, and after it. */
   compare(target: ItemTarget, item: Item<Content>): Promise<ItemComparison>;
   /**
    * Prepares the server for many writes of this kind, and cleans up after them.
@@ -124,4 +116,9 @@ export interface ItemKind<Content = unknown> {
   around?(target: ItemTarget, count: number, writeAll: () => Promise<void>): Promise<void>;
   /** Writes an item that is `missing`, `incomplete` or `changed`. A run may be killed between any two requests. */
   write(target: ItemTarget, item: Item<Content>, comparison: ItemComparison): Promise<void>;
+  /**
+   * Checks an item after its write, where `compare` would ask for too much or too little.
+   * @param before what `write` was given
+   */
+  readBack?(target: ItemTarget, item: Item<Content>, before: ItemComparison): Promise<ItemComparison>;
 }

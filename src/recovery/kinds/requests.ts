@@ -1,8 +1,7 @@
-import * as z from 'zod';
-import { valuesSchema } from '../../api/recovered.ts';
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { Refused, ServerFailure } from '../../openbao/refusal.ts';
+import { listAll, type Method, requestServer } from '../live/requests.ts';
 import type { ItemTarget } from './kind.ts';
 
 /**
@@ -11,24 +10,19 @@ import type { ItemTarget } from './kind.ts';
  */
 export const PLAIN_NAME = /^\w([\w.-]*\w)?$/;
 
-const responseSchema = z.object({ data: valuesSchema });
-/** Enough for a CRL with a million entries. */
-const MAX_BYTES = 64 * 2 ** 20;
-
-/**
- * Sends a request to a mount of the live server.
- * @param path relative to the mount
- * @returns the `data` of the response; undefined without any, as for a path that does not exist
- */
-export async function requestLive(
-  { live: { node, token, signal }, namespace, mount }: ItemTarget,
-  method: 'GET' | 'LIST' | 'POST',
+/** As {@link requestServer}, for a path that is relative to a mount. */
+export function requestLive(
+  { live, namespace, mount }: ItemTarget,
+  method: Method,
   path: string,
   body?: object,
 ): Promise<Values | undefined> {
-  const options = { token, signal, body, exact: true, maxBytes: MAX_BYTES };
-  const response = await node.request(method, namespace + mount + path, options);
-  return responseSchema.safeParse(response).data?.data;
+  return requestServer(live, method, namespace + mount + path, { body });
+}
+
+/** As {@link listAll}, for a path that is relative to a mount. */
+export function listLive({ live, namespace, mount }: ItemTarget, path: string): Promise<string[]> {
+  return listAll(live, namespace + mount + path);
 }
 
 /**

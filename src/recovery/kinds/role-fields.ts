@@ -80,14 +80,7 @@ export function compareFields(
   return details.length === 0 ? { state: 'same' } : { state: 'changed', found: live, details };
 }
 
-/**
- * Checks a role that was read back after its write. A server ignores fields that it does not know.
- * @throws {Failure} `server-failed` with the names of the fields that differ
- */
-export function requireWritten(live: Values | undefined, written: Values): void {
-  const fields = differingFields(live ?? {}, written);
-  if (fields.length === 0) return;
-  throw new Failure('server-failed', `the server has stored other values than the backup's for ${fields.join(', ')}`, {
-    hint: 'The server may be another product or version than that of the backup. Check the role before it is used.',
-  });
+/** What a body has in the fields that another one names. */
+export function fieldsIn(body: Values, named: Values): Values {
+  return Object.fromEntries(Object.keys(named).map((field) => [field, body[field]]));
 }

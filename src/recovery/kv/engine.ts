@@ -1,19 +1,21 @@
-import * as z from 'zod';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
-import { type SecretLocation, valuesSchema } from '../../api/recovered.ts';
+import type { SecretLocation } from '../../api/recovered.ts';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
-import { Failure } from '../../base/failure.ts';
+import type { Values } from '../../archive/opened-backup.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
-import { sleep } from '../../base/time.ts';
-import { isRefusedFor } from '../../openbao/refusal.ts';
+import { warning, type Words } from '../../base/words.ts';
 import { BAO } from '../../printed/bao.ts';
-import { asFolder, folderPath, keysIn, type KvPath, toFlag } from '../common/paths.ts';
+import { asFolder, folderPath, type KvPath, toFlag } from '../common/paths.ts';
+import { NOT_CHECKED, writeAndCheck } from '../live/checked-write.ts';
+import { enableEngine, mountPath } from '../live/enable.ts';
 import { engineAt, type LiveEngine, liveEngines, namespaceGone } from '../live/mounts.ts';
 import { type MovedEngine, requireUnmoved } from '../live/moved-engine.ts';
 import { ignoreForbidden, type Permissions } from '../live/permissions.ts';
+import { listAll, requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import { ELSEWHERE } from './commands.ts';
-import { changedSettings, hasSettings } from './settings.ts';
+import { changedSettings, hasSettings, lackingSettings } from './settings.ts';
 
 /**
  * What happens to the secrets engine of a folder before its secrets are written.
@@ -23,9 +25,6 @@ import { changedSettings, hasSettings } from './settings.ts';
  * - `keep`: nothing.
  */
 export type EngineAction = 'enable' | 'configure' | 'differs' | 'keep';
-
-/** Milliseconds between two tries of an engine that is still setting up its storage, and their number. */
-const [POLL_INTERVAL, POLLS] = [100, 300];
 
 /** The engine that a folder needs on the live server. */
 type WantedEngine = SecretLocation & Pick<RecoveredFolder, 'settings'>;
@@ -93,7 +92,7 @@ function requireSameKind(live: LiveServer, folder: WantedEngine, found: LiveEngi
 
 async function requireRightToEnable(permissions: Permissions, folder: WantedEngine): Promise<void> {
   const { namespace, mount, settings } = folder;
-  const paths = [`${namespace}sys/mounts/${mount.slice(0, -1)}`];
+  const paths = [mountPath(folder)];
   // A later run would fill an engine that was left with the defaults.
   if (hasSettings(settings.config)) paths.push(configPath(folder));
   for (const path of paths) {
@@ -108,18 +107,16 @@ async function requireRightToEnable(permissions: Permissions, folder: WantedEngi
   }
 }
 
-const configSchema = z.object({ data: valuesSchema });
-
 async function planConfig(live: LiveServer, permissions: Permissions, folder: WantedEngine): Promise<EngineAction> {
-  const { node, token, signal } = live;
   const wanted = folder.settings.config;
-  const stored = await readConfig(live, folder);
+  const stored = await readConfig(live, folder).catch(ignoreForbidden);
   if (isSameJson(stored ?? {}, wanted)) return 'keep';
   if (!isSameJson(stored, {}) || !(await permissions.allow('update', configPath(folder)))) return 'differs';
   // max_versions and delete_version_after would remove versions of the secrets that are there.
-  const isEmpty = await node
-    .request('LIST', folderPath({ ...folder, name: '' }), { token, signal })
-    .then((response) => keysIn(response).length === 0, ignoreForbidden);
+  const isEmpty = await listAll(live, folderPath({ ...folder, name: '' })).then(
+    ({ length }) => length === 0,
+    ignoreForbidden,
+  );
   return isEmpty === true ? 'configure' : 'differs';
 }
 
@@ -127,18 +124,10 @@ function configPath({ namespace, mount }: WantedEngine): string {
   return `${namespace}${mount}config`;
 }
 
-/** @returns undefined if the token may not read it */
-async function readConfig(live: LiveServer, folder: WantedEngine): Promise<object | undefined> {
-  const { node, token, signal } = live;
-  for (let poll = 1; ; poll += 1) {
-    try {
-      const response = await node.request('GET', configPath(folder), { token, signal }).catch(ignoreForbidden);
-      return response === undefined ? undefined : changedSettings(configSchema.parse(response).data);
-    } catch (error) {
-      if (!isRefusedFor(error, 'engine-upgrading') || poll === POLLS) throw error;
-      await sleep(POLL_INTERVAL, signal);
-    }
-  }
+/** The settings that are not defaults; undefined if the engine is gone. */
+async function readConfig(live: LiveServer, folder: WantedEngine): Promise<Values | undefined> {
+  const stored = await requestServer(live, 'GET', configPath(folder));
+  return stored && changedSettings(stored);
 }
 
 /**
@@ -151,8 +140,8 @@ export async function applyEngine(
   permissions: Permissions,
   folder: WantedEngine,
   planned: EngineAction,
+  log: (line: Words) => void,
 ): Promise<void> {
-  const { node, token, signal } = live;
   const { namespace, mount, settings } = folder;
   if ((await planEngine(live, permissions, folder)) !== planned) {
     throw new Failure(
@@ -164,16 +153,18 @@ export async function applyEngine(
     );
   }
   if (planned !== 'enable' && planned !== 'configure') return;
-  if (planned === 'enable')
-    await node.request('POST', `${namespace}sys/mounts/${mount.slice(0, -1)}`, {
-      token,
-      signal,
-      body: settings.enable,
-    });
-  if (folder.engine === 1) return;
-  await readConfig(live, folder);
-  if (hasSettings(settings.config))
-    await node.request('POST', configPath(folder), { token, signal, body: settings.config });
+  if (planned === 'enable') await enableEngine(live, folder, settings.enable);
+  if (folder.engine === 1 || !hasSettings(settings.config)) return;
+  await writeAndCheck(live, {
+    path: configPath(folder),
+    send: () => requestServer(live, 'POST', configPath(folder), { body: settings.config }),
+    findDifference: async () => lackingSettings(await readConfig(live, folder), settings.config),
+  }).catch((error: unknown) => {
+    const { code, reason } = asFailure(error);
+    // The secrets do not depend on the right to read it.
+    if (code !== 'server-forbidden' || reason !== NOT_CHECKED) throw error;
+    log(warning(`${configPath(folder)}: was sent, but not checked: your token may not read it`));
+  });
 }
 
 /**

@@ -2,11 +2,11 @@ import type { OlderBackup } from '../../api/recovered.ts';
 import type { FolderSecret, RecoveredFolder } from '../../api/recovered-folder.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
-import { apiPath, inFolder, keysIn } from '../common/paths.ts';
-import { ignoreForbidden, type LiveSession } from '../live/permissions.ts';
+import { inFolder } from '../common/paths.ts';
+import type { LiveSession } from '../live/permissions.ts';
 import type { Destination } from './destination.ts';
 import { type EngineAction, planEngine } from './engine.ts';
-import { type FolderAccess, foldersAbove } from './folder-access.ts';
+import type { FolderAccess } from './folder-access.ts';
 import { type CurrentSecret, readValues } from './live-secret.ts';
 import { type MetadataGap, type MetadataTarget, readMetadataGap } from './metadata.ts';
 import { hasSettings, isSameTime, isSameValues } from './settings.ts';
@@ -83,8 +83,6 @@ export interface FolderSession extends LiveSession {
 
 /** Requests that are sent to the live server at the same time. Raft commits concurrent writes together. */
 export const LIVE_CONCURRENCY = 16;
-/** This fits a folder of a million UUIDs. */
-const MAX_LIST_BYTES = 64 * 2 ** 20;
 
 /**
  * Compares a folder with the live server. Changes nothing.
@@ -234,14 +232,12 @@ function stateOfDeleted({ version, time, expires }: FolderSecret, current: Curre
     : 'deleted';
 }
 
-/** Reads the live secrets with these names. A listing saves one request for each that is missing. */
+/** Reads the live secrets with these names. A listing would prove nothing: a policy can cut or filter it. */
 async function readPresent(session: FolderSession, names: ReadonlySet<string>): Promise<Map<string, CurrentSecret>> {
   const { live, access, destination } = session;
-  const listed = await listFolders(session, names);
+
   const present = new Map<string, CurrentSecret>();
   const read = async (name: string): Promise<void> => {
-    const above = foldersAbove(name).at(-1) ?? '';
-    if (listed.get(above)?.has(name.slice(above.length)) === false) return;
     const current = await readValues(live, inFolder(destination, name)).catch((error: unknown) => {
       throw withoutHiddenName(access, name, error);
     });
@@ -254,24 +250,9 @@ async function readPresent(session: FolderSession, names: ReadonlySet<string>): 
 /** The failures of requests name their paths. */
 export function withoutHiddenName(access: FolderAccess, name: string, error: unknown): unknown {
   if (access.maySee(name) || !(error instanceof Failure) || error.code === 'interrupted') return error;
-  return new Failure(error.code, 'the request for a secret failed whose name your token may not list');
-}
-
-/** The names in each folder that has several of these secrets, where the token may list it. */
-async function listFolders(
-  { live: { node, token, signal }, access, destination }: FolderSession,
-  names: ReadonlySet<string>,
-): Promise<Map<string, ReadonlySet<string>>> {
-  const groups = Map.groupBy([...names].filter(access.maySee), (name) => foldersAbove(name).at(-1) ?? '');
-  const listed = new Map<string, ReadonlySet<string>>();
-  const list = async ([above, { length }]: [string, string[]]): Promise<void> => {
-    if (length === 1) return;
-    const path = apiPath(inFolder(destination, above), 'metadata');
-    const keys = await node
-      .request('LIST', path, { token, signal, maxBytes: MAX_LIST_BYTES })
-      .then(keysIn, ignoreForbidden);
-    if (keys !== undefined) listed.set(above, new Set(keys));
-  };
-  await forEachConcurrently(groups, list, LIVE_CONCURRENCY);
-  return listed;
+  const { code, reason, httpStatus } = error;
+  return new Failure(code, 'the request for a secret failed whose name your token may not list', {
+    reason,
+    httpStatus,
+  });
 }

@@ -1,6 +1,7 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
-import { asFailure, type Failure } from '../../base/failure.ts';
-import { isOfOneWrite, progressOf } from '../live/writes.ts';
+import { asFailure } from '../../base/failure.ts';
+import type { Words } from '../../base/words.ts';
+import { recorderFor, type Writes } from '../live/writes.ts';
 import { applyEngine } from './engine.ts';
 import {
   type FolderPlan,
@@ -11,20 +12,16 @@ import {
   secretDestination,
   withoutHiddenName,
 } from './folder-plan.ts';
-import { requireUnchanged, writeMetadata, writeValues } from './live-secret.ts';
-import { closeMetadataGap } from './metadata.ts';
+import { requireUnchanged, writeValues } from './live-secret.ts';
+import { closeMetadataGap, writeMetadata } from './metadata.ts';
 
 /** What became of the writes of a plan, by relative names. */
-export interface FolderWrites {
-  readonly written: string[];
+export interface FolderWrites extends Writes<string> {
   /**
    * Written secrets whose metadata did not come back: the token may not write it, or the live server has other
    * metadata.
    */
   readonly withoutMetadata: string[];
-  readonly failed: Map<string, Failure>;
-  /** Why the remaining writes were not tried. */
-  stopped?: Failure;
 }
 
 /**
@@ -34,25 +31,24 @@ export interface FolderWrites {
 export async function writeFolder(
   session: FolderSession,
   plan: FolderPlan,
-  log: (line: string) => void,
+  log: (line: Words) => void,
 ): Promise<FolderWrites> {
   const { live, permissions, access, folder, destination } = session;
-  const writes: FolderWrites = { written: [], withoutMetadata: [], failed: new Map() };
+  const writes: FolderWrites = { written: new Set(), withoutMetadata: [], failed: new Map() };
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite);
-  const progress = progressOf(wanted.length, log);
-  const write = async (planned: PlannedSecret): Promise<void> => {
-    const { name } = planned.secret;
-    try {
-      if (!(await writeSecret(session, planned))) writes.withoutMetadata.push(name);
-      progress(writes.written.push(name));
-    } catch (error) {
-      const failure = asFailure(withoutHiddenName(access, name, error));
-      if (!isOfOneWrite(failure)) throw failure;
-      writes.failed.set(name, failure);
-    }
-  };
+  if (wanted.length === 0) return writes;
+  const record = recorderFor(writes, wanted.length, log);
+  const write = (planned: PlannedSecret): Promise<void> =>
+    record(planned.secret.name, async () => {
+      const { name } = planned.secret;
+      const hasMetadata = await writeSecret(session, planned).catch((error: unknown) => {
+        throw withoutHiddenName(access, name, error);
+      });
+      if (!hasMetadata) writes.withoutMetadata.push(name);
+      return 'written';
+    });
   try {
-    await applyEngine(live, permissions, { ...destination, settings: folder.settings }, plan.engine);
+    await applyEngine(live, permissions, { ...destination, settings: folder.settings }, plan.engine, log);
     await forEachConcurrently(wanted, write, LIVE_CONCURRENCY);
   } catch (error) {
     writes.stopped = asFailure(error);
@@ -66,9 +62,8 @@ async function writeSecret(
   { secret, current, gap }: PlannedSecret,
 ): Promise<boolean> {
   const target = secretDestination(destination, secret);
-  // Check-and-set misses an undelete, and a secret that was removed and has reached the same version again.
-  if (current.version !== 0) await requireUnchanged(live, target, current);
   if (gap !== undefined) {
+    await requireUnchanged(live, target, current);
     await closeMetadataGap(live, target, gap);
     return true;
   }

@@ -21,11 +21,11 @@ const SECRET: RecoveredSecret = {
 };
 const [VERSION] = SECRET.versions as [RecoveredSecret['versions'][number]];
 
-/** An OpenBao with fixed responses, which records writes. A Failure is thrown. */
+/** An OpenBao with fixed responses, which records writes. A Failure is thrown. `THEN` is for a GET after a write. */
 function serverWith(responses: Readonly<Record<string, unknown>>): LiveServer & { readonly writes: unknown[] } {
   const writes: unknown[] = [];
   const request: LiveServer['node']['request'] = (method, path, options) => {
-    const response = responses[`${method} ${path}`];
+    const response = (writes.length > 0 && responses[`THEN ${path}`]) || responses[`${method} ${path}`];
     if (response instanceof Failure) return Promise.reject(response);
     if (method === 'POST') writes.push({ path, body: options?.body });
     return Promise.resolve(response);
@@ -68,7 +68,11 @@ test.each([
 test('a version is written only over the one that was shown', async () => {
   const path = 'team/secret/data/app/db';
   const now = { data: { data: { password: 'five' }, metadata: { version: 5 } } };
-  const live = serverWith({ ...ENGINE, [`GET ${path}`]: now, [`POST ${path}`]: { data: { version: 6 } } });
+  const live = serverWith({
+    ...ENGINE,
+    [`GET ${path}`]: now,
+    [`THEN ${path}`]: { data: { data: VERSION.data, metadata: { version: 6 } } },
+  });
   const shown = await readCurrent(live, SECRET);
   expect(shown).toEqual({ version: 5, data: { password: 'five' } });
   expect(await writeBack(live, SECRET, VERSION, shown)).toBe(6);
@@ -81,7 +85,9 @@ test('a version is written only over the one that was shown', async () => {
     status: 400,
     body: '{"errors":["check-and-set parameter did not match the current version"]}',
   });
-  await expect(writeBack(serverWith({ [`POST ${path}`]: refusal }), SECRET, VERSION, shown)).rejects.toMatchObject({
+  await expect(
+    writeBack(serverWith({ [`GET ${path}`]: now, [`POST ${path}`]: refusal }), SECRET, VERSION, shown),
+  ).rejects.toMatchObject({
     message: `${SECRET.path}: was changed in the meantime, and nothing was written`,
   });
 });
@@ -99,7 +105,11 @@ test('a secret of an engine without versions is written only if it is as it was 
   const engine = {
     'GET team/sys/internal/ui/mounts/secret/app/db': { data: { path: 'secret/', options: {} } },
   };
-  const live = serverWith({ ...engine, 'GET team/secret/app/db': { data: { password: 'now' } } });
+  const live = serverWith({
+    ...engine,
+    'GET team/secret/app/db': { data: { password: 'now' } },
+    'THEN team/secret/app/db': { data: VERSION.data },
+  });
   await expect(writeBack(live, secret, VERSION, { data: undefined })).rejects.toThrow('was changed');
   expect(live.writes).toEqual([]);
   await writeBack(live, secret, VERSION, { data: { password: 'now' } });

@@ -1,18 +1,21 @@
 import * as z from 'zod';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { type RecoveredSecret, type RecoveredVersion, valuesSchema } from '../../api/recovered.ts';
+import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
-import { isRefusedFor } from '../../openbao/refusal.ts';
+import { isRefusedFor, notOpenBao } from '../../openbao/refusal.ts';
 import { BAO } from '../../printed/bao.ts';
 import { apiPath, type KvPath, toFlag } from '../common/paths.ts';
+import { IS_MISSING, writeAndCheck } from '../live/checked-write.ts';
 import { engineAt, liveEngines } from '../live/mounts.ts';
 import { requireUnmoved } from '../live/moved-engine.ts';
 import { ignoreForbidden } from '../live/permissions.ts';
+import { requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import { ELSEWHERE } from './commands.ts';
 import { requireSameNamespace } from './engine.ts';
-import { changedSettings } from './settings.ts';
+import { isSameValues } from './settings.ts';
 
 /** What the live server has at the path of a secret. */
 export interface CurrentSecret {
@@ -32,21 +35,15 @@ export interface CurrentSecret {
 }
 
 /** Where a secret is written. */
-type Target = KvPath & Pick<RecoveredSecret, 'path'>;
+export type SecretTarget = KvPath & Pick<RecoveredSecret, 'path'>;
 
-/** OpenBao accepts requests of up to 32 MiB by default, and JSON escapes can make a value longer. */
-const MAX_BYTES = 64 * 2 ** 20;
-
-const plainSchema = z.object({ data: valuesSchema });
 const versionedSchema = z.object({
-  data: z.object({
-    data: valuesSchema.nullable(),
-    metadata: z.object({
-      version: z.int(),
-      created_time: z.string().optional(),
-      deletion_time: z.string().optional(),
-      destroyed: z.boolean().optional(),
-    }),
+  data: valuesSchema.nullable(),
+  metadata: z.object({
+    version: z.int(),
+    created_time: z.string().optional(),
+    deletion_time: z.string().optional(),
+    destroyed: z.boolean().optional(),
   }),
 });
 
@@ -61,20 +58,20 @@ export async function readCurrent(live: LiveServer, secret: RecoveredSecret): Pr
 
 /** {@link readCurrent} for an engine that has been checked. */
 export async function readValues(live: LiveServer, secret: KvPath): Promise<CurrentSecret> {
-  const { node, token, signal } = live;
-  const options = { token, signal, exact: true, readNotFound: true, maxBytes: MAX_BYTES };
-  let response: unknown;
+  const path = apiPath(secret, 'data');
+  let response: Values | undefined;
   try {
-    response = await node.request('GET', apiPath(secret, 'data'), options);
+    response = await requestServer(live, 'GET', path, { readNotFound: true });
   } catch (error) {
     // The reason of this refusal is the secret's value.
     if (secret.engine === 1 && statusOf(error) === 400) return { data: undefined, unreadable: 'error-key' };
     if (statusOf(error) !== 500) throw error;
     return { data: undefined, unreadable: 'damaged', ...(await readLatestNumber(live, secret)) };
   }
-  if (secret.engine === 1) return { data: plainSchema.safeParse(response).data?.data };
-  const found = versionedSchema.safeParse(response).data?.data;
-  if (found === undefined) return { version: 0, data: undefined };
+  if (secret.engine === 1) return { data: response };
+  if (response === undefined) return { version: 0, data: undefined };
+  const found = versionedSchema.safeParse(response).data;
+  if (found === undefined) throw notOpenBao(live.node.address, path);
   const { version, created_time: time, deletion_time: deletionTime, destroyed: isDestroyed } = found.metadata;
   return { version, time, deletionTime, isDestroyed, data: found.data ?? undefined };
 }
@@ -83,18 +80,15 @@ function statusOf(error: unknown): number | undefined {
   return error instanceof Failure && error.code === 'server-failed' ? error.httpStatus : undefined;
 }
 
-const currentSchema = z.object({ data: z.object({ current_version: z.int() }) });
+const currentSchema = z.object({ current_version: z.int() });
 
 /** The number for check-and-set, if the token may read the metadata, and that is intact. */
-async function readLatestNumber(
-  { node, token, signal }: LiveServer,
-  secret: KvPath,
-): Promise<Pick<CurrentSecret, 'version'>> {
+async function readLatestNumber(live: LiveServer, secret: KvPath): Promise<Pick<CurrentSecret, 'version'>> {
   if (secret.engine === 1) return {};
-  const response = await node
-    .request('GET', apiPath(secret, 'metadata'), { token, signal })
-    .catch((error: unknown) => (statusOf(error) === 500 ? undefined : ignoreForbidden(error)));
-  const version = currentSchema.safeParse(response).data?.data.current_version;
+  const response = await requestServer(live, 'GET', apiPath(secret, 'metadata')).catch((error: unknown) =>
+    statusOf(error) === 500 ? undefined : ignoreForbidden(error),
+  );
+  const version = currentSchema.safeParse(response).data?.current_version;
   return version === undefined ? {} : { version };
 }
 
@@ -137,35 +131,9 @@ async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise
 }
 
 /**
- * Writes the settings of a secret that has no metadata on the live server. Existing metadata stays as it is.
- * Call it before {@link writeBack}: `delete_version_after` applies only to later versions.
- * @throws {Failure} `config` if the secret has been created since it was shown
- */
-export async function writeMetadata(
-  live: LiveServer,
-  secret: Target & Pick<RecoveredSecret, 'metadata'>,
-): Promise<'written' | 'exists' | 'forbidden'> {
-  const { node, token, signal } = live;
-  const path = apiPath(secret, 'metadata');
-  if ((await readValues(live, secret)).version !== 0) throw changed(secret);
-  try {
-    const stored = plainSchema.safeParse(await node.request('GET', path, { token, signal })).data?.data;
-    // An interrupted run may have written it.
-    if (stored !== undefined) return isSameJson(changedSettings(stored), secret.metadata) ? 'written' : 'exists';
-    await node.request('POST', path, { token, signal, body: { ...secret.metadata, metadata_cas: 0 } });
-    return 'written';
-  } catch (error) {
-    ignoreForbidden(error);
-    return 'forbidden';
-  }
-}
-
-const writtenSchema = z.object({ data: z.object({ version: z.int() }) });
-
-/**
  * Writes a version from a backup to the live server, if that still has what the user was shown.
  * @returns the number of the new version, where the engine has numbers
- * @throws {Failure} `config` if the secret has changed since
+ * @throws {Failure} as {@link writeValues}
  */
 export async function writeBack(
   live: LiveServer,
@@ -173,10 +141,7 @@ export async function writeBack(
   { data }: RecoveredVersion,
   shown: CurrentSecret,
 ): Promise<number | undefined> {
-  if (secret.engine === 1) {
-    await requireEngine(live, secret);
-    await requireUnchanged(live, secret, shown);
-  }
+  if (secret.engine === 1) await requireEngine(live, secret);
   return writeValues(live, secret, data, shown);
 }
 
@@ -184,45 +149,53 @@ export async function writeBack(
  * Reads a secret again. KV version 1 has no check-and-set, so there a change between this and the write is not noticed.
  * @throws {Failure} `config` if it is not what was shown
  */
-export async function requireUnchanged(live: LiveServer, secret: Target, shown: CurrentSecret): Promise<void> {
+export async function requireUnchanged(live: LiveServer, secret: SecretTarget, shown: CurrentSecret): Promise<void> {
   const now = await readValues(live, secret);
   if (now.time !== shown.time || now.unreadable !== shown.unreadable || !isSameJson(now.data, shown.data))
     throw changed(secret);
 }
 
 /**
- * Writes values; in KV version 2 only over the version that was shown.
+ * Writes values over those that were shown, and reads them back.
  * @returns the number of the new version, where the engine has numbers
- * @throws {Failure} `config` if there is another version
+ * @throws {Failure} `config` if the secret has changed since; or as {@link writeAndCheck}
  */
 export async function writeValues(
-  { node, token, signal }: LiveServer,
-  secret: Target,
+  live: LiveServer,
+  secret: SecretTarget,
   data: RecoveredVersion['data'],
   shown: CurrentSecret,
 ): Promise<number | undefined> {
-  const path = apiPath(secret, 'data');
-  if (secret.engine === 1) {
-    await node.request('POST', path, { token, body: data, signal });
-    return undefined;
-  }
-  if (shown.version === undefined) {
+  if (secret.engine === 2 && shown.version === undefined) {
     throw new Failure('server-failed', `${secret.path}: the running OpenBao returns neither it nor its metadata`, {
       hint:
         'To overwrite it, your token needs read on its metadata. ' +
         `If that is damaged too, remove all its versions: ${BAO.deleteMetadata(secret)}`,
     });
   }
-  const body = { options: { cas: shown.version }, data };
-  try {
-    return writtenSchema.parse(await node.request('POST', path, { token, body, signal })).data.version;
-  } catch (error) {
-    throw isRefusedFor(error, 'check-and-set') ? changed(secret) : error;
-  }
+  const body = secret.engine === 1 ? data : { options: { cas: shown.version }, data };
+  let back: CurrentSecret | undefined;
+  await writeAndCheck(live, {
+    path: secret.path,
+    send: async () => {
+      // Check-and-set misses an undelete, and a secret that was removed and has reached the same version again.
+      if (shown.version !== 0) await requireUnchanged(live, secret, shown);
+      await requestServer(live, 'POST', apiPath(secret, 'data'), { body }).catch((error: unknown) => {
+        throw isRefusedFor(error, 'check-and-set') ? changed(secret) : error;
+      });
+    },
+    findDifference: async () => {
+      back = await readValues(live, secret);
+      if (back.unreadable === 'damaged') throw new Failure('server-failed', 'OpenBao fails to read it');
+      if (isSameValues(secret.engine, back.data, data)) return undefined;
+      return back.data === undefined ? IS_MISSING : 'it has other values';
+    },
+  });
+  return back?.version;
 }
 
 /** The failure for a secret that is no longer what the user was shown. */
-export function changed({ path }: Target): Failure {
+export function changed({ path }: SecretTarget): Failure {
   return new Failure('config', `${path}: was changed in the meantime, and nothing was written`, {
     hint: 'Run the command again to see what it is now.',
   });

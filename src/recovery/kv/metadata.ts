@@ -1,13 +1,17 @@
-/** The metadata of a live secret that has the values of a backup already. */
+/** The metadata of a live secret in KV version 2. */
 import * as z from 'zod';
 import type { RecoveredSecret } from '../../api/recovered.ts';
+import type { Values } from '../../archive/opened-backup.ts';
+import { asFailure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
 import { apiPath } from '../common/paths.ts';
+import { NOT_AS_SENT, NOT_CHECKED, writeAndCheck } from '../live/checked-write.ts';
 import { ignoreForbidden } from '../live/permissions.ts';
+import { requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import type { Destination } from './destination.ts';
-import { changed } from './live-secret.ts';
-import { changedSettings, hasSettings, isSameTime } from './settings.ts';
+import { changed, readValues, type SecretTarget } from './live-secret.ts';
+import { changedSettings, hasSettings, isSameTime, lackingSettings } from './settings.ts';
 
 /** A live secret, with the metadata that a backup has for it. */
 export type MetadataTarget = Destination & Pick<RecoveredSecret, 'created' | 'metadata'>;
@@ -23,25 +27,20 @@ export interface MetadataGap {
   readonly version: number | undefined;
 }
 
-const storedSchema = z.object({
-  data: z.looseObject({
-    created_time: z.string().optional(),
-    current_version: z.int().optional(),
-    current_metadata_version: z.int().optional(),
-  }),
+const storedSchema = z.looseObject({
+  created_time: z.string().optional(),
+  current_version: z.int().optional(),
+  current_metadata_version: z.int().optional(),
 });
 
 /** @returns undefined if the live secret has each setting of the backup, or the token may not see that */
-export async function readMetadataGap(
-  { node, token, signal }: LiveServer,
-  secret: MetadataTarget,
-): Promise<MetadataGap | undefined> {
+export async function readMetadataGap(live: LiveServer, secret: MetadataTarget): Promise<MetadataGap | undefined> {
   if (secret.engine === 1 || !hasSettings(secret.metadata)) return undefined;
-  const response = await node.request('GET', apiPath(secret, 'metadata'), { token, signal }).catch(ignoreForbidden);
-  const stored = storedSchema.safeParse(response).data?.data;
+  const response = await requestServer(live, 'GET', apiPath(secret, 'metadata')).catch(ignoreForbidden);
+  const stored = storedSchema.safeParse(response).data;
   if (stored === undefined) return undefined;
   const settings = changedSettings(stored);
-  if (Object.entries(secret.metadata).every(([name, value]) => isSameJson(settings[name], value))) return undefined;
+  if (lackingSettings(settings, secret.metadata) === undefined) return undefined;
   // A recovery leaves one version. An unrelated secret with more could lose them to max_versions.
   const isNew = secret.isUnrelated
     ? stored.current_version === 1
@@ -54,9 +53,60 @@ export async function readMetadataGap(
  * Writes the settings of the backup.
  * @throws {Failure} `config` if the live ones are no longer those that were shown
  */
-export async function closeMetadataGap(live: LiveServer, secret: MetadataTarget, shown: MetadataGap): Promise<void> {
-  const { node, token, signal } = live;
-  if (!isSameJson(await readMetadataGap(live, secret), shown)) throw changed(secret);
-  const body = { ...secret.metadata, metadata_cas: shown.version };
-  await node.request('POST', apiPath(secret, 'metadata'), { token, signal, body });
+export function closeMetadataGap(live: LiveServer, secret: MetadataTarget, shown: MetadataGap): Promise<void> {
+  return writeSettings(live, secret, shown.version, async () => {
+    if (!isSameJson(await readMetadataGap(live, secret), shown)) throw changed(secret);
+  });
+}
+
+/**
+ * Writes the settings of a secret that has no metadata on the live server. Existing metadata stays as it is.
+ * Call it before the values are written: `delete_version_after` applies only to later versions.
+ * @throws {Failure} `config` if the secret has been created since it was shown
+ */
+export async function writeMetadata(
+  live: LiveServer,
+  secret: WithMetadata,
+): Promise<'written' | 'exists' | 'forbidden'> {
+  const requireAbsent = async (): Promise<void> => {
+    if ((await readValues(live, secret)).version !== 0) throw changed(secret);
+  };
+  try {
+    const stored = await readSettings(live, secret);
+    // An interrupted run may have written it.
+    if (stored !== undefined) return isSameJson(stored, secret.metadata) ? 'written' : 'exists';
+    await writeSettings(live, secret, 0, requireAbsent);
+    return 'written';
+  } catch (error) {
+    const { code, reason } = asFailure(error);
+    // The values matter more than a setting that this server lacks.
+    if (reason === NOT_AS_SENT) return 'exists';
+    if (code === 'server-forbidden' && reason !== NOT_CHECKED) return 'forbidden';
+    throw error;
+  }
+}
+
+type WithMetadata = SecretTarget & Pick<RecoveredSecret, 'metadata'>;
+
+async function readSettings(live: LiveServer, secret: WithMetadata): Promise<Values | undefined> {
+  const stored = await requestServer(live, 'GET', apiPath(secret, 'metadata'));
+  return stored && changedSettings(stored);
+}
+
+/** @param version for check-and-set, where the server has that for metadata */
+function writeSettings(
+  live: LiveServer,
+  secret: WithMetadata,
+  version: number | undefined,
+  requirePrecondition: () => Promise<void>,
+): Promise<void> {
+  const path = apiPath(secret, 'metadata');
+  return writeAndCheck(live, {
+    path,
+    send: async () => {
+      await requirePrecondition();
+      await requestServer(live, 'POST', path, { body: { ...secret.metadata, metadata_cas: version } });
+    },
+    findDifference: async () => lackingSettings(await readSettings(live, secret), secret.metadata),
+  });
 }

@@ -3,13 +3,14 @@ import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { Failure } from '../../base/failure.ts';
 import { writePrivateFile } from '../../base/new-file.ts';
 import { confirm } from '../../base/prompt.ts';
-import { warning, words } from '../../base/words.ts';
+import { warning } from '../../base/words.ts';
 import { type CommandFor, doubtAboutFolder } from '../common/doubts.ts';
 import type { RecoverFlags } from '../common/flags.ts';
 import { countSecrets, leadingNames, type MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import { identifyServer, requireConsentToOverwrite } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
+import { failureOfWrites, groupUnwritten, reportUnchecked } from '../live/writes.ts';
 import {
   describeEnd,
   describeFolder,
@@ -17,7 +18,7 @@ import {
   describeLostMetadata,
   describeServer,
 } from './describe-folder.ts';
-import { type Destination, reportedTo } from './destination.ts';
+import { reportedTo } from './destination.ts';
 import type { EngineAction } from './engine.ts';
 import type { FolderAccess } from './folder-access.ts';
 import {
@@ -55,10 +56,12 @@ export interface FolderReport extends Pick<
   /** Absent with `--file`, as is `plan`. */
   readonly engineAction?: EngineAction;
   readonly plan?: Partial<Record<SecretState, { readonly count: number; readonly names: readonly string[] }>>;
-  /** Secrets that were written to the live server or to the file. */
+  /** Secrets that were written to the file, or to the live server and read back. */
   readonly written: number;
-  /** Secrets that were to be written, and were not. */
+  /** Secrets that were to be written, and are not known to be back. */
   readonly left: number;
+  /** Those of them that may be back, but could not be read. */
+  readonly notChecked?: number;
   /** Older backups, with the number of further secrets in each. */
   readonly older: readonly { readonly backup: string; readonly count: number }[];
 }
@@ -99,20 +102,18 @@ export async function recoverFolder(
   const warn = (): void =>
     allWarnings(folder, plan, namesFromBackup(plan), maySee).forEach((line) => log(warning(line)));
   await confirmPlan(wanted, flags, terminal, warn);
-  const writes = wanted === 0 ? NO_WRITES : await writeFolder(session, plan, log);
-  const written = writes.written.length;
+  const writes = await writeFolder(session, plan, log);
+  const written = writes.written.size;
   const failure =
-    writeFailure(destination, wanted, writes) ??
+    failureOfWrites(destination.path, toWrite, writes, ({ length }) => `${length} of ${countSecrets(wanted)}`) ??
     planFailure(session, plan) ??
     (wanted === 0 ? elsewhereNotice(folder, plan, await checkReplaced(session, searchIn, open, log)) : undefined);
   log(`${destination.path}: ${describeResult(plan, wanted, written)}`);
   for (const line of leftovers(session, plan, writes)) log(warning(line));
   warn();
   log(describeEnd(folder, destination.path, namesFromBackup(plan).length - (wanted - written)));
-  return { report: { ...report, written, left: wanted - written }, failure };
+  return { report: { ...report, written, left: wanted - written, ...reportUnchecked(writes) }, failure };
 }
-
-const NO_WRITES: FolderWrites = { written: [], withoutMetadata: [], failed: new Map() };
 
 function overwrites({ state, willWrite }: PlannedSecret): boolean {
   return willWrite && OVERWRITTEN.has(state);
@@ -201,7 +202,7 @@ function leftovers(
   { secrets }: FolderPlan,
   writes: FolderWrites,
 ): string[] {
-  const written = new Set(writes.written);
+  const { written } = writes;
   const line = (names: readonly string[], what: string, fix: string): string[] =>
     names.length === 0 ? [] : [`${countSecrets(names.length)} ${what}${leadingNames(names, maySee)}. ${fix}`];
   return [
@@ -228,18 +229,9 @@ function leftovers(
       'left without the metadata of the backup',
       'That needs update on metadata/, and --overwrite to replace other metadata',
     ),
-    ...line(
-      secretNames(secrets.filter(({ secret, willWrite }) => willWrite && !written.has(secret.name))),
-      'left to write',
-      'Run the same command again',
+    ...Array.from(
+      groupUnwritten(secretNames(secrets.filter(({ willWrite }) => willWrite)), writes),
+      ([label, names]) => `${countSecrets(names.length)} ${label}${leadingNames(names, maySee)}`,
     ),
   ];
-}
-
-function writeFailure({ path }: Destination, wanted: number, writes: FolderWrites): Failure | undefined {
-  const cause = writes.stopped ?? writes.failed.values().next().value;
-  if (cause === undefined) return undefined;
-  const left = wanted - writes.written.length;
-  const message = words`${path}: ${left} of ${countSecrets(wanted)} not written: ${cause.words}`;
-  return cause.with({ message, cause, hint: cause.hintWords ?? 'The same command writes what is left.' });
 }

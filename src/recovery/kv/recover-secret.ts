@@ -13,8 +13,8 @@ import { resolvePath } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import { describeServer } from './describe-folder.ts';
 import { type Destination, destinationAt, inPlace, reportedTo } from './destination.ts';
-import { type CurrentSecret, readCurrent, writeBack, writeMetadata } from './live-secret.ts';
-import { closeMetadataGap, readMetadataGap } from './metadata.ts';
+import { type CurrentSecret, readCurrent, writeBack } from './live-secret.ts';
+import { closeMetadataGap, readMetadataGap, writeMetadata } from './metadata.ts';
 import { isSameTime, isSameValues } from './settings.ts';
 import { describeKeys, SAME_VALUES } from './versions.ts';
 
@@ -159,7 +159,7 @@ async function agreesToWrite(
 }
 
 /** @returns the result, as the end of a sentence */
-async function restoreMetadata({ live, permissions }: LiveSession, secret: RecoveredSecret): Promise<string> {
+async function restoreMetadata({ live, permissions }: LiveSession, secret: Target): Promise<string> {
   const dataPath = apiPath(secret, 'data');
   // Do not leave metadata behind for a secret that cannot be written.
   if (!(await permissions.allow('create', dataPath))) return `is not restored: your token may not create ${dataPath}.`;

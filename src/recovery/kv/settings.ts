@@ -1,4 +1,6 @@
+import type { Values } from '../../archive/opened-backup.ts';
 import { isSameJson } from '../../base/json.ts';
+import { IS_MISSING } from '../live/checked-write.ts';
 
 /** The settings that KV version 2 has for an engine and for each secret, with their defaults. */
 const DEFAULTS = {
@@ -40,4 +42,14 @@ export function isSameValues(engine: 1 | 2, one: object | undefined, other: obje
 export function isSameTime(one: string | undefined, other: string | undefined): boolean {
   const inSeconds = (time: string | undefined): string | undefined => time?.replace(/\.\d+/, '');
   return one === other || inSeconds(one) === other || one === inSeconds(other);
+}
+
+/**
+ * For a read back: which of the wanted settings the server does not show.
+ * @param stored a result of {@link changedSettings}; undefined if there is nothing at that path
+ */
+export function lackingSettings(stored: Values | undefined, wanted: Values): string | undefined {
+  if (stored === undefined) return IS_MISSING;
+  const names = Object.keys(wanted).filter((name) => !isSameJson(stored[name], wanted[name]));
+  return names.length === 0 ? undefined : `it has other values for ${names.join(', ')}`;
 }

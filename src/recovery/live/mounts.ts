@@ -6,28 +6,34 @@ import { folderNames } from '../../base/paths.ts';
 import { BAO } from '../../printed/bao.ts';
 import type { KvPath } from '../common/paths.ts';
 import { ignoreForbidden } from './permissions.ts';
-import type { LiveServer } from './server.ts';
+import { requestServer } from './requests.ts';
+import type { LiveServer, Place } from './server.ts';
 
 const mountSchema = z.object({
   type: z.string().optional(),
   uuid: z.string().optional(),
   options: z.record(z.string(), z.string()).nullish(),
 });
-const mountAtSchema = z.object({ data: mountSchema.extend({ path: z.string() }) });
+const mountAtSchema = mountSchema.extend({ path: z.string() });
 const tableSchema = z.record(z.string(), mountSchema);
-const mountsSchema = z.object({ data: z.object({ secret: tableSchema, auth: tableSchema.default({}) }) });
+const mountsSchema = z.object({ secret: tableSchema, auth: tableSchema.default({}) });
 
 /** A secrets engine of the live server. The path and the type of an auth method begin with `auth/`. */
-export type LiveEngine = z.output<typeof mountAtSchema>['data'];
+export type LiveEngine = z.output<typeof mountAtSchema>;
 
 /** Reads the mounts that the token may use. A missing mount gives a 403 too. */
-function readUiMounts({ node, token, signal }: LiveServer, namespace: string, below = ''): Promise<unknown> {
-  return node.request('GET', `${namespace}sys/internal/ui/mounts${below}`, { token, signal }).catch(ignoreForbidden);
+function readUiMounts(live: LiveServer, namespace: string, below = ''): Promise<unknown> {
+  return requestServer(live, 'GET', `${namespace}sys/internal/ui/mounts${below}`).catch(ignoreForbidden);
 }
 
 /** The engine that serves a path now. */
 export async function engineAt(live: LiveServer, { namespace, mount, name }: KvPath): Promise<LiveEngine | undefined> {
-  return mountAtSchema.safeParse(await readUiMounts(live, namespace, `/${mount}${name}`)).data?.data;
+  return mountAtSchema.safeParse(await readUiMounts(live, namespace, `/${mount}${name}`)).data;
+}
+
+/** The secrets engine or auth method that has exactly this path. */
+export async function mountAt(live: LiveServer, { namespace, mount }: Place): Promise<LiveEngine | undefined> {
+  return (await liveEngines(live, namespace))?.find(({ path }) => path === mount);
 }
 
 /**
@@ -36,7 +42,7 @@ export async function engineAt(live: LiveServer, { namespace, mount, name }: KvP
  * name, if there is one.
  */
 export async function liveEngines(live: LiveServer, namespace: string): Promise<LiveEngine[] | undefined> {
-  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data?.data;
+  const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data;
   if (mounts === undefined) return undefined;
   return [
     ...Object.entries(mounts.secret).map(([path, mount]) => ({ ...mount, path })),

@@ -1,8 +1,8 @@
 /** Finds an engine of a backup that the live server has at another path. A move keeps its UUID. */
 import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
-import { keysIn } from '../common/paths.ts';
 import { type LiveEngine, liveEngines } from './mounts.ts';
+import { listAll } from './requests.ts';
 import type { LiveServer } from './server.ts';
 
 /** An engine at its new place. */
@@ -51,12 +51,9 @@ async function findMovedEngine(
 
 /** Yields a namespace and all below it. */
 async function* namespacesFrom(live: LiveServer, namespace: string): AsyncGenerator<string> {
-  const { node, token, signal } = live;
   yield namespace;
-  const listing = await node
-    .request('LIST', `${namespace}sys/namespaces`, { token, signal })
-    .catch(unlessAborted(live));
-  for (const child of keysIn(listing)) yield* namespacesFrom(live, namespace + child);
+  const children = await listAll(live, `${namespace}sys/namespaces`).catch(unlessAborted(live));
+  for (const child of children ?? []) yield* namespacesFrom(live, namespace + child);
 }
 
 /** For `catch`: a namespace that is sealed, locked or forbidden must not stop the recovery of another. */

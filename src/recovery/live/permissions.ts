@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import { BAO } from '../../printed/bao.ts';
+import { requestServer } from './requests.ts';
 import type { LiveServer } from './server.ts';
 
 /** A capability in a policy. */
@@ -34,9 +35,9 @@ export function ignoreForbidden(error: unknown): undefined {
   throw error;
 }
 
-const tokenSchema = z.object({ data: z.object({ namespace_path: z.string().default('') }) });
-const capabilitiesSchema = z.object({ data: z.object({ capabilities: z.array(z.string()) }) });
-const byPathSchema = z.object({ data: z.record(z.string(), z.array(z.string())) });
+const tokenSchema = z.object({ namespace_path: z.string().default('') });
+const capabilitiesSchema = z.object({ capabilities: z.array(z.string()) });
+const byPathSchema = z.record(z.string(), z.array(z.string()));
 
 function grants(capabilities: readonly string[] | undefined, wanted: Capability): boolean {
   return capabilities?.some((one) => one === wanted || one === 'root') === true;
@@ -47,22 +48,19 @@ function grants(capabilities: readonly string[] | undefined, wanted: Capability)
  * @throws {Failure} `server-forbidden` for a token that is not valid
  */
 export async function readPermissions(live: LiveServer): Promise<Permissions> {
-  const { node, token, signal } = live;
-  const self = await node.request('GET', 'auth/token/lookup-self', { token, signal }).catch(ignoreForbidden);
+  const self = await requestServer(live, 'GET', 'auth/token/lookup-self').catch(ignoreForbidden);
   // The policy `default` allows capabilities-self only in the token's own namespace.
-  const home = tokenSchema.safeParse(self).data?.data.namespace_path ?? live.namespace;
+  const home = tokenSchema.safeParse(self).data?.namespace_path ?? live.namespace;
   const ask = async (paths: readonly string[]): Promise<unknown> => {
-    const body = { paths };
-    const response = await node
-      .request('POST', `${home}sys/capabilities-self`, { token, body, signal })
-      .catch(ignoreForbidden);
+    const options = { body: { paths }, needsData: true };
+    const response = await requestServer(live, 'POST', `${home}sys/capabilities-self`, options).catch(ignoreForbidden);
     if (response !== undefined) return response;
     throw new Failure('server-forbidden', 'OpenBao does not accept your token', {
       hint: `Run ${BAO.logIn()}, or set BAO_TOKEN. The token needs the policy default.`,
     });
   };
   const capabilitiesAt = async (path: string): Promise<readonly string[]> =>
-    capabilitiesSchema.parse(await ask([path])).data.capabilities;
+    capabilitiesSchema.parse(await ask([path])).capabilities;
   await capabilitiesAt('sys/capabilities-self');
 
   const allow: Permissions['allow'] = async (capability, path) =>
@@ -70,7 +68,7 @@ export async function readPermissions(live: LiveServer): Promise<Permissions> {
   // capabilities-self trims spaces, and would respond for another secret.
   const mayRead = async (path: string): Promise<boolean> =>
     path.endsWith(' ')
-      ? ((await node.request('GET', path, { token, signal }).then(() => true, ignoreForbidden)) ?? false)
+      ? ((await requestServer(live, 'GET', path).then(() => true, ignoreForbidden)) ?? false)
       : allow('read', path);
   const requireRead: Permissions['requireRead'] = async (path, shown) => {
     if (await mayRead(path)) return;
@@ -87,7 +85,7 @@ export async function readPermissions(live: LiveServer): Promise<Permissions> {
     await forEachConcurrently(
       Map.groupBy(plain, (_path, index) => Math.floor(index / BATCH)).values(),
       async (batch) => {
-        const { data } = byPathSchema.parse(await ask(batch));
+        const data = byPathSchema.parse(await ask(batch));
         for (const path of batch) found.set(home + path, data[path] ?? []);
       },
     );

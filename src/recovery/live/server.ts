@@ -1,11 +1,28 @@
 import type { OpenBaoNode } from '../../openbao/node.ts';
 
+/** The connection to the live OpenBao. */
+export interface LiveNode extends Pick<OpenBaoNode, 'request' | 'address'> {
+  /**
+   * After an unexpected answer: whether a standby or an election may be its cause, so that it can still change.
+   * @param writtenAt the `performance.now()` of a write that the answer should show
+   */
+  mayBeBehind?(writtenAt?: number): Promise<boolean>;
+}
+
 /** The live OpenBao, with the user's token. */
 export interface LiveServer {
-  readonly node: Pick<OpenBaoNode, 'request' | 'address'>;
+  readonly node: LiveNode;
   /** Empty where an agent adds its own. */
   readonly token: string;
   /** The user's namespace of OpenBao, with a trailing slash; empty for the root namespace. */
   readonly namespace: string;
   readonly signal: AbortSignal;
+}
+
+/** A secrets engine, an auth method, or `sys/`. */
+export interface Place {
+  /** With a trailing slash; empty for the root namespace. */
+  readonly namespace: string;
+  /** Its API path in that namespace, such as `transit/` or `auth/approle/`. */
+  readonly mount: string;
 }

@@ -6,7 +6,7 @@ import { isRefusedFor } from '../../../openbao/refusal.ts';
 import { BAO } from '../../../printed/bao.ts';
 import type { Item, ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
-import { compareFields, differingFields, listRoles, readRole, requireWritten } from '../role-fields.ts';
+import { compareFields, differingFields, listRoles, readRole } from '../role-fields.ts';
 import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
 
 const ROLE_ID = '/role-id';
@@ -79,7 +79,5 @@ export const appRole: ItemKind<Values> = {
     const leftOut = [...((await isBesideOriginal(target, item)) ? ['role_id'] : []), ...(found ? [FIXED] : [])];
     const body = without(replacingBody(content, found), ...leftOut);
     await requestLive(target, 'POST', ROLES + name, body).catch((error: unknown) => explainRoleId(error, name));
-    const live = await readLive(target, name);
-    requireWritten(without(live ?? {}, ...leftOut), without(settingsOf(content), ...leftOut));
   },
 };

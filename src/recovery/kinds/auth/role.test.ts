@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type OpenedBackup, UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
+import { writeItems } from '../../items/write.ts';
 import type { Item, ItemKind, ItemSource, ItemTarget } from '../kind.ts';
 import { appRole } from './approle.ts';
 import { jwtRole, kubernetesRole } from './role.ts';
@@ -74,9 +75,15 @@ test('a role that was written with a deprecated field is the same as one without
 test('a write resets what only the live role has, and fails if the role then reads differently', async () => {
   const target = serving({ web: { poll_interval: 7, callback_mode: 'device', bound_claims: { a: 'b' } } });
   const item = web({ bound_claims: null, oidc_scopes: null });
-  await expect(jwtRole.write(target, item, await jwtRole.compare(target, item))).rejects.toThrow(
-    'for bound_claims, callback_mode, poll_interval',
+  const comparison = await jwtRole.compare(target, item);
+  const planned = { ...item, kind: jwtRole, state: 'changed', willWrite: true, comparison, lacks: [] } as const;
+  const { failed } = await writeItems(
+    target.live,
+    { ...PLACE, type: 'auth/jwt', action: 'keep' },
+    [planned],
+    () => undefined,
   );
+  expect(failed.get(planned)?.message).toMatch(/but it differs .*bound_claims.*callback_mode.*poll_interval/);
   expect(target.writes).toEqual([
     {
       poll_interval: 0,

@@ -5,7 +5,7 @@ import type { Values } from '../../../archive/opened-backup.ts';
 import { isRecord } from '../../../base/json.ts';
 import type { ItemKind, ItemTarget } from '../kind.ts';
 import { PLAIN_NAME, requestLive } from '../requests.ts';
-import { compareFields, isEmpty, listRoles, readRole, requireWritten, withoutEmpty } from '../role-fields.ts';
+import { compareFields, isEmpty, listRoles, readRole, withoutEmpty } from '../role-fields.ts';
 
 /**
  * Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the
@@ -87,7 +87,6 @@ function roleKind(noun: string, types: readonly string[], defaults: Values): Ite
     write: async (target, { name, content }, { found }) => {
       const settings = settingsOf(content, defaults);
       await requestLive(target, 'POST', ROLES + name, replacingBody({ ...content, ...settings }, found));
-      requireWritten(await readLive(target, name), settings);
     },
   };
 }

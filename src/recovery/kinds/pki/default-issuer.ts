@@ -1,9 +1,11 @@
 /** Which issuer is the default. An engine that has one keeps it, although an import can change it. */
 import * as z from 'zod';
 import { Failure } from '../../../base/failure.ts';
+import { IS_MISSING, writeAndCheck } from '../../live/checked-write.ts';
 import type { ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import {
+  configure,
   issuerWith,
   liveDefault,
   type LiveIssuer,
@@ -103,13 +105,14 @@ async function hasKey(target: ItemTarget, certificate: string): Promise<boolean>
 }
 
 async function importCertificate(target: ItemTarget, certificate: string): Promise<LiveIssuer> {
-  await requestLive(target, 'POST', 'issuers/import/cert', { pem_bundle: certificate });
+  await writeAndCheck(target.live, {
+    path: `${target.namespace}${target.mount}issuers`,
+    send: () => requestLive(target, 'POST', 'issuers/import/cert', { pem_bundle: certificate }),
+    findDifference: async () => (issuerWith(await liveIssuers(target), certificate) ? undefined : IS_MISSING),
+  });
   return requireIssuer(await liveIssuers(target), certificate);
 }
 
-async function setDefault(target: ItemTarget, id: string, followsLatest: boolean): Promise<void> {
-  await requestLive(target, 'POST', 'config/issuers', {
-    default: id,
-    default_follows_latest_issuer: followsLatest,
-  });
+function setDefault(target: ItemTarget, id: string, followsLatest: boolean): Promise<void> {
+  return configure(target, 'issuers', { default: id, default_follows_latest_issuer: followsLatest });
 }

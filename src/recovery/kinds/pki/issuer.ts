@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import type { ItemKind } from '../kind.ts';
-import { compareFields, isEmpty, withoutEmpty } from '../role-fields.ts';
+import { compareFields, fieldsIn, isEmpty, withoutEmpty } from '../role-fields.ts';
 import { defaultsOf, defaultsSchema, importIssuer } from './default-issuer.ts';
 import { issuerWith, type LiveIssuer, liveIssuers, updateIssuer } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
@@ -49,8 +49,7 @@ export const issuer: ItemKind<Issuer> = {
       content.name === '' || name === content.name ? [] : [`Another issuer has its name now, so it is named ${name}.`];
     if (live === undefined) return { state: 'missing', details };
     const wanted = wantedOf(content, all, live);
-    const found = Object.fromEntries(Object.keys(wanted).map((field) => [field, live[field]]));
-    const comparison = compareFields(found, wanted);
+    const comparison = compareFields(fieldsIn(live, wanted), wanted);
     return comparison.state === 'changed' && isAsImported(content, live)
       ? { state: 'incomplete', details }
       : comparison;

@@ -6,13 +6,13 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
+import { writeAndCheck } from '../../live/checked-write.ts';
 import type { ItemTarget } from '../kind.ts';
-import { requestLive } from '../requests.ts';
-import { withoutEmpty } from '../role-fields.ts';
+import { listLive, requestLive } from '../requests.ts';
+import { differingFields, fieldsIn, withoutEmpty } from '../role-fields.ts';
 import { defaultSchema } from './stored-ca.ts';
 import { certificateSchema } from './x509.ts';
 
-const listSchema = z.object({ keys: z.array(z.string()) }).optional();
 const issuerSchema = z.looseObject({
   issuer_id: z.string(),
   issuer_name: z.string(),
@@ -28,12 +28,14 @@ const keySchema = z.object({
   subject_key_id: z.string().optional(),
 });
 
+const DELTA_URLS = 'delta_crl_distribution_points';
+
 /** An issuer, with all fields of the API. */
 export type LiveIssuer = z.output<typeof issuerSchema>;
 
 async function readAll<T>(target: ItemTarget, folder: 'issuer' | 'key', schema: z.ZodType<T>): Promise<T[]> {
   const all: T[] = [];
-  for (const id of listSchema.parse(await requestLive(target, 'LIST', `${folder}s`))?.keys ?? [])
+  for (const id of await listLive(target, `${folder}s`))
     all.push(schema.parse(await requestLive(target, 'GET', `${folder}/${id}`)));
   return all;
 }
@@ -65,7 +67,11 @@ export function requireIssuer(issuers: readonly LiveIssuer[], certificate: strin
 
 /** Changes some fields of an issuer. A write resets each field that it does not have, and refuses an empty name. */
 export async function updateIssuer(target: ItemTarget, live: LiveIssuer, changes: Values): Promise<void> {
-  await requestLive(target, 'POST', `issuer/${live.issuer_id}`, withoutEmpty({ ...live, ...changes }));
+  const [path, wanted] = [`issuer/${live.issuer_id}`, { ...live, ...changes }];
+  const stored = await requestLive(target, 'POST', path, withoutEmpty(wanted));
+  // OpenBao 2.6 ignores this field in a POST, and drops it there if the issuer has no other URL.
+  if (stored !== undefined && DELTA_URLS in stored && differingFields(stored, wanted).includes(DELTA_URLS))
+    await requestLive(target, 'PATCH', path, { [DELTA_URLS]: wanted[DELTA_URLS] ?? [] });
 }
 
 /** The engine's `config/issuers`. Without a default issuer, `default` is empty. */
@@ -76,4 +82,25 @@ export async function liveDefault(target: ItemTarget): Promise<z.output<typeof d
 /** For a request that puts a setting back, which Ctrl-C must not stop. */
 export function uninterrupted(target: ItemTarget): ItemTarget {
   return { ...target, live: { ...target.live, signal: new AbortController().signal } };
+}
+
+/**
+ * Writes some fields below `config/`, for later requests of an item that depend on them.
+ * @param checked those that are read back
+ */
+export function configure(
+  target: ItemTarget,
+  name: 'crl' | 'issuers',
+  fields: Values,
+  checked = fields,
+): Promise<void> {
+  const path = `config/${name}`;
+  return writeAndCheck(target.live, {
+    path: target.namespace + target.mount + path,
+    send: () => requestLive(target, 'POST', path, fields),
+    findDifference: async () => {
+      const lacking = differingFields(fieldsIn((await requestLive(target, 'GET', path)) ?? {}, checked), checked);
+      return lacking.length === 0 ? undefined : `it has other values for ${lacking.join(', ')}`;
+    },
+  });
 }

@@ -11,7 +11,7 @@ import { parseJson } from '../../../base/json.ts';
 import { parseDuration } from '../../../base/units.ts';
 import type { ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
-import { uninterrupted } from './live-ca.ts';
+import { configure, uninterrupted } from './live-ca.ts';
 
 const configSchema = z.object({
   disable: z.boolean(),
@@ -43,7 +43,7 @@ function settingsFrom(saved: readonly unknown[]): Values {
 /** Puts back what a run that was killed in {@link withoutRebuilds} has replaced. The server then rebuilds the CRL. */
 export async function resumeRebuilds(target: ItemTarget): Promise<void> {
   const settings = replacedSettings(await liveCrlConfig(target));
-  if (settings !== undefined) await requestLive(target, 'POST', 'config/crl', settings);
+  if (settings !== undefined) await configure(target, 'crl', settings);
 }
 
 /**
@@ -63,15 +63,15 @@ export async function withoutRebuilds(
   const lifetime = parseDuration(config.expiry.replace(/^\d+$/, '$&s'), 'the expiry of the CRL');
   // A server demands that both periods are shorter than the lifetime.
   const seconds = Math.max(0, Math.floor(lifetime / 1_000) - 1);
+  const modes = { auto_rebuild: true, enable_delta: needsDelta };
+  const periods = {
+    auto_rebuild_grace_period: `${seconds}.000000000${digits}s`,
+    delta_rebuild_interval: `${seconds}s`,
+  };
   try {
-    await requestLive(target, 'POST', 'config/crl', {
-      auto_rebuild: true,
-      enable_delta: needsDelta,
-      auto_rebuild_grace_period: `${seconds}.000000000${digits}s`,
-      delta_rebuild_interval: `${seconds}s`,
-    });
+    await configure(target, 'crl', { ...modes, ...periods }, modes);
     await task();
   } finally {
-    await requestLive(uninterrupted(target), 'POST', 'config/crl', settingsFrom(saved));
+    await configure(uninterrupted(target), 'crl', settingsFrom(saved));
   }
 }

@@ -1,7 +1,7 @@
 import type { Values } from '../../../archive/opened-backup.ts';
 import type { ItemKind, ItemTarget } from '../kind.ts';
 import { ifMissing, PLAIN_NAME, requestLive } from '../requests.ts';
-import { listRoles, readRole, requireWritten } from '../role-fields.ts';
+import { listRoles, readRole } from '../role-fields.ts';
 import { liveDefault, liveIssuers } from './live-ca.ts';
 import {
   compareReferring,
@@ -95,9 +95,7 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
       return compareReferring(target, isHidden ? withBitsOf(live, content.fields) : live, content);
     },
     write: async (target, { name, content }) => {
-      const body = await withLiveIds(target, content);
-      await requestLive(target, 'POST', folder + name, body);
-      requireWritten(await readLive(target, name, body), body);
+      await requestLive(target, 'POST', folder + name, await withLiveIds(target, content));
     },
   };
 }

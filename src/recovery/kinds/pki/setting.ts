@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { MountStorage, Values } from '../../../archive/opened-backup.ts';
 import { parseDuration } from '../../../base/units.ts';
-import type { ItemKind, ItemTarget } from '../kind.ts';
+import type { Item, ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
 import { oncePer } from '../once-per.ts';
 import { ifMissing, requestLive } from '../requests.ts';
 import { withoutEmpty } from '../role-fields.ts';
@@ -32,15 +32,34 @@ const KEYS: Readonly<Record<string, string>> = {
 
 /** The defaults of OpenBao and Vault that are not empty. No two settings have a field of the same name among them. */
 const DEFAULTS: Values = {
-  ...{ expiry: '72h', ocsp_expiry: '12h', auto_rebuild_grace_period: '12h', delta_rebuild_interval: '15m' },
+  // crl
+  expiry: '72h',
+  ocsp_expiry: '12h',
+  auto_rebuild_grace_period: '12h',
+  delta_rebuild_interval: '15m',
   max_crl_entries: 100_000,
-  ...{ allowed_issuers: ['*'], allowed_roles: ['*'], default_directory_policy: 'sign-verbatim' },
-  ...{ eab_policy: 'not-required', max_ttl: 90 * DAY },
-  ...{ interval_duration: 12 * HOUR, pause_duration: '0ms', page_size: 1_000 },
-  ...{ min_startup_backoff_duration: 300, max_startup_backoff_duration: 900 },
-  ...{ safety_buffer: 3 * DAY, revoked_safety_buffer: 3 * DAY, issuer_safety_buffer: 365 * DAY },
-  ...{ acme_account_safety_buffer: 30 * DAY, revocation_queue_safety_buffer: 2 * DAY },
+  // acme
+  allowed_issuers: ['*'],
+  allowed_roles: ['*'],
+  default_directory_policy: 'sign-verbatim',
+  eab_policy: 'not-required',
+  max_ttl: 90 * DAY,
+  // auto-tidy
+  interval_duration: 12 * HOUR,
+  pause_duration: '0ms',
+  page_size: 1_000,
+  min_startup_backoff_duration: 300,
+  max_startup_backoff_duration: 900,
+  safety_buffer: 3 * DAY,
+  issuer_safety_buffer: 365 * DAY,
+  acme_account_safety_buffer: 30 * DAY,
+  revocation_queue_safety_buffer: 2 * DAY,
 };
+
+/** The one default that depends on another field. */
+function defaultsFor({ safety_buffer: buffer = DEFAULTS['safety_buffer'] }: Values): Values {
+  return { ...DEFAULTS, revoked_safety_buffer: buffer };
+}
 
 /** The API's names of stored fields, where they differ. */
 const RENAMED = new Map([
@@ -49,15 +68,15 @@ const RENAMED = new Map([
 ]);
 
 function withoutDefaults(fields: Values): Values {
-  const entries = Object.entries(withoutEmpty(fields));
-  return Object.fromEntries(entries.filter(([field, value]) => !isDeepStrictEqual(value, DEFAULTS[field])));
+  const [entries, defaults] = [Object.entries(withoutEmpty(fields)), defaultsFor(fields)];
+  return Object.fromEntries(entries.filter(([field, value]) => !isDeepStrictEqual(value, defaults[field])));
 }
 
 /** Durations are stored in nanoseconds. */
 function fromStored(stored: Values): Values {
   const toApi = (field: string, value: unknown): unknown => {
     if (field === 'pause_duration') return `${Math.round(Number(value) / 1e6)}ms`;
-    if (field === 'revoked_safety_buffer' && value === null) return toApi('safety_buffer', stored['safety_buffer']);
+
     return typeof value === 'number' && /_(duration|buffer|ttl)$/.test(field) ? Math.round(value / 1e9) : value;
   };
   const entries = Object.entries({ ...stored, ...replacedSettings(stored) }).filter(([field]) => field !== 'version');
@@ -93,6 +112,23 @@ function defaultOf(field: string, value: unknown): unknown {
   return DEFAULTS[field] ?? (typeof value === 'boolean' ? false : '');
 }
 
+const INTERRUPTED: ItemComparison = {
+  state: 'incomplete',
+  details: ['An interrupted run has turned on auto_rebuild. The earlier settings are put back.'],
+};
+
+async function compareSetting(target: ItemTarget, { name, content }: Item<Referring>): Promise<ItemComparison> {
+  const live = await liveSetting(target, name);
+  if (replacedSettings(live) !== undefined) return INTERRUPTED;
+  // An older executor sends some defaults.
+  const comparison = await compareReferring(target, live, { ...content, fields: withoutDefaults(content.fields) });
+  if (comparison.state !== 'changed' || Object.keys(live).length > 0) return comparison;
+  return {
+    state: 'missing',
+    details: Object.entries(content.fields).map(([field, value]) => `${field}: ${JSON.stringify(value)}`),
+  };
+}
+
 /** URLs, and the settings of CRLs, the cluster, ACME and auto-tidy. */
 export const pkiSetting: ItemKind<Referring> = {
   noun: ['PKI setting', 'PKI settings'],
@@ -116,27 +152,23 @@ export const pkiSetting: ItemKind<Referring> = {
   read: async ({ storage }, name) =>
     withCertificates(await storedCa(storage), requireIntact(await storedSetting(storage, name))),
   rights: ({ name }) => [['update', `config/${name}`]],
-  compare: async (target, { name, content }) => {
-    const live = await liveSetting(target, name);
-    if (replacedSettings(live) !== undefined)
-      return {
-        state: 'incomplete',
-        details: ['An interrupted run has turned on auto_rebuild. The earlier settings are put back.'],
-      };
-    const comparison = await compareReferring(target, live, content);
-    if (comparison.state !== 'changed' || Object.keys(live).length > 0) return comparison;
-    return {
-      state: 'missing',
-      details: Object.entries(content.fields).map(([field, value]) => `${field}: ${JSON.stringify(value)}`),
-    };
+  compare: compareSetting,
+  // That write puts back the engine's own settings, which need not be those of the backup.
+  readBack: async (target, item, before) => {
+    const now = await compareSetting(target, item);
+    return before === INTERRUPTED && now !== INTERRUPTED ? { state: 'same' } : now;
   },
   write: async (target, { name, content }) => {
     const live = await liveSetting(target, name);
     if (replacedSettings(live) !== undefined) return resumeRebuilds(target);
     // A write leaves the fields that it does not have.
     const reset = Object.fromEntries(Object.entries(live).map(([field, value]) => [field, defaultOf(field, value)]));
+    const following = name === 'auto-tidy' && {
+      revoked_safety_buffer: defaultsFor(content.fields)['revoked_safety_buffer'],
+    };
     await requestLive(target, 'POST', `config/${name}`, {
       ...reset,
+      ...following,
       ...(await withLiveIds(target, content)),
     });
   },

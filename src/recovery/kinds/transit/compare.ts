@@ -9,6 +9,7 @@ import { BAO } from '../../../printed/bao.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
 import type { ItemComparison, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
+import { compareFields, fieldsIn } from '../role-fields.ts';
 import type { KeyVersion, StoredTransitKey } from './stored.ts';
 
 const MESSAGE = Buffer.from('Is this the key of the backup?');
@@ -19,7 +20,7 @@ const createdSchema = z.union([
   z.number(),
   z.object({ creation_time: z.string() }).transform((key) => Math.floor(Date.parse(key.creation_time) / 1_000)),
 ]);
-const liveSchema = z.object({
+const liveSchema = z.looseObject({
   type: z.string(),
   latest_version: z.int(),
   min_available_version: z.int(),
@@ -42,16 +43,43 @@ interface Pair {
   readonly live: LiveKey;
 }
 
+/** `isUnproven`: nothing that could be compared differs. */
+type KeyComparison = ItemComparison & { readonly isUnproven?: boolean };
+
 const taken = (...details: string[]): ItemComparison => ({ state: 'taken', details });
 
 /** See `ItemKind.compare`. It returns `same` only if the live key is proven to have all versions of the backup's. */
 export async function compareKey(target: ItemTarget, name: string, key: StoredTransitKey): Promise<ItemComparison> {
-  const live = liveSchema.optional().parse(await requestLive(target, 'GET', `keys/${name}`));
+  const live = await readKey(target, name);
   if (live === undefined) {
     const undo = `It was soft-deleted, and comes back so. To use it: ${BAO.undeleteKey({ ...target, name })}`;
     return { state: 'missing', details: [describeKey(key), ...(key.isSoftDeleted ? [undo] : [])] };
   }
-  const pair = { target, name, key, live };
+  return compareLive({ target, name, key, live });
+}
+
+/**
+ * Checks a key that the server has just accepted. Its settings count too. Where no HMAC can be verified, the numbers
+ * and times of its versions are enough, so that a token needs no right to use the key.
+ */
+export async function compareRestored(
+  target: ItemTarget,
+  name: string,
+  key: StoredTransitKey,
+): Promise<ItemComparison> {
+  const live = await readKey(target, name);
+  if (live === undefined) return { state: 'missing' };
+  const comparison = await compareLive({ target, name, key, live });
+  if (comparison.state === 'taken' && comparison.isUnproven !== true) return comparison;
+  return compareFields(fieldsIn(live, key.settings), key.settings);
+}
+
+async function readKey(target: ItemTarget, name: string): Promise<LiveKey | undefined> {
+  return liveSchema.optional().parse(await requestLive(target, 'GET', `keys/${name}`));
+}
+
+async function compareLive(pair: Pair): Promise<KeyComparison> {
+  const { key, live } = pair;
   if (key.type !== undefined && key.type !== live.type)
     return taken(`The live key has the type ${live.type}, and the backup's ${key.type}.`);
   const usable = key.versions.filter(
@@ -72,7 +100,7 @@ function compareSoftDeleted({ target, name, key }: Pair): ItemComparison {
 }
 
 /** A key only gets new versions at its end, so two keys that share a version have had the same earlier ones. */
-async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promise<ItemComparison> {
+async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promise<KeyComparison> {
   const { target, name, key, live } = pair;
   const lacking = key.versions.filter(
     ({ number }) => number < live.min_available_version || number > live.latest_version,
@@ -84,10 +112,11 @@ async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promi
   );
   const disabling = describeDisabled(pair, disabled);
   const provable = usable.filter(({ hmacKey }) => hmacKey !== undefined);
+  const isUnproven = lack.length === 0;
   if (provable.length === 0)
-    return taken('The live key has no usable version that can be compared.', ...lack, ...disabling);
+    return { ...taken('The live key has no usable version that can be compared.', ...lack, ...disabling), isUnproven };
   const results = await verify(target, name, provable).catch(ignoreForbidden);
-  if (results === undefined) return { state: 'taken', lacks: [['update', `verify/${name}`]] };
+  if (results === undefined) return { state: 'taken', lacks: [['update', `verify/${name}`]], isUnproven };
   const other = provable.find((_version, index) => results[index] !== true);
   if (other !== undefined) return differsAt(pair, other);
   return lack.length > 0 ? taken(...lack) : { state: 'same', details: disabling };

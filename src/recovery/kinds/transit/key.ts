@@ -6,9 +6,9 @@ import { isRefusedFor, Refused } from '../../../openbao/refusal.ts';
 import { readHealth } from '../../live/identity.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
 import type { ItemKind } from '../kind.ts';
-import { hideServerText, PLAIN_NAME, requestLive } from '../requests.ts';
+import { hideServerText, listLive, PLAIN_NAME, requestLive } from '../requests.ts';
 import { textOf } from '../stored-text.ts';
-import { compareKey } from './compare.ts';
+import { compareKey, compareRestored } from './compare.ts';
 import { apiFields, type Entries, entriesSchema, parseKey, restorable } from './stored.ts';
 
 const POLICY = 'policy/';
@@ -55,6 +55,7 @@ export const transitKey: ItemKind<Entries> = {
     const backup = restorable(content, product);
     await requestLive(target, 'POST', `restore/${name}`, { backup }).catch(explainRefusal);
   },
+  readBack: (target, { name, content }) => compareRestored(target, name, parseKey(content)),
 };
 
 const configSchema = z.object({ disable_upsert: z.boolean() });
@@ -81,7 +82,7 @@ export const transitConfig: ItemKind<z.output<typeof configSchema>> = {
     if (found.disable_upsert === content.disable_upsert) return { state: 'same' };
     const details = ['disable_upsert: false now, true in the backup'];
     // In an engine that has keys, the default may be a choice that applications rely on.
-    const isEmpty = await requestLive(target, 'LIST', 'keys/').then((data) => !data, ignoreForbidden);
+    const isEmpty = await listLive(target, 'keys/').then(({ length }) => length === 0, ignoreForbidden);
     return isEmpty ? { state: 'missing', details } : { state: 'changed', found, details };
   },
   write: async (target, { content }) => {

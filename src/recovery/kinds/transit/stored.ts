@@ -93,6 +93,8 @@ export interface StoredTransitKey {
   readonly versions: readonly KeyVersion[];
   readonly minDecryptionVersion: number;
   readonly isSoftDeleted: boolean;
+  /** What decides how it may be used, as the API shows it. */
+  readonly settings: Values;
 }
 
 const productOf = (policy: Policy): Product => (policy.soft_deleted === undefined ? 'vault' : 'openbao');
@@ -144,6 +146,16 @@ export function parseKey(entries: Entries): StoredTransitKey {
     versions,
     minDecryptionVersion: policy.min_decryption_version,
     isSoftDeleted: policy.soft_deleted === true,
+    settings: {
+      derived: policy.derived,
+      exportable: policy.exportable,
+      allow_plaintext_backup: policy.allow_plaintext_backup,
+      deletion_allowed: policy.deletion_allowed,
+      min_decryption_version: policy.min_decryption_version,
+      min_encryption_version: policy.min_encryption_version,
+      auto_rotate_period: Math.trunc(policy.auto_rotate_period / 1e9),
+      soft_deleted: policy.soft_deleted,
+    },
   };
 }
 

@@ -1,24 +1,27 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 
-/** A TCP proxy whose connections can be cut and restored. */
+/** A TCP proxy whose connections can be cut and restored. With several servers, it takes them in turn. */
 export class TcpProxy implements AsyncDisposable {
   readonly server: URL;
   readonly #listener: Server;
   readonly #sockets = new Set<Socket>();
   #isConnected = true;
 
-  private constructor(to: URL, listener: Server) {
+  private constructor(servers: readonly URL[], listener: Server) {
+    const { address, port } = listener.address() as AddressInfo;
+    let turn = 0;
     this.#listener = listener;
-    this.server = new URL(to);
-    this.server.hostname = '127.0.0.1';
-    this.server.port = String((listener.address() as AddressInfo).port);
+    this.server = new URL(servers[0] ?? '');
+    this.server.hostname = address;
+    this.server.port = String(port);
     listener.on('connection', (near) => {
       if (!this.#isConnected) {
         near.resetAndDestroy();
         return;
       }
-      const far = connect(Number(to.port || 443), to.hostname);
+      const to = new URL(servers[turn++ % servers.length] ?? '');
+      const far = connect(Number(to.port || 443), to.hostname).setNoDelay();
       for (const end of [near, far]) {
         this.#sockets.add(end);
         end.on('error', () => undefined).on('close', () => this.#sockets.delete(end));
@@ -29,10 +32,10 @@ export class TcpProxy implements AsyncDisposable {
     });
   }
 
-  static async to(server: URL): Promise<TcpProxy> {
-    const listener = createServer().listen(0, '127.0.0.1');
+  static async to(servers: URL | readonly URL[], host = '127.0.0.1'): Promise<TcpProxy> {
+    const listener = createServer({ noDelay: true }).listen(0, host);
     await once(listener, 'listening');
-    return new TcpProxy(server, listener);
+    return new TcpProxy([servers].flat(), listener);
   }
 
   /** Breaks all connections, and each new one at once. */

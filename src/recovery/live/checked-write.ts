@@ -1,0 +1,79 @@
+/** The rule for every write of a recovery: it counts only once it was read back, and is as the backup has it. */
+import { asFailure, Failure } from '../../base/failure.ts';
+import { sleep } from '../../base/time.ts';
+import { words } from '../../base/words.ts';
+import type { LiveServer } from './server.ts';
+
+/** The `reason` of a failure after which the server may or may not have the write. */
+export const NOT_CHECKED = 'not-checked';
+/** The `reason` of a failure for a write that the server has accepted, and does not show as it was sent. */
+export const NOT_AS_SENT = 'not-as-sent';
+/** The `reason` of a failure for a write that might have been carried out, and that a read has not found. */
+const NOT_FOUND_AFTERWARDS = 'not-found-afterwards';
+
+/** What {@link Write.findDifference} returns if the server has nothing at the path. */
+export const IS_MISSING = 'it is missing';
+
+/** How long a write waits for a standby or an election. */
+const PATIENCE_MS = 30_000;
+const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [10, 500];
+
+/** One change of the live server. */
+export interface Write {
+  /** What messages call it. */
+  readonly path: string;
+  /** Checks its precondition, and sends it. It may be called again after it has failed. */
+  readonly send: () => Promise<unknown>;
+  /** Reads it back. @returns how the server's state differs, without any secret; undefined if it does not */
+  readonly findDifference: () => Promise<string | undefined>;
+}
+
+/**
+ * Resolves only if the server shows the write, even if its response was lost.
+ * @throws {Failure} why it was refused, or one with the reason {@link NOT_CHECKED} or {@link NOT_AS_SENT}
+ */
+export async function writeAndCheck(live: LiveServer, write: Write): Promise<void> {
+  const send = (): Promise<Failure | undefined> => write.send().then(() => undefined, asFailure);
+  let refusal = await send();
+  let mayBeWritten = false;
+  const sentAt = performance.now();
+  for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
+    mayBeWritten ||= refusal === undefined || !isFinal(refusal);
+    const failure = mayBeWritten ? await readBack(write, refusal) : refusal;
+    if (failure === undefined) return;
+    if (!(await isWorthWaiting(live, sentAt, mayBeWritten))) throw failure;
+    await sleep(pause);
+    if (refusal !== undefined) refusal = await send();
+  }
+}
+
+async function isWorthWaiting({ node, signal }: LiveServer, sentAt: number, mayBeWritten: boolean): Promise<boolean> {
+  if (signal.aborted || performance.now() > sentAt + PATIENCE_MS) return false;
+  return (await node.mayBeBehind?.(mayBeWritten ? sentAt : undefined)) === true;
+}
+
+/** After a timeout, a lost leadership or an error of a proxy, a request may have been carried out all the same. */
+function isFinal({ code, reason, httpStatus = 500 }: Failure): boolean {
+  if (reason !== undefined) return reason !== 'internal-error' && reason !== 'leadership-lost';
+  return code === 'config' || code === 'server-forbidden' || (httpStatus >= 400 && httpStatus < 500);
+}
+
+async function readBack({ path, findDifference }: Write, refusal: Failure | undefined): Promise<Failure | undefined> {
+  let difference: string | undefined;
+  try {
+    difference = await findDifference();
+  } catch (error) {
+    const cause = asFailure(error);
+    const message = words`${path}: the write may have been made, but it could not be read back: ${cause.words}`;
+    return cause.with({ message, cause, reason: NOT_CHECKED });
+  }
+  if (difference === undefined) return undefined;
+  if (refusal !== undefined) return isFinal(refusal) ? refusal : refusal.with({ reason: NOT_FOUND_AFTERWARDS });
+  return new Failure('server-failed', `${path}: the write was accepted, but ${difference}`, {
+    reason: NOT_AS_SENT,
+    hint:
+      difference === IS_MISSING
+        ? 'Either it was deleted at once, or a proxy has answered in the place of OpenBao. Check the address.'
+        : 'Either it was changed at once, or the server does not support all of it. Check it before it is used.',
+  });
+}

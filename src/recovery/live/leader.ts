@@ -1,0 +1,127 @@
+/**
+ * A standby of OpenBao 2.5 or later answers reads from its own state, which lags behind the leader's. A recovery reads
+ * its own writes, so it talks to the leader if its address can lead there.
+ */
+import { asFailure } from '../../base/failure.ts';
+import { note, type Words } from '../../base/words.ts';
+import { pinConnection } from '../../openbao/leader.ts';
+import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
+import type { LiveNode } from './server.ts';
+
+/** How long a standby may need to show a write. */
+const LAG_MS = 5_000;
+/** How long a cluster may need to elect a leader. */
+const ELECTION_MS = 20_000;
+/** A connection that has rested for longer may have been closed, and opened again to another server. */
+const REST_MS = 1_000;
+/** A proxy that chooses a server for each request shows a standby within so many. */
+const SAMPLES = 6;
+
+/** A connection on which the leader has confirmed its role. */
+interface Pinned {
+  readonly connection: OpenBaoNode;
+  readonly lastUsed: number;
+}
+
+/** Where a connection reports, and what stops it. */
+interface Surroundings {
+  readonly log: (line: Words) => void;
+  readonly signal: AbortSignal;
+}
+
+/** The leader behind an address, over one connection for each concurrent request; or else whichever server is there. */
+export class LeaderNode implements LiveNode, Disposable {
+  readonly address: string;
+  readonly #node: OpenBaoNode;
+  readonly #surroundings: Surroundings;
+  readonly #idle: Pinned[] = [];
+  #reachesLeader: Promise<boolean> | undefined;
+  #mayBeBehindUntil = 0;
+
+  /** Sends no request. @param node stays open when this is disposed of */
+  constructor(node: OpenBaoNode, surroundings: Surroundings) {
+    this.address = node.address;
+    this.#node = node;
+    this.#surroundings = surroundings;
+  }
+
+  /** As {@link OpenBaoNode.request}. */
+  async request(method: string, path: string, options: RequestOptions = {}): Promise<unknown> {
+    const connection = await this.#take(options.signal ?? this.#surroundings.signal);
+    try {
+      const response = await (connection ?? this.#node).request(method, path, options);
+      if (connection === undefined && method !== 'LIST' && method !== 'GET') this.#allowFor(LAG_MS);
+      return response;
+    } catch (error) {
+      if (isOfElection(error)) this.#allowFor(ELECTION_MS);
+      throw error;
+    } finally {
+      if (connection !== undefined) this.#idle.push({ connection, lastUsed: performance.now() });
+    }
+  }
+
+  /** See {@link LiveNode}. */
+  async mayBeBehind(writtenAt = -Infinity): Promise<boolean> {
+    const { signal } = this.#surroundings;
+    if ((await this.#reachesLeader) === false && performance.now() < writtenAt + LAG_MS) return true;
+    for (const { connection } of this.#idle.splice(0)) {
+      if (await this.#stillLeads(connection, signal)) this.#idle.push({ connection, lastUsed: performance.now() });
+    }
+    return performance.now() < this.#mayBeBehindUntil;
+  }
+
+  [Symbol.dispose](): void {
+    for (const { connection } of this.#idle.splice(0)) connection.close();
+  }
+
+  /** @returns undefined if the address does not lead to the leader */
+  async #take(signal: AbortSignal): Promise<OpenBaoNode | undefined> {
+    if (!(await (this.#reachesLeader ??= this.#staysWithLeader(signal)))) return undefined;
+    for (let pinned = this.#idle.pop(); pinned !== undefined; pinned = this.#idle.pop()) {
+      const { connection, lastUsed } = pinned;
+      if (performance.now() - lastUsed < REST_MS || (await this.#stillLeads(connection, signal))) return connection;
+    }
+    return pinConnection(this.#node, signal).catch((error: unknown) => {
+      signal.throwIfAborted();
+      this.#allowFor(ELECTION_MS);
+      // The next request tries again, unless only standbys have answered.
+      if (asFailure(error).code === 'no-leader') this.#reachesLeader = Promise.resolve(false);
+      return undefined;
+    });
+  }
+
+  async #staysWithLeader(signal: AbortSignal): Promise<boolean> {
+    let connection: OpenBaoNode | undefined;
+    try {
+      connection = await pinConnection(this.#node, signal);
+      for (let sample = 1; (await connection.leadership(signal)).isSelf; sample += 1)
+        if (sample === SAMPLES) return true;
+    } catch (error) {
+      // A proxy may not pass `sys/leader` on. Any other fault shows in the request itself.
+      if (asFailure(error).code !== 'no-leader') return false;
+    } finally {
+      connection?.close();
+    }
+    // A server without high availability never calls itself the leader, and knows no other.
+    if ((await this.#node.leadership(signal).catch(() => undefined))?.leaderAddress)
+      this.#surroundings.log(note(`${this.address} leads to a standby: each write waits until the standby shows it`));
+    return false;
+  }
+
+  /** Closes a connection that no longer leads to the leader. */
+  async #stillLeads(connection: OpenBaoNode, signal: AbortSignal): Promise<boolean> {
+    if ((await connection.leadership(signal).catch(() => undefined))?.isSelf === true) return true;
+    connection.close();
+    this.#allowFor(ELECTION_MS);
+    return false;
+  }
+
+  #allowFor(milliseconds: number): void {
+    this.#mayBeBehindUntil = Math.max(this.#mayBeBehindUntil, performance.now() + milliseconds);
+  }
+}
+
+function isOfElection(error: unknown): boolean {
+  const { code, reason } = asFailure(error);
+  return code === 'no-leader' || code === 'server-unreachable' || reason === 'leadership-lost';
+}
