@@ -194,6 +194,9 @@ ITEM-2: recover never replaces a policy that changes after the plan.
 CHECKED-1: recover counts a write only once it has read it back as the backup has it, and says so if it could not.
 CHECKED-2: recover takes only a 404 for a missing entry, and never an empty response, one that awaits approval, or a listing that was cut.
 CHECKED-3: recover succeeds at the first run through a load balancer or a standby, and across a change of the leader.
+WEAKER-1: recover takes content only from a sandbox that knows its fields, and names each field that the live server lacks.
+WEAKER-2: recover leaves each revocation on its CRL, and replaces a setting of the backup's own engine only with --overwrite.
+WEAKER-3: recover compares the tuning of a mount with the backup's, and writes what a mount that was enabled again lacks.
 READ-1: Without a server, a backup shows the namespaces, mounts, audit devices, policies, secrets and versions that OpenBao or Vault had.
 READ-2: Without a server, two backups differ in just what had changed on the server between them.
 READ-3: A backup is read with the seal key, the unseal keys or the root key of its time, and not with those from before a rotation.

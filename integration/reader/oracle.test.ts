@@ -130,8 +130,10 @@ describe.each([
         await same('mounts', namespace + table, async (one) => new Map(await one.mounts(namespace, table)));
       for (const kind of ['acl', 'password'] as const)
         await same('policies', namespace + kind, (one) => one.policies(namespace, kind));
-      for (const name of (await server.policies(namespace, 'acl')).keys())
+      for (const name of (await server.policies(namespace, 'acl')).keys()) {
         await same('policySettings', namespace + name, (one) => one.policySettings(namespace, name));
+        expect(backup.unknownPolicyFields(namespace, name)).toEqual([]);
+      }
     }
     agreement.expectNoDifference();
     expect(Object.keys(devices)).toEqual(expect.arrayContaining(['file/', 'local/ü/']));

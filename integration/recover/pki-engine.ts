@@ -117,7 +117,7 @@ export class PkiEngine {
       ...{ leaf_not_after_behavior: 'truncate', revocation_signature_algorithm: 'SHA384WithRSAPSS' },
       usage: 'issuing-certificates,crl-signing',
     });
-    const inter = await this.#intermediate('inter', 'internal', {
+    const inter = await this.intermediate('inter', 'internal', {
       ...{
         manual_chain: ['self', 'root'],
         leaf_not_after_behavior: 'permit',
@@ -125,10 +125,7 @@ export class PkiEngine {
       },
       crl_distribution_points: ['{{cluster_path}}/issuer/inter/crl/der'],
     });
-    const [bad, outside] = [
-      await this.#intermediate('bad', 'internal'),
-      await this.#intermediate('outside', 'exported'),
-    ];
+    const [bad, outside] = [await this.intermediate('bad', 'internal'), await this.intermediate('outside', 'exported')];
     for (const { issuer_id: id } of [bad, outside]) await this.write(`issuer/${id}/revoke`);
     await this.write('intermediate/generate/internal', {
       common_name: 'Pending',
@@ -197,8 +194,8 @@ export class PkiEngine {
     );
   }
 
-  /** With `exported`, the engine gets only the certificate. */
-  async #intermediate(name: string, key: 'internal' | 'exported', settings: object = {}): Promise<Issued> {
+  /** One that the issuer `root` has signed. With `exported`, the engine gets only the certificate. */
+  async intermediate(name: string, key: 'internal' | 'exported', settings: object = {}): Promise<Issued> {
     const request = { common_name: name, key_type: 'ed25519', key_name: name };
     const { csr } = await this.write<{ csr: string }>(`intermediate/generate/${key}`, request);
     if (key === 'exported') await this.request('DELETE', `key/${name}`);

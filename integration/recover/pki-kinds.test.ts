@@ -77,12 +77,11 @@ async function recover(
   const destination = { namespace: '', mount, type: 'pki', action: 'keep' } as const;
   const source = { ...destination, unreadable: [] } as Place as RecoveredItems;
   const plan = await planItems(session, { source, items }, destination, overwrite);
-  const { failed, stopped } = await writeItems(
-    live,
+  const { failed, stopped } = await writeItems(live, {
     destination,
-    plan.filter(({ willWrite }) => willWrite),
-    () => undefined,
-  );
+    wanted: plan.filter(({ willWrite }) => willWrite),
+    log: () => undefined,
+  });
   node.close();
   const states = plan
     .filter(({ state }) => state !== 'same')

@@ -37,6 +37,8 @@ export interface Programs {
   readonly plugin: (path: string, run: PluginRun & { readonly token?: string }) => Promise<PluginResult>;
   /** The folder of the store. */
   readonly bucket: string;
+  /** That of the first backup. */
+  readonly key: string;
 }
 
 /** See {@link Helpers}. */
@@ -95,6 +97,7 @@ export async function backUp(server: OracleServer, folder: Folder): Promise<Prog
   };
   const plugin = (path: string, { token = root, ...options }: PluginRun & { readonly token?: string }) =>
     runPlugin({ address: container.address, token }, source, path, options);
-  expect(await executor('backup')).toMatchObject({ exit: 0 });
-  return { executor, plugin, bucket: env.BACKUP_BUCKET };
+  const first = await executor('backup');
+  expect(first).toMatchObject({ exit: 0 });
+  return { executor, plugin, bucket: env.BACKUP_BUCKET, key: first.report?.backup?.key ?? '' };
 }

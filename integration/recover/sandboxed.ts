@@ -12,7 +12,7 @@ import { runPlugin } from './plugin.ts';
 import { backUp, type Programs } from './programs.ts';
 
 /** What {@link backUpFor} returns. */
-export interface SandboxedPrograms extends Pick<Programs, 'plugin'> {
+export interface SandboxedPrograms extends Omit<Programs, 'executor'> {
   /** Runs a command line, by default against the server that was backed up. */
   readonly executor: (line: string, live?: OracleServer) => Promise<{ exit: number; output: string }>;
 }
@@ -23,7 +23,7 @@ export async function backUpFor(
   server: OracleServer,
   folder: Folder,
 ): Promise<SandboxedPrograms> {
-  const { bucket } = await backUp(server, folder);
+  const { bucket, key } = await backUp(server, folder);
   const keys = join(folder.address, `${server.kind.program}-keys`);
   await writeFile(keys, server.access.keys.join('\n'));
   const env = {
@@ -41,6 +41,8 @@ export async function backUpFor(
     },
   };
   return {
+    bucket,
+    key,
     executor: async (line, { access: { container, token } } = server) => {
       const live = { BAO_ADDR: container.addressForContainers(), BAO_TOKEN: token };
       const { exitCode, output } = await machine.execute(line.split(' '), { ...env, ...live });

@@ -12,7 +12,17 @@ const nameSchema = z.object({
   path: z.string(),
 });
 
-const contentsSchema = z.array(nameSchema.extend({ content: z.unknown() })).readonly();
+const contentsSchema = z
+  .array(
+    nameSchema.extend({
+      content: z.unknown(),
+      /** Fields that the backup has, and that `content` lacks. */
+      lostFields: z.array(z.string()).readonly().optional(),
+      /** Set if a sandbox of OpenBao has read it from a backup of Vault. */
+      isReadByOpenBao: z.boolean().optional(),
+    }),
+  )
+  .readonly();
 
 /** See {@link RecoveredItems}. */
 export const itemsSchema = z.object({
@@ -26,7 +36,11 @@ export const itemsSchema = z.object({
   mountId: z.string().optional(),
   /** The body of the request that enables a secrets engine. Absent for other mounts. */
   enable: valuesSchema.optional(),
+  /** The same for an auth method, which is never enabled. Absent from older executors. */
+  authSettings: valuesSchema.optional(),
   ...originSchema.shape,
+  /** The server that made the backup. Absent from older executors. */
+  maker: z.object({ product: z.enum(['openbao', 'vault']).optional(), version: z.string().optional() }).optional(),
   /** Whether the user has named the backup. */
   isNamed: z.boolean(),
   items: contentsSchema,

@@ -2,6 +2,7 @@
 import type { PolicySettings } from '../api/policy-settings.ts';
 import type { RecoveredVersion, SecretLocation } from '../api/recovered.ts';
 import { Failure } from '../base/failure.ts';
+import { type FitSide } from './fit.ts';
 
 /** A secrets engine or an auth method, as `sys/mounts` and `sys/auth` have it. */
 export interface Mount {
@@ -65,16 +66,24 @@ export interface MountTables {
   mounts(namespace: string, table: TableName): Promise<[path: string, Mount][]>;
 }
 
+/** A product and its version. */
+export type Program = Pick<FitSide, 'product' | 'version'>;
+
 /** An opened backup. A method rejects with {@link UnreadableEntry} if one secret or folder is at fault. */
 export interface OpenedBackup extends MountTables {
   /** The cluster whose data it has. A snapshot without a manifest shows that only once it is open. */
   readonly clusterId: string;
   /** When it was finished. */
   readonly time: Date;
+  /** In a sandbox: the server that made it, and the one that has opened it. */
+  readonly maker?: Program | undefined;
+  readonly sandbox?: Program | undefined;
   /** The texts of a namespace's policies by their names, without `root`. */
   policies(namespace: string, kind: 'acl' | 'password'): Promise<Map<string, string>>;
   /** What an ACL policy has besides its text. */
   policySettings(namespace: string, name: string): Promise<PolicySettings>;
+  /** The stored fields of an ACL policy that are set, and that this program does not know. Only the reader has this. */
+  unknownPolicyFields?(namespace: string, name: string): string[];
   /** @param folder its name is empty, or ends in a slash */
   list(folder: SecretLocation): Promise<readonly ListedName[]>;
   /** Whether a secret is listed, which needs none of its values. */
@@ -140,4 +149,9 @@ export function wasDeleted(
   { deletion_time: end }: Pick<VersionState, 'deletion_time'>,
 ): boolean {
   return end !== '' && Date.parse(end) <= time.getTime();
+}
+
+/** Whether OpenBao has opened a backup of Vault, so that its answers lack the fields that only Vault has. */
+export function isReadByOtherProduct({ maker, sandbox }: OpenedBackup): boolean {
+  return maker?.product === 'vault' && sandbox?.product === 'openbao';
 }

@@ -88,6 +88,10 @@ export class CollectedBackup implements OpenedBackup {
     return Promise.try(() => this.#withPolicies(namespace).policySettings(name));
   }
 
+  unknownPolicyFields(namespace: string, name: string): string[] {
+    return this.#withPolicies(namespace).unknownPolicyFields(name);
+  }
+
   /** See {@link OpenedBackup}. */
   list(folder: SecretLocation): Promise<ListedName[]> {
     return Promise.try(() => {

@@ -20,7 +20,9 @@ const childSchema = z.object({
   tainted: z.boolean().default(false),
   unlock_key: z.string().default(''),
 });
-const aclPolicySchema = z.object({
+/** The stored fields of a policy that a server derives from the others. */
+const DERIVED = new Set(['Version', 'DataVersion', 'Type', 'Templated', 'Modified']);
+const aclPolicySchema = z.looseObject({
   Raw: z.string(),
   Expiration: z.string().optional(),
   CASRequired: z.boolean().optional(),
@@ -140,9 +142,7 @@ export class NamespaceStorage {
 
   /** What an ACL policy has besides its text. */
   policySettings(name: string): PolicySettings {
-    const key = POLICY_FOLDERS.acl + encodeKeyPart(name);
-    const value = this.entries.get(key);
-    const stored = value && this.#parse(key, value, aclPolicySchema, 'a policy');
+    const stored = this.#aclPolicy(name);
     return policySettingsIn({
       expiration: stored?.Expiration,
       cas_required: stored?.CASRequired,
@@ -151,11 +151,24 @@ export class NamespaceStorage {
     });
   }
 
+  /** The stored fields of an ACL policy that are set, and that are none of its known settings. */
+  unknownPolicyFields(name: string): string[] {
+    return Object.entries(this.#aclPolicy(name) ?? {})
+      .filter(([field, value]) => Boolean(value) && !Object.hasOwn(aclPolicySchema.shape, field) && !DERIVED.has(field))
+      .map(([field]) => field);
+  }
+
   /** The roles of an auth method as they are stored, by their keys relative to it. */
   rolesOf(mount: StoredMount): { prefix: string; entries: Map<string, Buffer>; keyring: Keyring } {
     const folder = `auth/${mount.uuid}/`;
     const roles = this.#below(folder.slice(0, -1)).map(([key, value]) => [key.slice(folder.length), value] as const);
     return { prefix: this.prefix + folder, entries: new Map(roles), keyring: this.#keyring() };
+  }
+
+  #aclPolicy(name: string): z.output<typeof aclPolicySchema> | undefined {
+    const key = POLICY_FOLDERS.acl + encodeKeyPart(name);
+    const value = this.entries.get(key);
+    return value && this.#parse(key, value, aclPolicySchema, 'a policy');
   }
 
   #listedText(name: string, policy: z.output<typeof aclPolicySchema>, time: Date): string | undefined {

@@ -15,7 +15,8 @@ const secondsSchema = z
   .transform((nanoseconds) => Math.trunc(nanoseconds / NANOSECONDS));
 const namesSchema = z.array(z.string()).optional();
 
-const configSchema = z.object({
+/** A field that is not named here is kept: the API has the same names. */
+const configSchema = z.looseObject({
   default_lease_ttl: secondsSchema,
   max_lease_ttl: secondsSchema,
   force_no_cache: z.boolean().default(false),
@@ -89,7 +90,8 @@ export function asAuditDevice({ path, type, description, options, local }: Store
  */
 export function asMount(stored: StoredMount, table: Table): Mount {
   const { type, uuid, accessor, description, options, local, seal_wrap, plugin_version } = stored;
-  const { token_type: tokenType = 'default', ...config } = stored.config;
+  const { token_type: tokenType = 'default', ...fields } = stored.config;
+  const config = Object.fromEntries(Object.entries(fields).filter(([field, value]) => isShown(field, value)));
   // A server sets that of its token store at each start, and never stores it.
   const token_type = type === 'token' && tokenType === 'default' ? 'default-service' : tokenType;
   return {
@@ -97,4 +99,9 @@ export function asMount(stored: StoredMount, table: Table): Mount {
     external_entropy_access: stored.external_entropy_access,
     config: table === 'auth' ? { ...config, token_type } : config,
   };
+}
+
+/** The API leaves out the old name of a plugin, and any later field that is not set. */
+function isShown(field: string, value: unknown): boolean {
+  return Object.hasOwn(configSchema.shape, field) || (field !== 'plugin_name' && Boolean(value));
 }

@@ -3,6 +3,7 @@
 /** The options without a value. */
 type Switch =
   | 'all'
+  | 'allowLostRestrictions'
   | 'dryRun'
   | 'force'
   | 'forPlugin'

@@ -9,6 +9,7 @@ import {
   UnreadableEntry,
   wasDeleted,
 } from '../../archive/opened-backup.ts';
+import { withoutFields } from '../../recovery/common/fields.ts';
 import type { KvPath } from '../../recovery/common/paths.ts';
 import { ITEM_KINDS, kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { changedSettings } from '../../recovery/kv/settings.ts';
@@ -65,13 +66,13 @@ async function addNamespace(backup: OpenedBackup, namespace: string, found: Cont
     found['auth methods'].set(namespace + path, `${entry.type} ${entry.uuid}`);
     await addItems(backup, mountIn(namespace, 'auth', [path, entry]), found);
   }
-  for (const [part, kind] of [
-    ['policies', 'acl'],
-    ['password policies', 'password'],
-  ] as const) {
-    for (const [name, text] of await backup.policies(namespace, kind))
-      found[part].set(namespace + name, jsonHash(text));
+  for (const [name, text] of await backup.policies(namespace, 'acl')) {
+    // Whether its writes need check-and-set changes nothing that it grants.
+    const settings = withoutFields(await backup.policySettings(namespace, name), ['cas_required']);
+    found.policies.set(namespace + name, jsonHash([text, settings]));
   }
+  for (const [name, text] of await backup.policies(namespace, 'password'))
+    found['password policies'].set(namespace + name, jsonHash(text));
   await addEngines(backup, namespace, found);
   for (const name of await backup.namespaces(namespace)) {
     found.namespaces.set(namespace + name, '');

@@ -1,7 +1,7 @@
 /** Reads the items at a path, for `recover`. */
 import type { ItemName, RecoveredItems } from '../../api/recovered-items.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
-import { type OpenedBackup, UnreadableEntry } from '../../archive/opened-backup.ts';
+import { isReadByOtherProduct, type OpenedBackup, UnreadableEntry } from '../../archive/opened-backup.ts';
 import { shellWord } from '../../base/shell.ts';
 import { whyUnaddressable } from '../../recovery/common/odd-names.ts';
 import type { ItemKind, ItemSource } from '../../recovery/kinds/kind.ts';
@@ -15,7 +15,7 @@ export type ItemContents = Pick<RecoveredItems, 'items' | 'unreadable'>;
 
 /** Items in one backup. */
 export interface ItemsInBackup {
-  readonly place: Pick<RecoveredItems, 'path' | 'namespace' | 'mount' | 'type' | 'mountId' | 'enable'>;
+  readonly place: Pick<RecoveredItems, 'path' | 'namespace' | 'mount' | 'type' | 'mountId' | 'enable' | 'authSettings'>;
   readonly within: InMount;
   readonly contents: ItemContents;
   readonly engineSettings: ItemContents['items'];
@@ -71,7 +71,15 @@ function placeOf(
 ): ItemsInBackup['place'] {
   const path = namespace + mount + (isFolder && rest !== '' ? `${rest}/` : rest);
   const enable = table === 'mounts' && !isBuiltIn(entry) ? enableRequest(entry) : undefined;
-  return { path, namespace, mount, type, mountId: entry.uuid, enable };
+  return {
+    path,
+    namespace,
+    mount,
+    type,
+    mountId: entry.uuid,
+    enable,
+    ...(table === 'auth' && { authSettings: enableRequest(entry) }),
+  };
 }
 
 /** Reads items of one mount. A fault of one does not keep the others from being read. */
@@ -82,7 +90,14 @@ export async function readContents(source: ItemSource, wanted: readonly ListedIt
     try {
       const reason = whyUnaddressable(item.name);
       if (reason !== undefined) throw new UnreadableEntry(reason);
-      items.push({ ...nameOfItem(item), content: await item.kind.read(source, item.name) });
+      const content = await item.kind.read(source, item.name);
+      const lostFields = (await item.kind.lostFields?.(source, item.name, item.fields)) ?? [];
+      items.push({
+        ...nameOfItem(item),
+        content,
+        ...(lostFields.length > 0 && { lostFields }),
+        ...(item.kind.needsSandbox === true && isReadByOtherProduct(source.backup) && { isReadByOpenBao: true }),
+      });
     } catch (error) {
       if (!(error instanceof UnreadableEntry)) throw error;
       unreadable.push({ ...nameOfItem(item), reason: error.message });

@@ -2,7 +2,7 @@
 import { NeedsUnsealKeys, NO_KEYS } from '../../api/unseal-keys.ts';
 import type { VerifiedArchive } from '../../archive/archive.ts';
 import { about, nameOf, withKey } from '../../archive/backup-names.ts';
-import { type BackupFacts, requireFacts } from '../../archive/facts.ts';
+import { type BackupFacts, requireFacts, sideOf } from '../../archive/facts.ts';
 import type { OpenedBackup, ReadScope } from '../../archive/opened-backup.ts';
 import { borrow } from '../../base/borrow.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
@@ -195,9 +195,11 @@ export class BackupOpener {
   async #inSandbox<T>(opening: Opening, read: Read<T>, cause: UnknownLayout | undefined): Promise<T> {
     const { signal } = this.#input;
     const { sandboxBackup } = await import('../inspect/sandbox-backup.ts');
-    return this.#withSandbox(opening, cause, ({ node }, { token, clusterId }) =>
-      read(sandboxBackup({ node, token, signal }, { clusterId, time: opening.facts.finished })),
-    );
+    const { facts } = opening;
+    return this.#withSandbox(opening, cause, async ({ node }, { token, clusterId }) => {
+      const backup = sandboxBackup({ node, token, signal }, { clusterId, time: facts.finished });
+      return read({ ...backup, maker: sideOf(facts), sandbox: await node.health(signal) });
+    });
   }
 
   /** @param cause why the reader has not read it */

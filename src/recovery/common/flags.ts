@@ -10,6 +10,7 @@ import { UNPRINTABLE } from './paths.ts';
 export interface Consent {
   readonly yes?: boolean | undefined;
   readonly otherCluster?: boolean | undefined;
+  readonly allowLostRestrictions?: boolean | undefined;
 }
 
 /** The values of {@link RECOVER_FLAGS}. */
@@ -62,6 +63,10 @@ export const RECOVER_FLAGS = {
   otherCluster: {
     flags: '--other-cluster',
     description: 'allow a backup of another cluster: for private keys, and to overwrite with --yes',
+  },
+  allowLostRestrictions: {
+    flags: '--allow-lost-restrictions',
+    description: 'write even if a restriction of the backup would not hold; --yes does not cover that',
   },
 } as const satisfies Record<keyof RecoverFlags, RecoverFlag>;
 

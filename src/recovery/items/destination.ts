@@ -3,20 +3,26 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
+import { isOlder } from '../../base/version.ts';
 import { BAO } from '../../printed/bao.ts';
 import { secretPath } from '../common/paths.ts';
-import type { ItemKind } from '../kinds/kind.ts';
+import type { ItemKind, ItemTarget } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
-import { mountPath } from '../live/enable.ts';
-import { type LiveEngine, liveEngines, namespaceGone, resolvePath } from '../live/mounts.ts';
+import type { ServerIdentity } from '../live/identity.ts';
+import { isSameMount, type LiveEngine, liveEngines, mountPath, namespaceGone, resolvePath } from '../live/mounts.ts';
 import { requireUnmoved } from '../live/moved-engine.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import type { LiveServer, Place } from '../live/server.ts';
+import { planTuning, type TuningPlan } from '../live/tuning.ts';
 import { itemKindOf } from './kind-of.ts';
 
 /** The mount that gets the items. */
-export interface ItemDestination extends Place {
+export interface ItemDestination extends Place, Pick<ItemTarget, 'isOwn' | 'mayLackFields'> {
+  /** From Vault into OpenBao, which lacks some of Vault's fields whatever the user does. */
+  readonly isMove?: boolean | undefined;
   readonly type: string;
+  /** Absent if it is to be enabled. */
+  readonly there?: LiveEngine | undefined;
   /** `enable`: no secrets engine is there, and one is enabled with the settings of the backup. */
   readonly action: 'keep' | 'enable';
   readonly enable?: Values | undefined;
@@ -56,7 +62,8 @@ export async function findDestination(
     return destination;
   }
   if (rest !== '' || !isOfType(there, type)) throw otherMount(found, wantedMount, namespace, there);
-  return { namespace, mount: there.path, type, to, name, action: 'keep' };
+  const isOwn = there.uuid !== undefined && there.uuid === found.mountId;
+  return { namespace, mount: there.path, type, to, name, action: 'keep', there, isOwn };
 }
 
 function wantedPlace(
@@ -153,4 +160,32 @@ async function requireCanEnable(
   throw new Failure('server-forbidden', where, {
     hint: `To enable it, the token's policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }`,
   });
+}
+
+/** How the live server relates to the one that made the backup. */
+export function relationOf(
+  { maker }: RecoveredItems,
+  { program }: ServerIdentity,
+): Pick<ItemDestination, 'mayLackFields' | 'isMove'> {
+  const isSameProduct = maker !== undefined && (maker.product ?? 'openbao') === program?.product;
+  return {
+    mayLackFields: !isSameProduct || isOlder(program.version, maker.version),
+    isMove: maker?.product === 'vault' && program?.product === 'openbao',
+  };
+}
+
+/**
+ * The tuning of the mount, if it is the backup's own or has taken its place.
+ * @returns undefined if nothing differs
+ */
+export async function planItemTuning(
+  session: LiveSession,
+  found: RecoveredItems,
+  { namespace, mount }: Place,
+  overwrite: boolean,
+): Promise<TuningPlan | undefined> {
+  const isWhole = found.path === found.namespace + found.mount;
+  if (!isWhole && !isSameMount(found, { namespace, mount })) return undefined;
+  const tuned = { namespace, mount, mountId: found.mountId, isWhole };
+  return planTuning(session, tuned, found.enable ?? found.authSettings, overwrite);
 }

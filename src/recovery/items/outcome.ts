@@ -2,9 +2,11 @@
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
+import type { Caution } from '../common/cautions.ts';
 import { leadingNames, type MaySee, printableName } from '../common/names.ts';
 import { pathInMount } from '../kinds/kinds.ts';
-import { failureOfWrites } from '../live/writes.ts';
+import { forbiddenTuningFailure, reportTuning, type TuningPlan, type TuningReport } from '../live/tuning.ts';
+import { failureOfWrites, reportUnchecked } from '../live/writes.ts';
 import { countItems, nameItems } from './describe.ts';
 import type { ItemDestination } from './destination.ts';
 import { pathIn, type PlannedItem } from './plan.ts';
@@ -21,10 +23,10 @@ export interface ReportedItem {
 }
 
 /** The JSON output of `recover` for items. It has no content, and only names that the token may see. */
-export interface ItemsReport extends Pick<
-  RecoveredItems,
-  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'rolledBackTo' | 'unread'
-> {
+export interface ItemsReport
+  extends
+    Pick<RecoveredItems, 'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'rolledBackTo' | 'unread'>,
+    TuningReport {
   /** Items that were written to the file, or to the live server and read back. */
   readonly written: number;
   /** Items that were to be written, and are not known to be back. */
@@ -39,6 +41,8 @@ export interface ItemsReport extends Pick<
   readonly older: readonly { readonly backup: string; readonly count: number }[];
   /** Older backups, with the number of items in each that have been made again under the same name. */
   readonly recreated: ItemsReport['older'];
+  /** What will not be, or is not, as the backup has it. */
+  readonly warnings?: readonly string[];
   /** What does not come back with the written items. */
   readonly limits?: readonly string[];
   readonly items: readonly ReportedItem[];
@@ -55,6 +59,9 @@ export interface Planned {
   readonly found: RecoveredItems;
   readonly destination: ItemDestination;
   readonly plan: readonly PlannedItem[];
+  readonly tuning: TuningPlan | undefined;
+  /** What the user is told before the question. */
+  readonly cautions: readonly Caution[];
   readonly maySee: MaySee;
   /** What the paths that the user types are relative to. */
   readonly userNamespace: string;
@@ -90,11 +97,12 @@ export function reportOfSearch(found: RecoveredItems, maySee: MaySee): Omit<Item
   };
 }
 
-/** The report after some writes of a plan. */
+/** The report of a plan, after its writes if it has had any. */
 export function reportOfPlan(
-  { found, destination, plan, maySee }: Planned,
-  written: ReadonlySet<PlannedItem>,
+  { found, destination, plan, tuning, cautions, maySee }: Planned,
+  writes?: ItemWrites,
 ): ItemsReport {
+  const { written = new Set<PlannedItem>(), isTuned = false } = writes ?? {};
   const { items: unreadable, ...ofSearch } = reportOfSearch(found, maySee);
   const items = plan
     .filter((item) => maySee(pathInMount(item)))
@@ -110,7 +118,10 @@ export function reportOfPlan(
     written: written.size,
     left: plan.filter(({ willWrite }) => willWrite).length - written.size,
     ...(destination.to !== undefined && { to: destination.to }),
+    ...(writes && reportUnchecked(writes)),
     engineAction: destination.action,
+    ...reportTuning(tuning, isTuned),
+    ...(cautions.length > 0 && { warnings: cautions.map(({ text }) => text) }),
     limits: [...new Set([...written].flatMap((item) => item.kind.limitsOf?.(item) ?? item.kind.limits ?? []))],
     items: [...items, ...unreadable],
   };
@@ -131,6 +142,7 @@ export function failureAfter(planned: Planned, writes: ItemWrites): Failure | un
       plan.filter(({ state }) => state === 'forbidden'),
       maySee,
     ) ??
+    forbiddenTuningFailure(planned.tuning) ??
     takenFailure(planned) ??
     unreadableItemsFailure(found, maySee) ??
     (plan.some(({ willWrite }) => willWrite) ? undefined : nothingWritten(planned))

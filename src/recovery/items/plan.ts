@@ -11,6 +11,8 @@ import { itemKindOf, pathsToRead } from './kind-of.ts';
 /** An item of a backup, whose content its kind has checked. */
 export interface KnownItem extends Item<unknown> {
   readonly kind: ItemKind;
+  /** See {@link ItemKind.lostFields}. */
+  readonly lostFields?: readonly string[] | undefined;
 }
 
 /** A capability that a token lacks, with its path from the root namespace. */
@@ -28,21 +30,29 @@ export interface PlannedItem extends KnownItem {
 /** The states in which an item is written without `--overwrite`. */
 export const ABSENT: ReadonlySet<string> = new Set<LiveState>(['missing', 'incomplete']);
 
+const READ_BY_OPENBAO =
+  'a sandbox of OpenBao has read it, which lacks fields of Vault: give the sandbox the program of Vault';
+
 /**
  * Splits the items of a search into those that this program knows, in the order of writing, and all that cannot come
  * back.
+ * @param isForVault whether they go to a server that may be Vault
  */
-export function knownItems(found: RecoveredItems): {
+export function knownItems(
+  found: RecoveredItems,
+  isForVault = false,
+): {
   items: KnownItem[];
   unreadable: RecoveredItems['unreadable'];
 } {
   const items: KnownItem[] = [];
   const unreadable = [...found.unreadable];
-  for (const { content, ...name } of found.items) {
+  for (const { content, lostFields, isReadByOpenBao, ...name } of found.items) {
     const kind = itemKindOf(found, name);
     const parsed = kind?.schema.safeParse(content);
-    if (kind !== undefined && parsed?.success === true)
-      items.push({ kind, name: name.path.slice(kind.folder.length), content: parsed.data });
+    if (isForVault && isReadByOpenBao === true) unreadable.push({ ...name, reason: READ_BY_OPENBAO });
+    else if (kind !== undefined && parsed?.success === true)
+      items.push({ kind, name: name.path.slice(kind.folder.length), content: parsed.data, lostFields });
     else unreadable.push({ ...name, reason: 'the backup executor has another version than this plugin' });
   }
   const order = kindsOf(found.type);
@@ -61,7 +71,7 @@ export async function planItems(
   destination: ItemDestination,
   overwrite: boolean,
 ): Promise<PlannedItem[]> {
-  const target: ItemTarget = { live, namespace: destination.namespace, mount: destination.mount };
+  const target: ItemTarget = { ...destination, live };
   const settings = destination.action === 'enable' ? (source.engineSettings ?? []) : [];
   const pairAs = (original: KnownItem, name = original.name): Record<'original' | 'item', KnownItem> => ({
     original,

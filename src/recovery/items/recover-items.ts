@@ -1,21 +1,24 @@
 /** One plan and one question for all kinds of item. */
 import type { RecoveredItems } from '../../api/recovered-items.ts';
-import { Failure } from '../../base/failure.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import { confirm } from '../../base/prompt.ts';
 import { note, warning } from '../../base/words.ts';
+import { endsRestriction, requireConsentToWeaken } from '../common/cautions.ts';
 import { type CommandFor, doubtAboutItems } from '../common/doubts.ts';
 import type { RecoverFlags } from '../common/flags.ts';
 import type { MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import { identifyServer, requireConsentToOverwrite, type ServerIdentity } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
-import { groupUnwritten, reportUnchecked } from '../live/writes.ts';
+import { describeTuningPlan, replacesTuning, withTuning, writesTuning } from '../live/tuning.ts';
+import { groupUnwritten } from '../live/writes.ts';
+import { cautionsOfPlan, laterCautions } from './cautions.ts';
 import { countItems, describeFound, describeItemPlan, nameItems, warningsAboutItems } from './describe.ts';
-import { findDestination } from './destination.ts';
+import { findDestination, planItemTuning, relationOf } from './destination.ts';
 import { failureAfter, type ItemsOutcome, type Planned, reportOfPlan } from './outcome.ts';
 import { knownItems, planItems, type PlannedItem } from './plan.ts';
 import { saveItems } from './save.ts';
-import { readItemAccess } from './visible.ts';
+import { type ItemAccess, readItemAccess } from './visible.ts';
 import { type ItemWrites, writeItems } from './write.ts';
 
 /** What the recovery of items works with. */
@@ -34,28 +37,62 @@ export async function recoverItems(
   terminal: RecoverTerminal,
 ): Promise<ItemsOutcome> {
   const { log } = terminal;
-  const { items, unreadable } = knownItems(given);
-  const found = { ...given, unreadable };
-  const access = await readItemAccess(session, found);
+  const access = await readItemAccess(session, given);
   if (flags.file !== undefined) return saveItems(given, flags.file, { ...access, commandFor: session.commandFor }, log);
-  log(`\n${describeFound(found, { items, unreadable }, access.maySee)}`);
-  const destination = await findDestination(session, found, flags.to);
-  const maySee: MaySee = (path) => destination.name !== undefined || access.maySee(path);
-  const plan = await planItems(session, { source: found, items }, destination, flags.overwrite === true);
-  const planned = { found, destination, plan, maySee, userNamespace: session.live.namespace };
-  const server = await identifyServer(session.live, found.clusterId);
-  log(['', server.description, ...describeItemPlan(plan, destination, maySee)].join('\n'));
+  const server = await identifyServer(session.live, given.clusterId);
+  const planned = await showPlan({ ...session, access, server }, given, flags, log);
+  const { found, destination, plan, tuning, maySee } = planned;
   const wanted = plan.filter(({ willWrite }) => willWrite);
-  const doubt = wanted.length === 0 ? undefined : doubtAboutItems(found, session.commandFor);
-  if (doubt !== undefined) return { report: reportOfPlan(planned, new Set()), failure: doubt };
-  await requireConsent(wanted, server, flags, terminal);
-  const writes = await writeItems(session.live, destination, wanted, log);
-  const done = { ...planned, plan: plan.map((item) => (writes.kept.has(item) ? asKept(item) : item)) };
-  const report = { ...reportOfPlan(done, writes.written), ...reportUnchecked(writes) };
+  if (wanted.length > 0 || writesTuning(tuning)) {
+    const refusal =
+      doubtAboutItems(found, session.commandFor) ??
+      (await requireConsent(planned, server, flags, terminal).then(() => undefined, asFailure));
+    // The report has the whole plan, for a program that has yet to agree.
+    if (refusal !== undefined) return { report: reportOfPlan(planned), failure: refusal };
+  }
+  const mayWeaken = flags.allowLostRestrictions;
+  const writes = await writeItems(session.live, { destination, wanted, tuning, mayWeaken, log });
+  const later = laterCautions(planned.cautions, destination, writes.sent);
+  const done = {
+    ...planned,
+    plan: plan.map((item) => (writes.kept.has(item) ? asKept(item) : item)),
+    cautions: [...planned.cautions, ...later],
+  };
+  const report = reportOfPlan(done, writes);
   log(`\n${destination.to ?? found.path}: ${describeResult(done, writes)}`);
   for (const limit of report.limits ?? []) log(note(limit));
-  for (const line of [...leftovers(done, writes), ...warningsAboutItems(found, maySee)]) log(warning(line));
+  for (const line of [
+    ...later.map(({ text }) => text),
+    ...leftovers(done, writes),
+    ...warningsAboutItems(found, maySee),
+  ])
+    log(warning(line));
   return { report, failure: failureAfter(done, writes) };
+}
+
+/** Holds a backup against the live server, and shows the result. */
+async function showPlan(
+  session: ItemRecovery & { readonly access: ItemAccess; readonly server: ServerIdentity },
+  given: RecoveredItems,
+  flags: RecoverFlags,
+  log: RecoverTerminal['log'],
+): Promise<Planned> {
+  const { live, access, server } = session;
+  const relation = relationOf(given, server);
+  const { items, unreadable } = knownItems(given, relation.isMove !== true);
+  const found = { ...given, unreadable };
+  log(`\n${describeFound(found, { items, unreadable }, access.maySee)}`);
+  const destination = { ...(await findDestination(session, found, flags.to)), ...relation };
+  const maySee: MaySee = (path) => destination.name !== undefined || access.maySee(path);
+  const overwrite = flags.overwrite === true;
+  const plan = await planItems(session, { source: found, items }, destination, overwrite);
+  const tuning = await planItemTuning(session, found, destination, overwrite);
+  const cautions = cautionsOfPlan(plan, tuning, destination);
+  log(
+    ['', server.description, ...describeTuningPlan(tuning), ...describeItemPlan(plan, destination, maySee)].join('\n'),
+  );
+  for (const { text } of cautions) log(warning(text));
+  return { found, destination, plan, tuning, cautions, maySee, userNamespace: live.namespace };
 }
 
 function asKept(item: PlannedItem): PlannedItem {
@@ -63,16 +100,20 @@ function asKept(item: PlannedItem): PlannedItem {
 }
 
 async function requireConsent(
-  wanted: readonly PlannedItem[],
+  { plan, tuning, cautions }: Planned,
   server: ServerIdentity,
   flags: RecoverFlags,
   { process, signal }: RecoverTerminal,
 ): Promise<void> {
-  if (wanted.length === 0) return;
+  const wanted = plan.filter(({ willWrite }) => willWrite);
   if (wanted.some(({ kind }) => kind.hasPrivateKeys)) requireSameCluster(server, flags);
-  if (wanted.some(({ state }) => state === 'changed')) requireConsentToOverwrite(server, flags);
+  if (wanted.some(({ state }) => state === 'changed') || replacesTuning(tuning))
+    requireConsentToOverwrite(server, flags);
+  requireConsentToWeaken(cautions, flags);
   if (flags.yes === true) return;
-  const prompt = `Type yes to write ${countItems(wanted)} there`;
+  const what = withTuning(wanted.length === 0 ? undefined : countItems(wanted), tuning);
+  const although = endsRestriction(cautions) ? ', although a restriction would not hold' : '';
+  const prompt = `Type yes to write ${what} there${although}`;
   await confirm({ prompt, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
 }
 
@@ -85,11 +126,12 @@ function requireSameCluster({ isSame, isOther }: ServerIdentity, { otherCluster 
   });
 }
 
-function describeResult({ plan }: Planned, { written, failed, stopped }: ItemWrites): string {
+function describeResult({ plan, tuning }: Planned, { written, failed, stopped, isTuned }: ItemWrites): string {
   if (written.size > 0) return `${countItems([...written])} written`;
   // A write that has failed may have left a part.
   if (failed.size > 0 || stopped !== undefined) return 'nothing is known to be back';
-  const isSame = plan.length > 0 && plan.every(({ state }) => state === 'same');
+  if (isTuned) return 'only its tuning was written';
+  const isSame = tuning === undefined && plan.length > 0 && plan.every(({ state }) => state === 'same');
   // A backup that was made after a mistake has the wrong policy too.
   const earlier =
     '. OpenBao has all of this backup already. ' +

@@ -5,6 +5,7 @@ import { warning } from '../../base/words.ts';
 import { type CommandFor, doubtAboutItems } from '../common/doubts.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import { pathInMount } from '../kinds/kinds.ts';
+import { cautionsOfItem } from './cautions.ts';
 import { countItems, describeFound, warningsAboutItems } from './describe.ts';
 import { itemKindOf, pathsToRead } from './kind-of.ts';
 import { forbiddenItemsFailure, type ItemsOutcome, reportOfSearch, unreadableItemsFailure } from './outcome.ts';
@@ -40,7 +41,8 @@ export function saveItems(
     writePrivateFile(file, found.path.endsWith('/') ? byPath : items[0]?.content);
     log(`\n${file}: has ${countItems(items)}`);
   }
-  for (const line of warningsAboutItems(found, maySee)) log(warning(line));
+  const cautions = items.flatMap((item) => cautionsOfItem(item, undefined, {})).map(({ text }) => text);
+  for (const line of [...cautions, ...warningsAboutItems(found, maySee)]) log(warning(line));
   return {
     report: { ...report, written: items.length, left: 0 },
     failure: forbiddenItemsFailure(found, forbidden, maySee) ?? unreadableItemsFailure(found, maySee),

@@ -1,11 +1,14 @@
 import { asFailure, Failure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
+import type { Words } from '../../base/words.ts';
 import { printableName } from '../common/names.ts';
 import type { ItemComparison, ItemTarget, LiveState } from '../kinds/kind.ts';
-import { IS_MISSING, writeAndCheck } from '../live/checked-write.ts';
+import { changedMeanwhile, IS_MISSING, writeAndCheck } from '../live/checked-write.ts';
 import { enableEngine } from '../live/enable.ts';
 import type { LiveServer } from '../live/server.ts';
+import { type TuningPlan, writeTuning } from '../live/tuning.ts';
 import { recorderFor, type Writes } from '../live/writes.ts';
+import { cautionsOfItem } from './cautions.ts';
 import type { ItemDestination } from './destination.ts';
 import { ABSENT, pathIn, type PlannedItem } from './plan.ts';
 
@@ -13,35 +16,48 @@ import { ABSENT, pathIn, type PlannedItem } from './plan.ts';
 export interface ItemWrites extends Writes<PlannedItem> {
   /** Those that turned out to need no write. The plan for an engine that is gone cannot know them. */
   readonly kept: Set<PlannedItem>;
+  /** For each item that was sent, the comparison right before that. */
+  readonly sent: Map<PlannedItem, ItemComparison>;
+  isTuned: boolean;
+}
+
+/** What a run writes, and where it reports. */
+export interface ItemWriting {
+  readonly destination: ItemDestination;
+  readonly wanted: readonly PlannedItem[];
+  readonly tuning?: TuningPlan | undefined;
+  /** Whether a restriction may end that the plan has not shown. */
+  readonly mayWeaken?: boolean | undefined;
+  readonly log: (line: Words) => void;
 }
 
 /** A failure has so many lines of a comparison. */
 const SHOWN_DETAILS = 10;
 
 /** Carries out a plan as far as it can, one item after the other: later ones refer to earlier ones. Never rejects. */
-export async function writeItems(
-  live: LiveServer,
-  destination: ItemDestination,
-  wanted: readonly PlannedItem[],
-  log: (line: string) => void,
-): Promise<ItemWrites> {
-  const target: ItemTarget = { live, namespace: destination.namespace, mount: destination.mount, log };
-  const writes: ItemWrites = { written: new Set(), kept: new Set(), failed: new Map() };
+export async function writeItems(live: LiveServer, writing: ItemWriting): Promise<ItemWrites> {
+  const { destination, wanted, tuning, log } = writing;
+  const target: ItemTarget = { ...destination, live, log };
+  const writes: ItemWrites = {
+    written: new Set(),
+    kept: new Set(),
+    sent: new Map(),
+    failed: new Map(),
+    isTuned: false,
+  };
   const record = recorderFor(writes, wanted.length, log);
-  const write = (item: PlannedItem): Promise<void> =>
-    record(item, async () => {
-      const end = await writeItem(target, item);
-      if (end === 'kept') writes.kept.add(item);
-      return end;
-    });
+  const writeAll = async (items: readonly PlannedItem[]): Promise<void> => {
+    for (const item of items) await record(item, () => writeItem(target, item, writing, writes));
+  };
   try {
-    if (wanted.length > 0 && destination.action === 'enable') await enableEngine(live, destination, destination.enable);
-    for (const [kind, items] of Map.groupBy(wanted, (item) => item.kind)) {
-      const writeAll = async (): Promise<void> => {
-        for (const item of items) await write(item);
-      };
-      await (kind.around?.(target, items.length, writeAll) ?? writeAll());
-    }
+    if (wanted.length > 0 && destination.action === 'enable')
+      await enableEngine(live, destination, destination.enable ?? {}, log);
+    writes.isTuned = await writeTuning(live, tuning, log);
+    const guards = new Set(wanted.flatMap(({ kind }) => kind.guard ?? []));
+    const checks = await Promise.all(Array.from(guards, (guard) => guard(target)));
+    for (const [kind, items] of Map.groupBy(wanted, (item) => item.kind))
+      await (kind.around?.(target, items.length, () => writeAll(items)) ?? writeAll(items));
+    for (const check of checks) await check();
   } catch (error) {
     writes.stopped = asFailure(error);
   }
@@ -49,35 +65,49 @@ export async function writeItems(
 }
 
 /** Replaces only what the plan has shown. An earlier write of the run may have brought the item, or a part of it. */
-async function writeItem(target: ItemTarget, item: PlannedItem): Promise<'written' | 'kept'> {
+async function writeItem(
+  target: ItemTarget,
+  item: PlannedItem,
+  writing: ItemWriting,
+  { sent, kept }: ItemWrites,
+): Promise<'written' | 'kept'> {
   const { kind } = item;
   const path = pathIn(target, item);
   let before: ItemComparison | undefined;
-  let sent: ItemComparison | undefined;
   await writeAndCheck(target.live, {
     path,
     send: async () => {
       before = await kind.compare(target, item);
       if (IS_THERE.has(before.state)) return;
       requireAsPlanned(path, item, before);
-      sent = before;
+      requireNoWeaker(item, before, writing);
+      if (!sent.has(item)) sent.set(item, before);
       await kind.write(target, item, before);
     },
     findDifference: async () => {
-      if (sent === undefined) return before !== undefined && IS_THERE.has(before.state) ? undefined : IS_MISSING;
-      return differenceIn(await (kind.readBack?.(target, item, sent) ?? kind.compare(target, item)));
+      const first = sent.get(item);
+      if (first === undefined) return before !== undefined && IS_THERE.has(before.state) ? undefined : IS_MISSING;
+      return differenceIn(await (kind.readBack?.(target, item, first) ?? kind.compare(target, item)));
     },
   });
-  return sent === undefined && before?.state === 'kept' ? 'kept' : 'written';
+  if (sent.has(item) || before?.state !== 'kept') return 'written';
+  kept.add(item);
+  return 'kept';
 }
 
 const IS_THERE: ReadonlySet<LiveState> = new Set(['same', 'kept']);
 
 function requireAsPlanned(path: string, { state, comparison }: PlannedItem, now: ItemComparison): void {
   if (ABSENT.has(now.state) || (now.state === state && isSameJson(now.found, comparison?.found))) return;
-  throw new Failure('config', `${path}: was changed in the meantime`, {
-    hint: 'Run the command again to see what it is now.',
-  });
+  throw changedMeanwhile(path);
+}
+
+/** An engine that was gone could not be asked for its fields before the question. */
+function requireNoWeaker(item: PlannedItem, now: ItemComparison, { destination, mayWeaken }: ItemWriting): void {
+  const shown = new Set(cautionsOfItem(item, item.comparison, destination).map(({ text }) => text));
+  const unshown = cautionsOfItem(item, now, destination).find((each) => each.endsRestriction && !shown.has(each.text));
+  if (unshown === undefined || mayWeaken === true) return;
+  throw new Failure('config', unshown.text, { hint: 'To write it all the same, add --allow-lost-restrictions.' });
 }
 
 function differenceIn({ state, details = [] }: ItemComparison): string | undefined {

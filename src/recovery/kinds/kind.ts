@@ -5,6 +5,7 @@
  */
 import type * as z from 'zod';
 import type { MountStorage, OpenedBackup, Values } from '../../archive/opened-backup.ts';
+import type { Caution } from '../common/cautions.ts';
 import type { Capability } from '../live/permissions.ts';
 import type { LiveServer, Place } from '../live/server.ts';
 
@@ -17,6 +18,10 @@ export interface ItemSource extends Place {
 /** A mount of the live server. */
 export interface ItemTarget extends Place {
   readonly live: LiveServer;
+  /** Whether it is the mount that the backup was made of. A default value there is a change, and no gap. */
+  readonly isOwn?: boolean | undefined;
+  /** Whether the server is another product than the backup's, or older, or does not say. */
+  readonly mayLackFields?: boolean | undefined;
   /** For a write that takes long. */
   readonly log?: (line: string) => void;
 }
@@ -53,6 +58,10 @@ export interface ItemComparison {
    * state.
    */
   readonly lacks?: readonly Right[];
+  /** Fields that are set in the backup, and that this server does not have. They were not compared. */
+  readonly dropped?: readonly string[];
+  /** What else will not be as the backup has it. */
+  readonly cautions?: readonly Caution[];
 }
 
 /** A capability on an API path, relative to the mount. */
@@ -81,6 +90,8 @@ export interface ItemKind<Content = unknown> {
   readonly schema: z.ZodType<Content>;
   /** Such items go only into a live server, and into another cluster only with `--other-cluster`. */
   readonly hasPrivateKeys?: boolean;
+  /** Whether such an item lets somebody in, or lets somebody do more. */
+  readonly grantsAccess?: boolean;
   /** Whether `read` needs `backup.readApi`, and so a sandbox. */
   readonly needsSandbox?: boolean;
   /** Why it comes back only with its whole mount, if that is so. */
@@ -99,6 +110,8 @@ export interface ItemKind<Content = unknown> {
   list(source: ItemSource): Promise<Map<string, Values>>;
   /** @throws {UnreadableEntry} with the reason if this item cannot come back */
   read(source: ItemSource, name: string): Promise<Content>;
+  /** The stored fields that are set, and that `read` does not return. @param listed as `list` has it */
+  lostFields?(source: ItemSource, name: string, listed: Values): Promise<readonly string[]>;
   /**
    * When an item was created, in milliseconds since 1970, if a new one of the same name would hide it in later backups.
    */
@@ -114,6 +127,11 @@ export interface ItemKind<Content = unknown> {
    * @param writeAll rejects only if the run stops
    */
   around?(target: ItemTarget, count: number, writeAll: () => Promise<void>): Promise<void>;
+  /**
+   * Notes what no write may take from the mount. Kinds that have the same function share one call.
+   * @returns a function that rejects if that is gone after all writes
+   */
+  readonly guard?: (target: ItemTarget) => Promise<() => Promise<void>>;
   /** Writes an item that is `missing`, `incomplete` or `changed`. A run may be killed between any two requests. */
   write(target: ItemTarget, item: Item<Content>, comparison: ItemComparison): Promise<void>;
   /**

@@ -20,6 +20,7 @@ function policyKind(type: 'acl' | 'password', noun: ItemKind['noun']): ItemKind<
     types: ['system'],
     folder,
     isLowerCase: type === 'acl',
+    grantsAccess: type === 'acl',
     schema: policySchema,
     list: policiesIn,
     read: async (source, name) => {
@@ -27,6 +28,8 @@ function policyKind(type: 'acl' | 'password', noun: ItemKind['noun']): ItemKind<
       if (policy === undefined) throw new UnreadableEntry('the backup does not have a policy that it lists');
       return policy;
     },
+    lostFields: ({ backup, namespace }, name) =>
+      Promise.resolve((type === 'acl' && backup.unknownPolicyFields?.(namespace, name)) || []),
     rights: ({ name }) => [['update', folder + name]],
     compare: async (target, { name, content }) =>
       comparePolicy(liveSchema.parse(await requestLive(target, 'GET', folder + name).catch(ifMissing)), content),

@@ -5,7 +5,9 @@ import { countSecrets, leadingNames, type MaySee } from '../common/names.ts';
 import { whyFileOnly, whyUnaddressable } from '../common/odd-names.ts';
 import { describeUnread, warningsAboutBackup } from '../common/other-backups.ts';
 import type { ServerIdentity } from '../live/identity.ts';
-import { type Destination, isSameMount } from './destination.ts';
+import { isSameMount } from '../live/mounts.ts';
+import { describeTuningPlan } from '../live/tuning.ts';
+import type { Destination } from './destination.ts';
 import type { EngineAction } from './engine.ts';
 import {
   type FolderPlan,
@@ -102,6 +104,7 @@ export function describeFolderPlan(
   });
   return [
     ...describeEngine(folder, destination, plan.engine),
+    ...describeTuningPlan(plan.tuning),
     ...rows,
     ...row(
       `to be written ${describeLostMetadata(destination, plan.secrets)}`,

@@ -7,7 +7,7 @@ import { BAO } from '../../printed/bao.ts';
 import { invalidTo } from '../common/flags.ts';
 import { whyFileOnly } from '../common/odd-names.ts';
 import { asFolder, inFolder, type KvPath, pathOf } from '../common/paths.ts';
-import type { LiveEngine, LivePath } from '../live/mounts.ts';
+import { isSameMount, type LiveEngine, type LivePath } from '../live/mounts.ts';
 
 /** A secret or a folder in a backup. The path of a folder ends in a slash. */
 type Source = SecretLocation & { readonly path: string };
@@ -95,11 +95,6 @@ function withoutEngine(source: Source, to: LivePath): SecretLocation {
     `Check the path with ${BAO.listEngines({ namespace })}, or enable a KV engine there. ` +
       'Only a whole engine is enabled at a new path.',
   );
-}
-
-/** Whether two locations have their engines at the same path. */
-export function isSameMount(one: KvPath, other: KvPath): boolean {
-  return one.namespace === other.namespace && one.mount === other.mount;
 }
 
 /**

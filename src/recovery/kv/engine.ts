@@ -8,10 +8,10 @@ import { warning, type Words } from '../../base/words.ts';
 import { BAO } from '../../printed/bao.ts';
 import { asFolder, folderPath, type KvPath, toFlag } from '../common/paths.ts';
 import { NOT_CHECKED, writeAndCheck } from '../live/checked-write.ts';
-import { enableEngine, mountPath } from '../live/enable.ts';
-import { engineAt, type LiveEngine, liveEngines, namespaceGone } from '../live/mounts.ts';
+import { enableEngine } from '../live/enable.ts';
+import { engineAt, type LiveEngine, liveEngines, mountPath, namespaceGone } from '../live/mounts.ts';
 import { type MovedEngine, requireUnmoved } from '../live/moved-engine.ts';
-import { ignoreForbidden, type Permissions } from '../live/permissions.ts';
+import { ignoreForbidden, type LiveSession, type Permissions } from '../live/permissions.ts';
 import { listAll, requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import { ELSEWHERE } from './commands.ts';
@@ -136,8 +136,7 @@ async function readConfig(live: LiveServer, folder: WantedEngine): Promise<Value
  * @throws {Failure} `config` if the engine has changed since the plan
  */
 export async function applyEngine(
-  live: LiveServer,
-  permissions: Permissions,
+  { live, permissions }: LiveSession,
   folder: WantedEngine,
   planned: EngineAction,
   log: (line: Words) => void,
@@ -153,7 +152,7 @@ export async function applyEngine(
     );
   }
   if (planned !== 'enable' && planned !== 'configure') return;
-  if (planned === 'enable') await enableEngine(live, folder, settings.enable);
+  if (planned === 'enable') await enableEngine(live, folder, settings.enable, log);
   if (folder.engine === 1 || !hasSettings(settings.config)) return;
   await writeAndCheck(live, {
     path: configPath(folder),

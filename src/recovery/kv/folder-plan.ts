@@ -4,6 +4,7 @@ import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import { inFolder } from '../common/paths.ts';
 import type { LiveSession } from '../live/permissions.ts';
+import { planTuning, type TuningPlan } from '../live/tuning.ts';
 import type { Destination } from './destination.ts';
 import { type EngineAction, planEngine } from './engine.ts';
 import type { FolderAccess } from './folder-access.ts';
@@ -71,6 +72,8 @@ export interface UnrecoverableSecrets {
 /** What a recovery of a folder would do. */
 export interface FolderPlan extends UnrecoverableSecrets {
   readonly engine: EngineAction;
+  /** Set if a whole engine is recovered into one with another tuning. */
+  readonly tuning?: TuningPlan | undefined;
   readonly secrets: readonly PlannedSecret[];
 }
 
@@ -107,7 +110,15 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
   // A secret that the token may not read is not known to be back.
   const isLost = (name: string): boolean => present.get(name)?.data === undefined;
   const fromBackup = new Set(namesFromBackup({ secrets }));
-  return { engine, secrets, ...gapsOf(folder, isLost, (name) => fromBackup.has(name)) };
+  const tuning = await planEngineTuning(session, overwrite);
+  return { engine, tuning, secrets, ...gapsOf(folder, isLost, (name) => fromBackup.has(name)) };
+}
+
+async function planEngineTuning(session: FolderSession, overwrite: boolean): Promise<TuningPlan | undefined> {
+  const { name, mountId, settings } = session.folder;
+  const { namespace, mount, name: nameThere } = session.destination;
+  if (name !== '' || nameThere !== '') return undefined;
+  return planTuning(session, { namespace, mount, mountId, isWhole: true }, settings.enable, overwrite);
 }
 
 function planSecret(

@@ -1,6 +1,7 @@
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure } from '../../base/failure.ts';
 import type { Words } from '../../base/words.ts';
+import { writeTuning } from '../live/tuning.ts';
 import { recorderFor, type Writes } from '../live/writes.ts';
 import { applyEngine } from './engine.ts';
 import {
@@ -22,6 +23,7 @@ export interface FolderWrites extends Writes<string> {
    * metadata.
    */
   readonly withoutMetadata: string[];
+  isTuned: boolean;
 }
 
 /**
@@ -33,10 +35,10 @@ export async function writeFolder(
   plan: FolderPlan,
   log: (line: Words) => void,
 ): Promise<FolderWrites> {
-  const { live, permissions, access, folder, destination } = session;
-  const writes: FolderWrites = { written: new Set(), withoutMetadata: [], failed: new Map() };
+  const { live, access, folder, destination } = session;
+  const writes: FolderWrites = { written: new Set(), withoutMetadata: [], failed: new Map(), isTuned: false };
   const wanted = plan.secrets.filter(({ willWrite }) => willWrite);
-  if (wanted.length === 0) return writes;
+
   const record = recorderFor(writes, wanted.length, log);
   const write = (planned: PlannedSecret): Promise<void> =>
     record(planned.secret.name, async () => {
@@ -48,8 +50,10 @@ export async function writeFolder(
       return 'written';
     });
   try {
-    await applyEngine(live, permissions, { ...destination, settings: folder.settings }, plan.engine, log);
+    if (wanted.length > 0) await applyEngine(session, { ...destination, settings: folder.settings }, plan.engine, log);
     await forEachConcurrently(wanted, write, LIVE_CONCURRENCY);
+    // No secret depends on it.
+    writes.isTuned = await writeTuning(live, plan.tuning, log);
   } catch (error) {
     writes.stopped = asFailure(error);
   }

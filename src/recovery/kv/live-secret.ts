@@ -7,7 +7,7 @@ import { isSameJson } from '../../base/json.ts';
 import { isRefusedFor, notOpenBao } from '../../openbao/refusal.ts';
 import { BAO } from '../../printed/bao.ts';
 import { apiPath, type KvPath, toFlag } from '../common/paths.ts';
-import { IS_MISSING, writeAndCheck } from '../live/checked-write.ts';
+import { changedMeanwhile, IS_MISSING, writeAndCheck } from '../live/checked-write.ts';
 import { engineAt, liveEngines } from '../live/mounts.ts';
 import { requireUnmoved } from '../live/moved-engine.ts';
 import { ignoreForbidden } from '../live/permissions.ts';
@@ -152,7 +152,7 @@ export async function writeBack(
 export async function requireUnchanged(live: LiveServer, secret: SecretTarget, shown: CurrentSecret): Promise<void> {
   const now = await readValues(live, secret);
   if (now.time !== shown.time || now.unreadable !== shown.unreadable || !isSameJson(now.data, shown.data))
-    throw changed(secret);
+    throw changedMeanwhile(secret.path);
 }
 
 /**
@@ -181,7 +181,7 @@ export async function writeValues(
       // Check-and-set misses an undelete, and a secret that was removed and has reached the same version again.
       if (shown.version !== 0) await requireUnchanged(live, secret, shown);
       await requestServer(live, 'POST', apiPath(secret, 'data'), { body }).catch((error: unknown) => {
-        throw isRefusedFor(error, 'check-and-set') ? changed(secret) : error;
+        throw isRefusedFor(error, 'check-and-set') ? changedMeanwhile(secret.path) : error;
       });
     },
     findDifference: async () => {
@@ -192,11 +192,4 @@ export async function writeValues(
     },
   });
   return back?.version;
-}
-
-/** The failure for a secret that is no longer what the user was shown. */
-export function changed({ path }: SecretTarget): Failure {
-  return new Failure('config', `${path}: was changed in the meantime, and nothing was written`, {
-    hint: 'Run the command again to see what it is now.',
-  });
 }

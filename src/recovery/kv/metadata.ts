@@ -5,12 +5,12 @@ import type { Values } from '../../archive/opened-backup.ts';
 import { asFailure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
 import { apiPath } from '../common/paths.ts';
-import { NOT_AS_SENT, NOT_CHECKED, writeAndCheck } from '../live/checked-write.ts';
+import { changedMeanwhile, NOT_AS_SENT, NOT_CHECKED, writeAndCheck } from '../live/checked-write.ts';
 import { ignoreForbidden } from '../live/permissions.ts';
 import { requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import type { Destination } from './destination.ts';
-import { changed, readValues, type SecretTarget } from './live-secret.ts';
+import { readValues, type SecretTarget } from './live-secret.ts';
 import { changedSettings, hasSettings, isSameTime, lackingSettings } from './settings.ts';
 
 /** A live secret, with the metadata that a backup has for it. */
@@ -55,7 +55,7 @@ export async function readMetadataGap(live: LiveServer, secret: MetadataTarget):
  */
 export function closeMetadataGap(live: LiveServer, secret: MetadataTarget, shown: MetadataGap): Promise<void> {
   return writeSettings(live, secret, shown.version, async () => {
-    if (!isSameJson(await readMetadataGap(live, secret), shown)) throw changed(secret);
+    if (!isSameJson(await readMetadataGap(live, secret), shown)) throw changedMeanwhile(secret.path);
   });
 }
 
@@ -69,7 +69,7 @@ export async function writeMetadata(
   secret: WithMetadata,
 ): Promise<'written' | 'exists' | 'forbidden'> {
   const requireAbsent = async (): Promise<void> => {
-    if ((await readValues(live, secret)).version !== 0) throw changed(secret);
+    if ((await readValues(live, secret)).version !== 0) throw changedMeanwhile(secret.path);
   };
   try {
     const stored = await readSettings(live, secret);

@@ -3,6 +3,7 @@ import { Failure } from '../../base/failure.ts';
 import { ANY_SECRET, BAO } from '../../printed/bao.ts';
 import { countSecrets, leadingNames, type MaySee } from '../common/names.ts';
 import { inFolder } from '../common/paths.ts';
+import { forbiddenTuningFailure } from '../live/tuning.ts';
 import type { Destination } from './destination.ts';
 import { type FolderPlan, type FolderSession, leftAs, namesFromBackup, secretNames } from './folder-plan.ts';
 import { discardedNotice, notBackFailure, outdatedFailure, unreadableFailure } from './not-back.ts';
@@ -14,6 +15,7 @@ export function planFailure(
 ): Failure | undefined {
   return (
     forbiddenFailure(folder, plan.secrets.filter(({ state }) => state === 'forbidden').length) ??
+    forbiddenTuningFailure(plan.tuning) ??
     unreadableFailure(folder, false, maySee) ??
     stillDamaged(destination, plan, maySee) ??
     stillDeleted(destination, plan, maySee) ??

@@ -10,6 +10,14 @@ import { countSecrets, leadingNames, type MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import { identifyServer, requireConsentToOverwrite } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
+import {
+  cautionsOfTuning,
+  replacesTuning,
+  reportTuning,
+  type TuningReport,
+  withTuning,
+  writesTuning,
+} from '../live/tuning.ts';
 import { failureOfWrites, groupUnwritten, reportUnchecked } from '../live/writes.ts';
 import {
   describeEnd,
@@ -47,10 +55,13 @@ export interface FolderRecovery extends RecoveringUser {
 }
 
 /** The JSON output of `recover --recursive`. It has no values, and only names that the token may list. */
-export interface FolderReport extends Pick<
-  RecoveredFolder,
-  'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'unread' | 'replaced' | 'rolledBackTo'
-> {
+export interface FolderReport
+  extends
+    Pick<
+      RecoveredFolder,
+      'path' | 'backup' | 'made' | 'damaged' | 'moved' | 'unchecked' | 'unread' | 'replaced' | 'rolledBackTo'
+    >,
+    TuningReport {
   /** With `--to`: the destination, from the root namespace. */
   readonly to?: string;
   /** Absent with `--file`, as is `plan`. */
@@ -98,10 +109,13 @@ export async function recoverFolder(
   const report = { ...reportOf(folder, plan.older), ...reportedTo(destination), ...planReport(plan, maySee) };
   const doubt = doubtAboutFolder(folder, toWrite, maySee, commandFor);
   if (doubt !== undefined) return { report: { ...report, written: 0, left: wanted }, failure: doubt };
-  if (plan.secrets.some(overwrites)) requireConsentToOverwrite(server, flags);
-  const warn = (): void =>
-    allWarnings(folder, plan, namesFromBackup(plan), maySee).forEach((line) => log(warning(line)));
-  await confirmPlan(wanted, flags, terminal, warn);
+  if (plan.secrets.some(overwrites) || replacesTuning(plan.tuning)) requireConsentToOverwrite(server, flags);
+  const warnings = [
+    ...cautionsOfTuning(plan.tuning).map(({ text }) => text),
+    ...allWarnings(folder, plan, namesFromBackup(plan), maySee),
+  ];
+  const warn = (): void => warnings.forEach((line) => log(warning(line)));
+  await confirmPlan(withTuning(wanted === 0 ? undefined : countSecrets(wanted), plan.tuning), flags, terminal, warn);
   const writes = await writeFolder(session, plan, log);
   const written = writes.written.size;
   const failure =
@@ -112,22 +126,24 @@ export async function recoverFolder(
   for (const line of leftovers(session, plan, writes)) log(warning(line));
   warn();
   log(describeEnd(folder, destination.path, namesFromBackup(plan).length - (wanted - written)));
-  return { report: { ...report, written, left: wanted - written, ...reportUnchecked(writes) }, failure };
+  const counts = { written, left: wanted - written, ...reportUnchecked(writes) };
+  return { report: { ...report, ...counts, ...reportTuning(plan.tuning, writes.isTuned) }, failure };
 }
 
 function overwrites({ state, willWrite }: PlannedSecret): boolean {
   return willWrite && OVERWRITTEN.has(state);
 }
 
+/** @param what empty if there is nothing to write */
 async function confirmPlan(
-  wanted: number,
+  what: string,
   { yes }: RecoverFlags,
   { process, signal }: RecoverTerminal,
   warn: () => void,
 ): Promise<void> {
-  if (wanted === 0 || yes === true) return;
+  if (what === '' || yes === true) return;
   warn();
-  const prompt = `Type yes to write ${countSecrets(wanted)} there`;
+  const prompt = `Type yes to write ${what} there`;
   await confirm({ prompt, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
 }
 
@@ -163,10 +179,10 @@ export function saveFolder(
   };
 }
 
-function describeResult({ secrets }: FolderPlan, wanted: number, written: number): string {
+function describeResult({ secrets, tuning }: FolderPlan, wanted: number, written: number): string {
   if (wanted > 0) return `${written} of ${countSecrets(wanted)} written`;
   const isSame = secrets.length > 0 && secrets.every(({ state }) => state === 'same');
-  return `nothing to write${isSame ? `. ${SAME_VALUES}` : ''}`;
+  return `${writesTuning(tuning) ? 'no secret' : 'nothing'} to write${isSame ? `. ${SAME_VALUES}` : ''}`;
 }
 
 function reportOf(

@@ -26,6 +26,8 @@ export interface Write {
   readonly send: () => Promise<unknown>;
   /** Reads it back. @returns how the server's state differs, without any secret; undefined if it does not */
   readonly findDifference: () => Promise<string | undefined>;
+  /** The fix for a difference, if that is known. */
+  readonly hint?: string;
 }
 
 /**
@@ -58,7 +60,8 @@ function isFinal({ code, reason, httpStatus = 500 }: Failure): boolean {
   return code === 'config' || code === 'server-forbidden' || (httpStatus >= 400 && httpStatus < 500);
 }
 
-async function readBack({ path, findDifference }: Write, refusal: Failure | undefined): Promise<Failure | undefined> {
+async function readBack(write: Write, refusal: Failure | undefined): Promise<Failure | undefined> {
+  const { path, findDifference } = write;
   let difference: string | undefined;
   try {
     difference = await findDifference();
@@ -71,9 +74,19 @@ async function readBack({ path, findDifference }: Write, refusal: Failure | unde
   if (refusal !== undefined) return isFinal(refusal) ? refusal : refusal.with({ reason: NOT_FOUND_AFTERWARDS });
   return new Failure('server-failed', `${path}: the write was accepted, but ${difference}`, {
     reason: NOT_AS_SENT,
-    hint:
-      difference === IS_MISSING
-        ? 'Either it was deleted at once, or a proxy has answered in the place of OpenBao. Check the address.'
-        : 'Either it was changed at once, or the server does not support all of it. Check it before it is used.',
+    hint: write.hint ?? hintFor(difference),
+  });
+}
+
+function hintFor(difference: string): string {
+  return difference === IS_MISSING
+    ? 'Either it was deleted at once, or a proxy has answered in the place of OpenBao. Check the address.'
+    : 'Either it was changed at once, or the server does not support all of it. Check it before it is used.';
+}
+
+/** The failure for something that is no longer what the user was shown. */
+export function changedMeanwhile(path: string): Failure {
+  return new Failure('config', `${path}: was changed in the meantime, and nothing was written`, {
+    hint: 'Run the command again to see what it is now.',
   });
 }

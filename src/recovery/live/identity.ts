@@ -1,12 +1,12 @@
-import * as z from 'zod';
 import { Failure } from '../../base/failure.ts';
+import { healthSchema, type ServerHealth } from '../../openbao/node.ts';
 import type { Consent } from '../common/flags.ts';
 import type { LiveServer } from './server.ts';
 
-const healthSchema = z.object({ cluster_id: z.string() });
-
 /** The server that will be written to. */
 export interface ServerIdentity {
+  /** Undefined if it does not show them. */
+  readonly program: Pick<ServerHealth, 'product' | 'version'> | undefined;
   readonly description: string;
   /** Whether the backup is known to be of another cluster. That is allowed: it may have been rebuilt. */
   readonly isOther: boolean;
@@ -14,17 +14,20 @@ export interface ServerIdentity {
   readonly isSame: boolean;
 }
 
-/** The response of `sys/health`; undefined behind a proxy that does not pass this path on. */
-export function readHealth({ node, signal }: LiveServer): Promise<unknown> {
-  return node.request('GET', 'sys/health', { query: { standbyok: 'true' }, signal }).catch(() => undefined);
+/** Undefined behind a proxy that does not pass `sys/health` on. */
+export async function readHealth({ node, signal }: LiveServer): Promise<ServerHealth | undefined> {
+  const query = { standbyok: 'true', perfstandbyok: 'true' };
+  return healthSchema.safeParse(await node.request('GET', 'sys/health', { query, signal }).catch(() => undefined)).data;
 }
 
 /** Finds out whether a server is the cluster that a backup was made of. */
 export async function identifyServer(live: LiveServer, backupId: string | undefined): Promise<ServerIdentity> {
-  const liveId = healthSchema.safeParse(await readHealth(live)).data?.cluster_id;
+  const program = await readHealth(live);
+  const liveId = program?.clusterId;
   const isOther = backupId !== undefined && liveId !== undefined && liveId !== backupId;
   const remark = isOther ? ', which is NOT the cluster that this backup was made of' : '';
   return {
+    program,
     description: `OpenBao: ${live.node.address}${remark}`,
     isOther,
     isSame: liveId !== undefined && liveId === backupId,

@@ -9,8 +9,9 @@ import { ignoreForbidden } from './permissions.ts';
 import { requestServer } from './requests.ts';
 import type { LiveServer, Place } from './server.ts';
 
-const mountSchema = z.object({
+const mountSchema = z.looseObject({
   type: z.string().optional(),
+  accessor: z.string().optional(),
   uuid: z.string().optional(),
   options: z.record(z.string(), z.string()).nullish(),
 });
@@ -133,4 +134,14 @@ export function namespaceGone(namespace: string, otherwise: string): Failure {
       `Create it with ${BAO.createNamespace({ namespace })}, and run the command again. ` +
       `Its policies and auth methods do not come back with it. ${otherwise}`,
   });
+}
+
+/** The API path at which a mount is enabled, and below which it is tuned. */
+export function mountPath({ namespace, mount }: Place): string {
+  return `${namespace}sys/mounts/${mount.slice(0, -1)}`;
+}
+
+/** Whether two mounts have the same path. */
+export function isSameMount(one: Place, other: Place): boolean {
+  return one.namespace === other.namespace && one.mount === other.mount;
 }

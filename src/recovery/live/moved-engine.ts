@@ -2,7 +2,7 @@
 import type { SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { type LiveEngine, liveEngines } from './mounts.ts';
-import { listAll } from './requests.ts';
+import { listAll, unlessAborted } from './requests.ts';
 import type { LiveServer } from './server.ts';
 
 /** An engine at its new place. */
@@ -32,7 +32,7 @@ export async function requireUnmoved(
   throw new Failure('config', `${from}: the ${what} was moved to ${to} since the backup`, { hint: hintFor(moved) });
 }
 
-/** Looks in the engine's own namespace, and then in all others that the token may list. */
+/** Looks in the engine's own namespace, and then in all others that are open and that the token may list. */
 async function findMovedEngine(
   live: LiveServer,
   { namespace, mount, mountId }: EngineInBackup,
@@ -54,11 +54,4 @@ async function* namespacesFrom(live: LiveServer, namespace: string): AsyncGenera
   yield namespace;
   const children = await listAll(live, `${namespace}sys/namespaces`).catch(unlessAborted(live));
   for (const child of children ?? []) yield* namespacesFrom(live, namespace + child);
-}
-
-/** For `catch`: a namespace that is sealed, locked or forbidden must not stop the recovery of another. */
-function unlessAborted({ signal }: LiveServer): () => undefined {
-  return () => {
-    signal.throwIfAborted();
-  };
 }

@@ -46,3 +46,10 @@ export async function listAll(live: LiveServer, path: string): Promise<string[]>
     after = page.toSorted().at(-1);
   }
 }
+
+/** For `catch`: for a request without whose answer a recovery can go on. */
+export function unlessAborted({ signal }: LiveServer): () => undefined {
+  return () => {
+    signal.throwIfAborted();
+  };
+}

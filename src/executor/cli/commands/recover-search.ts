@@ -1,8 +1,11 @@
 import type { Found } from '../../../api/recovered-folder.ts';
+import type { OpenedBackup } from '../../../archive/opened-backup.ts';
+import { locate } from '../../inspect/locate.ts';
 import type { BackupOpener, WithBackup } from '../../operations/open-backup.ts';
 import { backupOfOtherServers, backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
 import { rollbackOf } from '../../operations/recover/discarded.ts';
 import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
+import { requireNoOlderSandbox } from '../../operations/recover/sandbox-fit.ts';
 import type { SearchInput } from '../../operations/recover/search.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { LATEST } from '../../repository/select.ts';
@@ -28,7 +31,11 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
   const { repository, reader, selector } = source;
   const last = typeof fallback === 'string' ? fallback : undefined;
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
-  const withBackup: WithBackup = (facts, scope, read) => opener.open({ facts, reader }, scope, read);
+  const withBackup: WithBackup = (facts, scope, read) =>
+    opener.open({ facts, reader }, scope, async (opened) => {
+      if (opened.sandbox !== undefined && !(await isOnlyForFile(opened, path, options))) requireNoOlderSandbox(opened);
+      return read(opened);
+    });
   const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
     repository && (await findPreRestore(repository, selector, signal, mayHave));
   const isNamed = selector.wanted !== LATEST;
@@ -51,4 +58,9 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
   const found: Promise<Found> =
     options.recursive === true ? searchFolder(search, path) : searchSecret(search, path, version);
   return await found.catch(ifUnloadable(source, input));
+}
+
+/** Any version returns the values of a secret. Only its settings could be lost, and a file has none. */
+async function isOnlyForFile(backup: OpenedBackup, path: string, { file }: CommandInput['options']): Promise<boolean> {
+  return file !== undefined && 'location' in (await locate(backup, path));
 }

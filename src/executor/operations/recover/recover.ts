@@ -44,6 +44,7 @@ async function itemsOf(search: BackupSearch<object>, hit: Hit<ItemsInBackup>): P
     ...place,
     ...origin,
     ...(await sourceOf(search, hit)),
+    maker: { product: hit.backup.manifest.product, version: hit.backup.manifest.openbao.version },
     isNamed: search.input.isNamed === true,
     ...contents,
     engineSettings,

@@ -7,7 +7,8 @@ import { type ItemContents, type ItemsInBackup, nameOfItem, readContents } from 
 import type { BackupSearch, Hit } from './search.ts';
 
 /**
- * The contents of all items. If no sandbox starts, the others come back all the same: a CA matters more than its roles.
+ * The contents of all items. If no sandbox can read some, the others come back all the same: a CA matters more
+ * than its roles.
  * @throws {Failure} that of the sandbox, if there are no others
  */
 export async function withSandboxItems(
@@ -27,7 +28,7 @@ export async function withSandboxItems(
       if (cause.code === 'interrupted') throw cause;
       if (contents.items.length === 0) throw cause.with({ message, cause });
       input.log(warning(message));
-      const reason = 'no sandbox has started, and recovering one of them alone shows why';
+      const reason = 'no sandbox could read it, and recovering one of them alone shows why';
       return { items: [], unreadable: forSandbox.map((item) => ({ ...nameOfItem(item), reason })) };
     });
   return {

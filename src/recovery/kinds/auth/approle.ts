@@ -4,22 +4,20 @@ import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
 import { isRefusedFor } from '../../../openbao/refusal.ts';
 import { BAO } from '../../../printed/bao.ts';
-import type { Item, ItemKind, ItemTarget } from '../kind.ts';
+import { differingFields, withoutFields } from '../../common/fields.ts';
+import type { Item, ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
+import { compareKnown } from '../known-fields.ts';
 import { requestLive } from '../requests.ts';
-import { compareFields, differingFields, listRoles, readRole } from '../role-fields.ts';
+import { compareFields, listRoles, readRole, unreturnedFields } from '../role-fields.ts';
 import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
 
 const ROLE_ID = '/role-id';
 /** A server refuses this field for a role that exists, even with the value that it has. */
 const FIXED = 'local_secret_ids';
 
-function without(role: Values, ...fields: readonly string[]): Values {
-  return Object.fromEntries(Object.entries(role).filter(([field]) => !fields.includes(field)));
-}
-
 function storedSettings(stored: Values): Values {
   // The HMAC key is new in a recovered role, which is why its old secret IDs do not work.
-  const role = without(stored, 'hmac_key', 'lower_case_role_name', 'secret_id_prefix');
+  const role = withoutFields(stored, ['hmac_key', 'lower_case_role_name', 'secret_id_prefix']);
   return settingsOf({ ...role, [FIXED]: stored.secret_id_prefix === 'secret_id_local/' });
 }
 
@@ -35,6 +33,19 @@ async function isBesideOriginal(
 ): Promise<boolean> {
   if (nameInBackup === name) return false;
   return (await requestLive(target, 'GET', ROLES + nameInBackup + ROLE_ID))?.role_id === content.role_id;
+}
+
+async function compareRole(target: ItemTarget, item: Item<Values>): Promise<ItemComparison> {
+  const live = await readLive(target, item.name);
+  const isCopy = await isBesideOriginal(target, item);
+  const wanted = settingsOf({ ...item.content, ...(isCopy && { role_id: live?.role_id }) });
+  const comparison = compareFields(live, wanted, ['role_id']);
+  const { details = [] } = comparison;
+  if (live !== undefined && differingFields(live, wanted).includes(FIXED))
+    return { state: 'taken', details: [...details, `${FIXED} can be set only when a role is created`] };
+  if (!isCopy || comparison.state === 'same') return comparison;
+  const own = `It has a role ID of its own, since ${item.nameInBackup} still has that of the backup.`;
+  return { ...comparison, details: [...details, own] };
 }
 
 /** For `catch`. */
@@ -60,24 +71,15 @@ export const appRole: ItemKind<Values> = {
       ...(await readRole(source, ROLES + name)),
       ...(await readRole(source, ROLES + name + ROLE_ID)),
     };
-    return role[FIXED] === true ? role : without(role, FIXED);
+    return role[FIXED] === true ? role : withoutFields(role, [FIXED]);
   },
-  compare: async (target, item) => {
-    const live = await readLive(target, item.name);
-    const isCopy = await isBesideOriginal(target, item);
-    const wanted = settingsOf({ ...item.content, ...(isCopy && { role_id: live?.role_id }) });
-    const comparison = compareFields(live, wanted, ['role_id']);
-    const { details = [] } = comparison;
-    if (live !== undefined && differingFields(live, wanted).includes(FIXED))
-      return { state: 'taken', details: [...details, `${FIXED} can be set only when a role is created`] };
-    if (!isCopy || comparison.state === 'same') return comparison;
-    const own = `It has a role ID of its own, since ${item.nameInBackup} still has that of the backup.`;
-    return { ...comparison, details: [...details, own] };
-  },
+  lostFields: (source, name, listed) => unreturnedFields(source, withoutFields(listed, ['role_id']), ROLES + name),
+  compare: (target, item) =>
+    compareKnown(target, `${ROLES}any`, item.content, (content) => compareRole(target, { ...item, content })),
   write: async (target, item, { found }) => {
     const { name, content } = item;
     const leftOut = [...((await isBesideOriginal(target, item)) ? ['role_id'] : []), ...(found ? [FIXED] : [])];
-    const body = without(replacingBody(content, found), ...leftOut);
+    const body = withoutFields(replacingBody(content, found), leftOut);
     await requestLive(target, 'POST', ROLES + name, body).catch((error: unknown) => explainRoleId(error, name));
   },
 };

@@ -77,12 +77,11 @@ test('a write resets what only the live role has, and fails if the role then rea
   const item = web({ bound_claims: null, oidc_scopes: null });
   const comparison = await jwtRole.compare(target, item);
   const planned = { ...item, kind: jwtRole, state: 'changed', willWrite: true, comparison, lacks: [] } as const;
-  const { failed } = await writeItems(
-    target.live,
-    { ...PLACE, type: 'auth/jwt', action: 'keep' },
-    [planned],
-    () => undefined,
-  );
+  const { failed } = await writeItems(target.live, {
+    destination: { ...PLACE, type: 'auth/jwt', action: 'keep' },
+    wanted: [planned],
+    log: () => undefined,
+  });
   expect(failed.get(planned)?.message).toMatch(/but it differs .*bound_claims.*callback_mode.*poll_interval/);
   expect(target.writes).toEqual([
     {

@@ -2,10 +2,11 @@
 import { valuesSchema } from '../../../api/recovered.ts';
 import { ROLES } from '../../../archive/lasting-entries.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
-import { isRecord } from '../../../base/json.ts';
+import { emptyLike, isEmpty, withoutEmpty } from '../../common/fields.ts';
 import type { ItemKind, ItemTarget } from '../kind.ts';
+import { compareKnown } from '../known-fields.ts';
 import { PLAIN_NAME, requestLive } from '../requests.ts';
-import { compareFields, isEmpty, listRoles, readRole, withoutEmpty } from '../role-fields.ts';
+import { compareFields, listRoles, readRole, unreturnedFields } from '../role-fields.ts';
 
 /**
  * Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the
@@ -51,13 +52,6 @@ export function replacingBody(role: Values, found: unknown): Values {
   ]);
 }
 
-function emptyLike(value: unknown): unknown {
-  if (Array.isArray(value)) return [];
-  if (isRecord(value)) return {};
-  if (typeof value === 'string') return '';
-  return typeof value === 'number' ? 0 : false;
-}
-
 /** What is the same for the roles of every auth method. */
 export const AUTH_ROLE = {
   folder: ROLES,
@@ -65,6 +59,7 @@ export const AUTH_ROLE = {
   isLowerCase: true,
   schema: valuesSchema,
   needsSandbox: true,
+  grantsAccess: true,
   rights: ({ name }, state) => [[state === 'missing' ? 'create' : 'update', ROLES + name]],
 } satisfies Partial<ItemKind<Values>>;
 
@@ -82,8 +77,11 @@ function roleKind(noun: string, types: readonly string[], defaults: Values): Ite
       'If the method was enabled again, logins fail until you write its config.',
     list: (source) => listRoles(source, (stored) => settingsOf(stored, defaults)),
     read: (source, name) => readRole(source, ROLES + name),
-    compare: async (target, { name, content }) =>
-      compareFields(await readLive(target, name), settingsOf(content, defaults)),
+    lostFields: (source, name, listed) => unreturnedFields(source, listed, ROLES + name),
+    compare: (target, { name, content }) =>
+      compareKnown(target, `${ROLES}any`, settingsOf(content, defaults), async (known) =>
+        compareFields(await readLive(target, name), known),
+      ),
     write: async (target, { name, content }, { found }) => {
       const settings = settingsOf(content, defaults);
       await requestLive(target, 'POST', ROLES + name, replacingBody({ ...content, ...settings }, found));

@@ -4,16 +4,16 @@ import type { MountStorage } from '../../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../../base/concurrently.ts';
 import { Failure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
-import { Refused } from '../../../openbao/refusal.ts';
 import type { ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
 import { issuerWith, liveIssuers } from './live-ca.ts';
+import { crlOf } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { liveCrlConfig, withoutRebuilds } from './rebuilds.ts';
 import { storedSetting } from './setting.ts';
 import { displayName, readEntry, requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 import { storedRevocations } from './stored-revocations.ts';
-import { type Crl, parseCrl } from './x509.ts';
+import type { Crl } from './x509.ts';
 
 const schema = z.object({
   certificate: z.string(),
@@ -107,15 +107,7 @@ async function readNumbers(
 
 async function liveCrl(target: ItemTarget, { certificate }: Expected): Promise<Crl | undefined> {
   const issuer = issuerWith(await liveIssuers(target), certificate);
-  if (issuer === undefined) return undefined;
-  const path = `issuer/${issuer.issuer_id}/crl`;
-  const response = await requestLive(target, 'GET', path).catch((error: unknown) => {
-    // That is the response while an issuer has had no CRL.
-    if (error instanceof Refused && error.httpStatus === 500) return undefined;
-    throw error;
-  });
-  const pem = response?.['crl'];
-  return typeof pem === 'string' && pem !== '' ? parseCrl(pem) : undefined;
+  return issuer && crlOf(target, issuer.issuer_id);
 }
 
 function lacking({ serials }: Crl, { revoked }: Expected): string[] {

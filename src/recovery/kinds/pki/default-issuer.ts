@@ -4,21 +4,18 @@ import { Failure } from '../../../base/failure.ts';
 import { IS_MISSING, writeAndCheck } from '../../live/checked-write.ts';
 import type { ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
-import {
-  configure,
-  issuerWith,
-  liveDefault,
-  type LiveIssuer,
-  liveIssuers,
-  liveKeys,
-  requireIssuer,
-  uninterrupted,
-} from './live-ca.ts';
+import { configure, issuerWith, liveDefault, liveIssuers, liveKeys, requireIssuer, uninterrupted } from './live-ca.ts';
+import { hasRevoked, revokeIssuer } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { displayName, requireIntact, type StoredCa, storedCa } from './stored-ca.ts';
 import { subjectKeyIdOf } from './x509.ts';
 
-const schema = z.object({ certificate: z.string(), followsLatest: z.boolean() });
+const schema = z.object({
+  certificate: z.string(),
+  followsLatest: z.boolean(),
+  /** Of all issuers. Absent from older executors. */
+  ids: z.array(z.string()).optional(),
+});
 
 /** What the backup says about the default, for the kinds whose import can change it. */
 export const defaultsSchema = z.object({ hasDefault: z.boolean(), followsLatest: z.boolean() });
@@ -43,24 +40,27 @@ export const defaultIssuer: ItemKind<z.output<typeof schema>> = {
     return new Map([['default', { default: displayName(issuer), default_follows_latest_issuer: followsLatest }]]);
   },
   read: async ({ storage }) => {
-    const { defaultIssuer: issuer, followsLatest } = await storedCa(storage);
-    return { certificate: requireIntact(issuer).certificate, followsLatest };
+    const { defaultIssuer: issuer, followsLatest, byId } = await storedCa(storage);
+    return { certificate: requireIntact(issuer).certificate, followsLatest, ids: [...byId.keys()] };
   },
   compare: async (target, { content }) => {
     const live = await liveDefault(target);
     if (live.default === '') return { state: 'missing' };
-    const isSame = issuerWith(await liveIssuers(target), content.certificate)?.issuer_id === live.default;
+    const issuers = await liveIssuers(target);
+    const isSame = issuerWith(issuers, content.certificate)?.issuer_id === live.default;
     const details = isSame ? [] : ['The engine has another default issuer now, and keeps it.'];
-    if (content.followsLatest && !live.default_follows_latest_issuer)
-      return {
-        state: 'incomplete',
-        details: [...details, 'default_follows_latest_issuer is turned on again.'],
-      };
-    return { state: isSame ? 'same' : 'kept', details };
+    if (!content.followsLatest || live.default_follows_latest_issuer)
+      return { state: isSame ? 'same' : 'kept', details };
+    // Only a run that imports an issuer turns it off, so with all issuers in place a person has.
+    const hasAll = content.ids?.every((id) => issuers.some(({ issuer_id: each }) => each === id)) === true;
+    return hasAll
+      ? { state: 'changed', details: [...details, 'default_follows_latest_issuer: false now, true in the backup'] }
+      : { state: 'incomplete', details: [...details, 'default_follows_latest_issuer is turned on again.'] };
   },
   write: async (target, { content: { certificate, followsLatest } }) => {
     const live = await liveDefault(target);
-    const id = live.default === '' ? (await importCertificate(target, certificate)).issuer_id : live.default;
+    if (live.default === '') await importCertificate(target, certificate);
+    const id = live.default || requireIssuer(await liveIssuers(target), certificate).issuer_id;
     await setDefault(target, id, followsLatest || live.default_follows_latest_issuer);
   },
 };
@@ -78,7 +78,7 @@ export async function requireDefault(target: ItemTarget, { hasDefault }: Default
  * Imports a certificate that the engine lacks, and leaves the default as it is.
  * @throws {Failure} `config` if that is not certain
  */
-export async function importIssuer(target: ItemTarget, certificate: string, defaults: Defaults): Promise<LiveIssuer> {
+export async function importIssuer(target: ItemTarget, certificate: string, defaults: Defaults): Promise<void> {
   await requireDefault(target, defaults);
   const live = await liveDefault(target);
   // The default follows only an issuer that has a key when it is imported.
@@ -92,7 +92,7 @@ export async function importIssuer(target: ItemTarget, certificate: string, defa
   }
   await setDefault(target, live.default, false);
   try {
-    return await importCertificate(target, certificate);
+    await importCertificate(target, certificate);
   } finally {
     await setDefault(uninterrupted(target), live.default, true);
   }
@@ -104,13 +104,16 @@ async function hasKey(target: ItemTarget, certificate: string): Promise<boolean>
   return (await liveKeys(target)).some(({ subject_key_id: id = wanted }) => id === wanted);
 }
 
-async function importCertificate(target: ItemTarget, certificate: string): Promise<LiveIssuer> {
-  await writeAndCheck(target.live, {
+/** An issuer that the engine has revoked and deleted would be valid again, so it is revoked at once. */
+async function importCertificate(target: ItemTarget, certificate: string): Promise<void> {
+  const wasRevoked = await hasRevoked(target, certificate);
+  const steadfast = wasRevoked ? uninterrupted(target) : target;
+  await writeAndCheck(steadfast.live, {
     path: `${target.namespace}${target.mount}issuers`,
-    send: () => requestLive(target, 'POST', 'issuers/import/cert', { pem_bundle: certificate }),
-    findDifference: async () => (issuerWith(await liveIssuers(target), certificate) ? undefined : IS_MISSING),
+    send: () => requestLive(steadfast, 'POST', 'issuers/import/cert', { pem_bundle: certificate }),
+    findDifference: async () => (issuerWith(await liveIssuers(steadfast), certificate) ? undefined : IS_MISSING),
   });
-  return requireIssuer(await liveIssuers(target), certificate);
+  if (wasRevoked) await revokeIssuer(steadfast, certificate);
 }
 
 function setDefault(target: ItemTarget, id: string, followsLatest: boolean): Promise<void> {

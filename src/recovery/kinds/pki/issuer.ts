@@ -3,10 +3,13 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
-import type { ItemKind } from '../kind.ts';
-import { compareFields, fieldsIn, isEmpty, withoutEmpty } from '../role-fields.ts';
+import { fieldsIn, isEmpty, withoutEmpty } from '../../common/fields.ts';
+import type { ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
+import { compareKnown } from '../known-fields.ts';
+import { compareFields } from '../role-fields.ts';
 import { defaultsOf, defaultsSchema, importIssuer } from './default-issuer.ts';
-import { issuerWith, type LiveIssuer, liveIssuers, updateIssuer } from './live-ca.ts';
+import { issuerWith, type LiveIssuer, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
+import { hasRevoked, revokeIssuer } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 
@@ -28,6 +31,7 @@ export const issuer: ItemKind<Issuer> = {
   noun: ['issuer', 'issuers'],
   folder: 'issuer/',
   listedAt: 'issuers/',
+  grantsAccess: true,
   schema,
   limits:
     'Issuers that came back have new IDs. One that had no name, or whose name is in use, has its old ID as its name.',
@@ -41,26 +45,41 @@ export const issuer: ItemKind<Issuer> = {
   // A certificate can be backdated or imported. Its end is after the time at which it came, and differs for a new one
   // too.
   createdAt: ({ certificate }) => new X509Certificate(certificate).validToDate.getTime(),
-  compare: async (target, { content }) => {
-    const all = await liveIssuers(target);
-    const live = issuerWith(all, content.certificate);
-    const name = nameFor(content, all, live);
-    const details =
-      content.name === '' || name === content.name ? [] : [`Another issuer has its name now, so it is named ${name}.`];
-    if (live === undefined) return { state: 'missing', details };
-    const wanted = wantedOf(content, all, live);
-    const comparison = compareFields(fieldsIn(live, wanted), wanted);
-    return comparison.state === 'changed' && isAsImported(content, live)
-      ? { state: 'incomplete', details }
-      : comparison;
-  },
+  lostFields: async ({ storage }, label) => (await storedCa(storage)).issuers.get(label)?.unknownFields ?? [],
+  compare: (target, { content }) =>
+    compareKnown(target, 'issuer/any', content.settings, (settings) => compareIssuer(target, { ...content, settings })),
   write: async (target, { content }) => {
+    const { certificate, defaults } = content;
+    const found = issuerWith(await liveIssuers(target), certificate);
+    if (found === undefined) await importIssuer(target, certificate, defaults);
+    else if (await lacksRevocation(target, content, found)) await revokeIssuer(target, certificate);
     const all = await liveIssuers(target);
-    const live =
-      issuerWith(all, content.certificate) ?? (await importIssuer(target, content.certificate, content.defaults));
+    const live = requireIssuer(all, certificate);
     await updateIssuer(target, live, wantedOf(content, all, live));
   },
 };
+
+async function compareIssuer(target: ItemTarget, content: Issuer): Promise<ItemComparison> {
+  const all = await liveIssuers(target);
+  const live = issuerWith(all, content.certificate);
+  const name = nameFor(content, all, live);
+  const details =
+    content.name === '' || name === content.name ? [] : [`Another issuer has its name now, so it is named ${name}.`];
+  if (await lacksRevocation(target, content, live)) {
+    const state = live === undefined ? 'missing' : 'incomplete';
+    return { state, details: [...details, 'The engine has revoked it, so it comes back revoked.'] };
+  }
+  if (live === undefined) return { state: 'missing', details };
+  const wanted = wantedOf(content, all, live);
+  const comparison = compareFields(fieldsIn(live, wanted), wanted);
+  return comparison.state === 'changed' && isAsImported(content, live) ? { state: 'incomplete', details } : comparison;
+}
+
+/** Whether the engine has revoked its certificate, and it is missing, or a killed run has imported it without that. */
+async function lacksRevocation(target: ItemTarget, content: Issuer, live: LiveIssuer | undefined): Promise<boolean> {
+  if (live !== undefined && (live.revoked || live.issuer_id === content.id)) return false;
+  return hasRevoked(target, content.certificate);
+}
 
 function fieldsOf(stored: StoredIssuer | undefined): Values {
   return stored === undefined
@@ -88,7 +107,7 @@ function isAsImported({ id }: Issuer, live: LiveIssuer): boolean {
   const unset = ['issuer_name', 'issuing_certificates', 'crl_distribution_points', 'ocsp_servers'];
   return (
     live.issuer_id !== id &&
-    live.usage.includes(ISSUING) &&
+    live.usage.includes(ISSUING) !== live.revoked &&
     live['leaf_not_after_behavior'] === 'err' &&
     unset.every((field) => isEmpty(live[field]))
   );

@@ -31,9 +31,8 @@ export const issuerKey: ItemKind<z.output<typeof schema>> = {
     new Map(Array.from((await storedCa(storage)).keys, ([label, key]) => [label, fieldsOf(key)])),
   read: async ({ storage }, label) => {
     const ca = await storedCa(storage);
-    const { id, material } = requireIntact(ca.keys.get(label));
-    if (material === undefined)
-      throw new UnreadableEntry('it is a managed key, which an HSM or a KMS holds, so no backup has it');
+    const { id, material, whyAbsent = '' } = requireIntact(ca.keys.get(label));
+    if (material === undefined) throw new UnreadableEntry(whyAbsent);
     return { id, ...material, defaults: defaultsOf(ca) };
   },
   compare: async (target, { name, content }) => {

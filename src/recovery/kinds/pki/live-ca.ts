@@ -6,10 +6,10 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
+import { differingFields, fieldsIn, withoutEmpty } from '../../common/fields.ts';
 import { writeAndCheck } from '../../live/checked-write.ts';
 import type { ItemTarget } from '../kind.ts';
 import { listLive, requestLive } from '../requests.ts';
-import { differingFields, fieldsIn, withoutEmpty } from '../role-fields.ts';
 import { defaultSchema } from './stored-ca.ts';
 import { certificateSchema } from './x509.ts';
 

@@ -4,9 +4,13 @@ import type { ItemKind } from '../kind.ts';
 import { issuerWith, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { compareReferring, referringSchema, withCertificates, withLabels, withLiveIds } from './references.ts';
-import { displayName, requireIntact, storedCa } from './stored-ca.ts';
+import { displayName, requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 
-const schema = referringSchema.extend({ certificate: z.string() });
+const schema = referringSchema.extend({
+  certificate: z.string(),
+  /** That of the issuer. Absent from older executors. */
+  id: z.string().optional(),
+});
 
 /** The `manual_chain` of an issuer. It is written after the keys, since Vault tests a chain by signing with it. */
 export const manualChain: ItemKind<z.output<typeof schema>> = {
@@ -20,12 +24,15 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
     return new Map(Array.from(await chainsIn(storage), ([name, { fields }]) => [name, withLabels(ca, fields)]));
   },
   read: async ({ storage }, name) => {
-    const { certificate, fields } = requireIntact((await chainsIn(storage)).get(name));
-    return { certificate, ...withCertificates(await storedCa(storage), fields) };
+    const { certificate, id, fields } = requireIntact((await chainsIn(storage)).get(name));
+    return { certificate, id, ...withCertificates(await storedCa(storage), fields) };
   },
   compare: async (target, { content }) => {
-    const chain = issuerWith(await liveIssuers(target), content.certificate)?.manual_chain ?? [];
-    return chain.length === 0 ? { state: 'missing' } : compareReferring(target, { manual_chain: chain }, content);
+    const live = issuerWith(await liveIssuers(target), content.certificate);
+    const chain = live?.manual_chain ?? [];
+    // If the backup's own issuer has no chain, somebody has removed it.
+    if (chain.length === 0 && (live === undefined || live.issuer_id !== content.id)) return { state: 'missing' };
+    return compareReferring(target, { manual_chain: chain }, content);
   },
   write: async (target, { content }) => {
     const live = requireIssuer(await liveIssuers(target), content.certificate);
@@ -33,14 +40,14 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
   },
 };
 
-async function chainsIn(storage: MountStorage): Promise<Map<string, { certificate: string; fields: Values }>> {
+async function chainsIn(storage: MountStorage): Promise<Map<string, StoredIssuer & { fields: Values }>> {
   const { byId } = await storedCa(storage);
   return new Map(
     [...byId.values()].flatMap((issuer) => {
       // A chain keeps the ID of an issuer that was deleted, but no write accepts it.
       const fields = { manual_chain: issuer.manualChain.filter((id) => byId.has(id)) };
       const name = `${displayName(issuer)}/manual_chain`;
-      return fields.manual_chain.length === 0 ? [] : [[name, { certificate: issuer.certificate, fields }] as const];
+      return fields.manual_chain.length === 0 ? [] : [[name, { ...issuer, fields }] as const];
     }),
   );
 }

@@ -1,4 +1,5 @@
 import type { ItemKind, Right } from '../kind.ts';
+import { guardCrls } from './live-revocations.ts';
 
 /**
  * A token that could bring back a key but not the revocations would make revoked certificates valid, so each part needs
@@ -26,4 +27,5 @@ export const PART_OF_CA = {
   types: ['pki'],
   onlyWithMount: 'a CA without its revocations would make revoked certificates valid again',
   rights: () => RIGHTS,
+  guard: guardCrls,
 } satisfies Partial<ItemKind>;

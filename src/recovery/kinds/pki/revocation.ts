@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { Failure } from '../../../base/failure.ts';
-import { Refused } from '../../../openbao/refusal.ts';
 import type { ItemKind, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
-import { issuerWith, liveIssuers, requireIssuer } from './live-ca.ts';
+import { liveIssuers } from './live-ca.ts';
+import { isRevoked, isRevokedIssuer, revokeIssuer } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { withoutRebuilds } from './rebuilds.ts';
 import { storedSetting } from './setting.ts';
@@ -70,25 +70,7 @@ export const revocation: ItemKind<z.output<typeof schema>> = {
   },
 };
 
-async function isRevoked(target: ItemTarget, serial: string): Promise<boolean> {
-  return Number((await requestLive(target, 'GET', `cert/${serial}`))?.['revocation_time']) > 0;
-}
-
-async function isRevokedIssuer(target: ItemTarget, certificate: string): Promise<boolean> {
-  return issuerWith(await liveIssuers(target), certificate)?.revoked === true;
-}
-
 async function hasLiveSigner(target: ItemTarget, certificate: string): Promise<boolean> {
   const parsed = new X509Certificate(certificate);
   return (await liveIssuers(target)).some((issuer) => isSignedBy(parsed, new X509Certificate(issuer.certificate)));
-}
-
-async function revokeIssuer(target: ItemTarget, certificate: string): Promise<void> {
-  const { issuer_id: id } = requireIssuer(await liveIssuers(target), certificate);
-  // An issuer without a key gets on its parent's CRL only if the engine lists its certificate as issued. This request
-  // is refused, but does that.
-  await requestLive(target, 'POST', 'revoke', { certificate }).catch((error: unknown) => {
-    if (!(error instanceof Refused && error.httpStatus === 400)) throw error;
-  });
-  await requestLive(target, 'POST', `issuer/${id}/revoke`, {});
 }

@@ -1,7 +1,9 @@
 import type { Values } from '../../../archive/opened-backup.ts';
+import { withoutFields } from '../../common/fields.ts';
 import type { ItemKind, ItemTarget } from '../kind.ts';
+import { compareKnown } from '../known-fields.ts';
 import { ifMissing, PLAIN_NAME, requestLive } from '../requests.ts';
-import { listRoles, readRole } from '../role-fields.ts';
+import { listRoles, readRole, unreturnedFields } from '../role-fields.ts';
 import { liveDefault, liveIssuers } from './live-ca.ts';
 import {
   compareReferring,
@@ -24,6 +26,9 @@ const UNSHARED_DEFAULTS = new Map([
   ['not_before_bound', 'permit'],
   ['serial_number_source', 'json-csr'],
 ]);
+
+/** Every Vault stores these, and only Vault Enterprise has a use for them. */
+const OF_ENTERPRISE = ['no_store_metadata'];
 
 /** The API's names of stored fields, where they differ by more than the ending `_list`. */
 const RENAMED = new Map([
@@ -78,6 +83,7 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
     names: PLAIN_NAME,
     schema: referringSchema,
     needsSandbox: true,
+    grantsAccess: true,
     list: async (source) => {
       const ca = await storedCa(source.storage);
       const fieldsOf = (stored: Values): Values =>
@@ -87,13 +93,15 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
     read: async (source, name) =>
       withCertificates(await storedCa(source.storage), writable(await readRole(source, folder + name))),
     rights: ({ name }) => [['update', folder + name]],
-    compare: async (target, { name, content }) => {
-      const live = await readLive(target, name, content.fields);
-      if (live === undefined) return { state: 'missing' };
-      // While the issuer of a role is missing, Vault shows the default whatever is stored.
-      const isHidden = isDefaultBits(live) && !isDefaultBits(content.fields) && !(await hasIssuerOf(target, live));
-      return compareReferring(target, isHidden ? withBitsOf(live, content.fields) : live, content);
-    },
+    lostFields: (source, name, listed) => unreturnedFields(source, withoutFields(listed, OF_ENTERPRISE), folder + name),
+    compare: (target, { name, content }) =>
+      compareKnown(target, `${folder}any`, content.fields, async (fields) => {
+        const live = await readLive(target, name, fields);
+        if (live === undefined) return { state: 'missing' };
+        // While the issuer of a role is missing, Vault shows the default whatever is stored.
+        const isHidden = isDefaultBits(live) && !isDefaultBits(fields) && !(await hasIssuerOf(target, live));
+        return compareReferring(target, isHidden ? withBitsOf(live, fields) : live, { ...content, fields });
+      }),
     write: async (target, { name, content }) => {
       await requestLive(target, 'POST', folder + name, await withLiveIds(target, content));
     },

@@ -3,10 +3,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { MountStorage, Values } from '../../../archive/opened-backup.ts';
 import { parseDuration } from '../../../base/units.ts';
+import { withoutEmpty, withoutFields } from '../../common/fields.ts';
 import type { Item, ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
+import { compareKnown } from '../known-fields.ts';
 import { oncePer } from '../once-per.ts';
 import { ifMissing, requestLive } from '../requests.ts';
-import { withoutEmpty } from '../role-fields.ts';
+import { guardCrls, serialsOnCrls } from './live-revocations.ts';
 import { replacedSettings, resumeRebuilds } from './rebuilds.ts';
 import {
   compareReferring,
@@ -117,16 +119,33 @@ const INTERRUPTED: ItemComparison = {
   details: ['An interrupted run has turned on auto_rebuild. The earlier settings are put back.'],
 };
 
-async function compareSetting(target: ItemTarget, { name, content }: Item<Referring>): Promise<ItemComparison> {
+/** Whether the backup has disabled the CRLs, and the engine publishes revocations now. Those stay. */
+async function keepsCrls(target: ItemTarget, { name, content }: Item<Referring>, live: Values): Promise<boolean> {
+  if (name !== 'crl' || content.fields['disable'] !== true || live['disable'] === true) return false;
+  return (await serialsOnCrls(target)).size > 0;
+}
+
+async function compareSetting(target: ItemTarget, item: Item<Referring>): Promise<ItemComparison> {
+  const { name, content } = item;
   const live = await liveSetting(target, name);
   if (replacedSettings(live) !== undefined) return INTERRUPTED;
+  const isKept = await keepsCrls(target, item, live);
   // An older executor sends some defaults.
-  const comparison = await compareReferring(target, live, { ...content, fields: withoutDefaults(content.fields) });
-  if (comparison.state !== 'changed' || Object.keys(live).length > 0) return comparison;
-  return {
-    state: 'missing',
-    details: Object.entries(content.fields).map(([field, value]) => `${field}: ${JSON.stringify(value)}`),
-  };
+  const wanted = withoutFields(withoutDefaults(content.fields), isKept ? ['disable'] : []);
+  const comparison = await compareKnown(target, `config/${name}`, wanted, async (fields) => {
+    const compared = await compareReferring(target, live, { ...content, fields });
+    if (compared.state !== 'changed' || Object.keys(live).length > 0 || target.isOwn === true) return compared;
+    return {
+      state: 'missing',
+      details: Object.entries(fields).map(([field, value]) => `${field}: ${JSON.stringify(value)}`),
+    };
+  });
+  if (!isKept) return comparison;
+  const details = [
+    ...(comparison.details ?? []),
+    'The backup has disabled the CRLs. They stay, since they have revocations.',
+  ];
+  return { ...comparison, state: comparison.state === 'same' ? 'kept' : comparison.state, details };
 }
 
 /** URLs, and the settings of CRLs, the cluster, ACME and auto-tidy. */
@@ -152,13 +171,15 @@ export const pkiSetting: ItemKind<Referring> = {
   read: async ({ storage }, name) =>
     withCertificates(await storedCa(storage), requireIntact(await storedSetting(storage, name))),
   rights: ({ name }) => [['update', `config/${name}`]],
+  guard: guardCrls,
   compare: compareSetting,
   // That write puts back the engine's own settings, which need not be those of the backup.
   readBack: async (target, item, before) => {
     const now = await compareSetting(target, item);
     return before === INTERRUPTED && now !== INTERRUPTED ? { state: 'same' } : now;
   },
-  write: async (target, { name, content }) => {
+  write: async (target, item) => {
+    const { name, content } = item;
     const live = await liveSetting(target, name);
     if (replacedSettings(live) !== undefined) return resumeRebuilds(target);
     // A write leaves the fields that it does not have.
@@ -170,6 +191,7 @@ export const pkiSetting: ItemKind<Referring> = {
       ...reset,
       ...following,
       ...(await withLiveIds(target, content)),
+      ...((await keepsCrls(target, item, live)) && { disable: false }),
     });
   },
 };

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { type MountStorage, UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
+import { withoutEmpty, withoutFields } from '../../common/fields.ts';
 import { oncePer } from '../once-per.ts';
 import { textOf } from '../stored-text.ts';
 import { certificateSchema, subjectKeyIdOf } from './x509.ts';
@@ -20,6 +21,8 @@ export interface StoredIssuer {
   readonly settings: Values;
   /** The IDs of its issuers. */
   readonly manualChain: readonly string[];
+  /** Stored fields that are set, and that this program does not know. */
+  readonly unknownFields: readonly string[];
 }
 
 /** A private key. */
@@ -27,8 +30,9 @@ export interface StoredPrivateKey {
   readonly id: string;
   /** Empty if it has none. */
   readonly name: string;
-  /** Absent if it is held outside the server. */
   readonly material?: { readonly privateKey: string; readonly subjectKeyId: string };
+  /** Why it has no `material`. */
+  readonly whyAbsent?: string;
 }
 
 /** Issuers and keys are listed by {@link displayName}. One that is damaged is undefined, and listed by its ID. */
@@ -65,52 +69,76 @@ const listSchema = z
   .nullish()
   .transform((list) => list ?? []);
 
-const issuerSchema = z
-  .object({
-    id: z.string(),
-    name: z.string().default(''),
-    key_id: z.string().default(''),
-    certificate: certificateSchema,
-    manual_chain: listSchema,
-    not_after_behavior: z.int().default(0),
-    usage: z.int(),
-    revocation_signature_algorithm: z.int().default(0),
-    revoked: z.boolean().default(false),
-    aia_uris: z
-      .object({
-        issuing_certificates: listSchema,
-        crl_distribution_points: listSchema,
-        delta_crl_distribution_points: listSchema,
-        ocsp_servers: listSchema,
-        enable_templating: z.boolean().default(false),
-      })
-      .prefault({}),
-  })
-  .transform(({ id, name, certificate, aia_uris: { enable_templating, ...urls }, ...stored }): StoredIssuer => {
-    const usage = USAGES.filter((_name, index) => (stored.usage & (2 << index)) !== 0);
-    const settings = {
-      usage: [...usage, 'read-only'].sort().join(','),
-      leaf_not_after_behavior: NOT_AFTER_BEHAVIORS[stored.not_after_behavior] ?? 'err',
-      revocation_signature_algorithm: ALGORITHMS[stored.revocation_signature_algorithm] ?? '',
-      enable_aia_url_templating: enable_templating,
-      ...urls,
-    };
-    const signsCrls = usage.includes('crl-signing');
-    const { key_id: keyId, revoked: isRevoked, manual_chain: manualChain } = stored;
-    return { id, name, certificate, keyId, isRevoked, signsCrls, settings, manualChain };
-  });
+/** Vault's settings of an issuer, which it stores under the names of its API. */
+const OF_VAULT = [
+  'disable_critical_extension_checks',
+  'disable_path_length_checks',
+  'disable_name_checks',
+  'disable_name_constraint_checks',
+];
+/** What a server derives, or what a result names already. */
+const DERIVED = ['ca_chain', 'serial_number', 'revocation_time', 'revocation_time_utc', 'last_modified', 'version'];
+
+const storedIssuerSchema = z.looseObject({
+  id: z.string(),
+  name: z.string().default(''),
+  key_id: z.string().default(''),
+  certificate: certificateSchema,
+  manual_chain: listSchema,
+  not_after_behavior: z.int().default(0),
+  usage: z.int(),
+  revocation_signature_algorithm: z.int().default(0),
+  revoked: z.boolean().default(false),
+  aia_uris: z
+    .object({
+      issuing_certificates: listSchema,
+      crl_distribution_points: listSchema,
+      delta_crl_distribution_points: listSchema,
+      ocsp_servers: listSchema,
+      enable_templating: z.boolean().default(false),
+    })
+    .prefault({}),
+});
+
+const issuerSchema = storedIssuerSchema.transform((stored): StoredIssuer => {
+  const { id, name, certificate, key_id: keyId, revoked: isRevoked, manual_chain: manualChain } = stored;
+  const { enable_templating: hasTemplates, ...urls } = stored.aia_uris;
+  const usage = USAGES.filter((_name, index) => (stored.usage & (2 << index)) !== 0);
+  const others = withoutEmpty(withoutFields(stored, [...Object.keys(storedIssuerSchema.shape), ...DERIVED]));
+  const unknownFields = Object.keys(withoutFields(others, OF_VAULT));
+  const settings = {
+    usage: [...usage, 'read-only'].sort().join(','),
+    leaf_not_after_behavior: NOT_AFTER_BEHAVIORS[stored.not_after_behavior] ?? 'err',
+    revocation_signature_algorithm: ALGORITHMS[stored.revocation_signature_algorithm] ?? '',
+    enable_aia_url_templating: hasTemplates,
+    ...urls,
+    ...withoutFields(others, unknownFields),
+  };
+  const signsCrls = usage.includes('crl-signing');
+  return { id, name, certificate, keyId, isRevoked, signsCrls, settings, manualChain, unknownFields };
+});
+
+/** The types of keys that are stored in PEM, and that every supported server takes. */
+const KEY_TYPES = new Set(['rsa', 'ec', 'ed25519']);
 
 const keySchema = z
   .object({
     id: z.string(),
     name: z.string().default(''),
     private_key_type: z.string(),
-    private_key: z.string(),
+    private_key: z.string().default(''),
+    external_key_ref: z.unknown().optional(),
   })
-  .transform(({ id, name, private_key_type: type, private_key: privateKey }): StoredPrivateKey | undefined => {
-    if (type === 'ManagedPrivateKey') return { id, name };
+  .transform(({ id, name, private_key_type: type, private_key: privateKey, ...key }): StoredPrivateKey | undefined => {
+    const held = 'which an HSM or a KMS holds, so no backup has it';
+    if (type === 'ManagedPrivateKey') return { id, name, whyAbsent: `it is a managed key, ${held}` };
+    if (type === 'external-key')
+      return { id, name, whyAbsent: `it is the external key ${JSON.stringify(key.external_key_ref ?? name)}, ${held}` };
     const subjectKeyId = subjectKeyIdOf(privateKey);
-    return subjectKeyId === undefined ? undefined : { id, name, material: { privateKey, subjectKeyId } };
+    if (subjectKeyId !== undefined) return { id, name, material: { privateKey, subjectKeyId } };
+    return KEY_TYPES.has(type)
+      ? undefined
+      : { id, name, whyAbsent: `its type ${JSON.stringify(type)} is not supported` };
   });
 
 /** The entries `config/issuers` and `config/keys`. The API shows them as they are stored. */

@@ -59,6 +59,23 @@ describe('a CA in a backup', () => {
   });
 
   test.each([
+    [{ private_key_type: 'external-key', external_key_ref: 'hsm:root' }, 'it is the external key "hsm:root"'],
+    [{ private_key_type: 'of-a-later-version' }, 'its type "of-a-later-version" is not supported'],
+  ])('a key without material is named for what it is, and not as damaged: %j', async (fields, reason) => {
+    const source = engine({ 'config/key/k': { ...KEY, name: 'root', private_key: '', ...fields } });
+
+    await expect(issuerKey.read(source, 'root')).rejects.toThrow(reason);
+  });
+
+  test('a stored field of an issuer is kept if the API has it, and otherwise named', async () => {
+    const fields = { disable_name_checks: true, added_later: 'on', unset_later: false, serial_number: '01' };
+    const source = engine({ 'config/issuer/i': { ...ISSUER, ...fields } });
+
+    expect(await issuer.read(source, 'root')).toMatchObject({ settings: { disable_name_checks: true } });
+    expect(await issuer.lostFields?.(source, 'root', {})).toEqual(['added_later']);
+  });
+
+  test.each([
     [issuer, 'config/issuer/x', 'x', null],
     [issuer, 'config/issuer/x', 'x', { ...ISSUER, certificate: 'none' }],
     [issuerKey, 'config/key/x', 'x', { ...KEY, private_key: leaf.key.slice(0, 80) }],

@@ -6,10 +6,11 @@ import { createHmac } from 'node:crypto';
 import * as z from 'zod';
 import { formatTime } from '../../../base/units.ts';
 import { BAO } from '../../../printed/bao.ts';
+import { fieldsIn } from '../../common/fields.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
 import type { ItemComparison, ItemTarget } from '../kind.ts';
 import { requestLive } from '../requests.ts';
-import { compareFields, fieldsIn } from '../role-fields.ts';
+import { compareFields } from '../role-fields.ts';
 import type { KeyVersion, StoredTransitKey } from './stored.ts';
 
 const MESSAGE = Buffer.from('Is this the key of the backup?');

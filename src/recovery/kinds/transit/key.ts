@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
-import { healthSchema } from '../../../openbao/node.ts';
 import { isRefusedFor, Refused } from '../../../openbao/refusal.ts';
 import { readHealth } from '../../live/identity.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
@@ -51,7 +50,7 @@ export const transitKey: ItemKind<Entries> = {
   rights: ({ name }) => [['update', `restore/${name}`]],
   compare: (target, { name, content }) => compareKey(target, name, parseKey(content)),
   write: async (target, { name, content }) => {
-    const { product } = healthSchema.safeParse(await readHealth(target.live)).data ?? parseKey(content);
+    const { product } = (await readHealth(target.live)) ?? parseKey(content);
     const backup = restorable(content, product);
     await requestLive(target, 'POST', `restore/${name}`, { backup }).catch(explainRefusal);
   },
@@ -81,8 +80,9 @@ export const transitConfig: ItemKind<z.output<typeof configSchema>> = {
     const found = configSchema.parse(await requestLive(target, 'GET', 'config/keys'));
     if (found.disable_upsert === content.disable_upsert) return { state: 'same' };
     const details = ['disable_upsert: false now, true in the backup'];
-    // In an engine that has keys, the default may be a choice that applications rely on.
-    const isEmpty = await listLive(target, 'keys/').then(({ length }) => length === 0, ignoreForbidden);
+    // In the backup's own engine, or one that has keys, the default may be a choice that applications rely on.
+    const isEmpty =
+      target.isOwn !== true && (await listLive(target, 'keys/').then(({ length }) => length === 0, ignoreForbidden));
     return isEmpty ? { state: 'missing', details } : { state: 'changed', found, details };
   },
   write: async (target, { content }) => {

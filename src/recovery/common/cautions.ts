@@ -1,0 +1,27 @@
+/** What a user has to know before the question, since it will not be as it was. */
+import { Failure } from '../../base/failure.ts';
+import type { Consent } from './flags.ts';
+
+/** One such fact. */
+export interface Caution {
+  /** A sentence without its period. It has no secret. */
+  readonly text: string;
+  /** Whether somebody may then be able to do what the backup forbids. */
+  readonly endsRestriction?: boolean;
+}
+
+/** Whether any of these ends a restriction. */
+export function endsRestriction(cautions: readonly Caution[]): boolean {
+  return cautions.some((each) => each.endsRestriction === true);
+}
+
+/**
+ * `--yes` is given before the cautions are shown.
+ * @throws {Failure} `config` if a restriction would end, and neither the flag nor a prompt covers that
+ */
+export function requireConsentToWeaken(cautions: readonly Caution[], flags: Consent): void {
+  if (flags.yes !== true || flags.allowLostRestrictions === true || !endsRestriction(cautions)) return;
+  throw new Failure('config', 'nothing was written: a restriction of the backup would not hold, as the warnings say', {
+    hint: 'Remove their causes, and run the command again. Or add --allow-lost-restrictions, or leave out --yes.',
+  });
+}
