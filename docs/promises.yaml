@@ -197,6 +197,8 @@ CHECKED-3: recover succeeds at the first run through a load balancer or a standb
 WEAKER-1: recover takes content only from a sandbox that knows its fields, and names each field that the live server lacks.
 WEAKER-2: recover leaves each revocation on its CRL, and replaces a setting of the backup's own engine only with --overwrite.
 WEAKER-3: recover compares the tuning of a mount with the backup's, and writes what a mount that was enabled again lacks.
+OLD-ID-1: Before it writes roles into another auth method than the backup's, recover names the identities and policies of the old one, and --yes alone ends no restriction of theirs.
+OLD-ID-2: After recover exits with 0, the addresses that a CA has written into certificates lead to their issuer.
 READ-1: Without a server, a backup shows the namespaces, mounts, audit devices, policies, secrets and versions that OpenBao or Vault had.
 READ-2: Without a server, two backups differ in just what had changed on the server between them.
 READ-3: A backup is read with the seal key, the unseal keys or the root key of its time, and not with those from before a rotation.

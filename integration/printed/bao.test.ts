@@ -152,6 +152,36 @@ testCommands(runnerOf(BAO, type), {
     expect(await decrypt()).toBe('kept');
   },
 
+  async setDefaultIssuer(run) {
+    const newRoot =
+      'bao write -field=certificate pki/root/generate/internal common_name=Root key_type=ec issuer_name=root';
+    await inTeam('bao secrets enable pki; bao write pki/config/urls issuing_certificates=https://bao/v1/team/pki/ca');
+    const old = await inTeam(newRoot);
+    const issuer = await inTeam('bao read -field=issuer_id pki/issuer/root');
+    await succeed('bao operator raft snapshot save /var/tmp/ca.snap');
+    await inTeam(`bao secrets disable pki; bao secrets enable pki; ${newRoot}`);
+    const printedBy = await refusalOf('team/pki/ --recursive --backup=/var/tmp/ca.snap');
+    await run({ namespace, mount: 'pki/', issuer }, { printedBy });
+    expect(await inTeam('bao read -field=certificate pki/cert/ca')).toBe(old);
+  },
+  async moveAlias(run) {
+    const accessorOf = () => inTeam('bao read -field=accessor sys/auth/machines');
+    const entity = await inTeam('bao write -field=id identity/entity name=retired disabled=true');
+    await inTeam(`bao auth enable -path=machines approle
+      bao write auth/machines/role/old role_id=known bind_secret_id=false token_bound_cidrs=127.0.0.0/8`);
+    const alias = `name=known canonical_id=${entity} mount_accessor=${await accessorOf()}`;
+    const id = await inTeam(`bao write -field=id identity/entity-alias ${alias}`);
+    await succeed('bao operator raft snapshot save /var/tmp/alias.snap');
+    await inTeam('bao auth disable machines; bao auth enable -path=machines approle');
+    const args = 'team/auth/machines/role/old --backup=/var/tmp/alias.snap';
+    await run(
+      { namespace, of: 'entity', id, name: 'known', ownerId: entity, accessor: await accessorOf() },
+      { printedBy: await refusalOf(args) },
+    );
+    await recover(args);
+    await expect(inTeam('bao write auth/machines/login role_id=known')).rejects.toThrow('permission denied');
+  },
+
   async logIn(run) {
     const env = { BAO_TOKEN: '', HOME: '/var/tmp' };
     const printedBy = await provoke('backup-executor backup', env);

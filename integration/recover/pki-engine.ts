@@ -194,6 +194,11 @@ export class PkiEngine {
     );
   }
 
+  /** What `openssl` says about a certificate of a root, with the CRL from the address in that certificate. */
+  verifyOnline({ certificate: leaf }: Issued, { certificate: root }: Issued): Promise<string> {
+    return openssl('verify -crl_download -crl_check -CAfile root leaf', { leaf, root });
+  }
+
   /** One that the issuer `root` has signed. With `exported`, the engine gets only the certificate. */
   async intermediate(name: string, key: 'internal' | 'exported', settings: object = {}): Promise<Issued> {
     const request = { common_name: name, key_type: 'ed25519', key_name: name };

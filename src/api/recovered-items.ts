@@ -24,6 +24,34 @@ const contentsSchema = z
   )
   .readonly();
 
+const aliasSchema = z.object({
+  of: z.enum(['entity', 'group']),
+  id: z.string(),
+  /** What the auth method calls it. For AppRole that is the role ID, so it is never shown. */
+  name: z.string(),
+  ownerId: z.string(),
+  ownerName: z.string(),
+  /** How its owner is restricted, as the end of a sentence. */
+  restriction: z.string().optional(),
+});
+
+const dependentsSchema = z
+  .object({
+    /** With policies: the paths of the auth methods by their accessors. */
+    accessors: z.record(z.string(), z.string()),
+    /** The policies that have the accessor of the auth method, or the path of an issuer. */
+    policies: z.array(z.object({ name: z.string(), word: z.string(), denies: z.boolean() })).readonly(),
+    /** The rest is of an auth method. */
+    accessor: z.string(),
+    aliases: z.array(aliasSchema).readonly(),
+    /** The number of its further aliases. */
+    unreadAliases: z.int(),
+    /** The names of the login enforcements that demand MFA of it. */
+    enforcements: z.array(z.string()).readonly(),
+    hasConfig: z.boolean(),
+  })
+  .partial();
+
 /** See {@link RecoveredItems}. */
 export const itemsSchema = z.object({
   /** What was asked for, from the root namespace. A folder has a trailing slash. */
@@ -46,6 +74,8 @@ export const itemsSchema = z.object({
   items: contentsSchema,
   /** The settings of the engine that are outside the path. They are written only if it is enabled. */
   engineSettings: contentsSchema.optional(),
+  /** Absent from older executors. */
+  dependents: dependentsSchema.optional(),
   /** Items that the backup has, and that cannot come back. */
   unreadable: z.array(nameSchema.extend({ reason: z.string() })).readonly(),
   /** Older backups with further items of the folder, by their paths in the mount. */
@@ -60,3 +90,6 @@ export const itemsSchema = z.object({
 export type RecoveredItems = Readonly<z.output<typeof itemsSchema>>;
 /** The kind and the path of one of them. */
 export type ItemName = Readonly<z.output<typeof nameSchema>>;
+
+/** What hangs on the IDs of a mount in a backup, which a new mount or issuer does not get. */
+export type Dependents = Readonly<z.output<typeof dependentsSchema>>;

@@ -101,7 +101,7 @@ export interface OpenedBackup extends MountTables {
   /**
    * The `data` of a read of an API path from the root namespace; undefined if there is none. Only a sandbox has this.
    */
-  readonly readApi?: (path: string) => Promise<Values | undefined>;
+  readonly readApi?: (path: string, method?: 'GET' | 'LIST') => Promise<Values | undefined>;
 }
 
 /**
@@ -114,7 +114,7 @@ export interface OpenedBackup extends MountTables {
  * - `everything`: all versions of all secrets, the policies, and the storage of all other mounts.
  *
  * A path is from the root namespace, without a trailing slash. If it is in a mount other than KV, the scope has all of
- * that mount's storage, and with a path in `sys/` the policies.
+ * that mount's storage, and with a secrets engine or a path in `sys/` the policies of its namespace.
  */
 export type ReadScope = (
   { readonly kind: 'secret' | 'folder'; readonly path: string } | NamesScope | { readonly kind: 'everything' }

@@ -22,6 +22,14 @@ interface OfUser {
   readonly mount: string;
   readonly username: string;
 }
+interface OfAlias extends InNamespace {
+  readonly of: 'entity' | 'group';
+  readonly id: string;
+  readonly name: string;
+  readonly ownerId: string;
+  /** That of the auth method which it gets. */
+  readonly accessor: string;
+}
 interface Unsealing extends OfProgram {
   readonly migrate?: boolean | undefined;
   readonly address?: string;
@@ -91,12 +99,20 @@ export const BAO = {
     return sh`bao namespace create ${within({ namespace: parent })} ${operands(name)}`;
   },
 
-  // Transit keys and roles
+  // Transit keys, CAs and roles
   allowKeyVersion: ({ version, ...key }: OfSecret & { readonly version: number }): string =>
     sh`bao write ${within(key)} ${keyPath(key, 'config')} min_decryption_version=${String(version)}`,
   undeleteKey: (key: OfSecret): string => sh`bao write -f ${within(key)} ${keyPath(key, 'soft-delete-restore')}`,
   writeAppRole: (): string => 'bao write auth/METHOD/role/NAME @FILE',
   createSecretId: (): string => 'bao write -force auth/METHOD/role/NAME/secret-id',
+
+  setDefaultIssuer: (engine: InNamespace & { readonly mount: string; readonly issuer: string }): string =>
+    sh`bao write ${within(engine)} ${operands(`${engine.mount}config/issuers`)} default=${engine.issuer}`,
+  moveAlias: ({ of, id, name, ownerId, accessor, ...where }: OfAlias): string => {
+    // That of an entity keeps these by itself, and its name can be a role ID.
+    const kept = of === 'group' ? [`name=${name}`, `canonical_id=${ownerId}`] : [];
+    return sh`bao write ${within(where)} ${`identity/${of}-alias/id/${id}`} mount_accessor=${accessor} ${kept}`;
+  },
 
   // Logins and tokens
   logIn: (): string => 'bao login',

@@ -161,8 +161,9 @@ export class CollectedBackup implements OpenedBackup {
   }
 
   #withPolicies(namespace: string): NamespaceStorage {
-    if (!this.#collector.hasPolicies) throw outsideScope('a policy');
-    return this.#storage(namespace);
+    const storage = this.#storage(namespace);
+    if (!this.#collector.hasPoliciesOf(storage.prefix)) throw outsideScope('a policy');
+    return storage;
   }
 
   #child(path: string): ChildNamespace {

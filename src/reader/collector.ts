@@ -35,9 +35,11 @@ const PLACE = /^(namespaces\/[^/]+\/)?(logical\/([^/]+)\/|auth\/|sys\/(?:expire|
 export class Collector {
   /** By the beginnings of their keys. */
   readonly namespaces = new Map<string, NamespaceStorage>();
-  /** Whether the scope has the policies, and the roles of auth methods. */
-  readonly hasPolicies: boolean;
+  /** Whether the scope has the roles of auth methods. */
   readonly hasRoles: boolean;
+  readonly #hasAllPolicies: boolean;
+  /** The prefixes of the namespaces in which the scope has an engine other than KV. Policies can name its IDs. */
+  readonly #withOtherEngines = new Set<string>();
   readonly #scope: ReadScope | LatestScope;
   readonly #keys: Keys;
   readonly #unpacker = new Unpacker();
@@ -57,8 +59,13 @@ export class Collector {
     this.#keys = keys;
     // Any beginning of a path may be a namespace.
     const mayBeIn = (segment: string): boolean => !('path' in scope) || scope.path.split('/').includes(segment);
-    this.hasPolicies = mayBeIn('sys') || scope.kind === 'names';
+    this.#hasAllPolicies = mayBeIn('sys') || scope.kind === 'names';
     this.hasRoles = mayBeIn('auth') || (scope.kind === 'names' && scope.isRecursive);
+  }
+
+  /** Whether the scope has the policies of a namespace. @param prefix the beginning of its keys */
+  hasPoliciesOf(prefix: string): boolean {
+    return this.#hasAllPolicies || this.#withOtherEngines.has(prefix);
   }
 
   /** Takes the next entry. */
@@ -121,14 +128,17 @@ export class Collector {
   #addToNamespace(key: string, value: Buffer): void {
     const [, namespace = ''] = PLACE.exec(key) ?? [];
     const relative = key.slice(namespace.length);
-    if (isCoreEntry(relative) || (this.hasPolicies && isPolicy(relative)) || isLastingAuthEntry(relative))
+    if (isCoreEntry(relative) || (isPolicy(relative) && this.hasPoliciesOf(namespace)) || isLastingAuthEntry(relative))
       this.storage(namespace).entries.set(relative, this.#hold(value));
   }
 
   #neededEngine(storage: NamespaceStorage, id: string): Engine | undefined {
     const mount = this.#mountsOf(storage).get(id);
     const engine = mount && this.engineOf(storage, mount);
-    return engine instanceof Failure || engine?.input.selection.roots.length === 0 ? undefined : engine;
+    if (engine instanceof Failure || engine?.input.selection.roots.length === 0) return undefined;
+    // The engines of a namespace come before its policies.
+    if (engine instanceof OtherEngine) this.#withOtherEngines.add(storage.prefix);
+    return engine;
   }
 
   /** Nothing is collected of a namespace whose table cannot be read. Reading it later fails for the same reason. */

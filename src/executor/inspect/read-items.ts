@@ -6,12 +6,13 @@ import { shellWord } from '../../base/shell.ts';
 import { whyUnaddressable } from '../../recovery/common/odd-names.ts';
 import type { ItemKind, ItemSource } from '../../recovery/kinds/kind.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
+import { findDependents } from './dependents.ts';
 import { enableRequest } from './enable-request.ts';
 import { isNamed, itemsIn, itemSourceOf, type ListedItem } from './items.ts';
 import { cannotRecover, type InMount, type NotInBackup } from './locate.ts';
 
 /** The contents of some items. */
-export type ItemContents = Pick<RecoveredItems, 'items' | 'unreadable'>;
+export type ItemContents = Pick<RecoveredItems, 'items' | 'unreadable' | 'dependents'>;
 
 /** Items in one backup. */
 export interface ItemsInBackup {
@@ -60,7 +61,7 @@ export async function readItems(
     place: placeOf(within, isFolder),
     engineSettings: (await readContents(source, settings)).items,
     within,
-    contents: await readContents(source, now),
+    contents: { ...(await readContents(source, now)), dependents: await findDependents(source, mount) },
     forSandbox: wanted.filter(needsSandbox),
   };
 }

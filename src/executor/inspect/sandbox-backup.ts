@@ -63,8 +63,8 @@ export function sandboxBackup(
   sandbox: SandboxLogin,
   { clusterId, time }: Pick<OpenedBackup, 'clusterId' | 'time'>,
 ): OpenedBackup {
-  const readApi = async (path: string): Promise<Values | undefined> =>
-    plainSchema.safeParse(await requestSandbox(sandbox, 'GET', path, { exact: true })).data?.data;
+  const readApi = async (path: string, method = 'GET'): Promise<Values | undefined> =>
+    plainSchema.safeParse(await requestSandbox(sandbox, method, path, { exact: true })).data?.data;
   return {
     clusterId,
     time,

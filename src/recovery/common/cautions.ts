@@ -1,8 +1,8 @@
-/** What a user has to know before the question, since it will not be as it was. */
-import { Failure } from '../../base/failure.ts';
+/** What will not be as it was: a user learns it before the question, or else from the result. */
+import { Failure, type FailureCode } from '../../base/failure.ts';
 import type { Consent } from './flags.ts';
 
-/** One such fact. */
+/** What is known before the question. */
 export interface Caution {
   /** A sentence without its period. It has no secret. */
   readonly text: string;
@@ -24,4 +24,13 @@ export function requireConsentToWeaken(cautions: readonly Caution[], flags: Cons
   throw new Failure('config', 'nothing was written: a restriction of the backup would not hold, as the warnings say', {
     hint: 'Remove their causes, and run the command again. Or add --allow-lost-restrictions, or leave out --yes.',
   });
+}
+
+/** Something that is in the live server after a run, and does not do what it did in the backup. */
+export interface Defect {
+  /** A sentence without its period. It has no secret. */
+  readonly text: string;
+  readonly hint?: string | undefined;
+  /** The default is `server-failed`. */
+  readonly code?: FailureCode;
 }

@@ -17,12 +17,11 @@ import { planTuning, type TuningPlan } from '../live/tuning.ts';
 import { itemKindOf } from './kind-of.ts';
 
 /** The mount that gets the items. */
-export interface ItemDestination extends Place, Pick<ItemTarget, 'isOwn' | 'mayLackFields'> {
+export interface ItemDestination extends Omit<ItemTarget, 'live' | 'log'> {
   /** From Vault into OpenBao, which lacks some of Vault's fields whatever the user does. */
   readonly isMove?: boolean | undefined;
   readonly type: string;
-  /** Absent if it is to be enabled. */
-  readonly there?: LiveEngine | undefined;
+
   /** `enable`: no secrets engine is there, and one is enabled with the settings of the backup. */
   readonly action: 'keep' | 'enable';
   readonly enable?: Values | undefined;
@@ -57,7 +56,16 @@ export async function findDestination(
     throw namespaceGone(found.namespace, OTHER_NAMESPACE);
   if (to === undefined) await requireAsInBackup(live, found, namespace);
   if (there === undefined) {
-    const destination = { namespace, mount: `${rest}/`, type, enable, to, name, action: 'enable' } as const;
+    const destination = {
+      namespace,
+      mount: `${rest}/`,
+      type,
+      enable,
+      to,
+      name,
+      action: 'enable',
+      isGone: true,
+    } as const;
     await requireCanEnable(session, destination);
     return destination;
   }

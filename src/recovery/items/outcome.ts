@@ -2,11 +2,12 @@
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
-import type { Caution } from '../common/cautions.ts';
+import type { Caution, Defect } from '../common/cautions.ts';
 import { leadingNames, type MaySee, printableName } from '../common/names.ts';
 import { pathInMount } from '../kinds/kinds.ts';
 import { forbiddenTuningFailure, reportTuning, type TuningPlan, type TuningReport } from '../live/tuning.ts';
 import { failureOfWrites, reportUnchecked } from '../live/writes.ts';
+import { defectFailure } from './defects.ts';
 import { countItems, nameItems } from './describe.ts';
 import type { ItemDestination } from './destination.ts';
 import { pathIn, type PlannedItem } from './plan.ts';
@@ -43,6 +44,8 @@ export interface ItemsReport
   readonly recreated: ItemsReport['older'];
   /** What will not be, or is not, as the backup has it. */
   readonly warnings?: readonly string[];
+  /** What is there, and does not work as it did. */
+  readonly defects?: readonly string[];
   /** What does not come back with the written items. */
   readonly limits?: readonly string[];
   readonly items: readonly ReportedItem[];
@@ -62,6 +65,8 @@ export interface Planned {
   readonly tuning: TuningPlan | undefined;
   /** What the user is told before the question. */
   readonly cautions: readonly Caution[];
+  /** Known only after the writes. */
+  readonly defects?: readonly Defect[];
   readonly maySee: MaySee;
   /** What the paths that the user types are relative to. */
   readonly userNamespace: string;
@@ -99,7 +104,7 @@ export function reportOfSearch(found: RecoveredItems, maySee: MaySee): Omit<Item
 
 /** The report of a plan, after its writes if it has had any. */
 export function reportOfPlan(
-  { found, destination, plan, tuning, cautions, maySee }: Planned,
+  { found, destination, plan, tuning, cautions, defects = [], maySee }: Planned,
   writes?: ItemWrites,
 ): ItemsReport {
   const { written = new Set<PlannedItem>(), isTuned = false } = writes ?? {};
@@ -122,6 +127,7 @@ export function reportOfPlan(
     engineAction: destination.action,
     ...reportTuning(tuning, isTuned),
     ...(cautions.length > 0 && { warnings: cautions.map(({ text }) => text) }),
+    ...(defects.length > 0 && { defects: defects.map(({ text }) => text) }),
     limits: [...new Set([...written].flatMap((item) => item.kind.limitsOf?.(item) ?? item.kind.limits ?? []))],
     items: [...items, ...unreadable],
   };
@@ -145,6 +151,7 @@ export function failureAfter(planned: Planned, writes: ItemWrites): Failure | un
     forbiddenTuningFailure(planned.tuning) ??
     takenFailure(planned) ??
     unreadableItemsFailure(found, maySee) ??
+    defectFailure(found.path, planned.defects ?? []) ??
     (plan.some(({ willWrite }) => willWrite) ? undefined : nothingWritten(planned))
   );
 }

@@ -90,10 +90,11 @@ export async function planItems(
   await forEachConcurrently(
     pairs.filter((pair) => toRead.get(pair)?.length === 0),
     async ({ item }) => {
-      const isGone = destination.action === 'enable';
       comparisons.set(
         item,
-        isGone ? { state: 'missing' } : await item.kind.compare(target, item).catch(ignoreForbidden),
+        destination.isGone === true
+          ? { state: 'missing' }
+          : await item.kind.compare(target, item).catch(ignoreForbidden),
       );
     },
   );

@@ -10,9 +10,11 @@ import type { MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import { identifyServer, requireConsentToOverwrite, type ServerIdentity } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
+import type { LiveServer } from '../live/server.ts';
 import { describeTuningPlan, replacesTuning, withTuning, writesTuning } from '../live/tuning.ts';
 import { groupUnwritten } from '../live/writes.ts';
 import { cautionsOfPlan, laterCautions } from './cautions.ts';
+import { findDefects } from './defects.ts';
 import { countItems, describeFound, describeItemPlan, nameItems, warningsAboutItems } from './describe.ts';
 import { findDestination, planItemTuning, relationOf } from './destination.ts';
 import { failureAfter, type ItemsOutcome, type Planned, reportOfPlan } from './outcome.ts';
@@ -41,7 +43,7 @@ export async function recoverItems(
   if (flags.file !== undefined) return saveItems(given, flags.file, { ...access, commandFor: session.commandFor }, log);
   const server = await identifyServer(session.live, given.clusterId);
   const planned = await showPlan({ ...session, access, server }, given, flags, log);
-  const { found, destination, plan, tuning, maySee } = planned;
+  const { found, destination, plan, tuning } = planned;
   const wanted = plan.filter(({ willWrite }) => willWrite);
   if (wanted.length > 0 || writesTuning(tuning)) {
     const refusal =
@@ -52,21 +54,31 @@ export async function recoverItems(
   }
   const mayWeaken = flags.allowLostRestrictions;
   const writes = await writeItems(session.live, { destination, wanted, tuning, mayWeaken, log });
+  return showResult(session.live, planned, writes, log);
+}
+
+/** Checks whether what is there now works, and says what is not as it was. */
+async function showResult(
+  live: LiveServer,
+  planned: Planned,
+  writes: ItemWrites,
+  log: RecoverTerminal['log'],
+): Promise<ItemsOutcome> {
+  const { found, destination, maySee } = planned;
+  const plan = planned.plan.map((item) => (writes.kept.has(item) ? asKept(item) : item));
   const later = laterCautions(planned.cautions, destination, writes.sent);
-  const done = {
-    ...planned,
-    plan: plan.map((item) => (writes.kept.has(item) ? asKept(item) : item)),
-    cautions: [...planned.cautions, ...later],
-  };
+  const defects = await findDefects({ ...destination, live, isGone: false }, plan, writes, log);
+  const done = { ...planned, plan, cautions: [...planned.cautions, ...later], defects };
   const report = reportOfPlan(done, writes);
   log(`\n${destination.to ?? found.path}: ${describeResult(done, writes)}`);
   for (const limit of report.limits ?? []) log(note(limit));
-  for (const line of [
+  const warnings = [
     ...later.map(({ text }) => text),
+    ...defects.map(({ text, hint }) => (hint === undefined ? text : `${text}. ${hint}`)),
     ...leftovers(done, writes),
     ...warningsAboutItems(found, maySee),
-  ])
-    log(warning(line));
+  ];
+  for (const line of warnings) log(warning(line));
   return { report, failure: failureAfter(done, writes) };
 }
 
@@ -82,12 +94,13 @@ async function showPlan(
   const { items, unreadable } = knownItems(given, relation.isMove !== true);
   const found = { ...given, unreadable };
   log(`\n${describeFound(found, { items, unreadable }, access.maySee)}`);
-  const destination = { ...(await findDestination(session, found, flags.to)), ...relation };
+  const permissions = session.hasKeys === true ? undefined : session.permissions;
+  const destination = { ...(await findDestination(session, found, flags.to)), ...relation, found, permissions };
   const maySee: MaySee = (path) => destination.name !== undefined || access.maySee(path);
   const overwrite = flags.overwrite === true;
   const plan = await planItems(session, { source: found, items }, destination, overwrite);
   const tuning = await planItemTuning(session, found, destination, overwrite);
-  const cautions = cautionsOfPlan(plan, tuning, destination);
+  const cautions = await cautionsOfPlan(live, plan, tuning, destination);
   log(
     ['', server.description, ...describeTuningPlan(tuning), ...describeItemPlan(plan, destination, maySee)].join('\n'),
   );

@@ -4,9 +4,11 @@
  * user's token is.
  */
 import type * as z from 'zod';
+import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { MountStorage, OpenedBackup, Values } from '../../archive/opened-backup.ts';
-import type { Caution } from '../common/cautions.ts';
-import type { Capability } from '../live/permissions.ts';
+import type { Caution, Defect } from '../common/cautions.ts';
+import type { LiveEngine } from '../live/mounts.ts';
+import type { Capability, Permissions } from '../live/permissions.ts';
 import type { LiveServer, Place } from '../live/server.ts';
 
 /** A mount in a backup. */
@@ -22,6 +24,13 @@ export interface ItemTarget extends Place {
   readonly isOwn?: boolean | undefined;
   /** Whether the server is another product than the backup's, or older, or does not say. */
   readonly mayLackFields?: boolean | undefined;
+  /** The mount as the server lists it. `isGone`: there is none yet, so nothing can be read from it. */
+  readonly there?: LiveEngine | undefined;
+  readonly isGone?: boolean | undefined;
+  /** What else the search has found. */
+  readonly found?: Pick<RecoveredItems, 'namespace' | 'mount' | 'dependents' | 'older'> | undefined;
+  /** Decides which names outside the mount are shown. Undefined for a user who has the keys of the backups. */
+  readonly permissions?: Permissions | undefined;
   /** For a write that takes long. */
   readonly log?: (line: string) => void;
 }
@@ -60,8 +69,6 @@ export interface ItemComparison {
   readonly lacks?: readonly Right[];
   /** Fields that are set in the backup, and that this server does not have. They were not compared. */
   readonly dropped?: readonly string[];
-  /** What else will not be as the backup has it. */
-  readonly cautions?: readonly Caution[];
 }
 
 /** A capability on an API path, relative to the mount. */
@@ -122,6 +129,10 @@ export interface ItemKind<Content = unknown> {
   rights(item: Item<Content>, state: LiveState): readonly Right[];
   /** Changes nothing. It is called for the plan, right before `write`, and after it. */
   compare(target: ItemTarget, item: Item<Content>): Promise<ItemComparison>;
+  /** For the plan: what hung on the old IDs of the items that will be written, or on that of their mount. */
+  cautionsOf?(target: ItemTarget, items: readonly Item<Content>[]): Promise<Caution[]>;
+  /** After all writes: what keeps items that the server has from working as they did. */
+  defectsOf?(target: ItemTarget, items: readonly Item<Content>[]): Promise<Defect[]>;
   /**
    * Prepares the server for many writes of this kind, and cleans up after them.
    * @param writeAll rejects only if the run stops

@@ -2,8 +2,12 @@ import { structuredPatch } from 'diff';
 import * as z from 'zod';
 import { policySettingsIn, policySettingsSchema } from '../../api/policy-settings.ts';
 import { UnreadableEntry } from '../../archive/opened-backup.ts';
-import type { ItemComparison, ItemKind, ItemSource } from './kind.ts';
+import type { Caution, Defect } from '../common/cautions.ts';
+import { printableName } from '../common/names.ts';
+import { allMounts, liveEngines } from '../live/mounts.ts';
+import type { Item, ItemComparison, ItemKind, ItemSource, ItemTarget } from './kind.ts';
 import { oncePer } from './once-per.ts';
+import { deniesSomething, namesWord } from './policy-text.ts';
 import { ifMissing, requestLive } from './requests.ts';
 
 const policySchema = z.object({ policy: z.string(), ...policySettingsSchema.shape });
@@ -30,6 +34,7 @@ function policyKind(type: 'acl' | 'password', noun: ItemKind['noun']): ItemKind<
     },
     lostFields: ({ backup, namespace }, name) =>
       Promise.resolve((type === 'acl' && backup.unknownPolicyFields?.(namespace, name)) || []),
+    ...(type === 'acl' && { cautionsOf, defectsOf }),
     rights: ({ name }) => [['update', folder + name]],
     compare: async (target, { name, content }) =>
       comparePolicy(liveSchema.parse(await requestLive(target, 'GET', folder + name).catch(ifMissing)), content),
@@ -78,6 +83,46 @@ function comparePolicy(found: Policy | undefined, backup: Policy): ItemCompariso
 function describeDifference(live: string, backup: string): string[] {
   const { hunks } = structuredPatch('', '', live, backup, '', '', { context: 2 });
   return hunks.flatMap(({ oldStart, lines }) => [`from line ${oldStart} (- now, + in the backup)`, ...lines]);
+}
+
+/** A template with the accessor of an auth method that the server no longer has. Such a rule does nothing. */
+interface DeadTemplate {
+  readonly text: string;
+  readonly denies: boolean;
+  /** False if the token cannot see whether the server has it. */
+  readonly isKnown: boolean;
+  /** The accessor of the auth method that has the same path now. */
+  readonly successor: string | undefined;
+}
+
+async function findDeadTemplates(target: ItemTarget, items: readonly Item<Policy>[]): Promise<DeadTemplate[]> {
+  const named = Object.entries(target.found?.dependents?.accessors ?? {}).flatMap(([accessor, path]) =>
+    items.filter(({ content }) => namesWord(content.policy, accessor)).map((item) => ({ ...item, accessor, path })),
+  );
+  if (named.length === 0) return [];
+  const all = await allMounts(target.live, target.namespace, 'auth');
+  const seen = all ?? (await liveEngines(target.live, target.namespace)) ?? [];
+  return named.flatMap(({ name, content, accessor, path }) => {
+    const successor = seen.find((each) => each.path === path)?.accessor;
+    if (seen.some((each) => each.accessor === accessor)) return [];
+    const isKnown = all !== undefined || successor !== undefined;
+    const which = isKnown ? 'which is gone, so they do nothing' : 'which may be gone: your token may not read sys/auth';
+    const text = printableName(`policy ${name}: its templates have the accessor ${accessor} of ${path}, ${which}`);
+    return { text, successor, isKnown, denies: deniesSomething(content.policy) };
+  });
+}
+
+async function cautionsOf(target: ItemTarget, items: readonly Item<Policy>[]): Promise<Caution[]> {
+  const dead = await findDeadTemplates(target, items);
+  return dead.map(({ text, denies, isKnown }) => ({ text, endsRestriction: denies && isKnown }));
+}
+
+async function defectsOf(target: ItemTarget, items: readonly Item<Policy>[]): Promise<Defect[]> {
+  const dead = (await findDeadTemplates(target, items)).filter(({ isKnown }) => isKnown);
+  return dead.map(({ text, successor = 'that of the auth method once it is enabled again' }) => ({
+    text,
+    hint: `In the policy, replace the accessor with ${successor}.`,
+  }));
 }
 
 /** Policies that grant access. */

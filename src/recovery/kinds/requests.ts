@@ -47,3 +47,8 @@ export function hideServerText(error: unknown, instead?: readonly [problem: stri
   ];
   throw new ServerFailure(code, server, `${request}: ${problem}`, { hint, httpStatus, reason });
 }
+
+/** Whether the user may see the names in a folder. @param path relative to the namespace */
+export async function mayList({ permissions, namespace }: ItemTarget, path: string): Promise<boolean> {
+  return permissions === undefined || (await permissions.allow('list', namespace + path));
+}

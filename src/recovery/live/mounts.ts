@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { engineOf } from '../../api/kv-engine.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
+import type { TableName } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { folderNames } from '../../base/paths.ts';
 import { BAO } from '../../printed/bao.ts';
@@ -44,15 +45,7 @@ export async function mountAt(live: LiveServer, { namespace, mount }: Place): Pr
  */
 export async function liveEngines(live: LiveServer, namespace: string): Promise<LiveEngine[] | undefined> {
   const mounts = mountsSchema.safeParse(await readUiMounts(live, namespace)).data;
-  if (mounts === undefined) return undefined;
-  return [
-    ...Object.entries(mounts.secret).map(([path, mount]) => ({ ...mount, path })),
-    ...Object.entries(mounts.auth).map(([path, mount]) => ({
-      ...mount,
-      path: `auth/${path}`,
-      type: `auth/${mount.type ?? ''}`,
-    })),
-  ];
+  return mounts && [...enginesIn(mounts.secret, 'mounts'), ...enginesIn(mounts.auth, 'auth')];
 }
 
 /** What a path means on the live server. */
@@ -144,4 +137,23 @@ export function mountPath({ namespace, mount }: Place): string {
 /** Whether two mounts have the same path. */
 export function isSameMount(one: Place, other: Place): boolean {
   return one.namespace === other.namespace && one.mount === other.mount;
+}
+
+/**
+ * All secrets engines or all auth methods of a namespace, with the paths and types of {@link liveEngines}.
+ * @returns undefined if the token may not read that table
+ */
+export async function allMounts(
+  live: LiveServer,
+  namespace: string,
+  table: TableName,
+): Promise<LiveEngine[] | undefined> {
+  const reading = requestServer(live, 'GET', `${namespace}sys/${table}`);
+  return reading.then((mounts) => enginesIn(tableSchema.parse(mounts ?? {}), table), ignoreForbidden);
+}
+
+function enginesIn(mounts: z.output<typeof tableSchema>, table: TableName): LiveEngine[] {
+  return Object.entries(mounts).map(([path, mount]) =>
+    table === 'auth' ? { ...mount, path: `auth/${path}`, type: `auth/${mount.type ?? ''}` } : { ...mount, path },
+  );
 }

@@ -2,6 +2,7 @@
 import { nameOf } from '../../../archive/backup-names.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { warning, words } from '../../../base/words.ts';
+import { findDependents } from '../../inspect/dependents.ts';
 import { itemSourceOf } from '../../inspect/items.ts';
 import { type ItemContents, type ItemsInBackup, nameOfItem, readContents } from '../../inspect/read-items.ts';
 import type { BackupSearch, Hit } from './search.ts';
@@ -19,9 +20,11 @@ export async function withSandboxItems(
   const nouns = forSandbox[0].kind.noun[1];
   input.log(`opening ${nameOf(manifest.key)} in a sandbox: only a server can read its ${nouns}`);
   const more = await input
-    .withBackup(manifest, { ...scope, needsApi: true }, async (backup) =>
-      readContents(await itemSourceOf(backup, within.mount), forSandbox),
-    )
+    .withBackup(manifest, { ...scope, needsApi: true }, async (backup): Promise<ItemContents> => {
+      const source = await itemSourceOf(backup, within.mount);
+      const dependents = contents.dependents ?? (await findDependents(source, within.mount));
+      return { ...(await readContents(source, forSandbox)), dependents };
+    })
     .catch((error: unknown): ItemContents => {
       const cause = asFailure(error);
       const message = words`only a sandbox can read ${nouns}: ${cause.words}`;
@@ -34,5 +37,6 @@ export async function withSandboxItems(
   return {
     items: [...contents.items, ...more.items],
     unreadable: [...contents.unreadable, ...more.unreadable],
+    dependents: more.dependents ?? contents.dependents,
   };
 }

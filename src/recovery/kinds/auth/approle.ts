@@ -9,6 +9,7 @@ import type { Item, ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
 import { compareKnown } from '../known-fields.ts';
 import { requestLive } from '../requests.ts';
 import { compareFields, listRoles, readRole, unreturnedFields } from '../role-fields.ts';
+import { cautionsOfMethod } from './dependents.ts';
 import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
 
 const ROLE_ID = '/role-id';
@@ -76,6 +77,10 @@ export const appRole: ItemKind<Values> = {
   lostFields: (source, name, listed) => unreturnedFields(source, withoutFields(listed, ['role_id']), ROLES + name),
   compare: (target, item) =>
     compareKnown(target, `${ROLES}any`, item.content, (content) => compareRole(target, { ...item, content })),
+  cautionsOf: (target, items) => {
+    const roleIds = new Set(items.map(({ content }) => content['role_id']));
+    return cautionsOfMethod(target, (alias) => roleIds.has(alias));
+  },
   write: async (target, item, { found }) => {
     const { name, content } = item;
     const leftOut = [...((await isBesideOriginal(target, item)) ? ['role_id'] : []), ...(found ? [FIXED] : [])];

@@ -7,6 +7,7 @@ import type { ItemKind, ItemTarget } from '../kind.ts';
 import { compareKnown } from '../known-fields.ts';
 import { PLAIN_NAME, requestLive } from '../requests.ts';
 import { compareFields, listRoles, readRole, unreturnedFields } from '../role-fields.ts';
+import { cautionsOfMethod } from './dependents.ts';
 
 /**
  * Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the
@@ -60,6 +61,7 @@ export const AUTH_ROLE = {
   schema: valuesSchema,
   needsSandbox: true,
   grantsAccess: true,
+  cautionsOf: (target) => cautionsOfMethod(target),
   rights: ({ name }, state) => [[state === 'missing' ? 'create' : 'update', ROLES + name]],
 } satisfies Partial<ItemKind<Values>>;
 

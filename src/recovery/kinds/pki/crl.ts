@@ -10,9 +10,9 @@ import { issuerWith, liveIssuers } from './live-ca.ts';
 import { crlOf } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { liveCrlConfig, withoutRebuilds } from './rebuilds.ts';
-import { storedSetting } from './setting.ts';
 import { displayName, readEntry, requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 import { storedRevocations } from './stored-revocations.ts';
+import { storedSetting } from './stored-settings.ts';
 import type { Crl } from './x509.ts';
 
 const schema = z.object({

@@ -1,25 +1,21 @@
 /** An issuer's certificate, name and settings. Its key, its manual chain and its revocation are items of their own. */
 import { X509Certificate } from 'node:crypto';
-import * as z from 'zod';
+import type * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { fieldsIn, isEmpty, withoutEmpty } from '../../common/fields.ts';
 import type { ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
 import { compareKnown } from '../known-fields.ts';
 import { compareFields } from '../role-fields.ts';
+import { storedAddresses } from './addresses.ts';
 import { defaultsOf, defaultsSchema, importIssuer } from './default-issuer.ts';
+import { cautionsOfIssuers, defectsOfNames, namedIssuerSchema, nameFor } from './issuer-names.ts';
 import { issuerWith, type LiveIssuer, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
 import { hasRevoked, revokeIssuer } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 
-const schema = z.object({
-  id: z.string(),
-  name: z.string(),
-  certificate: z.string(),
-  settings: valuesSchema,
-  defaults: defaultsSchema,
-});
+const schema = namedIssuerSchema.extend({ settings: valuesSchema, defaults: defaultsSchema });
 
 type Issuer = z.output<typeof schema>;
 
@@ -37,10 +33,11 @@ export const issuer: ItemKind<Issuer> = {
     'Issuers that came back have new IDs. One that had no name, or whose name is in use, has its old ID as its name.',
   list: async ({ storage }) =>
     new Map(Array.from((await storedCa(storage)).issuers, ([label, stored]) => [label, fieldsOf(stored)])),
-  read: async ({ storage }, label) => {
-    const ca = await storedCa(storage);
+  read: async (source, label) => {
+    const ca = await storedCa(source.storage);
     const { id, name, certificate, settings } = requireIntact(ca.issuers.get(label));
-    return { id, name, certificate, settings, defaults: defaultsOf(ca) };
+    const addresses = (await storedAddresses(source)).get(id);
+    return { id, name, certificate, addresses, settings, defaults: defaultsOf(ca) };
   },
   // A certificate can be backdated or imported. Its end is after the time at which it came, and differs for a new one
   // too.
@@ -48,6 +45,8 @@ export const issuer: ItemKind<Issuer> = {
   lostFields: async ({ storage }, label) => (await storedCa(storage)).issuers.get(label)?.unknownFields ?? [],
   compare: (target, { content }) =>
     compareKnown(target, 'issuer/any', content.settings, (settings) => compareIssuer(target, { ...content, settings })),
+  cautionsOf: cautionsOfIssuers,
+  defectsOf: defectsOfNames,
   write: async (target, { content }) => {
     const { certificate, defaults } = content;
     const found = issuerWith(await liveIssuers(target), certificate);
@@ -55,24 +54,22 @@ export const issuer: ItemKind<Issuer> = {
     else if (await lacksRevocation(target, content, found)) await revokeIssuer(target, certificate);
     const all = await liveIssuers(target);
     const live = requireIssuer(all, certificate);
-    await updateIssuer(target, live, wantedOf(content, all, live));
+    await updateIssuer(target, live, wantedOf(content, live, nameFor(target, content, all)));
   },
 };
 
 async function compareIssuer(target: ItemTarget, content: Issuer): Promise<ItemComparison> {
   const all = await liveIssuers(target);
   const live = issuerWith(all, content.certificate);
-  const name = nameFor(content, all, live);
-  const details =
-    content.name === '' || name === content.name ? [] : [`Another issuer has its name now, so it is named ${name}.`];
+
   if (await lacksRevocation(target, content, live)) {
     const state = live === undefined ? 'missing' : 'incomplete';
-    return { state, details: [...details, 'The engine has revoked it, so it comes back revoked.'] };
+    return { state, details: ['The engine has revoked it, so it comes back revoked.'] };
   }
-  if (live === undefined) return { state: 'missing', details };
-  const wanted = wantedOf(content, all, live);
+  if (live === undefined) return { state: 'missing' };
+  const wanted = wantedOf(content, live, nameFor(target, content, all));
   const comparison = compareFields(fieldsIn(live, wanted), wanted);
-  return comparison.state === 'changed' && isAsImported(content, live) ? { state: 'incomplete', details } : comparison;
+  return comparison.state === 'changed' && isAsImported(content, live) ? { state: 'incomplete' } : comparison;
 }
 
 /** Whether the engine has revoked its certificate, and it is missing, or a killed run has imported it without that. */
@@ -87,19 +84,12 @@ function fieldsOf(stored: StoredIssuer | undefined): Values {
     : withoutEmpty({ certificate: stored.certificate, ...stored.settings });
 }
 
-/** Its name, or else its old ID, so that the URLs, roles and policies that have that ID still reach it. */
-function nameFor({ id, name }: Issuer, all: readonly LiveIssuer[], live: LiveIssuer | undefined): string {
-  if (name === '' && live?.issuer_id === id) return '';
-  const others = all.filter((each) => each !== live).map((each) => each.issuer_name);
-  return [name, id].find((candidate) => candidate !== '' && !others.includes(candidate)) ?? '';
-}
-
-function wantedOf(content: Issuer, all: readonly LiveIssuer[], live: LiveIssuer): Values {
+function wantedOf(content: Issuer, live: LiveIssuer, name: string): Values {
   // A revocation since the backup stays, and a revoked issuer cannot issue.
   const usage = String(content.settings['usage'])
     .split(',')
     .filter((each) => each !== ISSUING || !live.revoked);
-  return { ...content.settings, usage: usage.join(','), issuer_name: nameFor(content, all, live) };
+  return { ...content.settings, usage: usage.join(','), issuer_name: name };
 }
 
 /** Whether it was imported again, and has had no write since. */

@@ -23,9 +23,9 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
     const ca = await storedCa(storage);
     return new Map(Array.from(await chainsIn(storage), ([name, { fields }]) => [name, withLabels(ca, fields)]));
   },
-  read: async ({ storage }, name) => {
-    const { certificate, id, fields } = requireIntact((await chainsIn(storage)).get(name));
-    return { certificate, id, ...withCertificates(await storedCa(storage), fields) };
+  read: async (source, name) => {
+    const { certificate, id, fields } = requireIntact((await chainsIn(source.storage)).get(name));
+    return { certificate, id, ...(await withCertificates(source, fields)) };
   },
   compare: async (target, { content }) => {
     const live = issuerWith(await liveIssuers(target), content.certificate);

@@ -1,17 +1,23 @@
-/** Fields that name an issuer by its ID: a manual chain, the `issuer_ref` of a role, the `allowed_issuers` of ACME. */
+/** Fields that name an issuer: a manual chain, the `issuer_ref` of a role, the `allowed_issuers` of ACME. */
 import * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { mapValues } from '../../../base/map-values.ts';
-import type { ItemComparison, ItemTarget } from '../kind.ts';
+import type { ItemComparison, ItemSource, ItemTarget } from '../kind.ts';
 import { compareFields } from '../role-fields.ts';
+import { needsIdAsName, storedAddresses } from './addresses.ts';
 import { issuerWith, type LiveIssuer, liveIssuers, requireIssuer } from './live-ca.ts';
-import { displayName, type StoredCa } from './stored-ca.ts';
+import { displayName, type StoredCa, storedCa } from './stored-ca.ts';
 
 const REFERRING = new Set(['manual_chain', 'issuer_ref', 'allowed_issuers']);
 
 /** The body of a request, and the certificates of the issuers whose IDs it has. */
-export const referringSchema = z.object({ fields: valuesSchema, issuers: z.record(z.string(), z.string()) });
+export const referringSchema = z.object({
+  fields: valuesSchema,
+  issuers: z.record(z.string(), z.string()),
+  /** The same for the names that issuers give up when they come back. Absent if there is none. */
+  renamed: z.record(z.string(), z.string()).optional(),
+});
 
 /** See {@link referringSchema}. */
 export type Referring = z.output<typeof referringSchema>;
@@ -34,18 +40,38 @@ export function withLabels(ca: StoredCa, fields: Values): Values {
 }
 
 /** For `ItemKind.read`: adds the certificates by which the issuers are found again. */
-export function withCertificates(ca: StoredCa, fields: Values): Referring {
-  const issuers = referencesIn(fields).flatMap((id) => ca.byId.get(id) ?? []);
-  return { fields, issuers: Object.fromEntries(issuers.map(({ id, certificate }) => [id, certificate])) };
+export async function withCertificates(source: ItemSource, fields: Values): Promise<Referring> {
+  const [{ byId }, addresses] = [await storedCa(source.storage), await storedAddresses(source)];
+  const references = referencesIn(fields);
+  const issuers = references.flatMap((id) => byId.get(id) ?? []);
+  const renamed = [...byId.values()].filter(
+    (each) => references.includes(each.name) && needsIdAsName(each, addresses.get(each.id)),
+  );
+  return {
+    fields,
+    issuers: Object.fromEntries(issuers.map(({ id, certificate }) => [id, certificate])),
+    ...(renamed.length > 0 && {
+      renamed: Object.fromEntries(renamed.map(({ name, certificate }) => [name, certificate])),
+    }),
+  };
 }
 
-async function issuersFor(target: ItemTarget, { issuers }: Referring): Promise<LiveIssuer[]> {
-  return Object.keys(issuers).length === 0 ? [] : liveIssuers(target);
+async function issuersFor(target: ItemTarget, { issuers, renamed }: Referring): Promise<LiveIssuer[]> {
+  return Object.keys({ ...issuers, ...renamed }).length === 0 ? [] : liveIssuers(target);
+}
+
+/** The names of the backup that no issuer has now, each with what reaches its issuer instead. */
+function newNames({ renamed = {} }: Referring, issuers: readonly LiveIssuer[]): [before: string, now: string][] {
+  return Object.entries(renamed).flatMap(([name, certificate]): [string, string][] => {
+    const issuer = issuerWith(issuers, certificate);
+    const isFree = issuers.every(({ issuer_name: other }) => other !== name);
+    return issuer !== undefined && isFree ? [[name, issuer.issuer_name || issuer.issuer_id]] : [];
+  });
 }
 
 /**
- * Compares live fields with those of the backup. An issuer's new ID is no change, and an ID that leads nowhere is to be
- * repaired.
+ * Compares live fields with those of the backup. An issuer's new ID or name is no change, and one that leads nowhere is
+ * to be repaired.
  */
 export async function compareReferring(target: ItemTarget, live: Values, backup: Referring): Promise<ItemComparison> {
   const issuers = await issuersFor(target, backup);
@@ -53,22 +79,25 @@ export async function compareReferring(target: ItemTarget, live: Values, backup:
     const issuer = issuerWith(issuers, certificate);
     return issuer === undefined ? [] : [[issuer.issuer_id, id] as const];
   });
-  const comparison = compareFields(replaceReferences(live, new Map(oldIds)), backup.fields);
+  const oldNames = newNames(backup, issuers).map(([before, now]) => [now, before] as const);
+  const comparison = compareFields(replaceReferences(live, new Map([...oldIds, ...oldNames])), backup.fields);
   const known = new Set(issuers.flatMap(({ issuer_id: id, issuer_name: name }) => [id, name]));
-  const isBroken = referencesIn(live).some((id) => Object.hasOwn(backup.issuers, id) && !known.has(id));
+  const inBackup = { ...backup.issuers, ...backup.renamed };
+  const isBroken = referencesIn(live).some((each) => Object.hasOwn(inBackup, each) && !known.has(each));
   return comparison.state === 'same' && isBroken
-    ? { state: 'incomplete', details: ['It refers to an issuer by an ID that the engine no longer has.'] }
+    ? { state: 'incomplete', details: ['It refers to an issuer by an ID or a name that the engine no longer has.'] }
     : comparison;
 }
 
 /**
- * The fields for a write, with the IDs that the issuers have now. An old ID stays where it has become the issuer's
- * name.
- * @throws {Failure} `config` if the engine lacks one of the issuers
+ * The fields for a write, with the IDs and names that the issuers have now. An old ID stays where it has become the
+ * issuer's name.
+ * @throws {Failure} `config` if the engine lacks an issuer whose ID they have
  */
 export async function withLiveIds(target: ItemTarget, backup: Referring): Promise<Values> {
   const issuers = await issuersFor(target, backup);
   const live = mapValues(backup.issuers, (certificate) => requireIssuer(issuers, certificate));
   const moved = Object.entries(live).filter(([id, { issuer_name: name }]) => name !== id);
-  return replaceReferences(backup.fields, new Map(moved.map(([id, issuer]) => [id, issuer.issuer_id])));
+  const newIds = moved.map(([id, issuer]) => [id, issuer.issuer_id] as const);
+  return replaceReferences(backup.fields, new Map([...newIds, ...newNames(backup, issuers)]));
 }

@@ -7,9 +7,9 @@ import { liveIssuers } from './live-ca.ts';
 import { isRevoked, isRevokedIssuer, revokeIssuer } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { withoutRebuilds } from './rebuilds.ts';
-import { storedSetting } from './setting.ts';
 import { requireIntact } from './stored-ca.ts';
 import { findRevocations, storedRevocations } from './stored-revocations.ts';
+import { storedSetting } from './stored-settings.ts';
 import { isSignedBy } from './x509.ts';
 
 const schema = z.object({

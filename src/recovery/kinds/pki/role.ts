@@ -90,8 +90,7 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
         withLabels(ca, writable(withApiNames(isDefaultBits(stored) ? { ...stored, signature_bits: 0 } : stored)));
       return listRoles(source, fieldsOf, storedIn);
     },
-    read: async (source, name) =>
-      withCertificates(await storedCa(source.storage), writable(await readRole(source, folder + name))),
+    read: async (source, name) => withCertificates(source, writable(await readRole(source, folder + name))),
     rights: ({ name }) => [['update', folder + name]],
     lostFields: (source, name, listed) => unreturnedFields(source, withoutFields(listed, OF_ENTERPRISE), folder + name),
     compare: (target, { name, content }) =>

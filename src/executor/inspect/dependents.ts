@@ -1,0 +1,150 @@
+/** Finds what hangs on the IDs of a mount in a backup. The API cannot give a new mount or issuer those IDs. */
+import * as z from 'zod';
+import { type Dependents } from '../../api/recovered-items.ts';
+import { type OpenedBackup, type Values } from '../../archive/opened-backup.ts';
+import { forEachConcurrently } from '../../base/concurrently.ts';
+import { keysIn } from '../../recovery/common/paths.ts';
+import { type ItemSource } from '../../recovery/kinds/kind.ts';
+import { issuerReferences } from '../../recovery/kinds/pki/addresses.ts';
+import { deniesSomething, namesWord } from '../../recovery/kinds/policy-text.ts';
+import { ifMissing } from '../../recovery/kinds/requests.ts';
+import { type MountInBackup } from './items.ts';
+
+/** Entities and groups are read one by one, so only those of so many aliases. */
+const MAX_ALIASES = 5_000;
+
+const names = z
+  .array(z.string())
+  .nullish()
+  .transform((list) => list ?? []);
+const aliasSchema = z.object({ name: z.string(), canonical_id: z.string(), mount_accessor: z.string() });
+const aliasesSchema = z.object({ key_info: z.record(z.string(), aliasSchema) }).optional();
+/** An entity has all its groups, and a group only its parents. */
+const ownerSchema = z.object({
+  name: z.string(),
+  disabled: z.boolean().default(false),
+  policies: names,
+  group_ids: names,
+  parent_group_ids: names,
+});
+const enforcementSchema = z.object({
+  auth_method_accessors: names,
+  identity_entity_ids: names,
+  identity_group_ids: names,
+});
+
+type Owner = z.output<typeof ownerSchema>;
+type Enforcement = z.output<typeof enforcementSchema> & { readonly name: string };
+type Alias = NonNullable<Dependents['aliases']>[number];
+
+/** The identities of one namespace in a sandbox. */
+interface Identities {
+  readonly read: (path: string, method?: 'LIST') => Promise<Values | undefined>;
+  readonly groups: Map<string, Promise<Owner | undefined>>;
+  readonly denying: ReadonlySet<string>;
+  readonly enforcements: readonly Enforcement[];
+}
+
+/** @returns undefined if the mount has no such IDs, or only a sandbox could tell */
+export async function findDependents(source: ItemSource, mount: MountInBackup): Promise<Dependents | undefined> {
+  const { backup, namespace } = source;
+  if (mount.type === 'system') {
+    const methods = await backup.mounts(namespace, 'auth');
+    return { accessors: Object.fromEntries(methods.map(([path, { accessor }]) => [String(accessor), `auth/${path}`])) };
+  }
+  if (mount.type === 'pki') return { policies: await policiesNaming(source, await issuerReferences(source)) };
+  return mount.table === 'auth' && backup.readApi
+    ? ofAuthMethod(source, String(mount.entry['accessor']), backup.readApi)
+    : undefined;
+}
+
+async function policiesNaming(
+  { backup, namespace }: ItemSource,
+  words: readonly string[],
+): Promise<Dependents['policies']> {
+  if (words.length === 0) return [];
+  return [...(await backup.policies(namespace, 'acl'))].flatMap(([name, text]) =>
+    words.filter((word) => namesWord(text, word)).map((word) => ({ name, word, denies: deniesSomething(text) })),
+  );
+}
+
+async function ofAuthMethod(
+  source: ItemSource,
+  accessor: string,
+  readApi: NonNullable<OpenedBackup['readApi']>,
+): Promise<Dependents> {
+  const { backup, namespace, mount } = source;
+  const read: Identities['read'] = (path, method) => readApi(`${namespace}identity/${path}`, method);
+  const policies = [...(await backup.policies(namespace, 'acl'))];
+  const denying = new Set(policies.filter(([, text]) => deniesSomething(text)).map(([name]) => name));
+  const identities = { read, denying, groups: new Map(), enforcements: await readEnforcements(read) };
+  const all = [...(await aliasesOf(read, 'group', accessor)), ...(await aliasesOf(read, 'entity', accessor))];
+  const aliases: Alias[] = [];
+  await forEachConcurrently(all.slice(0, MAX_ALIASES), async (alias) => {
+    aliases.push({ ...alias, ...(await describeOwner(identities, alias)) });
+  });
+  return {
+    accessor,
+    aliases: aliases.toSorted((one, other) => one.ownerName.localeCompare(other.ownerName)),
+    unreadAliases: all.length - aliases.length,
+    policies: await policiesNaming(source, [accessor]),
+    enforcements: identities.enforcements
+      .filter((each) => each.auth_method_accessors.includes(accessor))
+      .map(({ name }) => name),
+    hasConfig: (await readApi(`${namespace}${mount}config`).catch(ifMissing)) !== undefined,
+  };
+}
+
+async function readEnforcements(read: Identities['read']): Promise<Enforcement[]> {
+  const enforcements: Enforcement[] = [];
+  for (const name of keysIn({ data: await read('mfa/login-enforcement', 'LIST') }))
+    enforcements.push({ name, ...enforcementSchema.parse(await read(`mfa/login-enforcement/${name}`)) });
+  return enforcements;
+}
+
+async function aliasesOf(
+  read: Identities['read'],
+  of: Alias['of'],
+  accessor: string,
+): Promise<Omit<Alias, 'ownerName'>[]> {
+  return Object.entries(aliasesSchema.parse(await read(`${of}-alias/id`, 'LIST'))?.key_info ?? {})
+    .filter(([, alias]) => alias.mount_accessor === accessor)
+    .map(([id, { name, canonical_id: ownerId }]) => ({ of, id, name, ownerId }));
+}
+
+async function describeOwner(
+  identities: Identities,
+  { of, ownerId }: Pick<Alias, 'of' | 'ownerId'>,
+): Promise<Pick<Alias, 'ownerName' | 'restriction'>> {
+  const owner = ownerSchema.optional().parse(await identities.read(`${of}/id/${ownerId}`));
+  if (owner === undefined) return { ownerName: ownerId };
+  const groups = await groupsOf(identities, owner);
+  const ids = new Set([ownerId, ...groups.keys()]);
+  const denying = [owner, ...groups.values()]
+    .flatMap(({ policies }) => policies)
+    .find((name) => identities.denying.has(name));
+  const enforcement = identities.enforcements.find((each) =>
+    [...each.identity_entity_ids, ...each.identity_group_ids].some((id) => ids.has(id)),
+  );
+  const restriction = [
+    owner.disabled && 'is disabled',
+    denying !== undefined && `has the policy ${denying}, which denies something`,
+    enforcement !== undefined && `needs MFA by the login enforcement ${enforcement.name}`,
+  ].find((each) => each !== false);
+  return { ownerName: owner.name, restriction };
+}
+
+/** By their IDs, with those that it is in through others. */
+async function groupsOf({ read, groups: known }: Identities, owner: Owner): Promise<Map<string, Owner>> {
+  const groups = new Map<string, Owner>();
+  const ids = new Set([...owner.group_ids, ...owner.parent_group_ids]);
+  for (const id of ids) {
+    const reading = known.get(id) ?? read(`group/id/${id}`).then((data) => ownerSchema.optional().parse(data));
+    known.set(id, reading);
+    const group = await reading;
+    if (group === undefined) continue;
+    groups.set(id, group);
+    for (const parent of group.parent_group_ids) ids.add(parent);
+  }
+  return groups;
+}
