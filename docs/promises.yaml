@@ -199,6 +199,10 @@ WEAKER-2: recover leaves each revocation on its CRL, and replaces a setting of t
 WEAKER-3: recover compares the tuning of a mount with the backup's, and writes what a mount that was enabled again lacks.
 OLD-ID-1: Before it writes roles into another auth method than the backup's, recover names the identities and policies of the old one, and --yes alone ends no restriction of theirs.
 OLD-ID-2: After recover exits with 0, the addresses that a CA has written into certificates lead to their issuer.
+WORKS-1: recover exits with 0 only if the roles and issuers that were named can do their work, and names what it passes over.
+WORKS-2: The plan of recover names every policy, role and issuer that it would write.
+WORKS-3: recover names the engines and auth methods that are still missing before it leads to an acceptance.
+WORKS-4: recover and changes follow a moved engine into the backups from before its move.
 READ-1: Without a server, a backup shows the namespaces, mounts, audit devices, policies, secrets and versions that OpenBao or Vault had.
 READ-2: Without a server, two backups differ in just what had changed on the server between them.
 READ-3: A backup is read with the seal key, the unseal keys or the root key of its time, and not with those from before a rotation.

@@ -162,10 +162,10 @@ describe.each([
     expect(await compareWithNow()).toMatch(/- auth\/approle\/role\/web[^]*- auth\/jwt\/role\/web/);
 
     for (const method of METHODS) {
-      const limit = method === 'approle' ? 'Secret IDs do not come back' : 'The configuration of the auth method';
-      expect(await recover(`auth/${method}/`, '--recursive', '--yes')).toEqual({
+      const { exitCode, output } = await recover(`auth/${method}/`, '--recursive', '--yes');
+      expect({ exitCode, remarks: output.match(/^(note|warning): .*/gm) }).toEqual({
         exitCode: 0,
-        output: expect.stringContaining(limit),
+        remarks: method === 'approle' ? [expect.stringContaining('Secret IDs do not come back')] : null,
       });
     }
 
@@ -261,11 +261,15 @@ describe.each([
 
     // The two types are one auth method.
     await server().shell('bao auth enable -path=jwt oidc');
-    expect(await recover('auth/jwt/role/web', '--yes')).toMatchObject({ exitCode: 0 });
+    expect(await recover('auth/jwt/role/web', '--yes')).toEqual({
+      exitCode: 15,
+      output: expect.stringContaining('auth/jwt/ has no config, so every login fails'),
+    });
     const login = ['role=web', `jwt=${await tokenIssuer().sign(serviceAccount('shop', 'web', 'bao'))}`];
     await expect(logIn('jwt', ...login)).rejects.toThrow('could not load configuration');
     await server().shell(write('jwt/config', { jwt_validation_pubkeys: [tokenIssuer().publicKey] }));
     expect(await logIn('jwt', ...login)).toContain('web');
+    expect(await recover('auth/jwt/role/web', '--yes')).toMatchObject({ exitCode: 0 });
   });
 
   if (program === 'bao') {

@@ -71,6 +71,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/sandbox/own-files.test.ts': 7,
   'integration/recover/not-weaker.test.ts': 2,
   'integration/recover/old-ids.test.ts': 5,
+  'integration/recover/result.test.ts': 3,
   'integration/recover/standby.test.ts': 1,
   'integration/recover/read-back.test.ts': 8,
   'integration/recover/to.test.ts': 4,

@@ -265,6 +265,6 @@ export function adviceAfterRecovery(
   const says =
     'The engine has a new UUID, so the next backup will report the old one as gone, ' +
     'unless you have accepted that already. ' +
-    'Back up now. Then status shows what else is missing, and the command that accepts it:';
+    'Once you have recovered all that you need, back up. Then status shows the command that accepts the loss:';
   return isNew ? [{ says, actions: [action('backUp', { cluster: name }), action('status', { cluster: name })] }] : [];
 }

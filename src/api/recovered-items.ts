@@ -74,6 +74,8 @@ export const itemsSchema = z.object({
   items: contentsSchema,
   /** The settings of the engine that are outside the path. They are written only if it is enabled. */
   engineSettings: contentsSchema.optional(),
+  /** The number of the mount's further items, outside the path. Absent from older executors. */
+  others: z.int().optional(),
   /** Absent from older executors. */
   dependents: dependentsSchema.optional(),
   /** Items that the backup has, and that cannot come back. */

@@ -25,6 +25,18 @@ export const locationSchema = z.object({
   mountId: z.string().optional(),
 });
 
+const mountsSchema = z
+  .array(
+    z.object({
+      namespace: z.string(),
+      /** Its API path in that namespace. That and the type of an auth method begin with `auth/`. */
+      mount: z.string(),
+      type: z.string(),
+      mountId: z.string().optional(),
+    }),
+  )
+  .readonly();
+
 /** See {@link Origin}. */
 export const originSchema = z.object({
   /** Object key of the backup. */
@@ -53,6 +65,8 @@ export const originSchema = z.object({
    * executors.
    */
   passedOver: z.string().optional(),
+  /** All its secrets engines and auth methods. Absent if they cannot be read, and from older executors. */
+  mounts: mountsSchema.optional(),
 });
 
 /** See {@link OlderBackup}. */
@@ -106,10 +120,14 @@ export const missSchema = z.object({
   isFinal: z.boolean().optional(),
   /** What both paths were made of, if a KV engine matched. Absent from older executors. */
   location: locationSchema.optional(),
+  /** Those of the first backup that was read, if the path was not found. Absent from older executors. */
+  mounts: mountsSchema.optional(),
 });
 
 /** The backup that values are from, and the newer ones that may have others. */
 export type Origin = Readonly<z.output<typeof originSchema>>;
+/** A secrets engine or an auth method of a backup. */
+export type ListedMount = Readonly<z.output<typeof mountsSchema>[number]>;
 /** An older backup that has more of a folder. */
 export type OlderBackup = Readonly<z.output<typeof olderBackupSchema>>;
 /** Where a backup has a secret. */

@@ -28,9 +28,11 @@ export function isBuiltIn({ type }: { readonly type: string }): boolean {
  * millions.
  */
 export const ROLES = 'role/';
+/** The folder in which an auth method has the roles that are programs in CEL. */
+export const CEL = 'cel/';
 
 /** Whether an entry lasts, or a folder can have such entries. @param key relative to the mount */
 export function isLastingEntry(table: TableName, type: string, key: string): boolean {
-  if (table === 'auth') return key.startsWith(ROLES);
+  if (table === 'auth') return key.startsWith(ROLES) || key.startsWith(CEL);
   return !key.startsWith(WAL) && !(Object.hasOwn(PASSING, type) && PASSING[type]?.test(key) === true);
 }

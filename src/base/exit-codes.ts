@@ -114,7 +114,7 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
   {
     name: 'recover',
     success:
-      'what was found is shown, or written as planned; a warning may name an older backup with more, ' +
+      'what was found is shown, or written as planned and read back; a warning may name an older backup with more, ' +
       'or changed items that were not overwritten',
     general: OPEN,
     own: {
@@ -125,14 +125,17 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
         'no backup has it; or the value is in doubt, and nothing was written; ' +
         'or some secrets are not back, or not with their last values, because of a deletion; ' +
         'or there was nothing to write, and another backup may have more; ' +
-        'or what was written is from a backup that a restore had discarded',
+        'or what was written is from a backup that a restore had discarded; or the backup lacks the key of a CA',
     },
     also: {
-      config: `${NO_KEYS}; or the path is of a kind that does not come back`,
+      config:
+        `${NO_KEYS}; or the path is of a kind that does not come back; or the sandbox is older than the backup; ` +
+        'or a restriction would end, and --allow-lost-restrictions is missing',
       'server-sealed': 'the path is in a namespace that has its own seal',
       'server-forbidden': 'the token may not read or write some entries; the others are written',
       'server-failed':
-        'some entries were passed over, cannot come back or were refused, and the others are written; ' +
+        'some entries were passed over, cannot come back, were refused or read back otherwise, ' +
+        'and the others are written; or what is back does not work as before; ' +
         'or the path is in a namespace that was locked',
     },
     note: 'If 25 comes with a note instead of an error, and you have what you need, you are done.',

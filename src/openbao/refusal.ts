@@ -85,6 +85,7 @@ const REASONS = [
   // A new KV or PKI engine refuses requests until it has set up its storage.
   ['engine-upgrading', /upgrad(e|ing) from non-versioned|until migration has completed/i],
   ['no-such-role', /invalid role name/i],
+  ['no-such-issuer', /unable to find PKI issuer|no default issuer/],
   ['role-id-in-use', /role_id already in use/],
   ['wrong-password', /invalid username or password/],
   // Shares of different keys can have the same index, and then cannot even be combined.

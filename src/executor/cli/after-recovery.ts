@@ -9,7 +9,9 @@ import { listedEngines } from '../../history/counts.ts';
 import type { Hold } from '../../history/retention-holds.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
 import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
+import { findStillMissing, type RecoveredPart } from '../../recovery/items/still-missing.ts';
 import type { FolderReport } from '../../recovery/kv/recover-folder.ts';
+import type { LiveServer } from '../../recovery/live/server.ts';
 import { hasStore, openRepository } from '../config/repository.ts';
 import { policyOf } from '../config/retention.ts';
 import { planOfHold } from '../maintenance/plan.ts';
@@ -26,10 +28,12 @@ const OF_BACKUP = [...OF_STORE, 'origin', ...SERVER_SETTINGS];
  */
 export async function stepAfterRecovery(
   input: CommandInput,
-  { mountId = '' }: Pick<RecoveredFolder, 'mountId'>,
+  live: LiveServer,
+  recovered: RecoveredPart & Pick<RecoveredFolder, 'mountId'>,
   { engineAction }: Partial<Pick<FolderReport, 'engineAction'>>,
 ): Promise<Words | undefined> {
   const { settings, flags = {} } = input;
+  const { mountId = '' } = recovered;
   // The secrets are back, which a store that cannot be listed must not hide.
   const { latest, hold } = await readHold(input).catch((): StoredHold => ({}));
   if (latest === undefined) return undefined;
@@ -38,6 +42,7 @@ export async function stepAfterRecovery(
     // One run, so that no backup is deleted before a new one has the recovered secrets.
     const accept = EXECUTOR_COMMANDS.backUpAndAccept({ backup: hold.key, flags: repeated });
     const lines = [
+      ...(await findStillMissing(live, recovered)),
       'The break stays open until you accept it: no backup can show that these secrets are back.',
       listGivenUp(hold, settings, flags),
       '  If all that you need of that is back, back up and end the break:',
@@ -46,10 +51,12 @@ export async function stepAfterRecovery(
     return joinWords(lines, '\n');
   }
   if (engineAction !== 'enable' || !wouldRaiseAlarm(latest, mountId)) return undefined;
-  return (
+  const lines = await findStillMissing(live, recovered);
+  const when = lines.length === 0 ? 'Make it now' : 'Make it once you have all that you need';
+  const step =
     'The engine has a new UUID, so the next backup reports the old one as gone. ' +
-    `Make it now: it prints how to accept that.\n  ${EXECUTOR_COMMANDS.backUp({ flags: repeated })}`
-  );
+    `${when}: it prints how to accept that.`;
+  return [...lines, step, `  ${EXECUTOR_COMMANDS.backUp({ flags: repeated })}`].join('\n');
 }
 
 /** Whether the loss of an engine after this backup would raise an alarm. */

@@ -3,6 +3,7 @@ import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import type { Mount, MountTables } from '../../archive/opened-backup.ts';
 import { kindsOf } from '../../recovery/kinds/kinds.ts';
+import { onlyRestored } from '../../recovery/kinds/only-restored.ts';
 import { mountIn, type MountInBackup } from './items.ts';
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
@@ -87,11 +88,13 @@ export function cannotRecover(path: string, { mount: { namespace, mount, type, t
       ? `is part of an auth method of type ${entry.type}`
       : (BUILT_IN[type] ?? `${namespace}${mount} is a secrets engine of type ${entry.type}`);
   const can = kindsOf(type).map(({ noun, folder }) => `${noun[1]} (${mount}${folder})`);
+  const hidden = onlyRestored(type);
   const hint =
     (can.length === 0 ? 'Nothing of it can be recovered. ' : `Only these can be recovered there: ${can.join(', ')}. `) +
     'To read it, restore a backup into a second, isolated server: ' +
     'see docs/outage/restore.md#isolate-a-second-cluster. ' +
-    'To get it back, restore a whole backup, which undoes all later changes.';
+    (hidden === undefined ? '' : `That cannot show ${hidden}, which only a restore in place brings back. `) +
+    'To get it back, restore a whole backup, which undoes all later changes: the sooner, the fewer.';
   // An older backup may have had a KV engine at the path of another engine, or of a namespace.
   const isFinal = namespace === '' && (table === 'auth' || isBuiltIn(entry));
   return {

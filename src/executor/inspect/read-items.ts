@@ -1,6 +1,6 @@
 /** Reads the items at a path, for `recover`. */
 import type { ItemName, RecoveredItems } from '../../api/recovered-items.ts';
-import { isBuiltIn } from '../../archive/lasting-entries.ts';
+import { CEL, isBuiltIn } from '../../archive/lasting-entries.ts';
 import { isReadByOtherProduct, type OpenedBackup, UnreadableEntry } from '../../archive/opened-backup.ts';
 import { shellWord } from '../../base/shell.ts';
 import { whyUnaddressable } from '../../recovery/common/odd-names.ts';
@@ -8,7 +8,7 @@ import type { ItemKind, ItemSource } from '../../recovery/kinds/kind.ts';
 import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { findDependents } from './dependents.ts';
 import { enableRequest } from './enable-request.ts';
-import { isNamed, itemsIn, itemSourceOf, type ListedItem } from './items.ts';
+import { isNamed, itemsIn, itemSourceOf, type ListedItem, type MountInBackup } from './items.ts';
 import { cannotRecover, type InMount, type NotInBackup } from './locate.ts';
 
 /** The contents of some items. */
@@ -20,6 +20,7 @@ export interface ItemsInBackup {
   readonly within: InMount;
   readonly contents: ItemContents;
   readonly engineSettings: ItemContents['items'];
+  readonly others: number;
   /** Those that only a sandbox can read. */
   readonly forSandbox: readonly ListedItem[];
 }
@@ -53,17 +54,30 @@ export async function readItems(
   const named = listed.filter((item) => isNamed(item, rest));
   const below = listed.filter((item) => isBelow(pathInMount(item), rest));
   const wanted = isFolder ? below : named;
-  if (wanted.length === 0) return missAt(within, path, wrongForm(named, below));
+  const passedOver = isFolder && rest === '' ? celRolesIn(source, mount) : [];
+  if (wanted.length + passedOver.length === 0) return missAt(within, path, wrongForm(named, below));
   const needsSandbox = ({ kind }: ListedItem): boolean => kind.needsSandbox === true && !backup.readApi;
   const now = wanted.filter((item) => !needsSandbox(item));
   const settings = listed.filter((item) => item.kind.isEngineSetting === true && !wanted.includes(item));
+  const { items, unreadable } = await readContents(source, now);
   return {
     place: placeOf(within, isFolder),
+    others: listed.length - wanted.length - settings.length,
     engineSettings: (await readContents(source, settings)).items,
     within,
-    contents: { ...(await readContents(source, now)), dependents: await findDependents(source, mount) },
+    contents: { items, unreadable: [...unreadable, ...passedOver], dependents: await findDependents(source, mount) },
     forSandbox: wanted.filter(needsSandbox),
   };
+}
+
+/** No kind knows those of an auth method, so they are named as not coming back. */
+function celRolesIn({ storage }: ItemSource, { table }: MountInBackup): ItemContents['unreadable'] {
+  const paths = table === 'auth' ? storage.keys.filter((key) => key.startsWith(CEL)) : [];
+  return paths.map((path) => ({
+    kind: 'CEL role',
+    path,
+    reason: 'only a restore brings back those of an auth method',
+  }));
 }
 
 function placeOf(

@@ -8,6 +8,8 @@ import { apiPath, secretPath } from '../../recovery/common/paths.ts';
 import { isInPlace } from '../../recovery/common/run.ts';
 import type { ItemsOutcome, ItemsReport } from '../../recovery/items/outcome.ts';
 import { recoverItems } from '../../recovery/items/recover-items.ts';
+import { findStillMissing, type RecoveredPart } from '../../recovery/items/still-missing.ts';
+import type { EngineAction } from '../../recovery/kv/engine.ts';
 import {
   type FolderOutcome,
   type FolderRecovery,
@@ -17,7 +19,9 @@ import {
 import { type SecretOutcome, writeVersion } from '../../recovery/kv/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/kv/versions.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
+import { findEarlierPath, withTypedPath } from '../../recovery/live/moved-engine.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
+import { unlessAborted } from '../../recovery/live/requests.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import type { CommandProgress } from '../jobs/wait-for-job.ts';
 import { type ClusterBackups, failureFor, type RecoverOptions, search } from './recover-search.ts';
@@ -36,6 +40,7 @@ export interface Recovered
       | 'name'
       | 'isUndisputed'
       | 'isRestoredSearched'
+      | 'mounts'
     > {
   readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
 }
@@ -66,12 +71,19 @@ interface Run extends FolderRecovery {
 export async function recoverInto(
   live: LiveServer,
   source: ClusterBackups,
-  options: RecoverOptions & { readonly path: string },
+  typed: RecoverOptions & { readonly path: string },
   terminal: RecoveryTerminal,
 ): Promise<RecoveryEnd> {
-  const path = secretPath(live.namespace, options.path);
+  const path = secretPath(live.namespace, typed.path);
   const permissions = await readPermissions(live);
-  const found = await search(source, path, options);
+  const first = await search(source, path, typed);
+  const earlier =
+    'miss' in first
+      ? await findEarlierPath(live, path, first.miss, terminal.log).catch(unlessAborted(live))
+      : undefined;
+  const moved = earlier === undefined ? undefined : await search(source, earlier, typed);
+  const [found, options] =
+    moved === undefined || 'miss' in moved ? [first, typed] : [moved, withTypedPath(typed, typed.path)];
   const run: Run = {
     live,
     permissions,
@@ -79,11 +91,12 @@ export async function recoverInto(
     options,
     terminal,
     commandFor: source.commandFor ?? flagsFor,
-    searchIn: (backup) => search(source, path, { ...options, backup, before: undefined }),
+    searchIn: (backup) => search(source, earlier ?? path, { ...options, backup, before: undefined }),
   };
   if ('folder' in found) return intoFolder(run, found.folder);
   if ('items' in found) return intoItems(run, found.items);
   if ('secret' in found) return { report: await intoSecret(run, found.secret) };
+  source.onMiss?.();
   throw await failureFor(run, found.miss, path, options);
 }
 
@@ -91,8 +104,7 @@ async function intoFolder(run: Run, folder: RecoveredFolder): Promise<FolderOutc
   const outcome = await recoverFolder(run, folder, run.options, run.terminal);
   const { engineAction } = outcome.report;
   const isBack = outcome.failure === undefined && isInPlace(outcome.report);
-  if (isBack && engineAction !== undefined && folder.name === '')
-    run.source.onEngineRecovered?.(engineAction === 'enable');
+  if (isBack && engineAction !== undefined && folder.name === '') await showNextStep(run, folder, engineAction);
   return outcome;
 }
 
@@ -102,8 +114,20 @@ async function intoItems(run: Run, found: RecoveredItems): Promise<ItemsOutcome>
   const isEngine =
     found.enable !== undefined && found.path === found.namespace + found.mount && isInPlace(outcome.report);
   if (outcome.failure === undefined && isEngine && written > 0 && engineAction !== undefined)
-    run.source.onEngineRecovered?.(engineAction === 'enable');
+    await showNextStep(run, found, engineAction);
   return outcome;
+}
+
+/** The offer to accept a loss comes only after what is still missing. */
+async function showNextStep(
+  { live, source, terminal }: Run,
+  recovered: RecoveredPart,
+  action: EngineAction,
+): Promise<void> {
+  const step = source.stepAfterEngine?.(action === 'enable');
+  if (step === undefined) return;
+  for (const line of await findStillMissing(live, recovered)) terminal.log(line);
+  step();
 }
 
 async function intoSecret(run: Run, secret: RecoveredSecret): Promise<Recovered> {

@@ -27,8 +27,11 @@ export interface ClusterBackups extends Pick<Executor, 'runExecutor'> {
   readonly commandFor?: CommandFor;
   /** Called if the search ends without the secret. */
   readonly onMiss?: () => void;
-  /** Called once a whole engine is back in the live server, with whether it had to be enabled. */
-  readonly onEngineRecovered?: (isNew: boolean) => void;
+  /**
+   * Called once a whole engine is back in the live server, with whether it had to be enabled.
+   * @returns a function that shows how to accept its loss; undefined if nothing has to be accepted
+   */
+  readonly stepAfterEngine?: (isNew: boolean) => (() => void) | undefined;
 }
 
 /**
@@ -46,9 +49,7 @@ export async function search(source: ClusterBackups, path: string, options: Reco
       throw error;
     });
   const sent = await key.decrypt(report.envelope);
-  const result = ('miss' in sent ? sent.withheld : undefined) ?? sent;
-  if ('miss' in result) source.onMiss?.();
-  return result;
+  return ('miss' in sent ? sent.withheld : undefined) ?? sent;
 }
 
 function searchFlags(options: RecoverOptions, { lastGood }: ClusterBackups): string[] {

@@ -66,7 +66,10 @@ export function recoverCommand(context: Context): Command {
           commandFor,
           lastGood: lastGood && keyWith(cluster, options, lastGood),
           onMiss: () => notSearched(earlierTargets).forEach((line) => log(line)),
-          onEngineRecovered: (isNew) => logAttention(adviceAfterRecovery(cluster, isNew), access, log),
+          stepAfterEngine: (isNew) => {
+            const advice = adviceAfterRecovery(cluster, isNew);
+            return advice.length === 0 ? undefined : () => logAttention(advice, access, log);
+          },
         };
         const given = { ...options, backup, path };
         using node = new LeaderNode(live.node, { log, signal });

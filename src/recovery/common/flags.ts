@@ -41,7 +41,7 @@ export const RECOVER_FLAGS = {
     description: 'recover everything below the path, and enable its engine if that is gone',
     isForSearch: true,
   },
-  to: { flags: '--to <path>', description: 'write to this path of OpenBao, also in another engine or namespace' },
+  to: { flags: '--to <path>', description: 'write to this path of OpenBao' },
   overwrite: { flags: '--overwrite', description: 'also replace secrets, policies and roles that differ; never a key' },
   before: {
     flags: '--before <time>',
@@ -66,7 +66,7 @@ export const RECOVER_FLAGS = {
   },
   allowLostRestrictions: {
     flags: '--allow-lost-restrictions',
-    description: 'write even if a restriction of the backup would not hold; --yes does not cover that',
+    description: 'write even if a restriction would end',
   },
 } as const satisfies Record<keyof RecoverFlags, RecoverFlag>;
 

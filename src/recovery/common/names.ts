@@ -14,8 +14,8 @@ export function printableName(name: string): string {
 }
 
 /** The first names that may be shown, after a colon; empty if there is none. */
-export function leadingNames(names: readonly string[], maySee: MaySee): string {
-  const shown = names.filter(maySee).toSorted().slice(0, SHOWN_NAMES);
+export function leadingNames(names: readonly string[], maySee: MaySee, limit = SHOWN_NAMES): string {
+  const shown = names.filter(maySee).toSorted().slice(0, limit);
   if (shown.length === 0) return '';
   const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : '';
   return `: ${shown.map((name) => shellWord(printableName(name))).join(', ')}${more}`;

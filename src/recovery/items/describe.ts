@@ -8,7 +8,7 @@ import type { ItemDestination } from './destination.ts';
 import { itemKindOf } from './kind-of.ts';
 import type { KnownItem, PlannedItem } from './plan.ts';
 
-type Named = Pick<KnownItem, 'kind' | 'name'>;
+type Named = Pick<PlannedItem, 'kind' | 'name' | 'willWrite'>;
 
 const STATES: Readonly<Record<PlannedItem['state'], string>> = {
   missing: 'missing',
@@ -20,7 +20,7 @@ const STATES: Readonly<Record<PlannedItem['state'], string>> = {
   same: 'the same',
 };
 
-/** So many items have their details in the plan. */
+/** So many items have their details in the plan, besides those whose write grants access. */
 const SHOWN_DETAILS = 20;
 
 function count(number: number, [one, many]: ItemKind['noun']): string {
@@ -36,7 +36,7 @@ export function countItems(items: readonly Pick<KnownItem, 'kind'>[]): string {
 }
 
 /**
- * One phrase for each kind, with the first names that may be shown.
+ * One phrase for each kind, with the first names that may be shown; with all of them for a write that grants access.
  * @param maySee gets a path in the mount
  */
 export function nameItems(items: readonly Named[], label: string, maySee: MaySee): string[] {
@@ -44,9 +44,18 @@ export function nameItems(items: readonly Named[], label: string, maySee: MaySee
     Map.groupBy(items, ({ kind }) => kind),
     ([{ noun, folder }, group]) => {
       const names = group.map(({ name }) => name);
-      return `${count(names.length, noun)}${label}${leadingNames(names, (name) => maySee(folder + name))}`;
+      const shown = leadingNames(
+        names,
+        (name) => maySee(folder + name),
+        group.some(opensAccess) ? Infinity : undefined,
+      );
+      return `${count(names.length, noun)}${label}${shown}`;
     },
   );
+}
+
+function opensAccess({ kind, willWrite }: Named): boolean {
+  return willWrite && kind.grantsAccess === true;
 }
 
 /** What a backup has at the path. */
@@ -58,7 +67,7 @@ export function describeFound(
   const groups = Map.groupBy(unreadable, ({ kind, reason }) => `${kind}\n${reason}`).values();
   const lost = Array.from(groups).flatMap(([first, ...others]) => {
     if (first === undefined) return [];
-    const noun = itemKindOf(found, first)?.noun ?? [first.kind, first.kind];
+    const noun = itemKindOf(found, first)?.noun ?? [first.kind, `${first.kind}s`];
     const paths = [first, ...others].map(({ path }) => path);
     const reason = paths.some(maySee) ? ` (${printableName(first.reason)})` : '';
     return `  ${count(paths.length, noun)} that cannot come back${reason}${leadingNames(paths, maySee)}`;
@@ -86,14 +95,17 @@ export function describeItemPlan(plan: readonly PlannedItem[], destination: Item
 
 function describeDetails(plan: readonly PlannedItem[]): string[] {
   const detailed = plan.filter(({ comparison }) => (comparison?.details?.length ?? 0) > 0);
-  const more = detailed.length - SHOWN_DETAILS;
+  const left = new Set(detailed.filter((item) => !opensAccess(item)).slice(SHOWN_DETAILS));
+  const more = left.size;
   return [
-    ...detailed.slice(0, SHOWN_DETAILS).flatMap(({ kind, name, comparison }) => [
-      '',
-      `  ${kind.noun[0]} ${printableName(name)}:`,
-      // A tab is ordinary in a policy.
-      ...(comparison?.details ?? []).map((line) => `    ${line.split('\t').map(printableName).join('\t')}`),
-    ]),
+    ...detailed
+      .filter((item) => !left.has(item))
+      .flatMap(({ kind, name, comparison }) => [
+        '',
+        `  ${kind.noun[0]} ${printableName(name)}:`,
+        // A tab is ordinary in a policy.
+        ...(comparison?.details ?? []).map((line) => `    ${line.split('\t').map(printableName).join('\t')}`),
+      ]),
     ...(more > 0 ? ['', `  Add --output=json for the details of ${more} more.`] : []),
   ];
 }

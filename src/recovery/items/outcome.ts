@@ -128,9 +128,16 @@ export function reportOfPlan(
     ...reportTuning(tuning, isTuned),
     ...(cautions.length > 0 && { warnings: cautions.map(({ text }) => text) }),
     ...(defects.length > 0 && { defects: defects.map(({ text }) => text) }),
-    limits: [...new Set([...written].flatMap((item) => item.kind.limitsOf?.(item) ?? item.kind.limits ?? []))],
+    limits: writes === undefined ? [] : limitsAfter(destination, writes),
     items: [...items, ...unreadable],
   };
+}
+
+function limitsAfter({ isOwn }: ItemDestination, { sent, written }: ItemWrites): string[] {
+  const limits = [...sent].flatMap(([item, { state }]) =>
+    written.has(item) ? (item.kind.limitsOf?.(item, { state, isOwn }) ?? []) : [],
+  );
+  return [...new Set(limits.map(printableName))];
 }
 
 /** Why something is missing after the writes; undefined if all of this backup is back. */

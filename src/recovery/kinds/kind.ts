@@ -107,8 +107,6 @@ export interface ItemKind<Content = unknown> {
   readonly isEngineSetting?: boolean;
   /** Whether a server removes such items by itself, so that it is no loss if only older backups have them. */
   readonly expires?: boolean;
-  /** What does not come back with such items, as a sentence for the result. */
-  readonly limits?: string;
 
   /**
    * The items of a mount by their names, each with the fields that show a change. No sandbox is needed. The fields have
@@ -123,8 +121,11 @@ export interface ItemKind<Content = unknown> {
    * When an item was created, in milliseconds since 1970, if a new one of the same name would hide it in later backups.
    */
   createdAt?(content: Content): number | undefined;
-  /** As {@link limits}, for what holds only for some items. */
-  limitsOf?(item: Item<Content>): string | undefined;
+  /**
+   * What has not come back with an item that was written, as a sentence for the result.
+   * @param write the state that it had right before, and whether the mount is the backup's own
+   */
+  limitsOf?(item: Item<Content>, write: Pick<ItemComparison, 'state'> & Pick<ItemTarget, 'isOwn'>): string | undefined;
   /** What a token needs to compare and write an item, besides `read` on its path. */
   rights(item: Item<Content>, state: LiveState): readonly Right[];
   /** Changes nothing. It is called for the plan, right before `write`, and after it. */

@@ -1,7 +1,11 @@
 /** Finds an engine of a backup that the live server has at another path. A move keeps its UUID. */
-import type { SecretLocation } from '../../api/recovered.ts';
+import type { Miss, SecretLocation } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
-import { type LiveEngine, liveEngines } from './mounts.ts';
+import { trimSlashes } from '../../base/paths.ts';
+import { note, type Words } from '../../base/words.ts';
+import type { RecoverFlags } from '../common/flags.ts';
+import { printableName } from '../common/names.ts';
+import { isSameMount, type LiveEngine, liveEngines, resolvePath } from './mounts.ts';
 import { listAll, unlessAborted } from './requests.ts';
 import type { LiveServer } from './server.ts';
 
@@ -54,4 +58,29 @@ async function* namespacesFrom(live: LiveServer, namespace: string): AsyncGenera
   yield namespace;
   const children = await listAll(live, `${namespace}sys/namespaces`).catch(unlessAborted(live));
   for (const child of children ?? []) yield* namespacesFrom(live, namespace + child);
+}
+
+/**
+ * For a path that no backup has: where the backups have it, if its mount was moved after all of them.
+ * @param path from the root namespace, as is the result
+ */
+export async function findEarlierPath(
+  live: LiveServer,
+  path: string,
+  { mounts }: Miss,
+  log: (line: Words) => void,
+): Promise<string | undefined> {
+  if (mounts === undefined) return undefined;
+  const { namespace, mount: now, rest } = await resolvePath(live, path);
+  const before = mounts.find(({ mountId }) => mountId !== undefined && mountId === now?.uuid);
+  if (now === undefined || before === undefined || isSameMount(before, { namespace, mount: now.path }))
+    return undefined;
+  const from = before.namespace + before.mount;
+  log(note(`${namespace}${now.path} was at ${printableName(from)} in the backup, and is followed there`));
+  return trimSlashes(from + rest);
+}
+
+/** The flags for a run that has found the user's path at an earlier one. It writes to the path that was typed. */
+export function withTypedPath<Flags extends RecoverFlags>(flags: Flags, typed: string): Flags {
+  return flags.file === undefined ? { ...flags, to: flags.to ?? typed } : flags;
 }

@@ -16,6 +16,7 @@ import { changesFailure, whyUnfollowable } from '../../../recovery/views/changes
 import { pathToFollow, PERIOD_HELP, periodOf } from '../../../recovery/views/changes/request.ts';
 import { type BackupsInRange, routeThrough } from '../../operations/changes/backups.ts';
 import { follow, type FollowInput } from '../../operations/changes/follow.ts';
+import { followingMoves } from '../../operations/moved-mounts.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { type BackupQuery, backupsToTry, LATEST } from '../../repository/select.ts';
 import { withAsOf } from '../as-of.ts';
@@ -82,7 +83,7 @@ export const changesCommand: Command = {
     const following: FollowInput = {
       route: await findRoute(repository, selector, since, signal),
       since,
-      withBackup: (facts, scope, read) => opener.open({ facts, reader }, scope, read),
+      withBackup: followingMoves((facts, scope, read) => opener.open({ facts, reader }, scope, read), log),
       isGone: async (key) => !(await repository.exists(manifestKey(key), signal)),
       onProgress: (progress) => log(isForPlugin ? JSON.stringify(progress) : describeProgress(progress)),
       onNotOpened: (failure) => {

@@ -25,7 +25,7 @@ export async function runRecoverFolder(
     return resultOfWrites(
       'folder',
       outcome,
-      isBack ? await stepAfterRecovery(input, folder, outcome.report) : undefined,
+      isBack ? await stepAfterRecovery(input, session.live, folder, outcome.report) : undefined,
     );
   });
 }

@@ -27,6 +27,10 @@ export async function runRecoverItems(
       found.enable !== undefined &&
       outcome.report.written > 0 &&
       isInPlace(outcome.report);
-    return resultOfWrites('items', outcome, isDone ? await stepAfterRecovery(input, found, outcome.report) : undefined);
+    return resultOfWrites(
+      'items',
+      outcome,
+      isDone ? await stepAfterRecovery(input, session.live, found, outcome.report) : undefined,
+    );
   });
 }

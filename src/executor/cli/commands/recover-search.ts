@@ -1,6 +1,7 @@
 import type { Found } from '../../../api/recovered-folder.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import { locate } from '../../inspect/locate.ts';
+import { followingMoves } from '../../operations/moved-mounts.ts';
 import type { BackupOpener, WithBackup } from '../../operations/open-backup.ts';
 import { backupOfOtherServers, backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
 import { rollbackOf } from '../../operations/recover/discarded.ts';
@@ -31,8 +32,9 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
   const { repository, reader, selector } = source;
   const last = typeof fallback === 'string' ? fallback : undefined;
   const backups = candidatesOf(source, (stored) => backupsToSearch(stored, selector, last, signal), signal);
+  const open = followingMoves((facts, scope, read) => opener.open({ facts, reader }, scope, read), log);
   const withBackup: WithBackup = (facts, scope, read) =>
-    opener.open({ facts, reader }, scope, async (opened) => {
+    open(facts, scope, async (opened) => {
       if (opened.sandbox !== undefined && !(await isOnlyForFile(opened, path, options))) requireNoOlderSandbox(opened);
       return read(opened);
     });

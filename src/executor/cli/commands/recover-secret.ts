@@ -31,9 +31,11 @@ export async function runRecoverSecret(
   if (withLive !== undefined) {
     log(`\n${shown}`);
     const given = { ...options, process, log, signal };
-    const outcome = await withLive((session) => writeVersion(session, secret, version, given));
-    const isBack = outcome.written && isInPlace({ path: secret.path, ...outcome });
-    const next = isBack ? await stepAfterRecovery(input, secret, {}) : undefined;
+    const [outcome, next] = await withLive(async (session) => {
+      const end = await writeVersion(session, secret, version, given);
+      const isBack = end.written && isInPlace({ path: secret.path, ...end });
+      return [end, isBack ? await stepAfterRecovery(input, session.live, secret, {}) : undefined] as const;
+    });
     const done = `${outcome.to}: ${Number(outcome.written)} written, from ${secret.backup}, made ${secret.made}`;
     return {
       data: { ...data, secret: { path: secret.path, ...outcome } },

@@ -1,9 +1,12 @@
+import type { Miss } from '../../../api/recovered.ts';
 import type { Found } from '../../../api/recovered-folder.ts';
 import { Failure, type FailureCode } from '../../../base/failure.ts';
 import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/common/doubts.ts';
 import { applyChoice, RECOVER_FLAGS, type RecoverFlags, requireRecoverFlags } from '../../../recovery/common/flags.ts';
 import { namespaceIn, secretPath } from '../../../recovery/common/paths.ts';
 import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
+import { findEarlierPath, withTypedPath } from '../../../recovery/live/moved-engine.ts';
+import { unlessInterrupted } from '../../operations/recover/search.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
@@ -18,6 +21,7 @@ import {
   STORE_SETTINGS,
 } from '../command.ts';
 import { runRecoverFolder } from './recover-folder.ts';
+import type { RecoverRun } from './recover-run.ts';
 import { type PathSearch, searchOf } from './recover-search.ts';
 import { runRecoverSecret } from './recover-secret.ts';
 
@@ -71,12 +75,6 @@ export const recoverCommand: Command = {
       comment: 'Save a secret from a snapshot file',
       command:
         'backup-executor recover secret/app/db --backup ./any.snap --seal-file=/etc/openbao/openbao.hcl --file db.json',
-    },
-    {
-      comment: 'Find a secret as it was before it was overwritten',
-      command:
-        'backup-executor recover secret/app/db --config bao.yaml --seal-file=/etc/openbao/openbao.hcl ' +
-        '--before 2026-12-18T09:30:00Z',
     },
     {
       comment: 'Bring back a secrets engine that was disabled',
@@ -134,12 +132,29 @@ export async function runRecover(
   const path = secretPath(namespaceIn(env), argument);
   // Only a write needs the client of the live server.
   const withLive = writesToServer(options) ? (await import('../live-server.ts')).liveServerOf(input) : undefined;
-  const found = await search(path);
-  const run = { input, withLive, commandFor, searchIn: (backup: string) => search(path, backup) };
+  const first = await search(path);
+  const earlier = 'miss' in first ? await askForEarlierPath(input, path, first.miss) : undefined;
+  const moved = earlier === undefined ? undefined : await search(earlier);
+  const searchIn = (backup: string): Promise<Found> => search(earlier ?? path, backup);
+  if (moved === undefined || 'miss' in moved) return handOver({ input, withLive, commandFor, searchIn }, first);
+  const toTyped = { ...input, options: withTypedPath(options, argument) };
+  return handOver({ input: toTyped, withLive, commandFor, searchIn }, moved);
+}
+
+/** Only a run that would write asks the live server. If that fails, the miss is still the answer. */
+async function askForEarlierPath(input: CommandInput, path: string, miss: Miss): Promise<string | undefined> {
+  if (miss.mounts === undefined || recoverCommand.asks?.(input.options, input.argument) !== true) return undefined;
+  const { liveServerOf } = await import('../live-server.ts');
+  return Promise.try(() => liveServerOf(input)(({ live }) => findEarlierPath(live, path, miss, input.log))).catch(
+    unlessInterrupted,
+  );
+}
+
+async function handOver(run: RecoverRun, found: Found): Promise<CommandResult> {
   if ('folder' in found) return runRecoverFolder(run, found.folder);
   if ('items' in found) return (await import('./recover-items.ts')).runRecoverItems(run, found.items);
   if ('secret' in found) {
-    requireFlags(options, false);
+    requireFlags(run.input.options, false);
     return runRecoverSecret(run, found.secret);
   }
   const { code, message, hint } = found.miss.failure;

@@ -57,7 +57,8 @@ export async function missOf(search: BackupSearch<object>, path: string): Promis
   }
   const misses = [...search.misses.values()].map(({ miss }) => miss);
   const miss = misses.find(({ failure }) => failure) ?? misses.find(({ readPath }) => readPath);
-  if (miss?.failure === undefined) return { ...miss, failure: await notFound(search, path) };
+  if (miss?.failure === undefined)
+    return { ...miss, failure: await notFound(search, path), mounts: search.firstMounts };
   return { ...miss, failure: miss.isFinal === true ? miss.failure : withUnread(search, miss.failure) };
 }
 

@@ -36,7 +36,7 @@ function startSearch<T extends object>(
 }
 
 async function itemsOf(search: BackupSearch<object>, hit: Hit<ItemsInBackup>): Promise<RecoveredItems> {
-  const { place, within, engineSettings } = hit.found;
+  const { place, within, engineSettings, others } = hit.found;
   const origin = await newerBackups(search, hit, { ...place, name: within.rest });
   const contents = await withSandboxItems(search, hit);
   const more = await findOlderItems(search, hit, contents);
@@ -48,6 +48,7 @@ async function itemsOf(search: BackupSearch<object>, hit: Hit<ItemsInBackup>): P
     isNamed: search.input.isNamed === true,
     ...contents,
     engineSettings,
+    others,
     ...more,
   };
 }
@@ -166,13 +167,16 @@ function mayHavePath(backup: BackupFacts, known: BackupFacts, mountId = ''): boo
 /** The backup that the values are from. */
 async function sourceOf(
   search: BackupSearch<object>,
-  { backup: { manifest, rollback }, clusterId }: Hit<object>,
-): Promise<Pick<Origin, 'backup' | 'made' | 'clusterId' | 'rolledBackTo' | 'isRestoredSearched' | 'ofOtherServers'>> {
+  { backup: { manifest, rollback }, clusterId, mounts }: Hit<object>,
+): Promise<
+  Pick<Origin, 'backup' | 'made' | 'clusterId' | 'rolledBackTo' | 'isRestoredSearched' | 'ofOtherServers' | 'mounts'>
+> {
   const restored = search.backups.find((each) => each.manifest.key === rollback?.key);
   return {
     backup: manifest.key,
     made: manifest.started.toISOString(),
     clusterId,
+    mounts,
     rolledBackTo: rollback?.key,
     isRestoredSearched: restored && !restored.rollback && !search.failures.has(restored),
     ofOtherServers: await search.input.findOfOtherServers?.(manifest),

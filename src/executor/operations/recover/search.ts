@@ -1,9 +1,10 @@
-import type { Miss } from '../../../api/recovered.ts';
+import type { Miss, Origin } from '../../../api/recovered.ts';
 import { nameOf, objectProblem, withKey } from '../../../archive/backup-names.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import { type OpenedBackup, type ReadScope, UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { asFailure, type Failure } from '../../../base/failure.ts';
 import { warning, type Words, words } from '../../../base/words.ts';
+import { listMounts } from '../../inspect/all-mounts.ts';
 import type { NotInBackup } from '../../inspect/locate.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SearchedBackup, WithBackup } from '../open-backup.ts';
@@ -38,6 +39,8 @@ export interface Hit<T> {
   readonly backup: Backup;
   /** The cluster that it was made of. */
   readonly clusterId: string;
+  /** Read with the path only, and not for other questions. */
+  readonly mounts?: Origin['mounts'];
 }
 
 type Missing = Extract<NotInBackup, { miss: unknown }>;
@@ -54,6 +57,8 @@ export class BackupSearch<T extends object> {
   /** The backups that are damaged, or in which the entry at the path is. */
   readonly failures = new Map<Backup, Failure>();
   readonly scope: ReadScope;
+  /** Those of the first backup that was read. */
+  firstMounts: Origin['mounts'];
   readonly #look: (backup: OpenedBackup) => Promise<T | NotInBackup>;
   /** Why the list of backups has ended early. It matters only if no listed backup has the path. */
   #listFailure: Failure | undefined;
@@ -140,8 +145,18 @@ export class BackupSearch<T extends object> {
    * @param purpose begins the line of progress
    * @returns undefined if the backup or that entry is damaged
    */
-  read(backup: Backup, purpose = 'looking into'): Promise<Hit<T | NotInBackup> | undefined> {
-    return this.readWith(this.#look, backup, purpose);
+  async read(backup: Backup, purpose = 'looking into'): Promise<Hit<T | NotInBackup> | undefined> {
+    let mounts: Origin['mounts'];
+    const look = async (opened: OpenedBackup): Promise<T | NotInBackup> => {
+      const found = await this.#look(opened);
+      // A table of another namespace that cannot be read must not keep the path from coming back.
+      if (!('miss' in found) || this.firstMounts === undefined)
+        mounts = await listMounts(opened).catch(unlessInterrupted);
+      this.firstMounts ??= mounts;
+      return found;
+    };
+    const hit = await this.readWith(look, backup, purpose);
+    return hit && { ...hit, mounts };
   }
 
   /** As {@link read}, with another question. */

@@ -65,7 +65,10 @@ export const appRole: ItemKind<Values> = {
   noun: ['AppRole role', 'AppRole roles'],
   types: ['auth/approle'],
   parts: [ROLE_ID],
-  limits: 'Secret IDs do not come back with a deleted role. ' + `Create new ones with: ${BAO.createSecretId()}`,
+  limitsOf: ({ content }, { state }) =>
+    state === 'missing' && content['bind_secret_id'] !== false
+      ? `Secret IDs do not come back with a deleted role. Create new ones with: ${BAO.createSecretId()}`
+      : undefined,
   list: (source) => listRoles(source, storedSettings),
   read: async (source, name) => {
     const role = {

@@ -6,13 +6,13 @@ import type { Dependents } from '../../../api/recovered-items.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../../base/concurrently.ts';
 import { BAO } from '../../../printed/bao.ts';
-import type { Caution } from '../../common/cautions.ts';
+import type { Caution, Defect } from '../../common/cautions.ts';
 import { leadingNames, printableName } from '../../common/names.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
 import { requestServer } from '../../live/requests.ts';
 import type { ItemTarget } from '../kind.ts';
 import { namesWord } from '../policy-text.ts';
-import { mayList } from '../requests.ts';
+import { mayList, requestLive } from '../requests.ts';
 
 type Alias = NonNullable<Dependents['aliases']>[number];
 
@@ -133,4 +133,13 @@ function readInNamespace({ live, namespace }: ItemTarget, path: string): Promise
     ignoreForbidden(error);
     return 'unknown' as const;
   });
+}
+
+/** For `ItemKind.defectsOf`: an auth method that was enabled again refuses every login until it is configured. */
+export async function defectsOfMethod(target: ItemTarget): Promise<Defect[]> {
+  if (target.isOwn === true || target.found?.dependents?.hasConfig === false) return [];
+  if ((await requestLive(target, 'GET', 'config')) !== undefined) return [];
+  const path = target.namespace + target.mount;
+  const hint = `It does not come back from a backup. Write ${path}config as before: the roles need nothing more.`;
+  return [{ text: `${path} has no config, so every login fails`, hint }];
 }

@@ -7,7 +7,7 @@ import type { ItemKind, ItemTarget } from '../kind.ts';
 import { compareKnown } from '../known-fields.ts';
 import { PLAIN_NAME, requestLive } from '../requests.ts';
 import { compareFields, listRoles, readRole, unreturnedFields } from '../role-fields.ts';
-import { cautionsOfMethod } from './dependents.ts';
+import { cautionsOfMethod, defectsOfMethod } from './dependents.ts';
 
 /**
  * Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the
@@ -74,9 +74,7 @@ function roleKind(noun: string, types: readonly string[], defaults: Values): Ite
     ...AUTH_ROLE,
     noun: [noun, `${noun}s`],
     types,
-    limits:
-      'The configuration of the auth method is not recovered. ' +
-      'If the method was enabled again, logins fail until you write its config.',
+    defectsOf: defectsOfMethod,
     list: (source) => listRoles(source, (stored) => settingsOf(stored, defaults)),
     read: (source, name) => readRole(source, ROLES + name),
     lostFields: (source, name, listed) => unreturnedFields(source, listed, ROLES + name),

@@ -3,14 +3,24 @@ import { X509Certificate } from 'node:crypto';
 import type * as z from 'zod';
 import { valuesSchema } from '../../../api/recovered.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
+import { shellWord } from '../../../base/shell.ts';
+import type { Defect } from '../../common/cautions.ts';
 import { fieldsIn, isEmpty, withoutEmpty } from '../../common/fields.ts';
-import type { ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
+import type { Item, ItemComparison, ItemKind, ItemTarget } from '../kind.ts';
 import { compareKnown } from '../known-fields.ts';
 import { compareFields } from '../role-fields.ts';
 import { storedAddresses } from './addresses.ts';
 import { defaultsOf, defaultsSchema, importIssuer } from './default-issuer.ts';
 import { cautionsOfIssuers, defectsOfNames, namedIssuerSchema, nameFor } from './issuer-names.ts';
-import { issuerWith, type LiveIssuer, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
+import {
+  issuerWith,
+  ISSUING,
+  liveDefault,
+  type LiveIssuer,
+  liveIssuers,
+  requireIssuer,
+  updateIssuer,
+} from './live-ca.ts';
 import { hasRevoked, revokeIssuer } from './live-revocations.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
 import { requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
@@ -18,8 +28,6 @@ import { requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 const schema = namedIssuerSchema.extend({ settings: valuesSchema, defaults: defaultsSchema });
 
 type Issuer = z.output<typeof schema>;
-
-const ISSUING = 'issuing-certificates';
 
 /** The issuers of an engine. */
 export const issuer: ItemKind<Issuer> = {
@@ -29,8 +37,8 @@ export const issuer: ItemKind<Issuer> = {
   listedAt: 'issuers/',
   grantsAccess: true,
   schema,
-  limits:
-    'Issuers that came back have new IDs. One that had no name, or whose name is in use, has its old ID as its name.',
+  limitsOf: ({ name, content: { id } }, { state }) =>
+    state === 'changed' ? undefined : `The issuer ${name} has a new ID. It had ${id}.`,
   list: async ({ storage }) =>
     new Map(Array.from((await storedCa(storage)).issuers, ([label, stored]) => [label, fieldsOf(stored)])),
   read: async (source, label) => {
@@ -46,7 +54,7 @@ export const issuer: ItemKind<Issuer> = {
   compare: (target, { content }) =>
     compareKnown(target, 'issuer/any', content.settings, (settings) => compareIssuer(target, { ...content, settings })),
   cautionsOf: cautionsOfIssuers,
-  defectsOf: defectsOfNames,
+  defectsOf: async (target, items) => [...(await lackingKeys(target, items)), ...(await defectsOfNames(target, items))],
   write: async (target, { content }) => {
     const { certificate, defaults } = content;
     const found = issuerWith(await liveIssuers(target), certificate);
@@ -76,6 +84,24 @@ async function compareIssuer(target: ItemTarget, content: Issuer): Promise<ItemC
 async function lacksRevocation(target: ItemTarget, content: Issuer, live: LiveIssuer | undefined): Promise<boolean> {
   if (live !== undefined && (live.revoked || live.issuer_id === content.id)) return false;
   return hasRevoked(target, content.certificate);
+}
+
+/**
+ * A server makes no issuer without a key its default, and deletes no key that an issuer uses. So only a recovery that
+ * was cut short leaves such an issuer, and a backup from then lacks the key too.
+ */
+async function lackingKeys(target: ItemTarget, items: readonly Item<Issuer>[]): Promise<Defect[]> {
+  const [all, { default: defaultId }] = [await liveIssuers(target), await liveDefault(target)];
+  return items.flatMap(({ name, content }): Defect[] => {
+    const live = issuerWith(all, content.certificate);
+    const older = target.found?.older.find(({ names }) => names.includes(`issuer/${name}/crl`));
+    if (live?.key_id !== '' || (live.issuer_id !== defaultId && older === undefined)) return [];
+    const hint =
+      older === undefined
+        ? 'Recover it from a backup that has the key, which --before selects.'
+        : `An older backup has the key: run the command again with --backup=${shellWord(older.backup)}`;
+    return [{ code: 'object-missing', text: `issuer ${name}: it has no private key, so it signs nothing`, hint }];
+  });
 }
 
 function fieldsOf(stored: StoredIssuer | undefined): Values {

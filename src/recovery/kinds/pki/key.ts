@@ -24,9 +24,12 @@ export const issuerKey: ItemKind<z.output<typeof schema>> = {
   listedAt: 'keys/',
   schema,
   hasPrivateKeys: true,
-  limits:
-    'Certificates that were revoked after the backup are valid again. The list of issued certificates did not come ' +
-    'back, so revoke one with certificate=@FILE instead of its serial number.',
+  // The backup's own engine still has its certificates and its revocations.
+  limitsOf: (_item, { isOwn }) =>
+    isOwn === true
+      ? undefined
+      : 'Certificates that were revoked after the backup are valid again. The list of issued certificates did not ' +
+        'come back, so revoke one with certificate=@FILE instead of its serial number.',
   list: async ({ storage }) =>
     new Map(Array.from((await storedCa(storage)).keys, ([label, key]) => [label, fieldsOf(key)])),
   read: async ({ storage }, label) => {

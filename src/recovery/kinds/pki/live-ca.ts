@@ -6,6 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
+import { isRefusedFor } from '../../../openbao/refusal.ts';
 import { differingFields, fieldsIn, withoutEmpty } from '../../common/fields.ts';
 import { writeAndCheck } from '../../live/checked-write.ts';
 import type { ItemTarget } from '../kind.ts';
@@ -28,6 +29,8 @@ const keySchema = z.object({
   subject_key_id: z.string().optional(),
 });
 
+/** The usage without which an issuer signs no certificate. */
+export const ISSUING = 'issuing-certificates';
 const DELTA_URLS = 'delta_crl_distribution_points';
 
 /** An issuer, with all fields of the API. */
@@ -103,4 +106,13 @@ export function configure(
       return lacking.length === 0 ? undefined : `it has other values for ${lacking.join(', ')}`;
     },
   });
+}
+
+/** The issuer that a role would sign with. @param reference an ID, a name, or `default` */
+export async function issuerAt(target: ItemTarget, reference: string): Promise<LiveIssuer | undefined> {
+  const issuer = await requestLive(target, 'GET', `issuer/${reference}`).catch((error: unknown) => {
+    if (isRefusedFor(error, 'no-such-issuer')) return undefined;
+    throw error;
+  });
+  return issuerSchema.optional().parse(issuer);
 }

@@ -33,7 +33,7 @@ export const revocation: ItemKind<z.output<typeof schema>> = {
   listedAt: 'certs/revoked/',
   schema,
   expires: true,
-  limits: "The revocations have today's time, not their original one.",
+  limitsOf: () => "The revocations have today's time, not their original one.",
   list: async ({ storage }) =>
     new Map(Array.from((await findRevocations(storage)).keys(), (serial) => [serial, { revoked: true }])),
   read: async ({ storage }, serial) => {

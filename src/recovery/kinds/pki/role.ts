@@ -1,19 +1,16 @@
+import * as z from 'zod';
 import type { Values } from '../../../archive/opened-backup.ts';
+import { forEachConcurrently } from '../../../base/concurrently.ts';
+import type { Defect } from '../../common/cautions.ts';
 import { withoutFields } from '../../common/fields.ts';
-import type { ItemKind, ItemTarget } from '../kind.ts';
+import { leadingNames } from '../../common/names.ts';
+import type { Item, ItemKind, ItemTarget } from '../kind.ts';
 import { compareKnown } from '../known-fields.ts';
 import { ifMissing, PLAIN_NAME, requestLive } from '../requests.ts';
 import { listRoles, readRole, unreturnedFields } from '../role-fields.ts';
-import { liveDefault, liveIssuers } from './live-ca.ts';
-import {
-  compareReferring,
-  type Referring,
-  referringSchema,
-  withCertificates,
-  withLabels,
-  withLiveIds,
-} from './references.ts';
-import { storedCa } from './stored-ca.ts';
+import { issuerAt, ISSUING, type LiveIssuer } from './live-ca.ts';
+import { compareReferring, referringSchema, withCertificates, withLabels, withLiveIds } from './references.ts';
+import { type StoredCa, storedCa } from './stored-ca.ts';
 
 /** No write sets these fields of a response, and they have no effect. */
 const READ_ONLY = new Set(['name', 'allow_token_displayname', 'max_path_length']);
@@ -64,14 +61,52 @@ function withBitsOf(role: Values, other: Values): Values {
   return { ...role, signature_bits: other['signature_bits'] };
 }
 
-async function hasIssuerOf(target: ItemTarget, { issuer_ref: reference }: Values): Promise<boolean> {
-  if (reference === 'default') return (await liveDefault(target)).default !== '';
-  return (await liveIssuers(target)).some(
-    ({ issuer_id: id, issuer_name: name }) => reference === id || reference === name,
-  );
+const roleSchema = referringSchema.extend({
+  /** Set if its issuer could not issue in the backup either. Absent from older executors. */
+  wasUnusable: z.boolean().optional(),
+});
+
+type Role = z.output<typeof roleSchema>;
+
+/** A CEL role chooses its issuer when it runs. */
+function referenceOf({ issuer_ref: reference }: Values): string | undefined {
+  return typeof reference === 'string' ? reference || 'default' : undefined;
 }
 
-function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): ItemKind<Referring> {
+function couldIssue({ byId, defaultIssuer }: StoredCa, reference: string): boolean {
+  const named = [...byId.values()].find(({ id, name }) => reference === id || reference === name);
+  const issuer = reference === 'default' ? defaultIssuer : named;
+  return issuer !== undefined && issuer.keyId !== '' && String(issuer.settings['usage']).includes(ISSUING);
+}
+
+/** Why an issuer signs nothing for a role; undefined if it does. */
+function whyUnusable(issuer: LiveIssuer | undefined): string | undefined {
+  if (issuer === undefined) return 'is missing';
+  if (issuer.key_id === '') return 'has no private key';
+  if (issuer.revoked) return 'is revoked';
+  return issuer.usage.includes(ISSUING) ? undefined : `lacks the usage ${ISSUING}`;
+}
+
+async function defectsOf(target: ItemTarget, items: readonly Item<Role>[]): Promise<Defect[]> {
+  const references = new Map<string, string | undefined>();
+  await forEachConcurrently(items, async ({ name, content }) => {
+    if (content.wasUnusable !== true)
+      references.set(name, referenceOf((await requestLive(target, 'GET', `roles/${name}`)) ?? {}));
+  });
+  const defects: Defect[] = [];
+  for (const [reference, roles] of Map.groupBy(references.keys(), (name) => references.get(name))) {
+    const why = reference === undefined ? undefined : whyUnusable(await issuerAt(target, reference));
+    if (why === undefined) continue;
+    const which = `${roles.length === 1 ? 'PKI role' : 'PKI roles'}${leadingNames(roles, () => true).slice(1)}`;
+    const hint =
+      `If the issuer was lost, recover ${target.namespace}${target.mount} with --recursive. ` +
+      'Otherwise set another issuer_ref.';
+    defects.push({ text: `${which}: the issuer ${reference} ${why}, so nothing is issued`, hint });
+  }
+  return defects;
+}
+
+function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): ItemKind<Role> {
   const readLive = async (target: ItemTarget, name: string, wanted: Values): Promise<Values | undefined> => {
     const role = await requestLive(target, 'GET', folder + name).catch(ifMissing);
     return role && writable(isDefaultBits(role) && isDefaultBits(wanted) ? withBitsOf(role, wanted) : role);
@@ -81,7 +116,7 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
     types: ['pki'],
     folder,
     names: PLAIN_NAME,
-    schema: referringSchema,
+    schema: roleSchema,
     needsSandbox: true,
     grantsAccess: true,
     list: async (source) => {
@@ -90,7 +125,12 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
         withLabels(ca, writable(withApiNames(isDefaultBits(stored) ? { ...stored, signature_bits: 0 } : stored)));
       return listRoles(source, fieldsOf, storedIn);
     },
-    read: async (source, name) => withCertificates(source, writable(await readRole(source, folder + name))),
+    read: async (source, name) => {
+      const fields = writable(await readRole(source, folder + name));
+      const reference = referenceOf(fields);
+      const wasUnusable = reference !== undefined && !couldIssue(await storedCa(source.storage), reference);
+      return { ...(await withCertificates(source, fields)), ...(wasUnusable && { wasUnusable }) };
+    },
     rights: ({ name }) => [['update', folder + name]],
     lostFields: (source, name, listed) => unreturnedFields(source, withoutFields(listed, OF_ENTERPRISE), folder + name),
     compare: (target, { name, content }) =>
@@ -98,7 +138,10 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
         const live = await readLive(target, name, fields);
         if (live === undefined) return { state: 'missing' };
         // While the issuer of a role is missing, Vault shows the default whatever is stored.
-        const isHidden = isDefaultBits(live) && !isDefaultBits(fields) && !(await hasIssuerOf(target, live));
+        const isHidden =
+          isDefaultBits(live) &&
+          !isDefaultBits(fields) &&
+          (await issuerAt(target, referenceOf(live) ?? 'default')) === undefined;
         return compareReferring(target, isHidden ? withBitsOf(live, fields) : live, { ...content, fields });
       }),
     write: async (target, { name, content }) => {
@@ -108,6 +151,6 @@ function roleKind(noun: ItemKind['noun'], folder: string, storedIn: string): Ite
 }
 
 /** The roles by which an engine issues certificates. */
-export const pkiRole = roleKind(['PKI role', 'PKI roles'], 'roles/', 'role/');
+export const pkiRole: ItemKind<Role> = { ...roleKind(['PKI role', 'PKI roles'], 'roles/', 'role/'), defectsOf };
 /** Roles that are programs in CEL. Only OpenBao has them. */
 export const celRole = roleKind(['CEL role', 'CEL roles'], 'cel/roles/', 'cel/role/');

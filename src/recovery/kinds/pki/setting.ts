@@ -73,8 +73,10 @@ export const pkiSetting: ItemKind<Referring> = {
   // Any other name is another endpoint.
   names: /(?!)/,
   schema: referringSchema,
-  limitsOf: ({ name }) =>
-    name === 'acme' ? 'ACME accounts and their EAB keys did not come back. Clients have to register again.' : undefined,
+  limitsOf: ({ name, content }, { isOwn }) =>
+    name === 'acme' && content.fields['enabled'] === true && isOwn !== true
+      ? 'ACME accounts and their EAB keys did not come back. Clients have to register again.'
+      : undefined,
   list: async ({ storage }) => {
     const ca = await storedCa(storage);
     const listed = new Map<string, Values>();

@@ -21,8 +21,8 @@ export const transitKey: ItemKind<Entries> = {
   names: PLAIN_NAME,
   schema: entriesSchema,
   hasPrivateKeys: true,
-  limits:
-    'Versions of a transit key that were made after the backup are not back, ' +
+  limitsOf: () =>
+    'If a transit key was rotated after the backup, those versions are not back, ' +
     'and a rotation gives their numbers to other versions.',
   list: async ({ storage }) => {
     const keys = new Map<string, Values>();

@@ -1,0 +1,24 @@
+/** The secrets engines and auth methods of all namespaces in a backup. */
+import { type ListedMount } from '../../api/recovered.ts';
+import { isBuiltIn } from '../../archive/lasting-entries.ts';
+import { type MountTables } from '../../archive/opened-backup.ts';
+import { mountIn, type MountInBackup } from './items.ts';
+
+/** Those of the namespaces that are open, with the ones that every namespace has. */
+export async function mountsBelow(backup: MountTables, namespace = ''): Promise<MountInBackup[]> {
+  const mounts: MountInBackup[] = [];
+  for (const table of ['mounts', 'auth'] as const)
+    for (const entry of await backup.mounts(namespace, table)) mounts.push(mountIn(namespace, table, entry));
+  for (const name of await backup.namespaces(namespace)) {
+    if ((await backup.namespaceState(namespace, name)) === 'open')
+      mounts.push(...(await mountsBelow(backup, namespace + name)));
+  }
+  return mounts;
+}
+
+/** Those that somebody has enabled, as they are sent. */
+export async function listMounts(backup: MountTables): Promise<ListedMount[]> {
+  return (await mountsBelow(backup))
+    .filter(({ entry, mount }) => !isBuiltIn(entry) && mount !== 'auth/token/')
+    .map(({ namespace, mount, type, entry }) => ({ namespace, mount, type, mountId: entry.uuid }));
+}
