@@ -59,6 +59,24 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     await expectStillRevoked();
   });
 
+  test('WEAKER-2: a CA does not get its key while one of its revocations is not back', async () => {
+    const engine = await PkiEngine.enable(server(), 'unrevoked');
+    await engine.fillSimply(1);
+    await engine.request('DELETE', 'roles/any');
+    const { plugin } = await backUp(server(), folder());
+    await remove('sys/mounts/unrevoked');
+    const beforeRequest = (_method: string, path: string): void => {
+      if (path.endsWith('/revoke')) throw new Failure('server-failed', 'refused');
+    };
+
+    expect(await plugin('unrevoked/', { recursive: true, beforeRequest })).toMatchObject(
+      ends(15, '1 issuer key not written'),
+    );
+    expect(await engine.list('keys')).toEqual([]);
+    expect(await plugin('unrevoked/', { recursive: true })).toMatchObject({ exit: 0 });
+    expect((await engine.readCrl('root')).serials).toHaveLength(1);
+  });
+
   test('WEAKER-2: settings that were put back to their defaults are changes, and a CRL with revocations stays', async () => {
     const engine = await PkiEngine.enable(server(), 'settings');
     const root = await engine.root('root');
@@ -134,6 +152,11 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     expect(await executor('recover own/ --recursive --yes --overwrite')).toMatchObject({ exit: 0 });
     expect(await tuningOf('own')).toMatchObject({ default_lease_ttl: 3_600, max_lease_ttl: 768 * 3_600 });
     expect((await executor('recover own/ --recursive --yes')).output).not.toContain('tuning');
+
+    await enable('other', 1);
+    const ofOther = await tuningOf('other');
+    expect(await executor('recover own/ --recursive --yes --overwrite --to=other/')).toMatchObject({ exit: 0 });
+    expect(await tuningOf('other')).toEqual(ofOther);
   });
 
   test("WEAKER-3: a role does not come back with longer-lived tokens than its method's tuning allowed", async () => {

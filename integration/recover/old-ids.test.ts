@@ -38,7 +38,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       await write(path, Object.fromEntries(fields.split(' ').map((field) => field.split('=') as [string, string])));
   }
 
-  test('OLD-ID-1: the client of a disabled entity does not get in again by --yes alone', async () => {
+  test('IDS-1: the client of a disabled entity does not get in again by --yes alone', async () => {
     const accessor = await enableMethod('machines', 'approle');
     for (const name of ['retired', 'working']) {
       await write(`auth/machines/role/${name}`, {
@@ -72,7 +72,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     await logIn('working');
   });
 
-  test('OLD-ID-1: a group that is denied, a templated policy and an MFA enforcement are named', async () => {
+  test('IDS-1: a group that is denied, a templated policy and an MFA enforcement are named', async () => {
     const accessor = await enableMethod('people', 'jwt');
     const configure = () => write('auth/people/config', { jwt_validation_pubkeys: [tokenIssuer().publicKey] });
     await configure();
@@ -141,7 +141,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     issuing_certificates: ['{{cluster_aia_path}}/issuer/{{issuer_id}}/der'],
   };
 
-  test('OLD-ID-2: the addresses with an issuer ID in old certificates work, and so do the roles', async () => {
+  test('IDS-2: the addresses with an issuer ID in old certificates work, and so do the roles', async () => {
     const { engine, root, revoked } = await startCa('public', WITH_IDS);
     await putPolicy('signer', 'public/issuer/root/sign/*', 'update');
     const { executor } = await backUpFor(machine(), server(), folder());
@@ -156,12 +156,14 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     expect(await engine.verifyOnline(revoked, root)).toContain('certificate revoked');
     expect(await engine.verifyOnline(fresh, root)).toContain('leaf: OK');
     expect(await issuerFetchedFor(revoked)).toBe(root.certificate);
+    await executor('backup');
+    // The older backup has the same issuer under its earlier name.
     expect(await executor('recover public/ --recursive --yes')).toMatchObject(
       ends(0, 'has all of this backup already'),
     );
   });
 
-  test("OLD-ID-2: in the backup's own engine, a later role that has the issuer's name is named", async () => {
+  test("IDS-2: in the backup's own engine, a later role that has the issuer's name is named", async () => {
     const { engine, root, revoked } = await startCa('own', WITH_IDS);
     const { executor } = await backUpFor(machine(), server(), folder());
     await engine.write('roles/later', { allow_any_name: true, issuer_ref: 'root' });
@@ -174,7 +176,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     expect(await engine.verifyOnline(revoked, root)).toContain('certificate revoked');
   });
 
-  test('OLD-ID-2: an address that leads to a new root of the same name is no success, until the default is the old one', async () => {
+  test('IDS-2: an address that leads to a new root of the same name is no success, until the default is the old one', async () => {
     const { engine, root, revoked } = await startCa('twice', { crl_distribution_points: ['{{cluster_path}}/crl'] });
     await engine.request('DELETE', 'roles/any');
     const { executor } = await backUp(server(), folder());

@@ -109,7 +109,7 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       expect(lost.match(/(?<=- transit\/keys\/)\S+/g)).toEqual(names);
 
       expect(await backups.run('recover transit/keys/aes256-gcm96 --yes')).toMatchObject(
-        ends(0, /aes256-gcm96, versions 1 to 3, last rotated [^]*after the backup are not back/),
+        ends(0, /aes256-gcm96, versions 1 to 3, last rotated [^]*after the backup, those versions are not back/),
       );
       const states = (state: string) => Object.fromEntries(names.map((name) => [name, state]));
       expect(await backups.recoverAll('transit/keys/')).toEqual({

@@ -193,3 +193,10 @@ export function sentence({
 export function withoutStop(text = ''): string {
   return text.replace(/\.$/, '');
 }
+
+/** For `catch`: what is read only for advice must not keep the work itself from being done. */
+export function unlessInterrupted(error: unknown): undefined {
+  const failure = asFailure(error);
+  if (failure.code === 'interrupted') throw failure;
+  return undefined;
+}

@@ -3,9 +3,9 @@ import { KubeClient } from '../../../src/kube/client.ts';
 import { Informer } from '../../../src/kube/informer.ts';
 import { ConfigMap } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
+import { TcpProxy } from '../../faults/tcp-proxy.ts';
 import { until } from '../../servers/until.ts';
 import { openKubeFixture } from './fixture.ts';
-import { TcpProxy } from '../../faults/tcp-proxy.ts';
 
 test('it knows what changed while the API server could not be reached', async () => {
   await using shop = await openKubeFixture();

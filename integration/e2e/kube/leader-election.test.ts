@@ -3,9 +3,9 @@ import { KubeClient } from '../../../src/kube/client.ts';
 import { Lease } from '../../../src/kube/kinds.ts';
 import { whileLeading } from '../../../src/kube/leader-election.ts';
 import { createMetrics } from '../../../src/telemetry/metrics.ts';
+import { TcpProxy } from '../../faults/tcp-proxy.ts';
 import { until } from '../../servers/until.ts';
 import { type KubeFixture, openKubeFixture } from './fixture.ts';
-import { TcpProxy } from '../../faults/tcp-proxy.ts';
 
 interface Candidate {
   leads(): boolean;

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { type Dependents } from '../../api/recovered-items.ts';
 import { type OpenedBackup, type Values } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
+import { unlessInterrupted } from '../../base/failure.ts';
 import { keysIn } from '../../recovery/common/paths.ts';
 import { type ItemSource } from '../../recovery/kinds/kind.ts';
 import { issuerReferences } from '../../recovery/kinds/pki/addresses.ts';
@@ -45,8 +46,12 @@ interface Identities {
   readonly enforcements: readonly Enforcement[];
 }
 
-/** @returns undefined if the mount has no such IDs, or only a sandbox could tell */
-export async function findDependents(source: ItemSource, mount: MountInBackup): Promise<Dependents | undefined> {
+/** @returns undefined if the mount has no such IDs, or they cannot be read. A plan then says that it does not know. */
+export function findDependents(source: ItemSource, mount: MountInBackup): Promise<Dependents | undefined> {
+  return readDependents(source, mount).catch(unlessInterrupted);
+}
+
+async function readDependents(source: ItemSource, mount: MountInBackup): Promise<Dependents | undefined> {
   const { backup, namespace } = source;
   if (mount.type === 'system') {
     const methods = await backup.mounts(namespace, 'auth');

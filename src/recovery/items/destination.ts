@@ -183,7 +183,7 @@ export function relationOf(
 }
 
 /**
- * The tuning of the mount, if it is the backup's own or has taken its place.
+ * The tuning of the mount, unless only some items are copied into it.
  * @returns undefined if nothing differs
  */
 export async function planItemTuning(
@@ -193,7 +193,8 @@ export async function planItemTuning(
   overwrite: boolean,
 ): Promise<TuningPlan | undefined> {
   const isWhole = found.path === found.namespace + found.mount;
-  if (!isWhole && !isSameMount(found, { namespace, mount })) return undefined;
-  const tuned = { namespace, mount, mountId: found.mountId, isWhole };
+  const isInPlace = isSameMount(found, { namespace, mount });
+  if (!isWhole && !isInPlace) return undefined;
+  const tuned = { namespace, mount, mountId: found.mountId, isWhole, isInPlace };
   return planTuning(session, tuned, found.enable ?? found.authSettings, overwrite);
 }

@@ -8,7 +8,7 @@ import { findDefects } from './defects.ts';
 import { countItems, nameItems, warningsAboutItems } from './describe.ts';
 import { failureAfter, type ItemsOutcome, type Planned, reportOfPlan } from './outcome.ts';
 import type { PlannedItem } from './plan.ts';
-import type { ItemWrites } from './write.ts';
+import { type ItemWrites, WOULD_WEAKEN } from './write.ts';
 
 /** Checks whether what is there now works, and says what is not as it was. */
 export async function showResult(
@@ -66,6 +66,11 @@ function leftovers({ found, plan, maySee }: Planned, writes: ItemWrites): string
       (line) => `${line}. To replace what OpenBao has, add --overwrite`,
     ),
     ...Array.from(left, ([label, items]) => nameItems(items, ` ${label}`, maySee)).flat(),
+    // The failure has only the first cause.
+    ...[...writes.failed.values()]
+      .slice(1)
+      .filter(({ reason }) => reason === WOULD_WEAKEN)
+      .map(({ message, hint }) => `${message}. ${hint}`),
   ];
 }
 

@@ -31,6 +31,9 @@ export interface ItemWriting {
   readonly log: (line: Words) => void;
 }
 
+/** The `reason` of a failure for an item that was left out, since a restriction would not hold. */
+export const WOULD_WEAKEN = 'would-weaken';
+
 /** A failure has so many lines of a comparison. */
 const SHOWN_DETAILS = 10;
 
@@ -69,7 +72,7 @@ async function writeItem(
   target: ItemTarget,
   item: PlannedItem,
   writing: ItemWriting,
-  { sent, kept }: ItemWrites,
+  { sent, kept, failed }: ItemWrites,
 ): Promise<'written' | 'kept'> {
   const { kind } = item;
   const path = pathIn(target, item);
@@ -80,7 +83,7 @@ async function writeItem(
       before = await kind.compare(target, item);
       if (IS_THERE.has(before.state)) return;
       requireAsPlanned(path, item, before);
-      requireNoWeaker(item, before, writing);
+      if (writing.mayWeaken !== true) requireNoWeaker(item, before, writing.destination, failed);
       if (!sent.has(item)) sent.set(item, before);
       await kind.write(target, item, before);
     },
@@ -102,12 +105,28 @@ function requireAsPlanned(path: string, { state, comparison }: PlannedItem, now:
   throw changedMeanwhile(path);
 }
 
-/** An engine that was gone could not be asked for its fields before the question. */
-function requireNoWeaker(item: PlannedItem, now: ItemComparison, { destination, mayWeaken }: ItemWriting): void {
+/**
+ * Refuses what the question has not covered: an engine that was gone could not be asked for its fields, and nobody knew
+ * which writes would fail.
+ */
+function requireNoWeaker(
+  item: PlannedItem,
+  now: ItemComparison,
+  destination: ItemDestination,
+  failed: ItemWrites['failed'],
+): void {
+  const { kind, name } = item;
   const shown = new Set(cautionsOfItem(item, item.comparison, destination).map(({ text }) => text));
   const unshown = cautionsOfItem(item, now, destination).find((each) => each.endsRestriction && !shown.has(each.text));
-  if (unshown === undefined || mayWeaken === true) return;
-  throw new Failure('config', unshown.text, { hint: 'To write it all the same, add --allow-lost-restrictions.' });
+  const lacking = kind.restrictedBy && failed.keys().find((other) => other.kind === kind.restrictedBy);
+  const problem = lacking
+    ? `${kind.noun[0]} ${name}: would come back without the ${lacking.kind.noun[0]} ${lacking.name}`
+    : unshown?.text;
+  if (problem === undefined) return;
+  throw new Failure('config', problem, {
+    reason: WOULD_WEAKEN,
+    hint: 'To write it all the same, add --allow-lost-restrictions.',
+  });
 }
 
 function differenceIn({ state, details = [] }: ItemComparison): string | undefined {

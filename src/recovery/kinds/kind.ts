@@ -99,12 +99,16 @@ export interface ItemKind<Content = unknown> {
   readonly hasPrivateKeys?: boolean;
   /** Whether such an item lets somebody in, or lets somebody do more. */
   readonly grantsAccess?: boolean;
+  /** A kind that is written earlier, and that takes back some of what this one allows. */
+  readonly restrictedBy?: ItemKind;
   /** Whether `read` needs `backup.readApi`, and so a sandbox. */
   readonly needsSandbox?: boolean;
   /** Why it comes back only with its whole mount, if that is so. */
   readonly onlyWithMount?: string;
   /** Whether it is a setting of its secrets engine, which also comes back if that is enabled for other items. */
   readonly isEngineSetting?: boolean;
+  /** A field of its list and of its content by which it is known in a backup that has it under another name. */
+  readonly identifiedBy?: string;
   /** Whether a server removes such items by itself, so that it is no loss if only older backups have them. */
   readonly expires?: boolean;
 

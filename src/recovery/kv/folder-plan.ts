@@ -3,6 +3,7 @@ import type { FolderSecret, RecoveredFolder } from '../../api/recovered-folder.t
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import { inFolder } from '../common/paths.ts';
+import { isSameMount } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import { planTuning, type TuningPlan } from '../live/tuning.ts';
 import type { Destination } from './destination.ts';
@@ -118,7 +119,8 @@ async function planEngineTuning(session: FolderSession, overwrite: boolean): Pro
   const { name, mountId, settings } = session.folder;
   const { namespace, mount, name: nameThere } = session.destination;
   if (name !== '' || nameThere !== '') return undefined;
-  return planTuning(session, { namespace, mount, mountId, isWhole: true }, settings.enable, overwrite);
+  const isInPlace = isSameMount(session.folder, session.destination);
+  return planTuning(session, { namespace, mount, mountId, isWhole: true, isInPlace }, settings.enable, overwrite);
 }
 
 function planSecret(

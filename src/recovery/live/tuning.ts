@@ -40,6 +40,8 @@ export interface TuningPlan {
   readonly forbidden: readonly string[];
   /** The other fields that differ. */
   readonly left: readonly string[];
+  /** Whether a recovery of the whole mount with `--overwrite` would write some of those. */
+  readonly canOverwrite: boolean;
 }
 
 /** A live mount, and what a recovery does with it. */
@@ -48,6 +50,8 @@ export interface TunedMount extends Place {
   readonly mountId?: string | undefined;
   /** Whether all of the backup's mount is recovered into it. Otherwise its tuning is only shown. */
   readonly isWhole: boolean;
+  /** Whether it has the path of the backup's mount. One that only gets a copy keeps its tuning. */
+  readonly isInPlace: boolean;
 }
 
 /**
@@ -57,25 +61,24 @@ export interface TunedMount extends Place {
  */
 export async function planTuning(
   { live, permissions }: LiveSession,
-  { mountId, isWhole, ...place }: TunedMount,
+  { mountId, isWhole, isInPlace, ...place }: TunedMount,
   inBackup: Values | undefined,
   overwrite: boolean,
 ): Promise<TuningPlan | undefined> {
-  const there = inBackup && (await readTuning(live, place));
-  if (there === undefined || inBackup === undefined) return undefined;
+  if (inBackup === undefined) return undefined;
+  const there = await readTuning(live, place);
+  if (there === undefined) return undefined;
   const { found, system, uuid } = there;
   const [wanted, isOwn] = [tuningOf(inBackup, system), uuid === mountId];
   const differing = differingFields(found, wanted);
   if (differing.length === 0 || (isOwn && !isWhole)) return undefined;
   const isMissing = (field: string): boolean => !isOwn && !(field in found);
-  const due = differing.filter((field) => isWhole && isTunable(field) && (overwrite || isMissing(field)));
+  const replaceable = isOwn || isInPlace ? differing.filter((field) => !FIXED.includes(field)) : [];
+  const due = replaceable.filter((field) => isWhole && (overwrite || isMissing(field)));
   const isPermitted = due.length === 0 || (await permissions.allow('update', tunePath(place)));
   const left = differing.filter((field) => !due.includes(field));
-  return { place, found, wanted, left, toWrite: isPermitted ? due : [], forbidden: isPermitted ? [] : due };
-}
-
-function isTunable(field: string): boolean {
-  return !FIXED.includes(field);
+  const [toWrite, forbidden] = isPermitted ? [due, []] : [[], due];
+  return { place, found, wanted, toWrite, forbidden, left, canOverwrite: replaceable.length > due.length };
 }
 
 function tunePath(place: Place): string {
@@ -158,8 +161,8 @@ export function cautionsOfTuning(plan: TuningPlan | undefined): Caution[] {
   const fields = [...(plan?.left ?? []), ...(plan?.forbidden ?? [])];
   if (plan === undefined || fields.length === 0) return [];
   const path = plan.place.namespace + plan.place.mount;
-  const how = plan.left.some(isTunable) ? `. To replace it, recover ${path} with --recursive and --overwrite` : '';
-  const fixed = fields.every(isTunable) ? '' : `. Only enabling a mount sets ${FIXED.join(', ')}`;
+  const how = plan.canOverwrite ? `. To replace it, recover ${path} with --recursive and --overwrite` : '';
+  const fixed = fields.some((field) => FIXED.includes(field)) ? `. Only enabling a mount sets ${FIXED.join(', ')}` : '';
   const text = `the tuning of ${path} is not the backup's (${describeTuning(plan, fields).join('; ')})${how}${fixed}`;
   return [{ text, endsRestriction: fields.some((field) => isLooser(plan, field)) }];
 }

@@ -1,12 +1,11 @@
 import type { Miss } from '../../../api/recovered.ts';
 import type { Found } from '../../../api/recovered-folder.ts';
-import { Failure, type FailureCode } from '../../../base/failure.ts';
+import { Failure, type FailureCode, unlessInterrupted } from '../../../base/failure.ts';
 import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/common/doubts.ts';
 import { applyChoice, RECOVER_FLAGS, type RecoverFlags, requireRecoverFlags } from '../../../recovery/common/flags.ts';
 import { namespaceIn, secretPath } from '../../../recovery/common/paths.ts';
 import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
 import { findEarlierPath, withTypedPath } from '../../../recovery/live/moved-engine.ts';
-import { unlessInterrupted } from '../../operations/recover/search.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';

@@ -2,12 +2,13 @@
  * What other backups have of one secret: a version that the newest one lacks, or the secret that had its path before.
  */
 import type { RecoveredSecret, RecoveredVersion } from '../../../api/recovered.ts';
+import { unlessInterrupted } from '../../../base/failure.ts';
 import { isSameTime, isSameValues } from '../../../recovery/kv/settings.ts';
 import type { SecretInBackup } from '../../inspect/find-secret.ts';
 import type { NotInBackup } from '../../inspect/locate.ts';
 import type { ItemsInBackup } from '../../inspect/read-items.ts';
 import { lacksEngine, showsLoss } from './manifests.ts';
-import { type BackupSearch, type Hit, unlessInterrupted } from './search.ts';
+import type { BackupSearch, Hit } from './search.ts';
 
 type Secret = SecretInBackup['secret'];
 type Search = BackupSearch<SecretInBackup | ItemsInBackup>;

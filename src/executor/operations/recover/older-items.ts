@@ -5,13 +5,15 @@
 import type { OlderBackup } from '../../../api/recovered.ts';
 import type { RecoveredItems } from '../../../api/recovered-items.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
+import { unlessInterrupted } from '../../../base/failure.ts';
+import { isRecord } from '../../../base/json.ts';
 import { itemKindOf } from '../../../recovery/items/kind-of.ts';
 import { pathInMount } from '../../../recovery/kinds/kinds.ts';
-import { isNamed, itemsIn, itemSourceOf } from '../../inspect/items.ts';
+import { isNamed, itemsIn, itemSourceOf, type ListedItem } from '../../inspect/items.ts';
 import { findMount } from '../../inspect/locate.ts';
 import { isBelow, type ItemContents, type ItemsInBackup, readContents } from '../../inspect/read-items.ts';
 import { chooseToCheck } from './manifests.ts';
-import { type Backup, type BackupSearch, type Hit, unlessInterrupted } from './search.ts';
+import type { Backup, BackupSearch, Hit } from './search.ts';
 
 type Place = ItemsInBackup['place'];
 
@@ -36,13 +38,14 @@ export async function findOlderItems(
   const isFolder = place.path.endsWith('/');
   const seen = new Set([...items, ...unreadable].map(({ path }) => path));
   const created = creationTimes(place, items);
+  const known = pathsByIdentity(place, items);
   const madeSince = ({ manifest }: Backup): Set<string> =>
     new Set([...created].filter(([, time]) => manifest.started.getTime() < time + SECOND).map(([path]) => path));
   const rest = search.after(chosen).filter((backup) => isFolder || madeSince(backup).size > 0);
   const unread = new Set(rest);
   const [older, recreated]: [OlderBackup[], OlderBackup[]] = [[], []];
   for (const backup of chooseToCheck(search.backups, rest, place.mountId)) {
-    const look = (opened: OpenedBackup): Promise<Glance | undefined> => glance(opened, place, madeSince(backup));
+    const look = (opened: OpenedBackup): Promise<Glance | undefined> => glance(opened, place, madeSince(backup), known);
     const { found } = (await search.readWith(look, backup, 'looking for more in').catch(unlessInterrupted)) ?? {};
     if (found === undefined) continue;
     unread.delete(backup);
@@ -63,9 +66,15 @@ function withNames({ manifest: { key, started }, rollback }: Backup, names: read
 
 /**
  * @param dated the items whose times of creation are wanted
+ * @param known see {@link pathsByIdentity}
  * @returns undefined if the namespace is sealed or locked
  */
-async function glance(backup: OpenedBackup, place: Place, dated: ReadonlySet<string>): Promise<Glance | undefined> {
+async function glance(
+  backup: OpenedBackup,
+  place: Place,
+  dated: ReadonlySet<string>,
+  known: ReadonlyMap<unknown, string>,
+): Promise<Glance | undefined> {
   const isFolder = place.path.endsWith('/');
   const within = await findMount(backup, isFolder ? place.path.slice(0, -1) : place.path);
   if ('closed' in within) return undefined;
@@ -75,11 +84,35 @@ async function glance(backup: OpenedBackup, place: Place, dated: ReadonlySet<str
     (item) =>
       item.kind.expires !== true && (isFolder ? isBelow(pathInMount(item), within.rest) : isNamed(item, within.rest)),
   );
+  const laterPath = laterPaths(listed, known);
   const { items } = await readContents(
     source,
     listed.filter((item) => dated.has(pathInMount(item))),
   );
-  return { paths: listed.map(pathInMount), created: creationTimes(place, items) };
+  const renamed = items.map((item) => ({ ...item, path: laterPath(item.path) }));
+  return { paths: listed.map((item) => laterPath(pathInMount(item))), created: creationTimes(place, renamed) };
+}
+
+/** The paths of the items that can be known under another name, by what identifies each. */
+function pathsByIdentity(place: Place, items: ItemContents['items']): Map<unknown, string> {
+  return new Map(
+    items.flatMap((item) => {
+      const field = itemKindOf(place, item)?.identifiedBy;
+      return field !== undefined && isRecord(item.content) ? [[item.content[field], item.path] as const] : [];
+    }),
+  );
+}
+
+/** An issuer that was renamed, as by a recovery, is no further one, and neither is what lies below its path. */
+function laterPaths(listed: readonly ListedItem[], known: ReadonlyMap<unknown, string>): (path: string) => string {
+  const renamed = listed.flatMap((item) => {
+    const later = item.kind.identifiedBy === undefined ? undefined : known.get(item.fields[item.kind.identifiedBy]);
+    return later === undefined ? [] : [[pathInMount(item), later] as const];
+  });
+  return (path) => {
+    const [before = '', later = ''] = renamed.find(([each]) => `${path}/`.startsWith(`${each}/`)) ?? [];
+    return later + path.slice(before.length);
+  };
 }
 
 function creationTimes(place: Place, items: ItemContents['items']): Map<string, number> {

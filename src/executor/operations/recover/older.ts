@@ -1,13 +1,14 @@
 /** What other backups have of a folder, beyond the one that is recovered. */
 import type { OlderBackup } from '../../../api/recovered.ts';
 import type { FolderSecret, RecoveredFolder } from '../../../api/recovered-folder.ts';
+import { unlessInterrupted } from '../../../base/failure.ts';
 import { folderOf } from '../../../base/paths.ts';
 import { isSameTime, isSameValues } from '../../../recovery/kv/settings.ts';
 import type { Deletions, NotInBackup } from '../../inspect/locate.ts';
 import type { FolderInBackup } from '../../inspect/read-folder.ts';
 import type { ItemsInBackup } from '../../inspect/read-items.ts';
 import { chooseToCheck, findBeforeLoss, listsEngine } from './manifests.ts';
-import { type Backup, type BackupSearch, type Hit, unlessInterrupted } from './search.ts';
+import type { Backup, BackupSearch, Hit } from './search.ts';
 
 type Folder = FolderInBackup['folder'];
 type Search = BackupSearch<FolderInBackup | ItemsInBackup>;

@@ -4,6 +4,7 @@ import type { FolderSecret, Found } from '../../../api/recovered-folder.ts';
 import type { RecoveredItems } from '../../../api/recovered-items.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
+import { unlessInterrupted } from '../../../base/failure.ts';
 import { findSecret, type SecretInBackup } from '../../inspect/find-secret.ts';
 import { findMount, type NotInBackup } from '../../inspect/locate.ts';
 import { readFolder } from '../../inspect/read-folder.ts';
@@ -15,7 +16,7 @@ import { closedIn, missOf, withoutValues } from './miss.ts';
 import { findMore, hasOtherPath } from './older.ts';
 import { findOlderItems } from './older-items.ts';
 import { withSandboxItems } from './sandbox-items.ts';
-import { BackupSearch, type Hit, type SearchInput, unlessInterrupted } from './search.ts';
+import { BackupSearch, type Hit, type SearchInput } from './search.ts';
 
 type SecretHit = Hit<SecretInBackup>;
 

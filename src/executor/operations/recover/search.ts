@@ -2,7 +2,7 @@ import type { Miss, Origin } from '../../../api/recovered.ts';
 import { nameOf, objectProblem, withKey } from '../../../archive/backup-names.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import { type OpenedBackup, type ReadScope, UnreadableEntry } from '../../../archive/opened-backup.ts';
-import { asFailure, type Failure } from '../../../base/failure.ts';
+import { asFailure, type Failure, unlessInterrupted } from '../../../base/failure.ts';
 import { warning, type Words, words } from '../../../base/words.ts';
 import { listMounts } from '../../inspect/all-mounts.ts';
 import type { NotInBackup } from '../../inspect/locate.ts';
@@ -202,11 +202,4 @@ export class BackupSearch<T extends object> {
   #warn(key: string, failure: Failure): void {
     this.input.log(warning(words`${key} is skipped: ${objectProblem(failure, key)}`));
   }
-}
-
-/** For `catch`: a backup that is read only for advice must not keep the chosen one from being used. */
-export function unlessInterrupted(error: unknown): undefined {
-  const failure = asFailure(error);
-  if (failure.code === 'interrupted') throw failure;
-  return undefined;
 }

@@ -38,7 +38,7 @@ export async function cautionsOfMethod(
   const intro = `${path} is not the auth method of the backup`;
   const dependents = found?.dependents;
   if (dependents?.accessor === undefined) {
-    const text = `${intro}, and the backup executor is too old to tell which identities and policies hung on that one`;
+    const text = `${intro}, and the backup executor could not tell which identities and policies hung on that one`;
     return [{ text, endsRestriction: true }];
   }
   const succession = { target, path, dependents, accessor: there.accessor ?? '' };

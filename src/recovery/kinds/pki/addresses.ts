@@ -8,7 +8,7 @@ import { isEmpty } from '../../common/fields.ts';
 import type { Place } from '../../live/server.ts';
 import type { ItemSource } from '../kind.ts';
 import { oncePer } from '../once-per.ts';
-import { storedCa, type StoredIssuer } from './stored-ca.ts';
+import { storedCa, type StoredIssuer, storedIssuerAt } from './stored-ca.ts';
 import { storedSetting } from './stored-settings.ts';
 
 /** An address that led to an issuer. */
@@ -30,17 +30,18 @@ const ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 /** The addresses in the settings of an engine, by the ID of the issuer that each leads to. */
 export const storedAddresses = oncePer(async (source: ItemSource): Promise<Map<string, Address[]>> => {
-  const { byId, defaultIssuer } = await storedCa(source.storage);
+  const ca = await storedCa(source.storage);
   const shared = (await storedSetting(source.storage, 'urls')) ?? {};
   const { path, aia_path: aiaPath } = (await storedSetting(source.storage, 'cluster')) ?? {};
   const addresses = new Map<string, Address[]>();
-  for (const template of new Set([...byId.values()].flatMap((issuer) => urlsOf(issuer, shared)))) {
+  for (const template of new Set([...ca.byId.values()].flatMap((issuer) => urlsOf(issuer, shared)))) {
     const reference = referenceIn(template, source);
-    if (reference === undefined) continue;
-    const issuer = [...byId.values()].find(({ id, name }) => [id, name].includes(reference));
-    const id = (reference === 'default' ? defaultIssuer : issuer)?.id;
+    const issuer = reference === undefined ? undefined : storedIssuerAt(ca, reference);
+    if (reference === undefined || issuer === undefined) continue;
+    // In the certificates of another issuer, such an address did not lead to theirs before either.
+    if (reference === 'default' && !urlsOf(issuer, shared).includes(template)) continue;
     const url = template.replace('{{cluster_path}}', String(path)).replace('{{cluster_aia_path}}', String(aiaPath));
-    if (id !== undefined) addresses.set(id, [...(addresses.get(id) ?? []), { url, reference }]);
+    addresses.set(issuer.id, (addresses.get(issuer.id) ?? []).concat({ url, reference }));
   }
   return addresses;
 });

@@ -78,6 +78,8 @@ function deadAddresses(target: ItemTarget, { addresses = [] }: NamedIssuer, reac
 }
 
 async function ofPolicies(target: ItemTarget, references: readonly string[]): Promise<Caution[]> {
+  if (target.found !== undefined && target.found.dependents === undefined && references.some(Boolean))
+    return [{ text: 'it is not known which policies have its earlier ID or name' }];
   const words = references.map((reference) => issuerPath(target.mount, reference));
   const policies = (target.found?.dependents?.policies ?? []).filter(({ word }) => words.includes(word));
   const isShown = policies.length > 0 && (await mayList(target, 'sys/policies/acl/'));

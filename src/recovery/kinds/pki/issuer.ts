@@ -36,6 +36,7 @@ export const issuer: ItemKind<Issuer> = {
   folder: 'issuer/',
   listedAt: 'issuers/',
   grantsAccess: true,
+  identifiedBy: 'certificate',
   schema,
   limitsOf: ({ name, content: { id } }, { state }) =>
     state === 'changed' ? undefined : `The issuer ${name} has a new ID. It had ${id}.`,

@@ -5,6 +5,7 @@ import { hideServerText, requestLive } from '../requests.ts';
 import { defaultsOf, defaultsSchema, requireDefault } from './default-issuer.ts';
 import { liveKeys } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
+import { revocation } from './revocation.ts';
 import { requireIntact, storedCa, type StoredPrivateKey } from './stored-ca.ts';
 
 const schema = z.object({
@@ -24,6 +25,7 @@ export const issuerKey: ItemKind<z.output<typeof schema>> = {
   listedAt: 'keys/',
   schema,
   hasPrivateKeys: true,
+  restrictedBy: revocation,
   // The backup's own engine still has its certificates and its revocations.
   limitsOf: (_item, { isOwn }) =>
     isOwn === true

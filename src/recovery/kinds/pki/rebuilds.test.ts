@@ -12,8 +12,8 @@ test('a run that is not killed puts the settings back, also on a server that rou
     delta_rebuild_interval: '15m',
   };
   let config: object = own;
-  const request: LiveServer['node']['request'] = (_method, _path, { body } = {}) => {
-    config = { ...config, ...(JSON.parse(JSON.stringify(body ?? {}).replace(/\.\d+s/, 's')) as object) };
+  const request: LiveServer['node']['request'] = (_method, _path, options) => {
+    config = { ...config, ...(JSON.parse(JSON.stringify(options?.body ?? {}).replace(/\.\d+s/, 's')) as object) };
     return Promise.resolve({ data: config });
   };
   const live = { node: { request, address: 'live' }, token: '', namespace: '', signal: new AbortController().signal };

@@ -10,7 +10,7 @@ import { ifMissing, PLAIN_NAME, requestLive } from '../requests.ts';
 import { listRoles, readRole, unreturnedFields } from '../role-fields.ts';
 import { issuerAt, ISSUING, type LiveIssuer } from './live-ca.ts';
 import { compareReferring, referringSchema, withCertificates, withLabels, withLiveIds } from './references.ts';
-import { type StoredCa, storedCa } from './stored-ca.ts';
+import { type StoredCa, storedCa, storedIssuerAt } from './stored-ca.ts';
 
 /** No write sets these fields of a response, and they have no effect. */
 const READ_ONLY = new Set(['name', 'allow_token_displayname', 'max_path_length']);
@@ -36,9 +36,14 @@ const RENAMED = new Map([
   ['validation_program', 'cel_program'],
 ]);
 
+/** OpenBao 2.4 returns such a field of a role from Vault empty, and refuses that in a write. */
+function isUnsharedDefault(field: string, value: unknown): boolean {
+  return UNSHARED_DEFAULTS.has(field) && (value === '' || value === UNSHARED_DEFAULTS.get(field));
+}
+
 function writable(fields: Values): Values {
   const entries = Object.entries(fields).filter(
-    ([field, value]) => !READ_ONLY.has(field) && UNSHARED_DEFAULTS.get(field) !== value,
+    ([field, value]) => !READ_ONLY.has(field) && !isUnsharedDefault(field, value),
   );
   // A server takes null for its default, which is not empty for key_usage.
   return Object.fromEntries(entries.map(([field, value]) => [field, value ?? []]));
@@ -73,9 +78,8 @@ function referenceOf({ issuer_ref: reference }: Values): string | undefined {
   return typeof reference === 'string' ? reference || 'default' : undefined;
 }
 
-function couldIssue({ byId, defaultIssuer }: StoredCa, reference: string): boolean {
-  const named = [...byId.values()].find(({ id, name }) => reference === id || reference === name);
-  const issuer = reference === 'default' ? defaultIssuer : named;
+function couldIssue(ca: StoredCa, reference: string): boolean {
+  const issuer = storedIssuerAt(ca, reference);
   return issuer !== undefined && issuer.keyId !== '' && String(issuer.settings['usage']).includes(ISSUING);
 }
 

@@ -160,6 +160,13 @@ export function displayName({ id, name }: { readonly id: string; readonly name: 
   return name === '' ? id : name;
 }
 
+/** @param reference an ID, a name, or `default` */
+export function storedIssuerAt({ byId, defaultIssuer }: StoredCa, reference: string): StoredIssuer | undefined {
+  return reference === 'default'
+    ? defaultIssuer
+    : [...byId.values()].find(({ id, name }) => [id, name].includes(reference));
+}
+
 /** An entry in JSON; undefined if it is absent or damaged. */
 export async function readEntry<T>(storage: MountStorage, key: string, schema: z.ZodType<T>): Promise<T | undefined> {
   return schema.safeParse(parseJson(await textOf(storage, key))).data;
