@@ -16,13 +16,13 @@ import {
   withLiveIds,
 } from './references.ts';
 import { requireIntact, storedCa } from './stored-ca.ts';
-import { defaultsFor, storedSetting, storedSettings, withoutDefaults } from './stored-settings.ts';
+import { changedFields, defaultsFor, storedSetting, storedSettings } from './stored-settings.ts';
 
 async function liveSetting(target: ItemTarget, name: string): Promise<Values> {
   const live = (await requestLive(target, 'GET', `config/${name}`).catch(ifMissing)) ?? {};
   const { pause_duration: pause } = live;
   const inMilliseconds = typeof pause === 'string' && `${Math.round(parseDuration(pause, 'pause_duration'))}ms`;
-  return withoutDefaults({ ...live, pause_duration: inMilliseconds });
+  return changedFields({ ...live, pause_duration: inMilliseconds });
 }
 
 /** The value that resets a field. */
@@ -48,7 +48,7 @@ async function compareSetting(target: ItemTarget, item: Item<Referring>): Promis
   if (replacedSettings(live) !== undefined) return INTERRUPTED;
   const isKept = await keepsCrls(target, item, live);
   // An older executor sends some defaults.
-  const wanted = withoutFields(withoutDefaults(content.fields), isKept ? ['disable'] : []);
+  const wanted = withoutFields(changedFields(content.fields), isKept ? ['disable'] : []);
   const comparison = await compareKnown(target, `config/${name}`, wanted, async (fields) => {
     const compared = await compareReferring(target, live, { ...content, fields });
     if (compared.state !== 'changed' || Object.keys(live).length > 0 || target.isOwn === true) return compared;

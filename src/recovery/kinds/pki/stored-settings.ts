@@ -57,7 +57,7 @@ const RENAMED = new Map([
 ]);
 
 /** The fields of a setting that are not defaults. */
-export function withoutDefaults(fields: Values): Values {
+export function changedFields(fields: Values): Values {
   const [entries, defaults] = [Object.entries(withoutEmpty(fields)), defaultsFor(fields)];
   return Object.fromEntries(entries.filter(([field, value]) => !isDeepStrictEqual(value, defaults[field])));
 }
@@ -70,7 +70,7 @@ function fromStored(stored: Values): Values {
     return typeof value === 'number' && /_(duration|buffer|ttl)$/.test(field) ? Math.round(value / 1e9) : value;
   };
   const entries = Object.entries({ ...stored, ...replacedSettings(stored) }).filter(([field]) => field !== 'version');
-  return withoutDefaults(
+  return changedFields(
     Object.fromEntries(entries.map(([field, value]) => [RENAMED.get(field) ?? field, toApi(field, value)])),
   );
 }
