@@ -50,11 +50,19 @@ test('it knows what changed while the API server could not be reached', async ()
 
 test('a watch from an expired resourceVersion fails', async () => {
   await using shop = await openKubeFixture();
-  const { client, namespace } = shop;
-  const watching = (async () => {
+  const { client, namespace, note } = shop;
+  const watch = async (): Promise<unknown> => {
     const events = await client.watch(ConfigMap, { namespace, resourceVersion: '1' }, AbortSignal.timeout(60_000));
     for await (const { type } of events) return type;
     return 'ended';
-  })();
-  await expect(watching).rejects.toMatchObject({ reason: expect.stringMatching(/^(Expired|Gone)$/) });
+  };
+  // A new cluster remembers all events, until later ones have pushed the first out of its cache.
+  const failure = await until('the first events are forgotten', async () => {
+    for (let index = 0; index < 50; index += 1) await client.apply(ConfigMap, note('filler', String(index)));
+    return watch().then(
+      () => undefined,
+      (error: unknown) => error,
+    );
+  });
+  expect(failure).toMatchObject({ reason: expect.stringMatching(/^(Expired|Gone)$/) });
 });
