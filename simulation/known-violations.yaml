@@ -124,3 +124,17 @@
       - { do: clone, ownOrigin: false, retention: {}, asTest: false }
       - { do: cloneBacksUp }
       - { do: recover }
+- id: full-offer/unnamed-in-offer
+  says: after a rebuild and a restore, the offer to accept a backup dated behind does not name a lost engine
+  needs: [rebuildServers, restore, disableEngine, backUpWithWrongClock]
+  history:
+    site: servers
+    seed: 993462
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: rebuildServers, sameAddresses: false }
+      - { do: restore, row: -1, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }
+      - { do: disableEngine, engine: secret }
+      - { do: backUpWithWrongClock, hours: -3 }
