@@ -3,6 +3,7 @@
  * private keys.
  */
 import * as z from 'zod';
+import { productSchema } from './product.ts';
 import { olderBackupSchema, originSchema, valuesSchema } from './recovered.ts';
 
 const nameSchema = z.object({
@@ -68,7 +69,7 @@ export const itemsSchema = z.object({
   authSettings: valuesSchema.optional(),
   ...originSchema.shape,
   /** The server that made the backup. Absent from older executors. */
-  maker: z.object({ product: z.enum(['openbao', 'vault']).optional(), version: z.string().optional() }).optional(),
+  maker: z.object({ product: productSchema.optional(), version: z.string().optional() }).optional(),
   /** Whether the user has named the backup. */
   isNamed: z.boolean(),
   items: contentsSchema,
@@ -95,3 +96,6 @@ export type ItemName = Readonly<z.output<typeof nameSchema>>;
 
 /** What hangs on the IDs of a mount in a backup, which a new mount or issuer does not get. */
 export type Dependents = Readonly<z.output<typeof dependentsSchema>>;
+
+/** Links the logins of an auth method to an entity or a group. */
+export type IdentityAlias = z.output<typeof aliasSchema>;

@@ -151,7 +151,7 @@ export function wasDeleted(
   return end !== '' && Date.parse(end) <= time.getTime();
 }
 
-/** Whether OpenBao has opened a backup of Vault, so that its answers lack the fields that only Vault has. */
+/** Whether OpenBao has opened a backup of Vault, so that its responses lack the fields that only Vault has. */
 export function isReadByOtherProduct({ maker, sandbox }: OpenedBackup): boolean {
   return maker?.product === 'vault' && sandbox?.product === 'openbao';
 }

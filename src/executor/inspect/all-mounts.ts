@@ -16,7 +16,7 @@ export async function mountsBelow(backup: MountTables, namespace = ''): Promise<
   return mounts;
 }
 
-/** Those that somebody has enabled, as they are sent. */
+/** Those that a user has enabled, as they are sent. */
 export async function listMounts(backup: MountTables): Promise<ListedMount[]> {
   return (await mountsBelow(backup))
     .filter(({ entry, mount }) => !isBuiltIn(entry) && mount !== 'auth/token/')

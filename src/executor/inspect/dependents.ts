@@ -1,6 +1,6 @@
 /** Finds what hangs on the IDs of a mount in a backup. The API cannot give a new mount or issuer those IDs. */
 import * as z from 'zod';
-import { type Dependents } from '../../api/recovered-items.ts';
+import { type Dependents, type IdentityAlias } from '../../api/recovered-items.ts';
 import { type OpenedBackup, type Values } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { unlessInterrupted } from '../../base/failure.ts';
@@ -36,7 +36,6 @@ const enforcementSchema = z.object({
 
 type Owner = z.output<typeof ownerSchema>;
 type Enforcement = z.output<typeof enforcementSchema> & { readonly name: string };
-type Alias = NonNullable<Dependents['aliases']>[number];
 
 /** The identities of one namespace in a sandbox. */
 interface Identities {
@@ -57,18 +56,22 @@ async function readDependents(source: ItemSource, mount: MountInBackup): Promise
     const methods = await backup.mounts(namespace, 'auth');
     return { accessors: Object.fromEntries(methods.map(([path, { accessor }]) => [String(accessor), `auth/${path}`])) };
   }
-  if (mount.type === 'pki') return { policies: await policiesNaming(source, await issuerReferences(source)) };
+  if (mount.type === 'pki') {
+    const words = await issuerReferences(source);
+    return {
+      policies: words.length === 0 ? [] : policiesNaming([...(await backup.policies(namespace, 'acl'))], words),
+    };
+  }
   return mount.table === 'auth' && backup.readApi
     ? ofAuthMethod(source, String(mount.entry['accessor']), backup.readApi)
     : undefined;
 }
 
-async function policiesNaming(
-  { backup, namespace }: ItemSource,
+function policiesNaming(
+  policies: readonly [name: string, text: string][],
   words: readonly string[],
-): Promise<Dependents['policies']> {
-  if (words.length === 0) return [];
-  return [...(await backup.policies(namespace, 'acl'))].flatMap(([name, text]) =>
+): Dependents['policies'] {
+  return policies.flatMap(([name, text]) =>
     words.filter((word) => namesWord(text, word)).map((word) => ({ name, word, denies: deniesSomething(text) })),
   );
 }
@@ -84,7 +87,7 @@ async function ofAuthMethod(
   const denying = new Set(policies.filter(([, text]) => deniesSomething(text)).map(([name]) => name));
   const identities = { read, denying, groups: new Map(), enforcements: await readEnforcements(read) };
   const all = [...(await aliasesOf(read, 'group', accessor)), ...(await aliasesOf(read, 'entity', accessor))];
-  const aliases: Alias[] = [];
+  const aliases: IdentityAlias[] = [];
   await forEachConcurrently(all.slice(0, MAX_ALIASES), async (alias) => {
     aliases.push({ ...alias, ...(await describeOwner(identities, alias)) });
   });
@@ -92,7 +95,7 @@ async function ofAuthMethod(
     accessor,
     aliases: aliases.toSorted((one, other) => one.ownerName.localeCompare(other.ownerName)),
     unreadAliases: all.length - aliases.length,
-    policies: await policiesNaming(source, [accessor]),
+    policies: policiesNaming(policies, [accessor]),
     enforcements: identities.enforcements
       .filter((each) => each.auth_method_accessors.includes(accessor))
       .map(({ name }) => name),
@@ -109,9 +112,9 @@ async function readEnforcements(read: Identities['read']): Promise<Enforcement[]
 
 async function aliasesOf(
   read: Identities['read'],
-  of: Alias['of'],
+  of: IdentityAlias['of'],
   accessor: string,
-): Promise<Omit<Alias, 'ownerName'>[]> {
+): Promise<Omit<IdentityAlias, 'ownerName'>[]> {
   return Object.entries(aliasesSchema.parse(await read(`${of}-alias/id`, 'LIST'))?.key_info ?? {})
     .filter(([, alias]) => alias.mount_accessor === accessor)
     .map(([id, { name, canonical_id: ownerId }]) => ({ of, id, name, ownerId }));
@@ -119,8 +122,8 @@ async function aliasesOf(
 
 async function describeOwner(
   identities: Identities,
-  { of, ownerId }: Pick<Alias, 'of' | 'ownerId'>,
-): Promise<Pick<Alias, 'ownerName' | 'restriction'>> {
+  { of, ownerId }: Pick<IdentityAlias, 'of' | 'ownerId'>,
+): Promise<Pick<IdentityAlias, 'ownerName' | 'restriction'>> {
   const owner = ownerSchema.optional().parse(await identities.read(`${of}/id/${ownerId}`));
   if (owner === undefined) return { ownerName: ownerId };
   const groups = await groupsOf(identities, owner);

@@ -19,7 +19,7 @@ import {
 import { type SecretOutcome, writeVersion } from '../../recovery/kv/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/kv/versions.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
-import { findEarlierPath, withTypedPath } from '../../recovery/live/moved-engine.ts';
+import { findEarlierPath, searchAcrossMove } from '../../recovery/live/moved-engine.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import { unlessAborted } from '../../recovery/live/requests.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
@@ -76,14 +76,17 @@ export async function recoverInto(
 ): Promise<RecoveryEnd> {
   const path = secretPath(live.namespace, typed.path);
   const permissions = await readPermissions(live);
-  const first = await search(source, path, typed);
-  const earlier =
-    'miss' in first
-      ? await findEarlierPath(live, path, first.miss, terminal.log).catch(unlessAborted(live))
-      : undefined;
-  const moved = earlier === undefined ? undefined : await search(source, earlier, typed);
-  const [found, options] =
-    moved === undefined || 'miss' in moved ? [first, typed] : [moved, withTypedPath(typed, typed.path)];
+  const {
+    found,
+    flags: options,
+    searched,
+  } = await searchAcrossMove({
+    path,
+    typed: typed.path,
+    flags: typed,
+    search: (each) => search(source, each, typed),
+    findEarlier: (miss) => findEarlierPath(live, path, miss, terminal.log).catch(unlessAborted(live)),
+  });
   const run: Run = {
     live,
     permissions,
@@ -91,7 +94,7 @@ export async function recoverInto(
     options,
     terminal,
     commandFor: source.commandFor ?? flagsFor,
-    searchIn: (backup) => search(source, earlier ?? path, { ...options, backup, before: undefined }),
+    searchIn: (backup) => search(source, searched, { ...options, backup, before: undefined }),
   };
   if ('folder' in found) return intoFolder(run, found.folder);
   if ('items' in found) return intoItems(run, found.items);

@@ -6,7 +6,7 @@ import type { Consent } from './flags.ts';
 export interface Caution {
   /** A sentence without its period. It has no secret. */
   readonly text: string;
-  /** Whether somebody may then be able to do what the backup forbids. */
+  /** Whether a client may then be able to do what the backup forbids. */
   readonly endsRestriction?: boolean;
 }
 

@@ -27,7 +27,7 @@ export function cautionsOfItem(
 
 /**
  * What a plan warns of. A restriction ends only by a write of this run: what is there already is only named, and so is
- * a change that somebody has made to the tuning of the backup's own mount.
+ * a change that a user has made to the tuning of the backup's own mount.
  */
 export async function cautionsOfPlan(
   live: LiveServer,

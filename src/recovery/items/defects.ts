@@ -18,7 +18,7 @@ export async function findDefects(
   log: (line: Words) => void,
 ): Promise<Defect[]> {
   if (stopped !== undefined) return [];
-  // A part of a CA that somebody has changed is still what its certificates depend on.
+  // A part of a CA that a user has changed is still what its certificates depend on.
   const isThere = (item: PlannedItem): boolean =>
     written.has(item) || item.state === 'same' || (item.state === 'changed' && item.kind.onlyWithMount !== undefined);
   const defects: Defect[] = [];

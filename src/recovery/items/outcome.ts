@@ -63,7 +63,7 @@ export interface Planned {
   readonly destination: ItemDestination;
   readonly plan: readonly PlannedItem[];
   readonly tuning: TuningPlan | undefined;
-  /** What the user is told before the question. */
+  /** What the plan shows before the question. */
   readonly cautions: readonly Caution[];
   /** Known only after the writes. */
   readonly defects?: readonly Defect[];

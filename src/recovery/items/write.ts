@@ -106,8 +106,8 @@ function requireAsPlanned(path: string, { state, comparison }: PlannedItem, now:
 }
 
 /**
- * Refuses what the question has not covered: an engine that was gone could not be asked for its fields, and nobody knew
- * which writes would fail.
+ * Refuses what the question has not covered: an engine that was gone could not be asked for its fields, and the plan
+ * could not know which writes would fail.
  */
 function requireNoWeaker(
   item: PlannedItem,

@@ -97,7 +97,7 @@ export interface ItemKind<Content = unknown> {
   readonly schema: z.ZodType<Content>;
   /** Such items go only into a live server, and into another cluster only with `--other-cluster`. */
   readonly hasPrivateKeys?: boolean;
-  /** Whether such an item lets somebody in, or lets somebody do more. */
+  /** Whether such an item grants a login or further permissions. */
   readonly grantsAccess?: boolean;
   /** A kind that is written earlier, and that takes back some of what this one allows. */
   readonly restrictedBy?: ItemKind;

@@ -13,7 +13,7 @@ const helpSchema = z.object({
   }),
 });
 
-const answersOf = oncePer<ItemTarget, Map<string, Promise<ReadonlySet<string>>>>(() => new Map());
+const fieldsByPathOf = oncePer<ItemTarget, Map<string, Promise<ReadonlySet<string>>>>(() => new Map());
 
 /**
  * Compares the fields that the live server has for an item, and names the others that are set.
@@ -26,10 +26,10 @@ export async function compareKnown(
   compare: (known: Values) => ItemComparison | Promise<ItemComparison>,
 ): Promise<ItemComparison> {
   if (target.mayLackFields !== true) return compare(fields);
-  const answers = answersOf(target);
-  const answer = answers.get(path) ?? askForFields(target, path);
-  answers.set(path, answer);
-  const known = await answer;
+  const fieldsByPath = fieldsByPathOf(target);
+  const reading = fieldsByPath.get(path) ?? askForFields(target, path);
+  fieldsByPath.set(path, reading);
+  const known = await reading;
   const dropped = known.size === 0 ? [] : Object.keys(withoutEmpty(fields)).filter((field) => !known.has(field));
   const comparison = await compare(withoutFields(fields, dropped));
   return dropped.length === 0 ? comparison : { ...comparison, dropped };

@@ -1,7 +1,6 @@
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
-import type { Values } from '../../archive/opened-backup.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
 import { warning, type Words } from '../../base/words.ts';
@@ -15,7 +14,7 @@ import { ignoreForbidden, type LiveSession, type Permissions } from '../live/per
 import { listAll, requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import { ELSEWHERE } from './commands.ts';
-import { changedSettings, hasSettings, lackingSettings } from './settings.ts';
+import { hasSettings, lackingSettings, readSettings } from './settings.ts';
 
 /**
  * What happens to the secrets engine of a folder before its secrets are written.
@@ -109,7 +108,7 @@ async function requireRightToEnable(permissions: Permissions, folder: WantedEngi
 
 async function planConfig(live: LiveServer, permissions: Permissions, folder: WantedEngine): Promise<EngineAction> {
   const wanted = folder.settings.config;
-  const stored = await readConfig(live, folder).catch(ignoreForbidden);
+  const stored = await readSettings(live, configPath(folder)).catch(ignoreForbidden);
   if (isSameJson(stored ?? {}, wanted)) return 'keep';
   if (!isSameJson(stored, {}) || !(await permissions.allow('update', configPath(folder)))) return 'differs';
   // max_versions and delete_version_after would remove versions of the secrets that are there.
@@ -122,12 +121,6 @@ async function planConfig(live: LiveServer, permissions: Permissions, folder: Wa
 
 function configPath({ namespace, mount }: WantedEngine): string {
   return `${namespace}${mount}config`;
-}
-
-/** The settings that are not defaults; undefined if the engine is gone. */
-async function readConfig(live: LiveServer, folder: WantedEngine): Promise<Values | undefined> {
-  const stored = await requestServer(live, 'GET', configPath(folder));
-  return stored && changedSettings(stored);
 }
 
 /**
@@ -157,7 +150,7 @@ export async function applyEngine(
   await writeAndCheck(live, {
     path: configPath(folder),
     send: () => requestServer(live, 'POST', configPath(folder), { body: settings.config }),
-    findDifference: async () => lackingSettings(await readConfig(live, folder), settings.config),
+    findDifference: async () => lackingSettings(await readSettings(live, configPath(folder)), settings.config),
   }).catch((error: unknown) => {
     const { code, reason } = asFailure(error);
     // The secrets do not depend on the right to read it.

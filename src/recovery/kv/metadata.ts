@@ -1,7 +1,6 @@
 /** The metadata of a live secret in KV version 2. */
 import * as z from 'zod';
 import type { RecoveredSecret } from '../../api/recovered.ts';
-import type { Values } from '../../archive/opened-backup.ts';
 import { asFailure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
 import { apiPath } from '../common/paths.ts';
@@ -11,7 +10,7 @@ import { requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import type { Destination } from './destination.ts';
 import { readValues, type SecretTarget } from './live-secret.ts';
-import { changedSettings, hasSettings, isSameTime, lackingSettings } from './settings.ts';
+import { changedSettings, hasSettings, isSameTime, lackingSettings, readSettings } from './settings.ts';
 
 /** A live secret, with the metadata that a backup has for it. */
 export type MetadataTarget = Destination & Pick<RecoveredSecret, 'created' | 'metadata'>;
@@ -72,7 +71,7 @@ export async function writeMetadata(
     if ((await readValues(live, secret)).version !== 0) throw changedMeanwhile(secret.path);
   };
   try {
-    const stored = await readSettings(live, secret);
+    const stored = await readSettings(live, apiPath(secret, 'metadata'));
     // An interrupted run may have written it.
     if (stored !== undefined) return isSameJson(stored, secret.metadata) ? 'written' : 'exists';
     await writeSettings(live, secret, 0, requireAbsent);
@@ -88,11 +87,6 @@ export async function writeMetadata(
 
 type WithMetadata = SecretTarget & Pick<RecoveredSecret, 'metadata'>;
 
-async function readSettings(live: LiveServer, secret: WithMetadata): Promise<Values | undefined> {
-  const stored = await requestServer(live, 'GET', apiPath(secret, 'metadata'));
-  return stored && changedSettings(stored);
-}
-
 /** @param version for check-and-set, where the server has that for metadata */
 function writeSettings(
   live: LiveServer,
@@ -107,6 +101,6 @@ function writeSettings(
       await requirePrecondition();
       await requestServer(live, 'POST', path, { body: { ...secret.metadata, metadata_cas: version } });
     },
-    findDifference: async () => lackingSettings(await readSettings(live, secret), secret.metadata),
+    findDifference: async () => lackingSettings(await readSettings(live, path), secret.metadata),
   });
 }

@@ -1,6 +1,8 @@
 import type { Values } from '../../archive/opened-backup.ts';
 import { isSameJson } from '../../base/json.ts';
 import { IS_MISSING } from '../live/checked-write.ts';
+import { requestServer } from '../live/requests.ts';
+import type { LiveServer } from '../live/server.ts';
 
 /** The settings that KV version 2 has for an engine and for each secret, with their defaults. */
 const DEFAULTS = {
@@ -18,6 +20,16 @@ export function changedSettings(stored: Readonly<Record<string, unknown>> = {}):
       .filter(([name, standard]) => (stored[name] ?? standard) !== standard)
       .map(([name]) => [name, stored[name]]),
   );
+}
+
+/**
+ * The {@link changedSettings} of a live engine or secret.
+ * @param path the API path of its `config` or its metadata
+ * @returns undefined if nothing is there
+ */
+export async function readSettings(live: LiveServer, path: string): Promise<Values | undefined> {
+  const stored = await requestServer(live, 'GET', path);
+  return stored && changedSettings(stored);
 }
 
 /** Whether a result of {@link changedSettings} has any. */

@@ -1,5 +1,5 @@
 /**
- * A standby of OpenBao 2.5 or later answers reads from its own state, which lags behind the leader's. A recovery reads
+ * A standby of OpenBao 2.5 or later serves reads from its own state, which lags behind the leader's. A recovery reads
  * its own writes, so it talks to the leader if its address can lead there.
  */
 import { asFailure } from '../../base/failure.ts';
@@ -84,7 +84,7 @@ export class LeaderNode implements LiveNode, Disposable {
     return pinConnection(this.#node, signal).catch((error: unknown) => {
       signal.throwIfAborted();
       this.#allowFor(ELECTION_MS);
-      // The next request tries again, unless only standbys have answered.
+      // The next request tries again, unless only standbys have responded.
       if (asFailure(error).code === 'no-leader') this.#reachesLeader = Promise.resolve(false);
       return undefined;
     });

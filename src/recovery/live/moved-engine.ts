@@ -1,5 +1,6 @@
 /** Finds an engine of a backup that the live server has at another path. A move keeps its UUID. */
 import type { Miss, SecretLocation } from '../../api/recovered.ts';
+import type { Found } from '../../api/recovered-folder.ts';
 import { Failure } from '../../base/failure.ts';
 import { trimSlashes } from '../../base/paths.ts';
 import { note, type Words } from '../../base/words.ts';
@@ -80,7 +81,33 @@ export async function findEarlierPath(
   return trimSlashes(from + rest);
 }
 
-/** The flags for a run that has found the user's path at an earlier one. It writes to the path that was typed. */
-export function withTypedPath<Flags extends RecoverFlags>(flags: Flags, typed: string): Flags {
-  return flags.file === undefined ? { ...flags, to: flags.to ?? typed } : flags;
+/** A search for the path that a user has typed. */
+interface TypedSearch<Flags> {
+  /** From the root namespace. */
+  readonly path: string;
+  readonly typed: string;
+  readonly flags: Flags;
+  readonly search: (path: string) => Promise<Found>;
+  /** See {@link findEarlierPath}. */
+  readonly findEarlier: (miss: Miss) => Promise<string | undefined>;
+}
+
+/**
+ * Searches for a path, and after a miss for its earlier one. What is found there is written to the path that was typed.
+ * @returns also the flags for the rest of the run, and the path for its further searches
+ */
+export async function searchAcrossMove<Flags extends RecoverFlags>({
+  path,
+  typed,
+  flags,
+  search,
+  findEarlier,
+}: TypedSearch<Flags>): Promise<{ found: Found; flags: Flags; searched: string }> {
+  const first = await search(path);
+  const earlier = 'miss' in first ? await findEarlier(first.miss) : undefined;
+  if (earlier === undefined) return { found: first, flags, searched: path };
+  const moved = await search(earlier);
+  if ('miss' in moved) return { found: first, flags, searched: earlier };
+  const toTyped = flags.file === undefined ? { ...flags, to: flags.to ?? typed } : flags;
+  return { found: moved, flags: toTyped, searched: earlier };
 }

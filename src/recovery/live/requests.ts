@@ -47,7 +47,7 @@ export async function listAll(live: LiveServer, path: string): Promise<string[]>
   }
 }
 
-/** For `catch`: for a request without whose answer a recovery can go on. */
+/** For `catch`: for a request without whose response a recovery can go on. */
 export function unlessAborted({ signal }: LiveServer): () => undefined {
   return () => {
     signal.throwIfAborted();

@@ -3,8 +3,8 @@ import type { OpenBaoNode } from '../../openbao/node.ts';
 /** The connection to the live OpenBao. */
 export interface LiveNode extends Pick<OpenBaoNode, 'request' | 'address'> {
   /**
-   * After an unexpected answer: whether a standby or an election may be its cause, so that it can still change.
-   * @param writtenAt the `performance.now()` of a write that the answer should show
+   * After an unexpected response: whether a standby or an election may be its cause, so that it can still change.
+   * @param writtenAt the `performance.now()` of a write that the response should show
    */
   mayBeBehind?(writtenAt?: number): Promise<boolean>;
 }

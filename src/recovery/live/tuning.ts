@@ -92,7 +92,7 @@ async function readTuning(
 ): Promise<{ found: Values; system: Values; uuid: string | undefined } | undefined> {
   const engines = await liveEngines(live, namespace);
   const there = engines?.find(({ path }) => path === mount);
-  // Vault shows the server's TTLs in place of those that are not set, and nobody can tune the cubbyhole.
+  // Vault shows the server's TTLs in place of those that are not set, and the cubbyhole cannot be tuned.
   const system = mountSchema.parse(engines?.find(({ path }) => path === 'cubbyhole/') ?? {}).config;
   return there && { found: tuningOf(there, system), system, uuid: there.uuid };
 }
@@ -121,7 +121,7 @@ export function writesTuning(plan: TuningPlan | undefined): plan is TuningPlan {
   return plan !== undefined && plan.toWrite.length > 0;
 }
 
-/** Whether a plan replaces a value that somebody has set. */
+/** Whether a plan replaces a value that a user has set. */
 export function replacesTuning(plan: TuningPlan | undefined): boolean {
   return plan?.toWrite.some((field) => field in plan.found) === true;
 }

@@ -5,7 +5,7 @@ import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/c
 import { applyChoice, RECOVER_FLAGS, type RecoverFlags, requireRecoverFlags } from '../../../recovery/common/flags.ts';
 import { namespaceIn, secretPath } from '../../../recovery/common/paths.ts';
 import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
-import { findEarlierPath, withTypedPath } from '../../../recovery/live/moved-engine.ts';
+import { findEarlierPath, searchAcrossMove } from '../../../recovery/live/moved-engine.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
@@ -131,16 +131,18 @@ export async function runRecover(
   const path = secretPath(namespaceIn(env), argument);
   // Only a write needs the client of the live server.
   const withLive = writesToServer(options) ? (await import('../live-server.ts')).liveServerOf(input) : undefined;
-  const first = await search(path);
-  const earlier = 'miss' in first ? await askForEarlierPath(input, path, first.miss) : undefined;
-  const moved = earlier === undefined ? undefined : await search(earlier);
-  const searchIn = (backup: string): Promise<Found> => search(earlier ?? path, backup);
-  if (moved === undefined || 'miss' in moved) return handOver({ input, withLive, commandFor, searchIn }, first);
-  const toTyped = { ...input, options: withTypedPath(options, argument) };
-  return handOver({ input: toTyped, withLive, commandFor, searchIn }, moved);
+  const { found, flags, searched } = await searchAcrossMove({
+    path,
+    typed: argument,
+    flags: options,
+    search,
+    findEarlier: (miss) => askForEarlierPath(input, path, miss),
+  });
+  const searchIn = (backup: string): Promise<Found> => search(searched, backup);
+  return handOver({ input: { ...input, options: flags }, withLive, commandFor, searchIn }, found);
 }
 
-/** Only a run that would write asks the live server. If that fails, the miss is still the answer. */
+/** Only a run that would write asks the live server. If that fails, the miss is still the result. */
 async function askForEarlierPath(input: CommandInput, path: string, miss: Miss): Promise<string | undefined> {
   if (miss.mounts === undefined || recoverCommand.asks?.(input.options, input.argument) !== true) return undefined;
   const { liveServerOf } = await import('../live-server.ts');

@@ -2,7 +2,7 @@
  * An auth method that was enabled again has a new accessor. Aliases, templated policies and login enforcements still
  * have the old one, so its logins get new entities, to which none of that applies.
  */
-import type { Dependents } from '../../../api/recovered-items.ts';
+import type { Dependents, IdentityAlias } from '../../../api/recovered-items.ts';
 import type { Values } from '../../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../../base/concurrently.ts';
 import { BAO } from '../../../printed/bao.ts';
@@ -14,12 +14,9 @@ import type { ItemTarget } from '../kind.ts';
 import { namesWord } from '../policy-text.ts';
 import { mayList, requestLive } from '../requests.ts';
 
-type Alias = NonNullable<Dependents['aliases']>[number];
-
 /** The live auth method, and the backup's. */
 interface Succession {
   readonly target: ItemTarget;
-  readonly path: string;
   readonly dependents: Dependents;
   readonly accessor: string;
 }
@@ -34,14 +31,13 @@ export async function cautionsOfMethod(
 ): Promise<Caution[]> {
   const { there, found } = target;
   if (target.isOwn === true || there === undefined) return [];
-  const path = target.namespace + target.mount;
-  const intro = `${path} is not the auth method of the backup`;
+  const intro = `${target.namespace}${target.mount} is not the auth method of the backup`;
   const dependents = found?.dependents;
   if (dependents?.accessor === undefined) {
-    const text = `${intro}, and the backup executor could not tell which identities and policies hung on that one`;
+    const text = `${intro}, and the backup executor could not read which identities and policies depend on that one`;
     return [{ text, endsRestriction: true }];
   }
-  const succession = { target, path, dependents, accessor: there.accessor ?? '' };
+  const succession = { target, dependents, accessor: there.accessor ?? '' };
   const cautions = [
     ...(await ofAliases(succession, concerns)),
     ...(await ofPolicies(succession)),
@@ -67,11 +63,11 @@ async function ofAliases(succession: Succession, concerns: (alias: string) => bo
 /** One line for all, and one for each that is restricted. */
 function describeLost(
   { target, accessor }: Succession,
-  of: Alias['of'],
-  lost: readonly Alias[],
+  of: IdentityAlias['of'],
+  lost: readonly IdentityAlias[],
   isShown: boolean,
 ): Caution[] {
-  const move = (alias: Pick<Alias, 'id' | 'name' | 'ownerId'>): string =>
+  const move = (alias: Pick<IdentityAlias, 'id' | 'name' | 'ownerId'>): string =>
     BAO.moveAlias({ ...alias, of, accessor, namespace: target.namespace });
   const owners = [...new Set(lost.map(({ ownerName }) => ownerName))];
   const count = `${owners.length} ${owners.length === 1 ? of : { entity: 'entities', group: 'groups' }[of]}`;
@@ -88,8 +84,8 @@ function describeLost(
   return [{ text: all }, ...restricted.map((text) => ({ text, endsRestriction: true }))];
 }
 
-/** Whether somebody has given its owner such an alias with the new accessor. */
-async function isLinked({ target, accessor }: Succession, { of, name, ownerId }: Alias): Promise<boolean> {
+/** Whether its owner has such an alias with the new accessor. */
+async function isLinked({ target, accessor }: Succession, { of, name, ownerId }: IdentityAlias): Promise<boolean> {
   const body = { alias_name: name, alias_mount_accessor: accessor };
   const owner = await requestServer(target.live, 'POST', `${target.namespace}identity/lookup/${of}`, { body }).catch(
     ignoreForbidden,

@@ -89,9 +89,18 @@ async function ofPolicies(target: ItemTarget, references: readonly string[]): Pr
   }));
 }
 
+/** The issuers of a live engine, and the ID of its default one. */
+export interface EngineIssuers {
+  readonly all: readonly LiveIssuer[];
+  readonly defaultId: string;
+}
+
 /** For `ItemKind.defectsOf`: the addresses and live roles that do not reach an issuer which has come back. */
-export async function defectsOfNames(target: ItemTarget, items: readonly Item<NamedIssuer>[]): Promise<Defect[]> {
-  const [all, { default: defaultId }] = [await liveIssuers(target), await liveDefault(target)];
+export async function defectsOfNames(
+  target: ItemTarget,
+  items: readonly Item<NamedIssuer>[],
+  { all, defaultId }: EngineIssuers,
+): Promise<Defect[]> {
   const defects: Defect[] = [];
   for (const { name: label, content } of items) {
     const live = issuerWith(all, content.certificate);

@@ -11,7 +11,7 @@ import { compareKnown } from '../known-fields.ts';
 import { compareFields } from '../role-fields.ts';
 import { storedAddresses } from './addresses.ts';
 import { defaultsOf, defaultsSchema, importIssuer } from './default-issuer.ts';
-import { cautionsOfIssuers, defectsOfNames, namedIssuerSchema, nameFor } from './issuer-names.ts';
+import { cautionsOfIssuers, defectsOfNames, type EngineIssuers, namedIssuerSchema, nameFor } from './issuer-names.ts';
 import {
   issuerWith,
   ISSUING,
@@ -55,7 +55,10 @@ export const issuer: ItemKind<Issuer> = {
   compare: (target, { content }) =>
     compareKnown(target, 'issuer/any', content.settings, (settings) => compareIssuer(target, { ...content, settings })),
   cautionsOf: cautionsOfIssuers,
-  defectsOf: async (target, items) => [...(await lackingKeys(target, items)), ...(await defectsOfNames(target, items))],
+  defectsOf: async (target, items) => {
+    const issuers = { all: await liveIssuers(target), defaultId: (await liveDefault(target)).default };
+    return [...lackingKeys(target, items, issuers), ...(await defectsOfNames(target, items, issuers))];
+  },
   write: async (target, { content }) => {
     const { certificate, defaults } = content;
     const found = issuerWith(await liveIssuers(target), certificate);
@@ -91,8 +94,7 @@ async function lacksRevocation(target: ItemTarget, content: Issuer, live: LiveIs
  * A server makes no issuer without a key its default, and deletes no key that an issuer uses. So only a recovery that
  * was cut short leaves such an issuer, and a backup from then lacks the key too.
  */
-async function lackingKeys(target: ItemTarget, items: readonly Item<Issuer>[]): Promise<Defect[]> {
-  const [all, { default: defaultId }] = [await liveIssuers(target), await liveDefault(target)];
+function lackingKeys(target: ItemTarget, items: readonly Item<Issuer>[], { all, defaultId }: EngineIssuers): Defect[] {
   return items.flatMap(({ name, content }): Defect[] => {
     const live = issuerWith(all, content.certificate);
     const older = target.found?.older.find(({ names }) => names.includes(`issuer/${name}/crl`));

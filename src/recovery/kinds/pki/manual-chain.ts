@@ -30,7 +30,7 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
   compare: async (target, { content }) => {
     const live = issuerWith(await liveIssuers(target), content.certificate);
     const chain = live?.manual_chain ?? [];
-    // If the backup's own issuer has no chain, somebody has removed it.
+    // If the backup's own issuer has no chain, a user has removed it.
     if (chain.length === 0 && (live === undefined || live.issuer_id !== content.id)) return { state: 'missing' };
     return compareReferring(target, { manual_chain: chain }, content);
   },
