@@ -14,7 +14,7 @@ import { ignoreForbidden, type LiveSession, type Permissions } from '../live/per
 import { listAll, requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import { ELSEWHERE } from './commands.ts';
-import { hasSettings, lackingSettings, readSettings } from './settings.ts';
+import { hasSettings, lackingSettings, readLiveSettings } from './settings.ts';
 
 /**
  * What happens to the secrets engine of a folder before its secrets are written.
@@ -108,7 +108,7 @@ async function requireRightToEnable(permissions: Permissions, folder: WantedEngi
 
 async function planConfig(live: LiveServer, permissions: Permissions, folder: WantedEngine): Promise<EngineAction> {
   const wanted = folder.settings.config;
-  const stored = await readSettings(live, configPath(folder)).catch(ignoreForbidden);
+  const stored = await readLiveSettings(live, configPath(folder)).catch(ignoreForbidden);
   if (isSameJson(stored ?? {}, wanted)) return 'keep';
   if (!isSameJson(stored, {}) || !(await permissions.allow('update', configPath(folder)))) return 'differs';
   // max_versions and delete_version_after would remove versions of the secrets that are there.
@@ -150,7 +150,7 @@ export async function applyEngine(
   await writeAndCheck(live, {
     path: configPath(folder),
     send: () => requestServer(live, 'POST', configPath(folder), { body: settings.config }),
-    findDifference: async () => lackingSettings(await readSettings(live, configPath(folder)), settings.config),
+    findDifference: async () => lackingSettings(await readLiveSettings(live, configPath(folder)), settings.config),
   }).catch((error: unknown) => {
     const { code, reason } = asFailure(error);
     // The secrets do not depend on the right to read it.

@@ -10,7 +10,7 @@ import { requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import type { Destination } from './destination.ts';
 import { readValues, type SecretTarget } from './live-secret.ts';
-import { changedSettings, hasSettings, isSameTime, lackingSettings, readSettings } from './settings.ts';
+import { changedSettings, hasSettings, isSameTime, lackingSettings, readLiveSettings } from './settings.ts';
 
 /** A live secret, with the metadata that a backup has for it. */
 export type MetadataTarget = Destination & Pick<RecoveredSecret, 'created' | 'metadata'>;
@@ -71,7 +71,7 @@ export async function writeMetadata(
     if ((await readValues(live, secret)).version !== 0) throw changedMeanwhile(secret.path);
   };
   try {
-    const stored = await readSettings(live, apiPath(secret, 'metadata'));
+    const stored = await readLiveSettings(live, apiPath(secret, 'metadata'));
     // An interrupted run may have written it.
     if (stored !== undefined) return isSameJson(stored, secret.metadata) ? 'written' : 'exists';
     await writeSettings(live, secret, 0, requireAbsent);
@@ -101,6 +101,6 @@ function writeSettings(
       await requirePrecondition();
       await requestServer(live, 'POST', path, { body: { ...secret.metadata, metadata_cas: version } });
     },
-    findDifference: async () => lackingSettings(await readSettings(live, path), secret.metadata),
+    findDifference: async () => lackingSettings(await readLiveSettings(live, path), secret.metadata),
   });
 }

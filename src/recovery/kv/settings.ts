@@ -27,7 +27,7 @@ export function changedSettings(stored: Readonly<Record<string, unknown>> = {}):
  * @param path the API path of its `config` or its metadata
  * @returns undefined if nothing is there
  */
-export async function readSettings(live: LiveServer, path: string): Promise<Values | undefined> {
+export async function readLiveSettings(live: LiveServer, path: string): Promise<Values | undefined> {
   const stored = await requestServer(live, 'GET', path);
   return stored && changedSettings(stored);
 }
