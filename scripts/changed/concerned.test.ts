@@ -11,6 +11,8 @@ const edited = (...present: string[]) => ({ present, deleted: [] });
 test.each([
   ['src/executor/operations/backup/backup.ts', CASES],
   ['src/main/openbao-operator.ts', CASES],
+  ['src/recovery/kv/settings.ts', 'scripts/exported-names.test.ts'],
+  ['src/recovery/kv/settings.ts', 'scripts/import-cycles.test.ts'],
   ['simulation/known-violations.yaml', CASES],
   ['simulation/history/history.ts', 'simulation/tests/seeds.test.ts'],
   ['simulation/cli/simulate.ts', 'simulation/tests/seeds.test.ts'],

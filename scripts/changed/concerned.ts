@@ -8,6 +8,8 @@ export type Checks = Readonly<Record<string, readonly [string, ...string[]]>>;
 const BEYOND_IMPORTS: readonly { readonly changed: RegExp; readonly tests: RegExp }[] = [
   // They hold the manual, the workflows and the lists of promises and of slow files to the whole tree.
   { changed: /./, tests: /^scripts\/(docs\/|ci\/|conformance\/|testing\/selection\.)/ },
+  // They scan the source as text.
+  { changed: /^src\/(?!.*\.test\.ts$)/, tests: /^scripts\/(exported-names|import-cycles)\./ },
   // The cases run the programs as bundles, with the files that no unit test imports.
   { changed: /^src\/(?!.*\.test\.ts$)/, tests: /^simulation\/tests\/cases\./ },
   { changed: /^simulation\/(?!.*\.test\.ts$)/, tests: /^simulation\/tests\/(?!determinism\.)/ },
