@@ -87,6 +87,18 @@ export class OracleServer implements AsyncDisposable {
     return this.request('POST', path, body);
   }
 
+  /** Moves a mount, and waits until the server has finished that. */
+  async moveMount(from: string, to: string): Promise<void> {
+    const { migration_id: id } = await this.write<{ migration_id: string }>('sys/remount', { from, to });
+    await until(`${from} has moved`, async () => {
+      const { migration_info: info } = await this.request<{ migration_info: { status: string } }>(
+        'GET',
+        `sys/remount/status/${id}`,
+      );
+      return info.status === 'success';
+    });
+  }
+
   /** Gives the barrier a new key. Entries keep the key that they were written with. */
   async rotateBarrierKey(): Promise<void> {
     await this.write('sys/rotate');

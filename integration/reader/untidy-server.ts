@@ -221,15 +221,7 @@ export class UntidyServer {
   }
 
   async #move(from: string, to: string): Promise<void> {
-    const server = this.#server;
-    const { migration_id: id } = await server.write<{ migration_id: string }>('sys/remount', { from, to });
-    await until(`${from} has moved`, async () => {
-      const { migration_info: info } = await server.request<{ migration_info: { status: string } }>(
-        'GET',
-        `sys/remount/status/${id}`,
-      );
-      return info.status === 'success';
-    });
+    await this.#server.moveMount(from, to);
     const engine = this.#engine(from);
     engine.path = to;
     await engine.untilReady();

@@ -105,19 +105,12 @@ describe.each(['bao', 'vault'] as const)('on %s', (program) => {
     );
   });
 
-  async function move(from: string, to: string): Promise<void> {
-    const { migration_id: id } = await server().write<{ migration_id: string }>('sys/remount', { from, to });
-    await until('the engine is moved', async () =>
-      JSON.stringify(await read(`sys/remount/status/${id}`)).includes('success'),
-    );
-  }
-
   test('WORKS-4: a moved engine is followed into the backups from before its move', async () => {
     const apps = program === 'bao' ? 'team/apps' : 'apps';
     await fill('before', ['mv/1', 'mv/2', 'mv/3']);
     const { executor, plugin } = await backUp(server(), folder());
     if (program === 'bao') await server().write('sys/namespaces/team');
-    await move('before', apps);
+    await server().moveMount('before', apps);
     await until('the engine is ready', () => remove(`${apps}/metadata/mv/2`).then(() => true));
 
     // No backup has the new path yet.

@@ -4,14 +4,16 @@ import type { Changes } from './changes.ts';
 /** A program with its arguments, by what it checks. */
 export type Checks = Readonly<Record<string, readonly [string, ...string[]]>>;
 
+const SOURCE = /^src\/(?!.*\.test\.ts$)/;
+
 /** Jest follows only imports. These tests read a changed file, or run it as a program. */
 const BEYOND_IMPORTS: readonly { readonly changed: RegExp; readonly tests: RegExp }[] = [
   // They hold the manual, the workflows and the lists of promises and of slow files to the whole tree.
   { changed: /./, tests: /^scripts\/(docs\/|ci\/|conformance\/|testing\/selection\.)/ },
   // They scan the source as text.
-  { changed: /^src\/(?!.*\.test\.ts$)/, tests: /^scripts\/(exported-names|import-cycles)\./ },
+  { changed: SOURCE, tests: /^scripts\/(exported-names|import-cycles)\./ },
   // The cases run the programs as bundles, with the files that no unit test imports.
-  { changed: /^src\/(?!.*\.test\.ts$)/, tests: /^simulation\/tests\/cases\./ },
+  { changed: SOURCE, tests: /^simulation\/tests\/cases\./ },
   { changed: /^simulation\/(?!.*\.test\.ts$)/, tests: /^simulation\/tests\/(?!determinism\.)/ },
   {
     changed: /^scripts\/(run-tests\.ts|testing\/(?!slow-files\.|.*\.test\.ts$))/,

@@ -4,6 +4,7 @@ import { type Dependents, type IdentityAlias } from '../../api/recovered-items.t
 import { type OpenedBackup, type Values } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { unlessInterrupted } from '../../base/failure.ts';
+import { stringsSchema } from '../../recovery/common/fields.ts';
 import { keysIn } from '../../recovery/common/paths.ts';
 import { type ItemSource } from '../../recovery/kinds/kind.ts';
 import { issuerReferences } from '../../recovery/kinds/pki/addresses.ts';
@@ -14,24 +15,20 @@ import { type MountInBackup } from './items.ts';
 /** Entities and groups are read one by one, so only those of so many aliases. */
 const MAX_ALIASES = 5_000;
 
-const names = z
-  .array(z.string())
-  .nullish()
-  .transform((list) => list ?? []);
 const aliasSchema = z.object({ name: z.string(), canonical_id: z.string(), mount_accessor: z.string() });
 const aliasesSchema = z.object({ key_info: z.record(z.string(), aliasSchema) }).optional();
 /** An entity has all its groups, and a group only its parents. */
 const ownerSchema = z.object({
   name: z.string(),
   disabled: z.boolean().default(false),
-  policies: names,
-  group_ids: names,
-  parent_group_ids: names,
+  policies: stringsSchema,
+  group_ids: stringsSchema,
+  parent_group_ids: stringsSchema,
 });
 const enforcementSchema = z.object({
-  auth_method_accessors: names,
-  identity_entity_ids: names,
-  identity_group_ids: names,
+  auth_method_accessors: stringsSchema,
+  identity_entity_ids: stringsSchema,
+  identity_group_ids: stringsSchema,
 });
 
 type Owner = z.output<typeof ownerSchema>;

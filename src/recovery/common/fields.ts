@@ -1,7 +1,14 @@
 /** The fields of a request or a response, and how two sets of them differ. */
 import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
 import type { Values } from '../../archive/opened-backup.ts';
 import { isRecord } from '../../base/json.ts';
+
+/** A list of strings, for which a server has null or nothing if it is empty. */
+export const stringsSchema = z
+  .array(z.string())
+  .nullish()
+  .transform((list) => list ?? []);
 
 /** Whether a value is null or the zero of its type. Servers return null or an empty list for the same setting. */
 export function isEmpty(value: unknown): boolean {

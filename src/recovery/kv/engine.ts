@@ -11,7 +11,7 @@ import { enableEngine } from '../live/enable.ts';
 import { engineAt, type LiveEngine, liveEngines, mountPath, namespaceGone } from '../live/mounts.ts';
 import { type MovedEngine, requireUnmoved } from '../live/moved-engine.ts';
 import { ignoreForbidden, type LiveSession, type Permissions } from '../live/permissions.ts';
-import { listAll, requestServer } from '../live/requests.ts';
+import { isEmptyFolder, requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
 import { ELSEWHERE } from './commands.ts';
 import { hasSettings, lackingSettings, readLiveSettings } from './settings.ts';
@@ -112,10 +112,7 @@ async function planConfig(live: LiveServer, permissions: Permissions, folder: Wa
   if (isSameJson(stored ?? {}, wanted)) return 'keep';
   if (!isSameJson(stored, {}) || !(await permissions.allow('update', configPath(folder)))) return 'differs';
   // max_versions and delete_version_after would remove versions of the secrets that are there.
-  const isEmpty = await listAll(live, folderPath({ ...folder, name: '' })).then(
-    ({ length }) => length === 0,
-    ignoreForbidden,
-  );
+  const isEmpty = await isEmptyFolder(live, folderPath({ ...folder, name: '' })).catch(ignoreForbidden);
   return isEmpty === true ? 'configure' : 'differs';
 }
 

@@ -47,6 +47,11 @@ export async function listAll(live: LiveServer, path: string): Promise<string[]>
   }
 }
 
+/** Whether a folder has no names. The first page of its listing shows that. */
+export async function isEmptyFolder(live: LiveServer, path: string): Promise<boolean> {
+  return keysIn({ data: await requestServer(live, 'LIST', path) }).length === 0;
+}
+
 /** For `catch`: for a request without whose response a recovery can go on. */
 export function unlessAborted({ signal }: LiveServer): () => undefined {
   return () => {

@@ -144,7 +144,7 @@ export function reportTuning(plan: TuningPlan | undefined, isTuned: boolean): Tu
   return { tuning: { written: describeTuning(plan, isTuned ? plan.toWrite : []), left: describeTuning(plan, left) } };
 }
 
-function describeTuning({ found, wanted }: TuningPlan, fields: readonly string[]): string[] {
+function describeTuning({ found, wanted }: Pick<TuningPlan, 'found' | 'wanted'>, fields: readonly string[]): string[] {
   return fields.map((field) => describeBothValues(field, found, wanted));
 }
 
@@ -220,7 +220,7 @@ async function findOtherTuning(
   const there = await readTuning(live, place);
   if (there === undefined) return IS_MISSING;
   const [found, wanted] = [there.found, wantedFor(there.system)];
-  const lines = differingFields(found, wanted).map((field) => describeBothValues(field, found, wanted));
+  const lines = describeTuning({ found, wanted }, differingFields(found, wanted));
   return lines.length === 0 ? undefined : `it differs from the backup (${lines.join('; ')})`;
 }
 

@@ -9,7 +9,7 @@ import { ignoreForbidden } from '../../live/permissions.ts';
 import type { Item, ItemTarget } from '../kind.ts';
 import { listLive, mayList, requestLive } from '../requests.ts';
 import { type Address, addressSchema, issuerPath, needsIdAsName } from './addresses.ts';
-import { issuerWith, liveDefault, type LiveIssuer, liveIssuers } from './live-ca.ts';
+import { type EngineIssuers, engineIssuers, issuerWith, type LiveIssuer } from './live-ca.ts';
 
 /** What decides the name of an issuer. */
 export const namedIssuerSchema = z.object({
@@ -40,8 +40,7 @@ function isInPlaceOfBackup({ found, ...place }: ItemTarget): boolean {
 
 /** For `ItemKind.cautionsOf`: the references to issuers that will lead nowhere, or to another issuer. */
 export async function cautionsOfIssuers(target: ItemTarget, items: readonly Item<NamedIssuer>[]): Promise<Caution[]> {
-  const all = target.isGone === true ? [] : await liveIssuers(target);
-  const defaultId = target.isGone === true ? '' : (await liveDefault(target)).default;
+  const { all, defaultId } = await engineIssuers(target);
   const cautions: Caution[] = [];
   for (const { name: label, content } of items) {
     const live = issuerWith(all, content.certificate);
@@ -87,12 +86,6 @@ async function ofPolicies(target: ItemTarget, references: readonly string[]): Pr
     text: `${isShown ? `the policy ${name}` : 'a policy'} has rules for ${word}, which will not apply to it`,
     endsRestriction: denies,
   }));
-}
-
-/** The issuers of a live engine, and the ID of its default one. */
-export interface EngineIssuers {
-  readonly all: readonly LiveIssuer[];
-  readonly defaultId: string;
 }
 
 /** For `ItemKind.defectsOf`: the addresses and live roles that do not reach an issuer which has come back. */

@@ -11,11 +11,12 @@ import { compareKnown } from '../known-fields.ts';
 import { compareFields } from '../role-fields.ts';
 import { storedAddresses } from './addresses.ts';
 import { defaultsOf, defaultsSchema, importIssuer } from './default-issuer.ts';
-import { cautionsOfIssuers, defectsOfNames, type EngineIssuers, namedIssuerSchema, nameFor } from './issuer-names.ts';
+import { cautionsOfIssuers, defectsOfNames, namedIssuerSchema, nameFor } from './issuer-names.ts';
 import {
+  type EngineIssuers,
+  engineIssuers,
   issuerWith,
   ISSUING,
-  liveDefault,
   type LiveIssuer,
   liveIssuers,
   requireIssuer,
@@ -56,7 +57,7 @@ export const issuer: ItemKind<Issuer> = {
     compareKnown(target, 'issuer/any', content.settings, (settings) => compareIssuer(target, { ...content, settings })),
   cautionsOf: cautionsOfIssuers,
   defectsOf: async (target, items) => {
-    const issuers = { all: await liveIssuers(target), defaultId: (await liveDefault(target)).default };
+    const issuers = await engineIssuers(target);
     return [...lackingKeys(target, items, issuers), ...(await defectsOfNames(target, items, issuers))];
   },
   write: async (target, { content }) => {

@@ -82,6 +82,18 @@ export async function liveDefault(target: ItemTarget): Promise<z.output<typeof d
   return defaultSchema.parse(await requestLive(target, 'GET', 'config/issuers'));
 }
 
+/** The issuers of a live engine, and the ID of its default one. */
+export interface EngineIssuers {
+  readonly all: readonly LiveIssuer[];
+  readonly defaultId: string;
+}
+
+/** See {@link EngineIssuers}. An engine that is gone has none. */
+export async function engineIssuers(target: ItemTarget): Promise<EngineIssuers> {
+  if (target.isGone === true) return { all: [], defaultId: '' };
+  return { all: await liveIssuers(target), defaultId: (await liveDefault(target)).default };
+}
+
 /** For a request that puts a setting back, which Ctrl-C must not stop. */
 export function uninterrupted(target: ItemTarget): ItemTarget {
   return { ...target, live: { ...target.live, signal: new AbortController().signal } };

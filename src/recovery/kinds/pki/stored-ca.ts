@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { type MountStorage, UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
-import { withoutEmpty, withoutFields } from '../../common/fields.ts';
+import { stringsSchema, withoutEmpty, withoutFields } from '../../common/fields.ts';
 import { oncePer } from '../once-per.ts';
 import { textOf } from '../stored-text.ts';
 import { certificateSchema, subjectKeyIdOf } from './x509.ts';
@@ -64,11 +64,6 @@ const ALGORITHMS: Readonly<Record<number, string>> = {
   16: 'Ed25519',
 };
 
-const listSchema = z
-  .array(z.string())
-  .nullish()
-  .transform((list) => list ?? []);
-
 /** Vault's settings of an issuer, which it stores under the names of its API. */
 const OF_VAULT = [
   'disable_critical_extension_checks',
@@ -84,17 +79,17 @@ const storedIssuerSchema = z.looseObject({
   name: z.string().default(''),
   key_id: z.string().default(''),
   certificate: certificateSchema,
-  manual_chain: listSchema,
+  manual_chain: stringsSchema,
   not_after_behavior: z.int().default(0),
   usage: z.int(),
   revocation_signature_algorithm: z.int().default(0),
   revoked: z.boolean().default(false),
   aia_uris: z
     .object({
-      issuing_certificates: listSchema,
-      crl_distribution_points: listSchema,
-      delta_crl_distribution_points: listSchema,
-      ocsp_servers: listSchema,
+      issuing_certificates: stringsSchema,
+      crl_distribution_points: stringsSchema,
+      delta_crl_distribution_points: stringsSchema,
+      ocsp_servers: stringsSchema,
       enable_templating: z.boolean().default(false),
     })
     .prefault({}),
@@ -149,7 +144,7 @@ export const defaultSchema = z.object({
 const bundleSchema = z.looseObject({
   certificate: z.string(),
   private_key: z.string(),
-  ca_chain: listSchema,
+  ca_chain: stringsSchema,
 });
 
 /**

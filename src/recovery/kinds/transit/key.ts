@@ -4,8 +4,9 @@ import { parseJson } from '../../../base/json.ts';
 import { isRefusedFor, Refused } from '../../../openbao/refusal.ts';
 import { readHealth } from '../../live/identity.ts';
 import { ignoreForbidden } from '../../live/permissions.ts';
+import { isEmptyFolder } from '../../live/requests.ts';
 import type { ItemKind } from '../kind.ts';
-import { hideServerText, listLive, PLAIN_NAME, requestLive } from '../requests.ts';
+import { hideServerText, PLAIN_NAME, requestLive } from '../requests.ts';
 import { textOf } from '../stored-text.ts';
 import { compareKey, compareRestored } from './compare.ts';
 import { apiFields, type Entries, entriesSchema, parseKey, restorable } from './stored.ts';
@@ -81,8 +82,8 @@ export const transitConfig: ItemKind<z.output<typeof configSchema>> = {
     if (found.disable_upsert === content.disable_upsert) return { state: 'same' };
     const details = ['disable_upsert: false now, true in the backup'];
     // In the backup's own engine, or one that has keys, the default may be a choice that applications rely on.
-    const isEmpty =
-      target.isOwn !== true && (await listLive(target, 'keys/').then(({ length }) => length === 0, ignoreForbidden));
+    const keys = `${target.namespace}${target.mount}keys/`;
+    const isEmpty = target.isOwn !== true && (await isEmptyFolder(target.live, keys).catch(ignoreForbidden));
     return isEmpty ? { state: 'missing', details } : { state: 'changed', found, details };
   },
   write: async (target, { content }) => {
