@@ -133,6 +133,8 @@ INIT-7: Old disks never serve beside restored data, and a person chooses between
 INIT-8: Kept disks that the latest backup is ahead of serve no client and make no backup until a person decides.
 INIT-9: A cluster that is rebuilt with initFrom takes the kept disks of the members that made its latest backup.
 INIT-10: While the bucket is down, kept disks that form a quorum serve, and the status says that they were not compared.
+INIT-11: Before a person gives up data, status names the unused disks, and prints a command that starts from them.
+INIT-12: A backup follows each change of the set of members.
 RESCUE-1: A rescue changes nothing while there is a quorum, a member may come back, the survivors are behind, or the seal key is missing.
 RESCUE-2: Lost members cannot return with their old data, and their disks are kept.
 RESCUE-3: A rescue that is interrupted after any write is finished by running it again.

@@ -264,6 +264,20 @@
       - { do: retireDisks }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: retired }
 
+- id: disks-named/passed-over
+  says: The advice on a choice of data leaves out the unused disks.
+  plant:
+    file: advice/on-unused-disks.ts
+    replace: if (disks.unused.length === 0)
+    with: if (disks.unused.length >= 0)
+  history:
+    site: kubernetes
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: retireDisks }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: retired }
+
 - id: old-disk/serves
   says: No backup is ever ahead of a disk, not even of one that can lead.
   plant:

@@ -114,6 +114,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/drills/bucket-down.test.ts': 3,
   'integration/e2e/drills/kept-disks.test.ts': 2,
   'integration/e2e/drills/retired-disks.test.ts': 1,
+  'integration/e2e/drills/passed-over-disks.test.ts': 4,
   'integration/e2e/operator/kills.test.ts': 3,
   'integration/e2e/operator/lifecycle.test.ts': 4,
   'integration/e2e/operator/backups.test.ts': 'always',

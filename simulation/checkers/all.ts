@@ -1,6 +1,7 @@
 import { backupsResume } from './backups-resume.ts';
 import type { Checker } from './checker.ts';
 import { comesToRest } from './comes-to-rest.ts';
+import { disksNamed } from './disks-named.ts';
 import { fullOffer } from './full-offer.ts';
 import { greenBackup } from './green-backup.ts';
 import { greenStatus } from './green-status.ts';
@@ -21,7 +22,7 @@ import { sameVerdict } from './same-verdict.ts';
 
 /** Every invariant. */
 export const CHECKERS: readonly Checker[] = [
-  ...[noCrash, noBusyLoop, ready, oneCluster, oldDisk, lastCopy, fullOffer, lastKey, retention],
+  ...[noCrash, noBusyLoop, ready, oneCluster, oldDisk, disksNamed, lastCopy, fullOffer, lastKey, retention],
   ...[latest, greenBackup, quietLoss, greenStatus, sameVerdict, oldBackupsNamed],
   ...[noAlarm, backupsResume, reachesHealth, comesToRest],
 ];

@@ -1,25 +1,14 @@
-import type { V1PersistentVolume } from '@kubernetes/client-node';
 import * as builtIn from '../../src/kube/kinds.ts';
-import type { Kind, KubeObject, Stored, Wire } from '../../src/kube/object.ts';
+import type { Kind, KubeObject, Stored } from '../../src/kube/object.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
 import { OpenBaoRestores } from '../../src/model/restores.ts';
 
 /** An object of any kind, as the API server has stored it. */
 export type AnyObject = Stored<KubeObject> & Readonly<Record<string, unknown>>;
 
-export type PersistentVolume = Wire<V1PersistentVolume>;
-/** No program of ours reads these, but people do. */
-export const PersistentVolume: Kind<PersistentVolume> = {
-  apiVersion: 'v1',
-  kind: 'PersistentVolume',
-  plural: 'persistentvolumes',
-  namespaced: false,
-};
-
 /** The kinds that the API server knows. */
 export const ALL_KINDS: readonly Kind<KubeObject>[] = [
   ...Object.values(builtIn),
-  PersistentVolume,
   OpenBaoClusters,
   OpenBaoRestores,
   { ...OpenBaoClusters, kind: 'OpenBaoTenant', plural: 'openbaotenants' },
@@ -67,6 +56,6 @@ export function hasStopped({ status }: builtIn.Pod): boolean {
 }
 
 /** Whether a volume has outlived its claim, and no other can have it until a person frees it. */
-export function isReleased({ status }: PersistentVolume): boolean {
+export function isReleased({ status }: builtIn.PersistentVolume): boolean {
   return status?.phase === 'Released';
 }

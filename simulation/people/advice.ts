@@ -1,13 +1,12 @@
-import { CronJob, Job, PersistentVolumeClaim, Pod, Secret } from '../../src/kube/kinds.ts';
+import { CronJob, Job, PersistentVolume, PersistentVolumeClaim, Pod, Secret } from '../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
-import { PersistentVolume } from '../kubernetes/objects.ts';
 import { bestOf } from '../model/better-backup.ts';
 import type { InKubernetes } from '../model/scene.ts';
 import type { Server } from '../openbao/server.ts';
 import { PRODUCTION } from '../world/kubernetes-site.ts';
 import { CLUSTER, NAMESPACE } from '../world/site.ts';
 import { createAgain } from './deletions.ts';
-import { createAgainOnOtherDisks } from './disks.ts';
+import { createAgainKeepingDisks } from './disks.ts';
 import { restoreByPlugin } from './restores.ts';
 import { noteRecovered } from './secrets.ts';
 
@@ -18,7 +17,10 @@ type Action = (scene: InKubernetes, words: readonly string[]) => Promise<unknown
 export const REMOVE_INIT_FROM =
   `kubectl patch openbaocluster ${CLUSTER} --type=merge ` + '--patch=\'{"spec":{"initFrom":null';
 
-/** Whether a command that only shows something leads a person to a fix in this state. */
+/** How the commands begin that create the cluster again. */
+const CREATE_AGAIN = 'manifest=MANIFEST';
+
+/** Whether a command leads a person to a fix in this state. */
 type Helps = (scene: InKubernetes, command: string) => boolean;
 
 /** The commands that change something. All others, such as `describe`, leave a person to find the way alone. */
@@ -34,12 +36,9 @@ const ACTIONS: readonly (readonly [begins: string, Action, Helps?])[] = [
   ['kubectl delete job', deleteJob],
   ['kubectl get secret', restartSealed],
   ['kubectl create job', createJob],
-  [
-    'kubectl patch pv',
-    (scene, words) => (words.includes('apply') ? createAgainOnOtherDisks : replaceVolumes)(scene, words),
-  ],
+  ['kubectl patch pv', replaceVolumes],
   [REMOVE_INIT_FROM, removeInitFrom],
-  [`kubectl patch openbaocluster ${CLUSTER} --type=merge --patch='{"spec":{"deletionPolicy"`, createAgain],
+  [CREATE_AGAIN, runCreateAgain, leadsToLiveData],
 ];
 
 /** Whether a printed command changes something. */
@@ -105,6 +104,21 @@ function replaceVolumes({ site, model }: InKubernetes, words: readonly string[])
     api.delete(Pod, { namespace: NAMESPACE, name });
   }
   return undefined;
+}
+
+/** The claims that a command creates. */
+function claimsIn(command: string): PersistentVolumeClaim[] {
+  return (command.match(/\{"apiVersion"[^' ]+/g) ?? []).map((text) => JSON.parse(text) as PersistentVolumeClaim);
+}
+
+/** A person starts from unused disks only if they have the data that is missing. */
+function leadsToLiveData({ site, model }: InKubernetes, command: string): boolean {
+  const disks = claimsIn(command).map(({ spec }) => site.diskOf(spec?.volumeName ?? ''));
+  return disks.length === 0 || (model.isDataGone && disks.every((disk) => model.isOn(disk)));
+}
+
+function runCreateAgain(scene: InKubernetes, words: readonly string[]): Promise<void> {
+  return words.includes('pv') ? createAgainKeepingDisks(scene, claimsIn(words.join(' '))) : createAgain(scene);
 }
 
 function removeInitFrom({ site }: InKubernetes): undefined {

@@ -124,7 +124,9 @@ function forLostKey({ site }: Scene<KubernetesSite>, status: Status | undefined)
   const keys = site.keys.atHand();
   const needed = site.attachableDisks().flatMap(({ replica }) => (replica ? rootKeyIn(replica.entries).digest : []));
   if (site.leader() !== undefined || needed.every((key) => keys.includes(key))) return undefined;
-  return status?.attention.find(({ commands }) => commands[0]?.startsWith('kubectl patch pv'))?.commands.slice(0, 1);
+  const leavesDisks = (command = ''): boolean =>
+    command.includes('kubectl patch pv') && !command.includes('kubectl create');
+  return status?.attention.find(({ commands }) => leavesDisks(commands[0]))?.commands.slice(0, 1);
 }
 
 /**

@@ -37,13 +37,14 @@ export async function untilGone({ world, site }: InKubernetes, find: () => unkno
 }
 
 /** Deletes the cluster and its claims, and applies it with `initFrom`. */
-export async function createAgain(scene: InKubernetes): Promise<void> {
+export async function createAgain(scene: InKubernetes, beforeStart?: () => void): Promise<void> {
   const { site, model } = scene;
   const { api } = site.kubernetes;
   model.forgetDecisions();
   api.delete(OpenBaoClusters, PRODUCTION);
   await untilGone(scene, () => site.resource);
   await deleteClaims(scene, claimsOf(scene));
+  beforeStart?.();
   site.cluster = { ...site.cluster, hasInitFrom: true };
   site.apply();
 }

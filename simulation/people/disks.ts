@@ -1,7 +1,9 @@
+import { PersistentVolume, PersistentVolumeClaim } from '../../src/kube/kinds.ts';
 import type { Stored } from '../../src/kube/object.ts';
-import { isReleased, PersistentVolume } from '../kubernetes/objects.ts';
+import { SET_ASIDE } from '../../src/model/disks.ts';
 import type { InKubernetes } from '../model/scene.ts';
-import { claimsOf, createAgain } from './deletions.ts';
+import { NAMESPACE } from '../world/site.ts';
+import { createAgain } from './deletions.ts';
 
 type Volumes = readonly Stored<PersistentVolume>[];
 
@@ -19,7 +21,10 @@ export function setReclaimPolicy({ site }: InKubernetes, volumes: Volumes, polic
 /** Reserves kept volumes for the next claims with their old names. */
 export function free(scene: InKubernetes, volumes: Volumes): void {
   for (const { metadata } of volumes)
-    scene.site.kubernetes.api.patch(PersistentVolume, metadata, { spec: { claimRef: { uid: null } } });
+    scene.site.kubernetes.api.patch(PersistentVolume, metadata, {
+      metadata: { annotations: { [SET_ASIDE]: null } },
+      spec: { claimRef: { uid: null } },
+    });
   setReclaimPolicy(scene, volumes, 'Delete');
 }
 
@@ -31,17 +36,20 @@ export function leaveFolders({ site }: InKubernetes, volumes: Volumes): void {
   }
 }
 
-/**
- * Keeps the disks of the members, frees those of other members that have the live data, and creates the cluster again.
- */
-export function createAgainOnOtherDisks(scene: InKubernetes): Promise<void> {
-  const { site, model } = scene;
-  const claims = claimsOf(scene);
-  const isRight = (volume: Volumes[number]): boolean =>
-    isReleased(volume) &&
-    !claims.includes(volume.spec?.claimRef?.name ?? '') &&
-    model.isOn(site.diskOf(volume.metadata.name));
-  setReclaimPolicy(scene, volumesOf(scene), 'Retain');
-  free(scene, volumesOf(scene).filter(isRight));
-  return createAgain(scene);
+/** Sets the disks of the members aside, and creates the cluster again, with these claims for other disks. */
+export function createAgainKeepingDisks(scene: InKubernetes, claims: readonly PersistentVolumeClaim[]): Promise<void> {
+  const { api } = scene.site.kubernetes;
+  const present = volumesOf(scene).filter(({ status }) => status?.phase === 'Bound');
+  setReclaimPolicy(scene, present, 'Retain');
+  for (const { metadata } of present)
+    api.patch(PersistentVolume, metadata, { metadata: { annotations: { [SET_ASIDE]: 'true' } } });
+  return createAgain(scene, () => {
+    const chosen = claims.map(({ spec }) => spec?.volumeName);
+    free(
+      scene,
+      volumesOf(scene).filter(({ metadata }) => chosen.includes(metadata.name)),
+    );
+    for (const { metadata, spec } of claims)
+      api.create(PersistentVolumeClaim, { metadata: { name: metadata?.name ?? '', namespace: NAMESPACE }, spec });
+  });
 }

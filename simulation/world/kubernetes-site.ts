@@ -1,12 +1,12 @@
 import type { OpenBaoCluster } from '../../src/api/cluster/resource.ts';
 import { type Condition, findCondition } from '../../src/api/condition.ts';
 import type { ConditionType } from '../../src/api/reasons.ts';
-import { Deployment, Namespace, Secret, ServiceAccount } from '../../src/kube/kinds.ts';
+import { Deployment, Namespace, PersistentVolume, Secret, ServiceAccount } from '../../src/kube/kinds.ts';
 import type { Stored } from '../../src/kube/object.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
 import type { Container, ContainerStart } from '../kubernetes/kubelet/runtime.ts';
 import { Kubernetes } from '../kubernetes/kubernetes.ts';
-import { isReleased, PersistentVolume } from '../kubernetes/objects.ts';
+import { isReleased } from '../kubernetes/objects.ts';
 import { filesWith } from '../machine/files.ts';
 import { KILLED, type Launch, type SimulatedProcess } from '../machine/process.ts';
 import type { Disk } from '../openbao/disk.ts';

@@ -10,8 +10,22 @@ test('the operator and the plugin print one command, which differs only in its f
   expect(commandOf(action('restore', given), ['--context=east'])).toBe(`${restore} --context=east`);
 });
 
-test.each([
+const DISK = { volume: 'pv', member: 'bao-0', set: 'bao', created: '', state: 'freed', claimSpec: {} } as const;
+const CHAINS = [
   action('createClusterAgain', { cluster: 'bao' }),
+  action('createClusterAgain', { cluster: 'bao', keepsDisks: true }),
+  action('startFromDisks', { cluster: 'bao', disks: [DISK] }),
+];
+
+test.each(CHAINS)('$action changes nothing if it is pasted with its placeholder', (each) => {
+  const text = commandOf(each);
+  const kubectl = 'kubectl() { echo "$1 $2"; case "$*" in *MANIFEST*) return 1;; esac; }';
+  expect(execFileSync('sh', ['-c', `${kubectl}; ${text}; true`]).toString()).toBe('apply --dry-run=client\n');
+  expect(text.match(/MANIFEST/g)).toHaveLength(1);
+});
+
+test.each([
+  ...CHAINS,
   action('replaceVolumes', { pods: ['bao-0'] }),
   action('replaceAuditVolume', { pod: 'bao-0' }),
   action('replaceCaSecret', { name: 'ca' }),

@@ -6,6 +6,7 @@ import { forReader, type Phrase } from '../base/words.ts';
 import { ADMIN_TOKEN, adminTokenSecret } from '../model/administrator.ts';
 import { auditVolumeOf } from '../model/audit-volume.ts';
 import { SNAPSHOT_POLICY } from '../model/backup-login.ts';
+import { type Disk, SET_ASIDE } from '../model/disks.ts';
 import { type Component, volumeOf } from '../model/names.ts';
 import { PATHS, SERVER, STEP_DOWNS } from '../model/server-pod.ts';
 import { BAO, baoLine } from '../printed/bao.ts';
@@ -27,7 +28,21 @@ const SECRET_DATA = {
 /** What a Secret that users create is for. */
 export type SecretPurpose = keyof typeof SECRET_DATA;
 
-const RETAIN_DISK = JSON.stringify({ spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+const RETAIN_DISK = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };
+const SET_DISK_ASIDE = { metadata: { annotations: { [SET_ASIDE]: 'true' } }, ...RETAIN_DISK };
+const FREE_DISK = { metadata: { annotations: { [SET_ASIDE]: null } }, spec: { claimRef: { uid: null } } };
+
+/** Claims that get exactly these disks. The first one also shows the operator which set of members to start. */
+function claimsFor(disks: readonly Disk[]): string[] {
+  return disks.map(({ member, volume, claimSpec }) =>
+    JSON.stringify({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: volumeOf(member) },
+      spec: { volumeName: volume, ...claimSpec },
+    }),
+  );
+}
 
 interface Named {
   readonly kind: string;
@@ -71,7 +86,24 @@ function commandsWith(flags: readonly string[]) {
     kubectl`delete ${pods.flatMap((pod) => [`pvc/${volumeOf(pod)}`, `pod/${pod}`])}`;
   const disksOf = (claims: readonly string[] | { readonly selector: string }) =>
     `$(${kubectl`get pvc ${claims} --output=jsonpath={..volumeName}`})`;
-  const retainDisks = (names: string) => withFlags(`patch pv ${names} ${sh`--patch ${RETAIN_DISK}`}`);
+  const patchDisks = (names: string, patch: object) =>
+    withFlags(`patch pv ${names} ${sh`--patch ${JSON.stringify(patch)}`}`);
+  const retainDisks = (names: string) => patchDisks(names, RETAIN_DISK);
+  const dataClaimsOf = (cluster: string) => ({
+    selector: `app.kubernetes.io/name=openbao,app.kubernetes.io/instance=${cluster},openbao.org/volume!=audit`,
+  });
+  /** One command, so that nothing is deleted unless the manifest can be read, and the seal key stays. */
+  const createAgain = (cluster: string, first: readonly string[], beforeStart: readonly string[] = []) =>
+    [
+      'manifest=MANIFEST',
+      withFlags('apply --dry-run=client --filename="$manifest"'),
+      ...first,
+      patchSpec({ cluster, spec: { deletionPolicy: 'Retain' } }),
+      kubectl`delete openbaocluster ${cluster}`,
+      kubectl`delete pvc ${dataClaimsOf(cluster)}`,
+      ...beforeStart,
+      withFlags('apply --filename="$manifest"'),
+    ].join(' && ');
   const createSecret = (name: string, data: string) => withFlags(`${sh`create secret generic ${name}`} ${data}`);
   const writeBackupRole = ({ role, fields = [] }: { role: string; fields?: readonly string[] }) =>
     baoLine('write', role, ...fields, 'token_policies=backup');
@@ -145,16 +177,14 @@ function commandsWith(flags: readonly string[]) {
       `${kubectl`exec ${pod} --container=${SERVER}`} -- ${sh`rm -r ${`${PATHS.data}/${copy}`}`}`,
     acceptDisks: ({ cluster, uid, value }: OfCluster & { uid: string; value: string }) =>
       kubectl`annotate openbaocluster ${cluster} --overwrite ${`${acceptDisksAnnotation({ uid })}=${value}`}`,
-    /** One command, so that nothing is deleted unless the seal key stays, and with `keepsDisks` the disks. */
-    createClusterAgain: ({ cluster, keepsDisks }: OfCluster & { keepsDisks?: boolean }) => {
-      const selector = `app.kubernetes.io/name=openbao,app.kubernetes.io/instance=${cluster},openbao.org/volume!=audit`;
-      return [
-        ...(keepsDisks ? [retainDisks(disksOf({ selector }))] : []),
-        patchSpec({ cluster, spec: { deletionPolicy: 'Retain' } }),
-        kubectl`delete openbaocluster ${cluster}`,
-        kubectl`delete pvc ${{ selector }}`,
-        kubectl`apply --filename=MANIFEST`,
-      ].join(' && ');
+    createClusterAgain: ({ cluster, keepsDisks }: OfCluster & { keepsDisks?: boolean }) =>
+      createAgain(cluster, keepsDisks ? [patchDisks(disksOf(dataClaimsOf(cluster)), SET_DISK_ASIDE)] : []),
+    /** Creates the cluster again on these disks, and keeps the present ones. */
+    startFromDisks: ({ cluster, disks }: OfCluster & { disks: readonly Disk[] }) => {
+      const chosen = sh`${disks.map(({ volume }) => volume)}`;
+      const setAllAside = patchDisks(`${chosen} ${disksOf(dataClaimsOf(cluster))}`, SET_DISK_ASIDE);
+      const createClaims = `${sh`echo ${claimsFor(disks)}`} | ${kubectl`create --filename=-`}`;
+      return createAgain(cluster, [setAllAside], [patchDisks(chosen, FREE_DISK), createClaims]);
     },
     /** @param command is already worded for a shell */
     runInPod: ({ pod, command }: { pod: string; command: string }) => `${kubectl`exec -it ${pod}`} -- ${command}`,

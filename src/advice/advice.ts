@@ -2,6 +2,7 @@ import { type Candidate, describeChoice } from '../api/candidates.ts';
 import { describeLostData, type LossList } from '../api/losses.ts';
 import { withoutStop } from '../base/failure.ts';
 import type { Words } from '../base/words.ts';
+import { type Disk } from '../model/disks.ts';
 import { type Action, commandOf } from './actions.ts';
 
 /** Backups of which a person chooses one. */
@@ -19,6 +20,8 @@ export interface Advice {
   readonly says: string;
   /** Comes before the actions. */
   readonly offer?: Offer;
+  /** Disks of the cluster that no member runs on. */
+  readonly unusedDisks?: readonly Disk[];
   /** All that the last action gives up, which accepts a backup. */
   readonly givenUp?: LossList | undefined;
   /** The fix, or a way to see more. */
@@ -42,7 +45,7 @@ export interface WordedOffer {
 }
 
 /** {@link Advice} as the plugin prints it. The fields are in its JSON output. */
-export interface WordedAdvice extends Pick<Advice, 'says' | 'givenUp' | 'comesLast'> {
+export interface WordedAdvice extends Pick<Advice, 'says' | 'givenUp' | 'unusedDisks' | 'comesLast'> {
   /** Those of `choice` come first. Only one of these is to be run. */
   readonly commands: readonly string[];
   readonly choice?: WordedOffer;

@@ -40,7 +40,8 @@ import {
   stalledBySealKey,
   unfinishedRotation,
 } from './on-seal-keys.ts';
-import { conditionOf, GRACE_PERIOD_MS, millisecondsSince, type Subject } from './subject.ts';
+import { adviceOnUnusedDisks, hintOnUnusedDisks } from './on-unused-disks.ts';
+import { conditionOf, GRACE_PERIOD_MS, makesNoBackup, millisecondsSince, type Subject } from './subject.ts';
 
 /** What needs attention, the most urgent first. */
 export function attentionFor(subject: Subject): Advice[] {
@@ -49,12 +50,14 @@ export function attentionFor(subject: Subject): Advice[] {
     ...advice,
     says: `${advice.says}:`,
   }));
-  if (init !== undefined) return [...images, ...adviceBeforeData(init, subject)];
+  if (init !== undefined) return [...images, ...adviceOnUnusedDisks(subject), ...adviceBeforeData(init, subject)];
   const sealKey = adviceOnSealKey(subject);
-  return [
+  const advice = [
     ...sealKey,
     // No stall may hide an outage.
     ...(reportsOutage(subject.status) ? adviceIfLasting('Ready', subject) : []),
+    // Before all choices that give up data.
+    ...adviceOnUnusedDisks(subject),
     // The advice on the seal key already covers that stall.
     ...(stalledBySealKey(subject) === undefined ? adviceOnCluster(subject, sealKey.length > 0) : []),
     ...images,
@@ -74,6 +77,11 @@ export function attentionFor(subject: Subject): Advice[] {
     ...adviceOnCondition(conditionOf(subject, 'SelfInitApplied', 'False'), subject),
     ...adviceOnRestores(subject),
   ];
+  return makesNoBackup(subject) ? advice.map(withoutBackUp) : advice;
+}
+
+function withoutBackUp(advice: Advice): Advice {
+  return { ...advice, actions: advice.actions.filter((each) => each.action !== 'backUp') };
 }
 
 /**
@@ -89,6 +97,7 @@ export function hintsFor(subject: Subject, needsAttention: boolean): Advice[] {
     ...(unready ? [{ says: unready.message, actions: [] }] : []),
     ...(init && isInitProgressing(init) ? adviceOnInit(init, subject) : []),
     ...hintOnKeptDisks(subject),
+    ...hintOnUnusedDisks(subject),
     ...hintOnUnchecked(subject),
     ...hintOnNotCompared(subject),
     ...hintOnRestore(subject),

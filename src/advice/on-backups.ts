@@ -21,7 +21,7 @@ import { adviceOnCondition } from './by-reason.ts';
 import { describeLoss, predecessorChoice } from './decisions.ts';
 import { lacksExecutor } from './on-images.ts';
 import { lackingSealKeys, loadKeyFile } from './on-seal-keys.ts';
-import { conditionOf, type Subject } from './subject.ts';
+import { conditionOf, makesNoBackup, type Subject } from './subject.ts';
 
 /** Advice on backups that cannot be made, fail, or have not begun. */
 export function adviceOnRuns(subject: Subject): Advice[] {
@@ -37,7 +37,7 @@ export function adviceOnRuns(subject: Subject): Advice[] {
   const hasLeader =
     members.length === 0 ? conditionOf(subject, 'Ready', 'True') !== undefined : members.some(({ active }) => active);
   const isUndecided = conditionOf(subject, 'PredecessorBackups', 'True') !== undefined;
-  return hasLeader && !isUndecided ? adviceOnCondition(health, subject) : [];
+  return hasLeader && !isUndecided && !makesNoBackup(subject) ? adviceOnCondition(health, subject) : [];
 }
 
 function adviceOnUnready(unready: Condition<'BackupReady'>, subject: Subject): Advice[] {
@@ -84,6 +84,8 @@ export function withLostStore(advice: Advice, { names: { cluster }, spec, status
 export function adviceOnPredecessor(subject: Subject): Advice[] {
   const choice = predecessorChoice(subject.status.backup ?? {}, subject.names.cluster);
   if (choice === undefined || conditionOf(subject, 'PredecessorBackups', 'True') === undefined) return [];
+  // A restore and a backup both wait for the end of such a stall.
+  if (makesNoBackup(subject)) return [];
   const lacking = lackingSealKeys(subject);
   if (lacking === undefined) return [{ ...choice, says: `${choice.says}${choice.givenUp ? '.' : ':'}` }];
   const says =

@@ -1,3 +1,4 @@
+import { awaitsDiskChoice } from '../api/cluster/disk-check.ts';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterStatus } from '../api/cluster/status.ts';
 import { type Condition, findCondition } from '../api/condition.ts';
@@ -5,6 +6,7 @@ import type { ConditionType } from '../api/reasons.ts';
 import type { OpenBaoRestore } from '../api/restore.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
+import { type Disks } from '../model/disks.ts';
 import { type Member, observeMembers } from '../model/members.ts';
 import { type ClusterNames, memberSets, namesOf } from '../model/names.ts';
 import { type ShownSpec, shownSpecOf } from '../model/shown-spec.ts';
@@ -25,6 +27,8 @@ export interface ObservedCluster {
   readonly sealKeys?: SealKeys | 'forbidden' | undefined;
   /** Whether the manifest has no logins, and the Secret of the first administrator does not exist. */
   readonly lacksAdminSecret?: boolean | undefined;
+  /** Undefined if no advice depends on them. */
+  readonly disks?: Disks | 'forbidden' | undefined;
   /** Kinds that the user may not list. */
   readonly unseen: readonly string[];
   readonly now: Date;
@@ -63,4 +67,10 @@ export function conditionOf<Type extends ConditionType>(
 /** Milliseconds since a time of the API; NaN without one. */
 export function millisecondsSince(time: string | undefined, { now }: Pick<ObservedCluster, 'now'>): number {
   return now.getTime() - Date.parse(time ?? '');
+}
+
+/** Whether a stall keeps backups from being made until a person has decided about the data. */
+export function makesNoBackup({ cluster }: Pick<ObservedCluster, 'cluster'>): boolean {
+  const reason = conditionOf({ cluster }, 'Stalled', 'True')?.reason;
+  return reason === 'QuorumLost' || reason === 'DataMissing' || awaitsDiskChoice(cluster.status?.diskCheck);
 }

@@ -64,3 +64,8 @@ function aligned(rows: Rows): string[][] {
 export function printable(text: string): string {
   return text.replace(/\p{Cc}/gu, ' ');
 }
+
+/** The lines of a heading with a list of items below it. */
+export function itemList(heading: string, items: readonly string[], indent: number): string[] {
+  return [wrap(heading, indent), ...items.map((item) => wrap(item, indent + 2, '-'.padStart(indent + 1)))];
+}

@@ -81,6 +81,14 @@ export const PersistentVolumeClaim: Kind<PersistentVolumeClaim> = {
   namespaced: true,
 };
 
+export type PersistentVolume = Wire<k8s.V1PersistentVolume>;
+export const PersistentVolume: Kind<PersistentVolume> = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  plural: 'persistentvolumes',
+  namespaced: false,
+};
+
 export type ResourceQuota = Wire<k8s.V1ResourceQuota>;
 export const ResourceQuota: Kind<ResourceQuota> = {
   apiVersion: 'v1',

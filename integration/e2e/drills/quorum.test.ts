@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { examplesFor } from '../../../scripts/docs/examples.ts';
-import { PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
-import { PersistentVolume } from '../../../src/kubectl/rescue/survey.ts';
+import { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
 import { isReady, serverContainerStatus } from '../../../src/model/members.ts';
 import { volumeOf } from '../../../src/model/names.ts';
 import { shared } from '../../servers/shared.ts';

@@ -93,7 +93,7 @@ test('DRILL-17: all volumes are lost, restore refuses, and the cluster is create
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'DataMissing' });
   const refused = await terminal().type('kubectl openbao restore --yes --wait');
   expect(refused).toEqual({ code: 2, output: expect.stringContaining('volumes of bao are lost') });
-  expect(await status()).toContain('--filename=MANIFEST');
+  expect(await status()).toContain('manifest=MANIFEST');
 
   await drill(terminal(), 'All volumes are lost', { verify: () => expectBack('before the loss') });
 }, 600_000);

@@ -22,8 +22,8 @@ export type DiskAction =
   | 'chooseFirstBackup'
   | 'acceptDisks';
 
-/** The actions of actions.test.ts. */
-export type OtherAction = Exclude<Action['action'], DiskAction>;
+/** The actions of actions.test.ts. drills/passed-over-disks.test.ts types `startFromDisks` as `status` prints it. */
+export type OtherAction = Exclude<Action['action'], DiskAction | 'startFromDisks'>;
 
 /** How a reader types a command. Without `replies`, the reader confirms what the plugin asks. */
 interface Reader extends Typing {

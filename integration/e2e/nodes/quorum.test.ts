@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { PersistentVolumeClaim } from '../../../src/kube/kinds.ts';
-import { PersistentVolume } from '../../../src/kubectl/rescue/survey.ts';
+import { PersistentVolume, PersistentVolumeClaim } from '../../../src/kube/kinds.ts';
 import { volumeOf } from '../../../src/model/names.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
-import { Namespace, Secret } from '../../../src/kube/kinds.ts';
+import { Namespace, type PersistentVolume, Secret } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
-import type { PersistentVolume } from '../../kubernetes/objects.ts';
 import type { InKubernetes } from '../../model/scene.ts';
 import { claimsOf, createAgain, deleteClaims, untilGone } from '../../people/deletions.ts';
 import { free, leaveFolders, setReclaimPolicy, volumesOf } from '../../people/disks.ts';

@@ -1,8 +1,8 @@
 import { expect } from '@jest/globals';
-import { PersistentVolumeClaim, Pod, StatefulSet } from '../../../src/kube/kinds.ts';
+import { PersistentVolume, PersistentVolumeClaim, Pod, StatefulSet } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
 import { isReady } from '../../../src/model/members.ts';
-import { isTerminating, PersistentVolume } from '../objects.ts';
+import { isTerminating } from '../objects.ts';
 import { type Scenarios, type Stage, verdictOn } from './stage.ts';
 import { CLAIM, podOf, podSpec, statefulSetOf } from './workloads.ts';
 

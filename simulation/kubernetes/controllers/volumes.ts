@@ -1,8 +1,8 @@
-import { PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
+import { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
 import type { Ref, Stored } from '../../../src/kube/object.ts';
 import { CLAIM_PROTECTION } from '../admission/defaults.ts';
 import type { ApiServer } from '../api-server.ts';
-import { isTerminating, PersistentVolume } from '../objects.ts';
+import { isTerminating, timestamp } from '../objects.ts';
 import type { ControllerContext } from './context.ts';
 import { removeFinalizer } from './garbage.ts';
 
@@ -17,20 +17,23 @@ export function claimsOf({ spec }: Stored<Pod>): string[] {
 }
 
 /** Binds claims, lets them go when no pod uses them, and deletes or retains their volumes. */
-export function syncVolumes({ api }: ControllerContext): void {
+export function syncVolumes({ api, now }: ControllerContext): void {
   for (const claim of api.list(PersistentVolumeClaim)) {
     if (!isTerminating(claim)) bind(api, claim);
     else if (!isInUse(api, claim)) removeFinalizer(api, claim, CLAIM_PROTECTION);
   }
-  for (const volume of api.list(PersistentVolume)) reclaim(api, volume);
+  for (const volume of api.list(PersistentVolume)) reclaim(api, volume, now);
 }
 
-function reclaim(api: ApiServer, { metadata, spec = {} }: Stored<PersistentVolume>): void {
+function reclaim(api: ApiServer, volume: Stored<PersistentVolume>, now: number): void {
+  const { metadata, spec = {}, status } = volume;
+  const enter = (phase: string): unknown =>
+    status?.phase === phase ||
+    api.patchStatus(PersistentVolume, metadata, { phase, lastPhaseTransitionTime: timestamp(now) });
   const { namespace, name = '', uid } = spec.claimRef ?? {};
-  if (uid === undefined) api.patchStatus(PersistentVolume, metadata, { phase: 'Available' });
+  if (uid === undefined) enter('Available');
   else if (uid === api.get(PersistentVolumeClaim, { namespace, name })?.metadata.uid) return;
-  else if (spec.persistentVolumeReclaimPolicy === 'Retain')
-    api.patchStatus(PersistentVolume, metadata, { phase: 'Released' });
+  else if (spec.persistentVolumeReclaimPolicy === 'Retain') enter('Released');
   else api.delete(PersistentVolume, metadata);
 }
 
@@ -44,7 +47,7 @@ function bind(api: ApiServer, claim: Claim): void {
   const { metadata, spec } = claim;
   const { namespace, name, uid } = metadata;
   api.patch(PersistentVolume, volume.metadata, { spec: { claimRef: { namespace, name, uid } } });
-  api.patchStatus(PersistentVolume, volume.metadata, { phase: 'Bound' });
+  api.patchStatus(PersistentVolume, volume.metadata, { phase: 'Bound', lastPhaseTransitionTime: null });
   const annotations = spec?.volumeName === undefined ? { [BOUND_BY_CONTROLLER]: 'yes' } : undefined;
   api.patch(PersistentVolumeClaim, metadata, {
     metadata: { annotations },
@@ -64,7 +67,11 @@ function volumeFor(api: ApiServer, { metadata, spec }: Claim): Stored<Persistent
   if (!api.list(Pod, { namespace }).some((pod) => claimsOf(pod).includes(name))) return undefined;
   return api.create(PersistentVolume, {
     metadata: { name: `pvc-${uid}` },
-    spec: { persistentVolumeReclaimPolicy: 'Delete' },
+    spec: {
+      persistentVolumeReclaimPolicy: 'Delete',
+      accessModes: spec?.accessModes,
+      capacity: spec?.resources?.requests,
+    },
   });
 }
 

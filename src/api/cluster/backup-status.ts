@@ -160,6 +160,13 @@ export const backupStatusSchema = z.object({
     .describe('The last three earlier targets that had backups, newest first, as they were when the target changed.'),
   lastAttemptTime: time.optional().describe('When the last run ended, successfully or not.'),
   lastSuccess: backupMade.optional().describe('Latest verified backup.'),
+  memberSet: z
+    .object({
+      members: z.array(z.string()).describe('Their names.'),
+      changedTime: time.optional().describe('When they last changed.'),
+    })
+    .optional()
+    .describe('The members of the cluster. A backup follows each change of them.'),
   nextRun: time.optional().describe('Time of the next scheduled backup.'),
   dueSince: time.optional().describe('Scheduled time of a backup that has not been made yet.'),
   consecutiveFailures: count.optional().describe('Failed runs since the last successful one.'),

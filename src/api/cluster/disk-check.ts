@@ -59,3 +59,13 @@ export function keepsClientsOut(check: DiskCheck | undefined): boolean {
 export function holdsDisks(check: DiskCheck | undefined): boolean {
   return keepsClientsOut(check) && check?.raftIndex !== undefined;
 }
+
+/** Whether the disks have a lower Raft index than the backup. Otherwise a backup of other members only may be ahead. */
+export function isKnownBehind({ raftIndex = 0, backup }: DiskCheck): boolean {
+  return raftIndex < (backup?.raftIndex ?? 0);
+}
+
+/** Whether the Services select no member until a person chooses between the disks and a backup. */
+export function awaitsDiskChoice(check: DiskCheck | undefined): boolean {
+  return check?.result === 'BackupAhead' && keepsClientsOut(check);
+}

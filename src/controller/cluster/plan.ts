@@ -4,6 +4,7 @@ import { restoresOf } from '../../model/restores.ts';
 import { suspendsBackups } from '../../seal-keys/rotation.ts';
 import type { ReadContext } from '../model/context.ts';
 import { delaysBackups, isProgressing } from '../model/rollout.ts';
+import { isOwedAfterChange, nextMemberSet, stepsAfterChange } from './backup/after-change.ts';
 import type { ObservedBackups } from './backup/observe.ts';
 import { type BackupPlan, type BackupPlanInput, planBackups } from './backup/plan.ts';
 import { retrySteps, retryTime } from './backup/retry.ts';
@@ -49,7 +50,7 @@ export function planCluster(ctx: ReadContext, observed: ClusterObservation): Pla
   return {
     members,
     backupsSuspended,
-    backups: observed.backups && planAllBackups(ctx, observed.backups, facts),
+    backups: observed.backups && planAllBackups(ctx, observed.backups, facts, settledMembers(ctx, observed, members)),
   };
 }
 
@@ -58,15 +59,38 @@ function mayBeReplaced({ operator, names, diskCheck }: ReadContext, { mode }: Cl
   return mode.name === 'restoring' || restoresOf(operator, names).length > 0 || holdsDisks(diskCheck);
 }
 
-function planAllBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupPlanInput): BackupPlan {
-  const plan = planBackups(ctx, observed, facts);
-  const { status } = plan;
-  const isFirstOwed = facts.mode.name === 'running' && isFirstBackupOwed(ctx, observed, status);
-  if (facts.mode.name === 'paused' || facts.backupsSuspended) return { ...plan, isFirstOwed };
-  const first = isFirstOwed ? firstBackupSteps(ctx, observed, status) : [];
-  const retryAt = retryTime(observed, status, isFirstOwed);
-  const starts = first.length > 0 || retryAt === undefined ? first : retrySteps(ctx, status, retryAt);
-  return { ...plan, isFirstOwed, retryAt, backupSteps: [...plan.backupSteps, ...starts] };
+/** The names of the members, if all are ready and none is about to come or go. */
+function settledMembers(
+  { spec }: ReadContext,
+  { members, isSetUp }: ClusterObservation,
+  plan: MembersPlan | undefined,
+): string[] | undefined {
+  const isWhole = members.length === spec.replicas && members.every(({ ready, leaving }) => ready && !leaving);
+  return isSetUp && isWhole && plan !== undefined && plan.secondSet === undefined
+    ? members.map(({ pod }) => pod)
+    : undefined;
+}
+
+function planAllBackups(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  facts: BackupPlanInput,
+  settled: readonly string[] | undefined,
+): BackupPlan {
+  const planned = planBackups(ctx, observed, facts);
+  const status = { ...planned.status, memberSet: nextMemberSet(ctx, settled) };
+  const isRunning = facts.mode.name === 'running';
+  const isFirstOwed = isRunning && isFirstBackupOwed(ctx, observed, status);
+  const plan = { ...planned, status, isFirstOwed };
+  if (facts.mode.name === 'paused' || facts.backupsSuspended) return plan;
+  const followsChange = isRunning && isOwedAfterChange(observed, status);
+  const owed = [
+    ...(isFirstOwed ? firstBackupSteps(ctx, observed, status) : []),
+    ...(followsChange ? stepsAfterChange(ctx, observed, status) : []),
+  ];
+  const retryAt = retryTime(observed, status, isFirstOwed || followsChange);
+  const starts = owed.length > 0 || retryAt === undefined ? owed : retrySteps(ctx, status, retryAt);
+  return { ...plan, retryAt, backupSteps: [...plan.backupSteps, ...starts] };
 }
 
 function planMembers(ctx: ReadContext, { members, isSetUp, running }: ClusterObservation): MembersPlan {

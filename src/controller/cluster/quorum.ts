@@ -69,7 +69,7 @@ function describeSurvivors(survivors: readonly Member[]): string {
   const all = `${namesOf(survivors)} still ${survivors.length === 1 ? 'has' : 'have'} the data`;
   const [newest] = survivors.toSorted((a, b) => (b.raftIndex ?? 0) - (a.raftIndex ?? 0));
   const isKnown = survivors.every(({ raftIndex }) => raftIndex !== undefined);
-  return newest !== undefined && isKnown ? `${all}, and ${newest.pod} has the newest` : all;
+  return newest !== undefined && isKnown ? `${all}, and ${newest.pod} has the newest of theirs` : all;
 }
 
 function namesOf(members: readonly Member[]): string {

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { action, commandOf } from '../../advice/actions.ts';
 import type { Advice } from '../../advice/advice.ts';
 import { adviceOnHold } from '../../advice/on-backups.ts';
+import { makesNoBackup } from '../../advice/subject.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { HelpText } from '../../base/help.ts';
@@ -61,8 +62,7 @@ async function backUpNow(
   { wait, waitLimit, log, signal }: CommandProgress & WaitFlag,
 ): Promise<BackupResult> {
   const cronJob = await findAppliedCronJob(access, cluster);
-  const unapplied = cluster.status?.conditions?.find(({ reason }) => reason === 'NotApplied');
-  if (unapplied !== undefined) log(warning(unapplied.message));
+  for (const line of warningsBefore(cluster, access)) log(warning(line));
   const { name } = cluster.metadata;
   const job = await createStamped(jobFromCronJob(cronJob, `${name}-manual-${stampOf(new Date())}`), (named) =>
     access.client.create(Job, named, signal),
@@ -86,6 +86,13 @@ async function backUpNow(
   const failure = jobFailure(outcome);
   if (failure !== undefined) throw failure;
   return { job: jobName, ...(hasBackup(outcome) && backup && { key: backup.key }) };
+}
+
+function warningsBefore(cluster: Stored<OpenBaoCluster>, { typed }: Access): string[] {
+  const unapplied = cluster.status?.conditions?.find(({ reason }) => reason === 'NotApplied');
+  const status = commandOf(action('status', { cluster: cluster.metadata.name }), typed);
+  const waits = `the backup waits until the cluster has data that it can serve. See: ${status}`;
+  return [...(unapplied ? [unapplied.message] : []), ...(makesNoBackup({ cluster }) ? [waits] : [])];
 }
 
 /** A run that holds retention succeeds, but calls the failure URL. The status does not have its report yet. */

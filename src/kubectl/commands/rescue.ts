@@ -35,6 +35,9 @@ const QUESTION = {
   otherwise: 'nothing was changed',
 };
 
+const IF_MISSING =
+  '. If it is missing, an unused disk or the backup may have it. To restore the backup, and lose all later writes:';
+
 /** `kubectl openbao rescue`. */
 export function rescueCommand({ connect, output, process, log, signal }: Context): Command {
   return clusterCommand('rescue', 'recover a lost quorum from the surviving members', HELP)
@@ -43,7 +46,7 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
       'members that are permanently lost although they have a volume, separated by commas',
       (value, before: readonly string[] | undefined) => [...(before ?? []), ...value.split(',')],
     )
-    .option('--allow-behind', 'continue although a backup or a sealed member may have newer data')
+    .option('--allow-behind', 'continue although a backup, an unused disk or a sealed member may have newer data')
     .option('--skip-copy', 'keep no copy of the data; only if you have a snapshot of the volume')
     .option('--assume-empty', 'do not wait for members that cannot start; only if every new claim gets an empty volume')
     .option('--yes', 'do not ask for confirmation')
@@ -55,6 +58,7 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
         // Without --yes: the next run has another question.
         rescueWith: (flag) => commandOf(action('rescue', { ...options, ...own, [flag]: true }), access.typed),
         restore: (backup) => commandOf(action('restore', { ...own, backup }), access.typed),
+        startFrom: (disks) => commandOf(action('startFromDisks', { ...own, disks }), access.typed),
       };
       const ctx: RescueContext = {
         commands,
@@ -74,8 +78,7 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
       const usual = cluster.status?.backup === undefined ? '' : `, and back up:\n  ${backUp}`;
       // A backup of the older data would become the latest.
       const { backup, difference } = plan.comparison;
-      const next =
-        backup && difference ? `. If it is missing, restore the backup:\n  ${commands.restore(backup.key)}` : usual;
+      const next = backup && difference ? `${IF_MISSING}\n  ${commands.restore(backup.key)}` : usual;
       output(
         {
           cluster: cluster.metadata.name,

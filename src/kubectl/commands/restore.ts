@@ -21,6 +21,7 @@ import { describeLoginProofs } from '../render/both-logins.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { refusal } from '../state/candidates.ts';
 import { chooseBackup, type ChosenBackup, requireNotDiscarded, type SelectionFlags } from '../state/choose-backup.ts';
+import { readDisks } from '../state/disks.ts';
 import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
@@ -88,7 +89,9 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       const judged = isOwnLatest ? await withAllCandidates(access, cluster, { log, signal }) : cluster;
       const selected = chooseBackup(judged, { ...options, backup }, view);
       if (isOwnLatest) requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []), view);
-      log(describeRestore(cluster, selected, new Date()));
+      const now = new Date();
+      const disksFor = await readDisks(access.client, [cluster], now);
+      log(describeRestore(cluster, selected, now, disksFor(cluster)));
       if (options.yes !== true) {
         for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
         await confirm(restoreQuestion(cluster), process, signal);

@@ -54,6 +54,6 @@ test('disks that no seal key opens can be left for a backup, but not while a mem
       pods: members,
       sealKeys: undefined,
     }).filter((command) => command.includes('delete'));
-  expect(offers(2, [])).toEqual([expect.stringMatching(/^kubectl patch pv .*Retain.*delete openbaocluster prod/)]);
+  expect(offers(2, [])).toEqual([expect.stringMatching(/kubectl patch pv .*Retain.*delete openbaocluster prod/)]);
   expect([offers(2, pods), offers(0, [])]).toEqual([[], []]);
 });

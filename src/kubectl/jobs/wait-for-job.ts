@@ -132,7 +132,8 @@ async function obstacleOf(
 
 function stateOf({ spec }: Stored<Job>, pod: Stored<Pod> | undefined, problem: string | undefined): string {
   if (problem !== undefined) return `waits: ${problem}`;
-  if (spec?.suspend === true) return 'waits for a leader, a change of members, a restore or a rotation of the seal key';
+  if (spec?.suspend === true)
+    return 'waits for a leader, a change of members, a check of disks, a restore or a rotation of the seal key';
   return pod?.status?.phase === 'Running' ? 'runs' : 'starts';
 }
 

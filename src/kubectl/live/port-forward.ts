@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { action, commandOf } from '../../advice/actions.ts';
+import { awaitsDiskChoice } from '../../api/cluster/disk-check.ts';
 import { type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import { isRefusal } from '../../kube/failure.ts';
@@ -27,7 +28,7 @@ interface Forwarding {
 }
 
 /**
- * Forwards a local port to the Service of a cluster.
+ * Forwards a local port to the leader of a cluster.
  * @throws {Failure} `config` if that fails, or the servers are external
  */
 export async function forwardTo(
@@ -44,7 +45,7 @@ export async function forwardTo(
     });
   }
   const ca = knownCa ?? (await readAuthority(access, cluster, servedCaSecretOf(cluster, spec) ?? ''));
-  const args = ['port-forward', ...access.flags, `service/${name}`, `:${API_PORT}`];
+  const args = ['port-forward', ...access.flags, targetOf(cluster), `:${API_PORT}`];
   const child = spawn('kubectl', args, { stdio: ['inherit', 'pipe', 'pipe'], signal });
   const hidePrompts = showPrompts(child.stderr);
   const errors: string[] = [];
@@ -67,6 +68,11 @@ export async function forwardTo(
   throw forwardFailure(access, name, errors.join('; '), ignoresAddress);
 }
 
+/** While the Service selects no member, a person has to look at the disks in order to choose. */
+function targetOf({ metadata: { name }, status }: Stored<OpenBaoCluster>): string {
+  return awaitsDiskChoice(status?.diskCheck) && status?.leader ? `pod/${status.leader}` : `service/${name}`;
+}
+
 /** Explains why `kubectl port-forward` has ended with these errors. */
 export function forwardFailure(
   access: Pick<Access, 'typed'>,
@@ -81,7 +87,7 @@ export function forwardFailure(
   const fix = errors.includes('is forbidden')
     ? 'Check that you may get services, get and list pods, and create pods/portforward in this namespace.'
     : status;
-  return new Failure('config', `the port-forward to service/${name}: ${errors || 'no response'}`, {
+  return new Failure('config', `the port-forward to ${name}: ${errors || 'no response'}`, {
     hint: ignoresAddress ? fix : 'Set BAO_ADDR to an address at which you reach OpenBao.',
   });
 }

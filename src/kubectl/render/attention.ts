@@ -1,6 +1,7 @@
 import { type Advice, describeOffer, GIVES_UP, lossItems, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
-import { breakCommand, printable, wrap } from '../../base/layout.ts';
+import { breakCommand, itemList, printable, wrap } from '../../base/layout.ts';
 import { joinWords, paragraph, toned, type Words, words } from '../../base/words.ts';
+import { describeUnusedDisks } from '../../model/disks.ts';
 import type { Access } from '../connection/access.ts';
 import type { Unchecked } from '../diagnosis/overview.ts';
 
@@ -26,7 +27,7 @@ export function describeHints(hints: readonly WordedAdvice[], indent: number, no
 }
 
 function describeAdvice(
-  { says, choice, givenUp, commands }: WordedAdvice,
+  { says, choice, givenUp, unusedDisks, commands }: WordedAdvice,
   indent: number,
   label: string,
   now: Date,
@@ -35,9 +36,8 @@ function describeAdvice(
   return [
     wrap(printable(says), indent, label),
     ...(choice ? ['', describeOffer(choice, now)] : []),
-    ...(givenUp
-      ? [wrap(GIVES_UP, indent), ...lossItems(givenUp).map((item) => wrap(item, indent + 2, '-'.padStart(indent + 1)))]
-      : []),
+    ...(givenUp ? itemList(GIVES_UP, lossItems(givenUp), indent) : []),
+    ...describeUnusedDisks(unusedDisks ?? [], indent, now),
     ...others.map((command) => breakCommand(command, ' '.repeat(indent + 2))),
   ];
 }

@@ -1,5 +1,6 @@
 import { action, commandOf } from '../../advice/actions.ts';
 import { pendingInit } from '../../advice/on-init.ts';
+import { type ObservedCluster } from '../../advice/subject.ts';
 import { choiceAnnotation } from '../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { LIVE } from '../../api/preview.ts';
@@ -10,6 +11,7 @@ import { ageOf } from '../../base/age.ts';
 import { wrap } from '../../base/layout.ts';
 import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
+import { describeUnusedDisks, laterDisks } from '../../model/disks.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import { warningsAbout } from '../state/candidates.ts';
 import { type ChosenBackup, isOfOtherCluster } from '../state/choose-backup.ts';
@@ -23,7 +25,12 @@ const KEYS =
   'The result names them';
 
 /** Describes what a restore will do, before the user confirms it. */
-export function describeRestore(cluster: Stored<OpenBaoCluster>, { source, known }: ChosenBackup, now: Date): string {
+export function describeRestore(
+  cluster: Stored<OpenBaoCluster>,
+  { source, known }: ChosenBackup,
+  now: Date,
+  disks?: ObservedCluster['disks'],
+): string {
   const { name, namespace } = cluster.metadata;
   const hasBackups = shownSpecOf(cluster).backup !== undefined;
   const since = source.key === undefined ? undefined : known?.time;
@@ -42,6 +49,7 @@ export function describeRestore(cluster: Stored<OpenBaoCluster>, { source, known
       : [wrap(`as it was before ${source.asOf}`, 10, 'Bucket')]),
     ...describeWait(cluster),
     wrap(`everything written since ${since ?? 'that backup'}`, 10, 'Lost'),
+    ...describeLaterDisks(disks, source.key ?? known?.key, now),
     wrap(KEYS, 10, 'Keys'),
     wrap(
       hasBackups
@@ -93,6 +101,12 @@ function describeBackup({ source, known }: ChosenBackup, now: Date): string[] {
   if (known === undefined) return [which];
   const details = `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
   return [which, ...(source.key === undefined ? [wrap(`probably ${known.key}`, 10)] : []), wrap(details, 10)];
+}
+
+function describeLaterDisks(disks: ObservedCluster['disks'], backup: string | undefined, now: Date): string[] {
+  if (typeof disks !== 'object' || laterDisks(disks, { backup }).length === 0) return [];
+  const heading = wrap('an unused disk may have later writes than this backup. It is kept', 10, 'Disks');
+  return [heading, ...describeUnusedDisks(disks.unused, 10, now)];
 }
 
 /** The restore stays pending, and would replace the data long after the command has ended. */

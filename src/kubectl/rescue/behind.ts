@@ -1,26 +1,29 @@
 /** What a rescue says about data that the survivors lack, and its refusal. */
+import { describeStartFrom } from '../../advice/on-unused-disks.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import { printable, wrap } from '../../base/layout.ts';
 import { formatTime } from '../../base/units.ts';
 import { warning, type Words } from '../../base/words.ts';
 import { memberNodeIds } from '../../history/candidates.ts';
+import { type Alternative, describeUnusedDisks, type Disk, laterDisks, startableDisks } from '../../model/disks.ts';
 import type { KnownBackup } from './bucket.ts';
 import type { Difference, DiskComparison } from './compare.ts';
 import type { RescuePlan } from './plan.ts';
-import { retainedVolumesOf, type Survey } from './survey.ts';
+import type { Survey } from './survey.ts';
 
 /** The commands that a rescue prints, with the user's flags. */
 export interface Commands {
   /** This rescue again, with one more flag. */
   readonly rescueWith: (flag: 'allowBehind' | 'assumeEmpty') => string;
   readonly restore: (key: string) => string;
+  readonly startFrom: (disks: readonly Disk[]) => string;
 }
 
 const DIFFERENCES: Readonly<Record<Difference, string>> = {
   Ahead: '',
   WasAhead: '. The operator has found that these disks came without its data',
-  OtherMembers: '. It is of other servers than the survivors, so the index does not show which is newer',
+  OtherMembers: ". The survivors' disks list other servers as members, so the index does not show which is newer",
   OtherCluster: '. It is of another cluster than the survivors, so the index does not show which is newer',
 };
 
@@ -34,7 +37,7 @@ function describeBackup(backup: KnownBackup): string {
   return printable(`the backup ${nameOf(backup.key)}, made ${made}${by}, has index ${backup.raftIndex}`);
 }
 
-/** All that has data which the survivors may lack, as a clause; undefined if there is nothing. */
+/** The members and the backup with data which the survivors may lack, as a clause; undefined if there are none. */
 function describeNewer({ survivors, newer }: RescuePlan, { backup, difference }: DiskComparison): string | undefined {
   const all = [
     ...newer.map(({ name, index }) => `${name} has index ${index}`),
@@ -44,59 +47,72 @@ function describeNewer({ survivors, newer }: RescuePlan, { backup, difference }:
   return all.length === 0 ? undefined : `their data ends at index ${last}, and ${all.join(', and ')}`;
 }
 
+/** What a rescue has found out before it asks. */
+export interface Findings {
+  readonly survey: Survey;
+  readonly plan: RescuePlan;
+  readonly comparison: DiskComparison;
+}
+
+/** Whether an index of the same Raft log shows that the survivors lack data. */
+function isCertain({ plan, comparison: { difference } }: Findings): boolean {
+  return plan.newer.length > 0 || difference === 'Ahead';
+}
+
+function alternativeOf({ comparison: { backup, difference } }: Findings): Alternative {
+  return { backup: backup?.key, usedData: difference === 'Ahead' ? 'lacking' : 'surviving' };
+}
+
+/** That the survivors lack data or may, and why; undefined if nothing suggests it. */
+function describeBehind(findings: Findings): string | undefined {
+  const { survey, plan, comparison } = findings;
+  // The disks of other members of the set were named with --lost.
+  const isGivenUp = ({ member }: Disk): boolean =>
+    survey.members.some(({ name }) => name === member) && !plan.survivors.some(({ name }) => name === member);
+  const disks = laterDisks(survey.disks, alternativeOf(findings))
+    .filter((disk) => !disk.isSetAside && !isGivenUp(disk))
+    .map(({ volume, member }) => `the unused disk ${volume} of ${member} may have later writes`);
+  const causes = [...disks, describeNewer(plan, comparison) ?? []].flat();
+  if (causes.length === 0) return undefined;
+  return `the survivors ${isCertain(findings) ? 'are' : 'may be'} behind: ${causes.join('; ')}`;
+}
+
 /**
- * Verifies that no sealed member and no backup has data that the survivors may lack.
- * @throws {Failure} `config` with the command for each choice
+ * Verifies that no sealed member, no unused disk and no backup has data that the survivors may lack.
+ * @throws {Failure} `config` with the command for each choice, the one that is likely to lose least first
  */
-export function requireNotBehind(
-  survey: Survey,
-  plan: RescuePlan,
-  comparison: DiskComparison,
-  commands: Commands,
-): void {
-  const newer = describeNewer(plan, comparison);
-  if (newer === undefined) return;
+export function requireNotBehind(findings: Findings, commands: Commands): void {
+  const behind = describeBehind(findings);
+  if (behind === undefined) return;
+  const { survey, plan, comparison } = findings;
   const backup = comparison.difference && comparison.backup;
   const rescue = commands.rescueWith('allowBehind');
+  const fromBackup = 'Continue from the backup, and lose what only the disks have. A restore needs a leader first:';
   const choices = [
     ...(plan.newer.length > 0 ? [['Unseal the member that is ahead: its log shows why it is sealed.']] : []),
-    ...(backup ? choicesOf(survey, backup, `${rescue} && ${commands.restore(backup.key)}`) : []),
+    ...startableDisks(survey.disks, alternativeOf(findings)).map((disks) => [
+      describeStartFrom(disks),
+      commands.startFrom(disks),
+    ]),
+    ...(backup ? [[fromBackup, `${rescue} && ${commands.restore(backup.key)}`]] : []),
     ['Continue from the survivors, and lose what they lack:', rescue],
   ];
   const blocks = choices.map(([text = '', command]) => wrap(text, 0) + (command ? `\n  ${command}` : ''));
-  throw new Failure('config', `the survivors are behind: ${newer}`, {
-    hint: ['Choose one:', ...blocks].join('\n\n'),
-  });
-}
-
-/** The ways to the data of a backup, the one that loses least first. */
-function choicesOf({ cluster, volumes, members }: Survey, backup: KnownBackup, restore: string): string[][] {
-  const disks = (makersOf(backup) ?? []).flatMap((name) => {
-    const claim = members.find((member) => member.name === name)?.claim;
-    return retainedVolumesOf(volumes, cluster.metadata.namespace, { name, claim }).map(
-      (volume) => `${volume} of ${name}`,
-    );
-  });
-  const kept =
-    `Start from the disks of the members that made the backup, which may have later writes too: ${disks.join(', ')}. ` +
-    'See the manual under "The survivors are behind".';
-  return [
-    ...(disks.length > 0 ? [[kept]] : []),
-    ['Continue from the backup, and lose what only the survivors have. A restore needs a leader first:', restore],
-  ];
+  const heading = [...describeUnusedDisks(survey.disks.unused, 0, survey.now), 'Choose one:'].join('\n');
+  throw new Failure('config', behind, { hint: [heading, ...blocks].join('\n\n') });
 }
 
 /** What the survivors were compared with, and what they were not, for the question. */
-export function describeComparison(plan: RescuePlan, comparison: DiskComparison): Words[] {
-  const { backup, difference, hasMembers, unknown } = comparison;
-  const newer = describeNewer(plan, comparison);
+export function describeComparison(findings: Findings): Words[] {
+  const { backup, difference, hasMembers, unknown } = findings.comparison;
+  const behind = describeBehind(findings);
   const how = hasMembers ? 'index and members' : 'index only';
   const notCompared = `the disks were not compared with the bucket, which may have newer data: ${unknown ?? ''}.`;
   return [
     ...(backup && !difference
       ? [wrap(`Compared with a backup that is not ahead (${how}): ${describeBackup(backup)}.`, 0)]
       : []),
-    ...(newer === undefined ? [] : [warning(`the survivors are behind: ${newer}.`)]),
+    ...(behind === undefined ? [] : [warning(`${behind}.`)]),
     ...(unknown === undefined ? [] : [warning(printable(notCompared))]),
   ];
 }

@@ -3,10 +3,10 @@ import type { ReportedResult } from '../../api/report.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
 import { Failure, sentence } from '../../base/failure.ts';
+import { PersistentVolume } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { comparisonData } from './behind.ts';
 import { readBucket } from './bucket.ts';
-import { PersistentVolume } from './survey.ts';
 import { CLUSTER_ID, type MemberState, raftFile, Scene } from './testing/scene.ts';
 
 const EMPTY: MemberState = { role: 'empty', unreadyFor: 5 };
@@ -58,20 +58,39 @@ async function question(scene: Scene, flags = {}) {
 }
 
 describe('RESCUE-7: a cluster without a backup in its status', () => {
+  /** The survivor's disk is from before a blue/green upgrade, and both disks from before this cluster. */
+  function withGreenDisk(scene: Scene): Scene {
+    for (const [name, member, created] of [
+      ['disk-bao-1', 'bao-1', '01'],
+      ['green', 'bao-green-0', '02'],
+    ] as const) {
+      const claimRef = { namespace: 'team', name: `data-${member}`, uid: name === 'green' ? undefined : 'data-bao-1' };
+      scene.put(PersistentVolume, name, { spec: { claimRef } }, { creationTimestamp: `2020-01-${created}T00:00:00Z` });
+    }
+    return scene;
+  }
+
   test('refuses the disk from before a blue/green upgrade, and names the backup, its disk and each choice', async () => {
-    const scene = sceneWith(listing(raftFile(6, 222, GREEN, 210)));
-    const claimRef = { namespace: 'team', name: 'data-bao-green-0', uid: 'earlier' };
-    scene.put(PersistentVolume, 'green', { spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' } });
-    const [cause, disks, ...commands] = (await refusal(scene)).split('\n\n');
+    const scene = withGreenDisk(sceneWith(listing(raftFile(6, 222, GREEN, 210))));
+    const [cause, ...commands] = (await refusal(scene)).split('\n\n');
     expect(cause).toContain(
-      `the survivors are behind: their data ends at index 100, and the backup ${nameOf(KEY)}, ` +
+      `their data ends at index 100, and the backup ${nameOf(KEY)}, ` +
         'made 2026-12-18 03:00:01 UTC by bao-green-0, has index 222',
     );
-    expect(disks).toMatch(/green\sof\sbao-green-0/);
+    expect(cause).toMatch(/^the survivors may be behind: .*- green of bao-green-0: created \d+ d ago, freed/s);
     expect(commands.map((block) => block.split('\n  ').at(-1))).toEqual([
+      'start from green',
       `rescue allowBehind && restore ${KEY}`,
       'rescue allowBehind',
     ]);
+  });
+
+  test('refuses beside a later disk of the other set, although that set has made no backup', async () => {
+    const scene = withGreenDisk(sceneWith(listing(raftFile(5, 90, BLUE))));
+    expect(await refusal(scene)).toMatch(
+      /the unused disk green of bao-green-0 may have later writes.*start from green/s,
+    );
+    expect((await question(scene, { allowBehind: true })).text).toContain('green of bao-green-0: created');
   });
 
   test.each([

@@ -2,6 +2,7 @@ import { action, commandOf } from '../../advice/actions.ts';
 import { specOf } from '../../api/cluster/resource.ts';
 import { listing, printable, wrap } from '../../base/layout.ts';
 import { warning, type Words } from '../../base/words.ts';
+import { describeUnusedDisks } from '../../model/disks.ts';
 import { volumeOf } from '../../model/names.ts';
 import { PATHS } from '../../model/server-pod.ts';
 import { briefState, isSurvivor } from './lost-members.ts';
@@ -36,7 +37,7 @@ export function warningsOnClaims({ members }: Survey): Words[] {
 /** What a rescue is going to do, and what is lost. */
 export function describeRescuePlan(
   { survivors, lost }: RescuePlan,
-  { restores, cluster, mayListVolumes, members }: Survey,
+  { restores, cluster, mayListVolumes, disks, now }: Survey,
 ): string {
   const names = survivors.map(({ name }) => name).join(' and ');
   const steps = [
@@ -55,18 +56,24 @@ export function describeRescuePlan(
     'check that the other members start empty',
     `restart ${names} without the other members, which then join again`,
   ];
-  // An interrupted run has detached them already.
-  const earlier = members.flatMap(({ earlierVolumes }) => earlierVolumes);
+
   const warnings = [
     `Writes that did not reach ${names} are lost.`,
-    earlier.length > 0 && `Earlier disks may have newer writes, and are kept: ${earlier.join(', ')}.`,
+    disks.unused.length > 0 && 'The unused disks may have such writes, and are kept.',
     lost.length > 0 && 'Failed nodes must be off: members that still run there could be a second cluster.',
     !mayListVolumes &&
       'You may not list PersistentVolumes: an earlier disk of an empty member may still exist, with newer data.',
     restores.length > 0 && 'A restore has begun, and continues afterwards.',
     specOf(cluster, cluster.status?.version).unseal.type !== 'static' && 'The restart needs the service of the seal.',
   ].filter(Boolean);
-  return ['', 'This will:', ...steps.map((step) => wrap(step, 4, '  - ')), '', wrap(warnings.join(' '), 0)].join('\n');
+  return [
+    '',
+    'This will:',
+    ...steps.map((step) => wrap(step, 4, '  - ')),
+    '',
+    wrap(warnings.join(' '), 0),
+    ...describeUnusedDisks(disks.unused, 0, now),
+  ].join('\n');
 }
 
 /**

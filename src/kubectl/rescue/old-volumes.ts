@@ -13,7 +13,7 @@ const claimsOf = (members: readonly SurveyedMember[]) => members.flatMap(({ clai
  */
 export async function recordOldVolumes(
   { client, namespace, signal }: Replacing,
-  { members }: Survey,
+  { members, disks }: Survey,
   { survivors, lost }: RescuePlan,
 ): Promise<void> {
   const isLost = ({ name }: SurveyedMember): boolean => lost.some((one) => one.name === name);
@@ -22,6 +22,7 @@ export async function recordOldVolumes(
     volumes: [
       ...claimsOf(members.filter(isLost)).flatMap(({ spec }) => spec?.volumeName ?? []),
       ...members.flatMap(({ earlierVolumes }) => earlierVolumes),
+      ...disks.unused.map(({ volume }) => volume),
     ],
     newestClaim:
       kept

@@ -2,12 +2,11 @@ import { commandForUser } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';
 import { type Words, words } from '../../base/words.ts';
 import type { KubeClient } from '../../kube/client.ts';
-import { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
+import { PersistentVolume, PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Kind, KubeObject } from '../../kube/object.ts';
 import { auditVolumeOf } from '../../model/audit-volume.ts';
 import { volumeOf } from '../../model/names.ts';
 import type { LostMember } from './plan.ts';
-import { PersistentVolume } from './survey.ts';
 import { type Waiting, waitUntil } from './wait.ts';
 
 /** Milliseconds for Kubernetes to remove a claim that no pod uses. */

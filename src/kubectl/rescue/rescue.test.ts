@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { type Failure, sentence } from '../../base/failure.ts';
 import { isAlarming } from '../../base/words.ts';
-import { PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
+import { PersistentVolume, PersistentVolumeClaim, Pod, Secret } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { RESCUED, rescueRecordOf } from '../../model/old-volumes.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
@@ -9,7 +9,6 @@ import { digestOf, RETIRED_PREFIX } from '../../seal-keys/keys.ts';
 import { describeNewerBackup } from './behind.ts';
 import type { RescueFlags } from './plan.ts';
 import { untilRescued } from './rescue.ts';
-import { PersistentVolume } from './survey.ts';
 import { type MemberState, raftFile, Scene } from './testing/scene.ts';
 
 const EMPTY: MemberState = { role: 'empty', unreadyFor: 5 };
@@ -63,9 +62,14 @@ test.each([
 test('its plan names a disk that an interrupted run has detached', async () => {
   const scene = new Scene([EMPTY, {}, EMPTY]);
   const claimRef = { namespace: 'team', name: 'data-bao-2', uid: 'earlier' };
-  scene.put(PersistentVolume, 'old', { spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' } });
+  scene.put(PersistentVolume, 'old', {
+    spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' },
+    status: { phase: 'Released' },
+  });
   await scene.rescue({ lost: ['bao-2'] });
-  expect(scene.logged[1]?.replaceAll('\n', ' ')).toContain('may have newer writes, and are kept: old.');
+  expect(scene.logged[1]?.replaceAll('\n', ' ')).toMatch(
+    /may have such writes, and are kept.* - old of bao-2: created/,
+  );
 });
 
 test('it warns of a survivor whose claim is being deleted, also before a refusal', async () => {

@@ -63,9 +63,9 @@ export async function rescue(
   const plan = planRescue(survey, flags);
   const bucket = await readBucket(ctx.listBucket, ctx.signal);
   const comparison = compareWithBackups(survey, plan.survivors, bucket);
-  if (flags.allowBehind !== true) requireNotBehind(survey, plan, comparison, ctx.commands);
+  if (flags.allowBehind !== true) requireNotBehind({ survey, plan, comparison }, ctx.commands);
   log(describeRescuePlan(plan, survey));
-  for (const line of describeComparison(plan, comparison)) log(line);
+  for (const line of describeComparison({ survey, plan, comparison })) log(line);
   await ctx.confirm();
   const verify = async (): Promise<Survey> => {
     const current = await look();

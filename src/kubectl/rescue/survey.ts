@@ -1,11 +1,11 @@
-import type { V1PersistentVolume } from '@kubernetes/client-node';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
-import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
-import type { Kind, Stored, Wire } from '../../kube/object.ts';
+import { PersistentVolume, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
+import type { Stored } from '../../kube/object.ts';
 import { auditVolumeOf } from '../../model/audit-volume.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
+import { type Disk, type Disks, disksOfCluster } from '../../model/disks.ts';
 import { type Member, observeMembers, serverContainerStatus } from '../../model/members.ts';
 import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
 import { rescueRecordOf } from '../../model/old-volumes.ts';
@@ -14,14 +14,6 @@ import { turnOf } from '../../model/server-pod.ts';
 import type { ReadOnlyClient } from '../connection/access.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { type MemberProbe, type ServerReader, unreachable } from './servers.ts';
-
-export type PersistentVolume = Wire<V1PersistentVolume>;
-export const PersistentVolume: Kind<PersistentVolume> = {
-  apiVersion: 'v1',
-  kind: 'PersistentVolume',
-  plural: 'persistentvolumes',
-  namespaced: false,
-};
 
 /** A member that should exist, or has left a pod or a volume. */
 export interface SurveyedMember {
@@ -49,8 +41,8 @@ export interface Survey {
   readonly sealKey: Stored<Secret> | undefined;
   /** Those that have not ended. */
   readonly restores: readonly Stored<OpenBaoRestore>[];
-  /** Without those that an earlier rescue has left behind, which must not come back. */
-  readonly volumes: readonly Stored<PersistentVolume>[];
+  /** Those that an earlier rescue has left behind count as set aside: they must not come back. */
+  readonly disks: Disks;
   readonly mayListVolumes: boolean;
   readonly now: Date;
 }
@@ -98,7 +90,7 @@ async function surveyMembers(
   { client, servers, now }: Sources,
   cluster: Stored<OpenBaoCluster>,
   volumes: readonly Stored<PersistentVolume>[],
-): Promise<Pick<Survey, 'members' | 'volumes'>> {
+): Promise<Pick<Survey, 'members' | 'disks'>> {
   const { namespace, name: instance } = cluster.metadata;
   const selection = {
     namespace,
@@ -139,7 +131,15 @@ async function surveyMembers(
       };
     }),
   );
-  return { members: surveyed, volumes: candidates };
+  const disks = disksOfCluster(
+    cluster,
+    volumes,
+    pods.map(({ metadata }) => metadata.name),
+  );
+  const unused = disks.unused.map((disk): Disk =>
+    outdated.includes(disk.volume) ? { ...disk, isSetAside: true } : disk,
+  );
+  return { members: surveyed, disks: { ...disks, unused } };
 }
 
 function whyDown(pod: Member | undefined): string {
@@ -156,7 +156,7 @@ function hasFailedSince(server: ReturnType<typeof serverContainerStatus>, since:
 }
 
 /** Names of the retained PersistentVolumes that were bound to an earlier claim of a member. */
-export function retainedVolumesOf(
+function retainedVolumesOf(
   volumes: readonly Stored<PersistentVolume>[],
   namespace: string,
   { name, claim }: Pick<SurveyedMember, 'name' | 'claim'>,

@@ -8,6 +8,7 @@ import { OpenBaoRestores } from '../../model/restores.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import { sealKeysOf } from '../../seal-keys/keys.ts';
 import { type Access, flagsTo, type ReadOnlyClient } from '../connection/access.ts';
+import { readDisks } from './disks.ts';
 import { listIfAllowed, readSecretIfAllowed } from './if-allowed.ts';
 import { type OperatorState, readOperatorStates } from './operator.ts';
 
@@ -36,19 +37,23 @@ export async function readClusterStates(
   { namespace, operatorNamespace, now }: StateScope,
 ): Promise<ClusterState[]> {
   const unseen: string[] = [];
-  const [pods, restores, operatorFor, sealKeys, lacksAdminSecret] = await Promise.all([
+  const [pods, restores, operatorFor, sealKeys, lacksAdminSecret, disksFor] = await Promise.all([
     listIfAllowed({ client, namespace }, Pod, unseen, MEMBER_PODS),
     listIfAllowed({ client, namespace }, OpenBaoRestores, unseen),
     readOperatorStates(client, [operatorNamespace, namespace ?? operatorNamespace]),
     Promise.all(clusters.map((cluster) => readSealKeys(client, cluster))),
     Promise.all(clusters.map((cluster) => isAdminSecretGone(client, cluster))),
+    readDisks(client, clusters, now),
   ]);
   return clusters.map((cluster, index) => {
     const isInNamespace = ({ metadata }: Stored<KubeObject>): boolean =>
       metadata.namespace === cluster.metadata.namespace;
+    const ownPods = pods.filter(isInNamespace);
+    const podNames = ownPods.map(({ metadata }) => metadata.name);
     return {
       cluster,
-      pods: pods.filter(isInNamespace),
+      pods: ownPods,
+      disks: disksFor(cluster, podNames),
       restores: restores.filter(isInNamespace),
       sealKeys: sealKeys[index],
       lacksAdminSecret: lacksAdminSecret[index],

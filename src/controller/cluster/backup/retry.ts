@@ -17,16 +17,16 @@ export function retryDelay(failures: number): number {
 
 /**
  * When to start a backup that the schedule has asked for, and that was not made; undefined if none is to start.
- * @param isFirstOwed whether the first backup, which comes ahead of the schedule, is still to be made
+ * @param isOwed whether a backup that comes ahead of the schedule is still to be made
  */
 export function retryTime(
   { secrets, backups }: Pick<ObservedBackups, 'secrets' | 'backups'>,
   status: BackupStatus,
-  isFirstOwed: boolean,
+  isOwed: boolean,
 ): number | undefined {
   if (secrets.problem !== undefined || backups.some(({ outcome }) => outcome === undefined)) return undefined;
   const { dueSince, lastAttemptTime = '' } = status;
-  if (dueSince === undefined) return isFirstOwed ? afterFailure(status) : undefined;
+  if (dueSince === undefined) return isOwed ? afterFailure(status) : undefined;
   const due = Date.parse(dueSince);
   return Date.parse(lastAttemptTime) >= due ? afterFailure(status) : due + START_MS;
 }

@@ -21,11 +21,11 @@ async function backedUp(replicas = 1): Promise<[RebuiltCluster, Disks]> {
 }
 
 /** A single member that a blue/green upgrade has replaced. */
-async function upgraded({ preUpgradeSnapshot = false, backsUp = true } = {}): Promise<RebuiltCluster> {
+async function upgraded({ preUpgradeSnapshot = false, backsUp = true, suspend = false } = {}): Promise<RebuiltCluster> {
   const upgrade = { strategy: 'BlueGreen', preUpgradeSnapshot };
   const kube = await new RebuiltCluster().start({ version: '2.6.2', upgrade });
   await kube.backUp();
-  kube.change({ version: '2.6.3' });
+  kube.change({ version: '2.6.3', backup: { suspend } });
   await kube.live(25);
   expect(kube.members).toEqual(['bao-green-0']);
   kube.write('backed-up');
@@ -63,7 +63,9 @@ describe('INIT-8: kept disks are compared with the latest backup before they ser
     expectHeld(kube);
     const [withBackup, withDisks] = kube.advice.attention;
     expect(withBackup?.says).toContain(`a backup is ahead of the disks: ${key} was made by bao-0`);
-    expect(withBackup?.commands).toEqual([expect.stringMatching(/^kubectl patch pv .*Retain.* && kubectl delete pvc/)]);
+    expect(withBackup?.commands).toEqual([
+      expect.stringMatching(/&& kubectl patch pv .*Retain.* && kubectl delete pvc/),
+    ]);
     annotate(kube, withDisks?.commands[0]?.replace(/=\S+$/, '=another.snap'));
     await kube.live(2);
     expectHeld(kube);
@@ -105,7 +107,7 @@ describe('INIT-8: kept disks are compared with the latest backup before they ser
     expect(kube.members).toEqual(['bao-0']);
     expect(kube.advice.attention.slice(0, 2)).toMatchObject([
       {
-        says: expect.stringMatching(/made by bao-green-0 .* free the disks of data-bao-green-0 .* add initFrom/),
+        says: expect.stringMatching(/made by bao-green-0 .* other disks if they are freed.* add initFrom/),
       },
       { commands: ['kubectl openbao rescue bao --allow-behind'] },
     ]);
@@ -158,18 +160,25 @@ describe('INIT-9: a rebuilt cluster has the member names of its latest backup', 
   });
 
   test('unless an upgrade has followed the pre-upgrade backup', async () => {
-    const kube = await upgraded({ preUpgradeSnapshot: true, backsUp: false });
+    const kube = await upgraded({ preUpgradeSnapshot: true, backsUp: false, suspend: true });
     await kube.rebuild(kube.copies, INIT);
     await kube.live(8);
     expectServing(kube, ALL);
   });
 
   test('and asks the disks of the other names before it restores, if an upgrade may have followed', async () => {
-    const kube = await upgraded({ backsUp: false });
+    const kube = await upgraded({ backsUp: false, suspend: true });
     await kube.rebuild(only(kube.copies, 'bao-green-0'), INIT);
     await kube.live(20);
     expectHeld(kube);
     expect([kube.members, kube.written]).toEqual([['bao-green-0'], ALL]);
+  });
+
+  test('INIT-12: which follows an upgrade by itself, so that the new disks need no decision', async () => {
+    const kube = await upgraded({ backsUp: false });
+    await kube.rebuild(only(kube.copies, 'bao-green-0'), INIT);
+    await kube.live(20);
+    expectServing(kube, ALL);
   });
 });
 

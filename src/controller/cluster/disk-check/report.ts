@@ -1,5 +1,5 @@
 import { describeBackupAhead, describeNotCompared } from '../../../advice/on-disks.ts';
-import { type DiskCheck, keepsClientsOut } from '../../../api/cluster/disk-check.ts';
+import { awaitsDiskChoice, type DiskCheck, keepsClientsOut } from '../../../api/cluster/disk-check.ts';
 import { findCondition, type Finding } from '../../../api/condition.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { Member } from '../../../model/members.ts';
@@ -29,7 +29,7 @@ export function diskCheckInterval({ diskCheck }: ReadContext): number {
 
 /** What stalls a cluster whose disks wait for a person: an upgrade would back them up, and scaling could delete one. */
 export function diskCheckFailure({ diskCheck, names }: ReadContext): Failure | undefined {
-  return diskCheck?.result === 'BackupAhead' && keepsClientsOut(diskCheck)
+  return diskCheck && awaitsDiskChoice(diskCheck)
     ? new Failure('config', describeBackupAhead(diskCheck, names))
     : undefined;
 }

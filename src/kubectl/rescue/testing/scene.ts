@@ -3,7 +3,7 @@ import { ApiFixture } from '../../../../simulation/kubernetes/api-fixture.ts';
 import { Refusal } from '../../../../simulation/kubernetes/objects.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import type { Words } from '../../../base/words.ts';
-import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
+import { PersistentVolume, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf, memberNames, volumeOf } from '../../../model/names.ts';
@@ -14,7 +14,6 @@ import type { RescueFlags } from '../plan.ts';
 import type { RaftFile } from '../raft-file.ts';
 import { rescue, type RescueContext, type Rescued } from '../rescue.ts';
 import { type MemberProbe, type RaftPeer, unreachable } from '../servers.ts';
-import { PersistentVolume } from '../survey.ts';
 
 const START = Date.parse('2026-12-18T10:00:00Z');
 const KEY = 'the seal key';
@@ -150,7 +149,11 @@ export class Scene {
         disablePeers: (pod) => this.#write(`disable peers.json of ${pod}`),
       },
       listBucket: (signal) => this.listBucket(signal),
-      commands: { rescueWith: (flag) => `rescue ${flag}`, restore: (key) => `restore ${key}` },
+      commands: {
+        rescueWith: (flag) => `rescue ${flag}`,
+        restore: (key) => `restore ${key}`,
+        startFrom: (disks) => `start from ${disks.map(({ volume }) => volume).join()}`,
+      },
       confirm: () => Promise.resolve().then(this.onQuestion),
       log: (line: Words) => this.logged.push(String(line)),
       now: () => new Date(this.#time),
