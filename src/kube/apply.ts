@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { V1OwnerReference } from '@kubernetes/client-node';
 import { Failure } from '../base/failure.ts';
 import type { KubeClient } from './client.ts';
-import { KubeFailure } from './failure.ts';
+import { isRefusal, KubeFailure } from './failure.ts';
 import type { Informer } from './informer.ts';
 import { keyOf, type Kind, type KubeManifest, type KubeObject, type Ref, type Stored, type Wire } from './object.ts';
 
@@ -13,6 +13,14 @@ export interface Desired<T extends KubeObject = KubeObject> {
   /** Called if this object is rejected, and the others are still applied. Without it, the first rejection throws. */
   readonly refused?: (failure: Failure) => void;
 }
+
+/** A desired object that differs from the existing one. */
+interface Due extends Desired {
+  readonly there: Stored<KubeObject> | undefined;
+}
+
+/** How often an object is written that others keep changing. */
+const WRITE_ATTEMPTS = 5;
 
 /** Pairs a desired object with its kind. */
 export function desired<T extends KubeObject>(kind: Kind<T>, object: KubeManifest<T>): Desired {
@@ -28,7 +36,8 @@ export interface ApplierOptions {
   /** Caches of the applied kinds. Objects of a kind without an informer are read each time, and never deleted. */
   readonly informers: readonly Informer<KubeObject>[];
   /**
-   * Called before objects are created. It rejects if their owner is gone: Kubernetes would delete them again at once.
+   * Called before each write. It rejects if the owner is gone or being deleted: Kubernetes would delete the object,
+   * also one that `--cascade=orphan` has released.
    */
   readonly confirmOwner?: (owner: Stored<KubeObject>, signal: AbortSignal) => Promise<void>;
 }
@@ -54,8 +63,7 @@ export class Applier {
     const { client, informers } = this.#options;
     const changes: string[] = [];
     const wanted = new Set<string>();
-    const due: Desired[] = [];
-    const missing: Desired[] = [];
+    const due: Due[] = [];
     for (const one of objects) {
       const { kind, object } = one;
       const name = `${kind.kind} ${keyOf(object.metadata)}`;
@@ -63,16 +71,15 @@ export class Applier {
       const marked = this.#mark(owner, object);
       await unlessRefused(one, signal, async () => {
         const there = await this.#find(owner, one, signal);
-        if (there === undefined) missing.push(one);
-        if (there === undefined || !matches(there, marked)) due.push({ ...one, object: marked });
+        if (there === undefined || !matches(there, marked)) due.push({ ...one, object: marked, there });
       });
     }
-    if (missing.length > 0) await this.#options.confirmOwner?.(owner, signal);
+
     // Check ownership of all objects first: applying only some of them might do harm.
     for (const one of due) {
       const { kind, object } = one;
       await unlessRefused(one, signal, async () => {
-        const written = await client.apply(kind, object, signal);
+        const written = await this.#write(owner, one, signal);
         informers.find((informer) => informer.kind === kind)?.learn(written);
         changes.push(`applied ${kind.kind} ${keyOf(object.metadata)}`);
       });
@@ -85,6 +92,26 @@ export class Applier {
       }
     }
     return changes;
+  }
+
+  /**
+   * Writes an object only if it is as it was before its owner was confirmed. So an owner reference that Kubernetes
+   * removes at any moment is never put back.
+   */
+  async #write(owner: Stored<KubeObject>, due: Due, signal: AbortSignal): Promise<Stored<KubeObject>> {
+    const { client, confirmOwner } = this.#options;
+    const { kind, object } = due;
+    for (let attempt = 1, { there } = due; ; attempt += 1) {
+      await confirmOwner?.(owner, signal);
+      const metadata = { ...object.metadata, resourceVersion: there?.metadata.resourceVersion };
+      try {
+        return await client.apply(kind, { ...object, metadata }, signal);
+      } catch (error) {
+        if (!isRefusal(error, 'Conflict') || attempt === WRITE_ATTEMPTS) throw error;
+      }
+      // The cache was behind, or a controller has written the status.
+      there = await client.get(kind, object.metadata, signal);
+    }
   }
 
   /**
@@ -184,8 +211,9 @@ export function matches(actual: unknown, wanted: unknown): boolean {
  */
 export function ownerCheck(client: KubeClient, kind: Kind<KubeObject>): NonNullable<ApplierOptions['confirmOwner']> {
   return async ({ metadata }, signal) => {
-    if ((await client.get(kind, metadata, signal))?.metadata.uid === metadata.uid) return;
-    throw KubeFailure.refused(`create objects of ${kind.kind} ${keyOf(metadata)}`, {
+    const { uid, deletionTimestamp } = (await client.get(kind, metadata, signal))?.metadata ?? {};
+    if (uid === metadata.uid && deletionTimestamp === undefined) return;
+    throw KubeFailure.refused(`write objects of ${kind.kind} ${keyOf(metadata)}`, {
       code: 409,
       reason: 'Conflict',
       message: 'it was deleted',

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { run } from '../../../scripts/run.ts';
+import { sleep } from '../../../src/base/time.ts';
 import { Namespace, Pod } from '../../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { shared } from '../../servers/shared.ts';
@@ -62,6 +63,25 @@ test('--cascade=orphan keeps the data of a cluster with Delete', async () => {
   await space().kubectl('delete', 'openbaocluster', 'bao', '--cascade=orphan');
   expect(await dataIn()).toEqual(DATA);
   await expectSecretAfterApply();
+});
+
+test('--cascade=orphan right after a change leaves the members running', async () => {
+  const uids = () =>
+    space().kubectl('get', 'statefulset/bao', 'service/bao', 'secret/bao-tls', '--output=jsonpath={..metadata.uid}');
+  const before = await uids();
+  for (const deletionPolicy of ['Retain', 'Delete', 'Retain'] as const) {
+    const change = JSON.stringify({
+      spec: { deletionPolicy, network: { service: { annotations: { policy: deletionPolicy } } } },
+    });
+    await space().kubectl('patch', 'openbaocluster/bao', '--type=merge', `--patch=${change}`);
+    // The operator collects changes for 250 ms, and the deletion has to meet its reconcile.
+    await sleep(200);
+    await space().kubectl('delete', 'openbaocluster', 'bao', '--cascade=orphan');
+    await sleep(5_000);
+    expect([await uids(), await dataIn()]).toEqual([before, DATA]);
+    expect(await bao().secret('greeting')).toBe('kept');
+    await expectSecretAfterApply();
+  }
 });
 
 test('the controller may change nothing of a cluster but its finalizers', async () => {

@@ -1,4 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
+import { ALL_KINDS } from '../../../simulation/kubernetes/objects.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import { PersistentVolumeClaim, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
@@ -93,6 +94,43 @@ test.each([
   onChange(undefined, seen);
   expect(kube.operator.orphaning.size).toBe(0);
 });
+
+test.each([
+  ['Retain', true],
+  ['Delete', true],
+  ['Delete', false],
+])(
+  '--cascade=orphan with %s is not undone by a running reconcile, with a change of the spec: %p',
+  async (policy, isChanged) => {
+    for (let requests = 0; ; requests += 1) {
+      const kube = await running(policy);
+      if (isChanged) change(kube, { podLabels: { changed: 'yes' }, replicas: 3 });
+      const { metadata } = kube.api.get(OpenBaoClusters, BAO) ?? { metadata: { uid: '' } };
+      const owned = () =>
+        ALL_KINDS.flatMap((kind) => kube.api.list(kind).map((object) => ({ kind, object }))).filter(({ object }) =>
+          object.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid),
+        );
+      const before = owned().map(({ object }) => object.metadata.uid);
+      let left = requests;
+      kube.beforeRequest = () => {
+        if (left-- !== 0) return;
+        for (const { kind, object } of owned())
+          kube.api.patch(kind, object.metadata, { metadata: { ownerReferences: null } });
+        kube.api.delete(OpenBaoClusters, BAO);
+      };
+      await kube.reconcile('bao').catch(() => undefined);
+      // The reconcile has ended before the deletion.
+      if (left >= 0) {
+        expect(requests).toBeGreaterThan(1);
+        return;
+      }
+      expect(owned().filter(({ object }) => before.includes(object.metadata.uid))).toEqual([]);
+      // This process has not seen the finalizer `orphan`, as after a restart.
+      await kube.reconcile('bao');
+      expect([kube.get(OpenBaoClusters, 'bao'), dataIn(kube)]).toEqual([undefined, DATA]);
+    }
+  },
+);
 
 test("a user's own key, and the volume of a cluster that is called like a set, stay", async () => {
   const kube = await running();

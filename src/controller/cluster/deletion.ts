@@ -71,7 +71,7 @@ export async function finalizeCluster(operator: Operator, known: Cluster, signal
 
 /**
  * Watches for `--cascade=orphan`. Its finalizer may be gone before the next reconcile, and leave no trace: Kubernetes
- * misses objects that are new, and a running reconcile adopts the others again.
+ * misses objects that are new.
  */
 export function rememberOrphaning({ orphaning }: Operator): OnChange<OpenBaoCluster> {
   return (now, before) => {

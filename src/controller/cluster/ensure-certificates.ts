@@ -1,8 +1,9 @@
 import { Failure } from '../../base/failure.ts';
-import { controllerReference, matches } from '../../kube/apply.ts';
+import { controllerReference, matches, ownerCheck } from '../../kube/apply.ts';
 import { Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
 import { certificateOf, labelsOf } from '../../model/names.ts';
 import { certificateSecretIn } from '../../model/server-pod.ts';
 import { certificateHosts } from '../manifests/access.ts';
@@ -46,6 +47,7 @@ async function ensureCertificate(ctx: ClusterContext): Promise<string> {
     return good;
   }
   const pair = await issueCertificate(authority, certificateHosts(names, ctx.spec), operator.now());
+  await confirmCluster(ctx);
   await writeSecret(ctx, there, {
     metadata: {
       namespace: names.namespace,
@@ -86,14 +88,18 @@ async function writeAuthority(ctx: ClusterContext, secret: Stored<Secret>, ca: s
 }
 
 /** The certificate of a cluster that was deleted with `--cascade=orphan` would otherwise outlive the next one too. */
-async function adoptOrphan(
-  { operator, cluster, names, secrets, signal }: ClusterContext,
-  { metadata }: Stored<Secret>,
-): Promise<void> {
+async function adoptOrphan(ctx: ClusterContext, { metadata }: Stored<Secret>): Promise<void> {
+  const { operator, cluster, names, secrets, signal } = ctx;
   const { uid, labels, ownerReferences = [] } = metadata;
   if (ownerReferences.length > 0 || !matches(labels, labelsOf(names.cluster, 'server'))) return;
+  await confirmCluster(ctx);
   const patch = { metadata: { uid, ownerReferences: [controllerReference(cluster)] } };
   secrets.learn(await operator.client.patch(Secret, metadata, patch, signal));
+}
+
+/** Call it after the Secret was read: it may lack its owner because this cluster is being deleted. */
+function confirmCluster({ operator, cluster, signal }: ClusterContext): Promise<void> {
+  return ownerCheck(operator.client, OpenBaoClusters)(cluster, signal);
 }
 
 async function ensureAuthority(ctx: ClusterContext): Promise<KeyPair> {

@@ -7,7 +7,7 @@ import { OpenBao } from '../../../simulation/openbao/openbao.ts';
 import { API_VERSION, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { DEFAULT_OPENBAO_VERSION } from '../../api/cluster/spec.ts';
 import { Random } from '../../base/testing/oracle.ts';
-import { Applier } from '../../kube/apply.ts';
+import { Applier, ownerCheck } from '../../kube/apply.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import {
   ConfigMap,
@@ -91,7 +91,13 @@ export class OperatorFixture extends ApiFixture {
         openbaoDigests: {},
         imagePullSecrets: [],
       },
-      applier: new Applier({ client, name: 'cluster', annotation: 'openbao.org/applied', informers }),
+      applier: new Applier({
+        client,
+        name: 'cluster',
+        annotation: 'openbao.org/applied',
+        informers,
+        confirmOwner: ownerCheck(client, OpenBaoClusters),
+      }),
       namespaces: {
         watch: () => Promise.resolve(true),
         hasAccess: () => Promise.resolve(true),
