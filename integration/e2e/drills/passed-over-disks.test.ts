@@ -17,6 +17,9 @@ const terminal = shared(() => Terminal.withBao(space().name));
 const bao = new BlueGreenCluster(space, s3, terminal);
 const disks = { retired: '', green: '' };
 
+/** Disks that the printed commands have set aside. */
+const left: string[] = [];
+
 const READ = 'bao read -field=value secret/precious';
 const untilStalled = (reason: 'BackupAhead' | 'QuorumLost') =>
   untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason });
@@ -67,9 +70,11 @@ test('INIT-11: with both disks freed, status and rescue lead from the retired di
   const output = await bao.status('Both disks are freed', started);
 
   const [pasted = ''] = commandsIn(output);
+  const before = await bao.volumes();
   expect(await terminal().type(pasted)).toMatchObject({ code: 1 });
-  expect(await bao.volumes()).toEqual([disks.retired]);
+  expect(await bao.volumes()).toEqual(before);
 
+  left.push(...before);
   await typeFirst(output, `"volumeName":"${disks.green}"`);
   await chooseGreenDisk('The first printed command was run', started);
 }, 900_000);
@@ -78,8 +83,8 @@ test('INIT-11: without initFrom the cluster starts empty, and status leads to th
   await bao.manifest({}, { suspend: true });
   const started = await bao.comeBackWith(disks.green);
   await untilCondition(space(), 'bao', { type: 'PredecessorBackups', status: 'True' });
-  const empty = await bao.volumes();
+  left.push(...(await bao.volumes()));
   await typeFirst(await bao.status('A lone green disk without initFrom', started), `"volumeName":"${disks.green}"`);
   await chooseGreenDisk('The first printed command was run', started);
-  await setReclaimPolicy(space(), 'Delete', [disks.retired, disks.green, ...empty]);
+  await setReclaimPolicy(space(), 'Delete', [disks.green, ...left]);
 }, 900_000);

@@ -75,6 +75,7 @@ test('INIT-8, RESCUE-1: without initFrom the retired disk does not serve and is 
   expect(refusal).toMatch(/the survivors (are|may be) behind: .* the backup \w+, made .* by bao-green-0, has index/);
   expect(refusal).toContain(`${disks.green} of bao-green-0`);
 
+  await bao.manifest({ initFrom: {} });
   const [command = ''] = commandsIn(output);
   const again = performance.now();
   expect(await terminal().type(command.replace('MANIFEST', 'manifests/'))).toEqual(succeeds());

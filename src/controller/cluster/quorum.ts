@@ -68,7 +68,7 @@ export function quorumFinding(members: readonly Member[], caution?: string): Fin
 function describeSurvivors(survivors: readonly Member[]): string {
   const all = `${namesOf(survivors)} still ${survivors.length === 1 ? 'has' : 'have'} the data`;
   const [newest] = survivors.toSorted((a, b) => (b.raftIndex ?? 0) - (a.raftIndex ?? 0));
-  const isKnown = survivors.every(({ raftIndex }) => raftIndex !== undefined);
+  const isKnown = survivors.length > 1 && survivors.every(({ raftIndex }) => raftIndex !== undefined);
   return newest !== undefined && isKnown ? `${all}, and ${newest.pod} has the newest of theirs` : all;
 }
 
