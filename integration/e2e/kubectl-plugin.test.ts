@@ -283,11 +283,13 @@ test('OPS-3: a report has objects, events and logs, and none of the secrets that
   for (const secret of secrets) expect(texts.join('\n')).not.toContain(secret);
 });
 
-test('restores the latest backup with --yes, and refuses without it when there is no terminal', async () => {
+test('restores the latest backup once although the command is repeated, and refuses without --yes when there is no terminal', async () => {
   await bao().setSecret('greeting', 'after the backup');
   expect(await plugin('restore', 'bao')).toMatchObject({ code: 2, stderr: expect.stringContaining('--yes') });
+  expect((await plugin('restore', 'bao', '--yes', '--wait=1s')).stderr).toContain('stopped waiting');
   const { code, stderr } = await plugin('restore', 'bao', '--yes', '--wait');
-  expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('Completed') });
+  expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(/No second one is started.*Completed/s) });
+  expect(await space().kubectl('get', 'openbaorestores', '--output=name')).toMatch(/^\S+\s*$/);
   expect(stderr).toMatch(/^Context \S+, server https:\/\/\S+, namespace \S+\n/);
   expect(
     await bao()

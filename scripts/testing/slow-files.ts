@@ -22,7 +22,6 @@ export type SlowFiles = Readonly<Record<string, When>>;
 export const SLOW_FILES: SlowFiles = {
   'src/controller/cluster/seal-key/rotate.test.ts': 3,
   'scripts/testing/run-tests.test.ts': 6,
-  'src/kubectl/commands/restore.test.ts': 7,
   'src/executor/operations/prune/history.test.ts': 8,
   'simulation/kubernetes/contract.test.ts': 1,
   'src/controller/restore/reconcile.test.ts': 2,

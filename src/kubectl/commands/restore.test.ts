@@ -371,7 +371,7 @@ test.each([
 ])('restore %s creates an OpenBaoRestore of %s', async (line, key, isLatest) => {
   const kube = new ApiFixture();
   kube.put(OpenBaoClusters, {
-    metadata: { name: 'bao' },
+    metadata: { name: 'bao', generation: 1 },
     spec: {},
     status: { ...status, observedGeneration: 1 },
   });

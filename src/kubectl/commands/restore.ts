@@ -9,6 +9,7 @@ import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
+import { warning } from '../../base/words.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
@@ -22,6 +23,7 @@ import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { refusal } from '../state/candidates.ts';
 import { chooseBackup, type ChosenBackup, requireNotDiscarded, type SelectionFlags } from '../state/choose-backup.ts';
 import { readDisks } from '../state/disks.ts';
+import { findRepeated, orderedRestores, type RestoreLogin, warningsOnEarlier } from '../state/earlier-restores.ts';
 import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
@@ -35,6 +37,7 @@ interface RestoreFlags extends SelectionFlags, RestoreLogin, WaitFlag {
 const HELP: HelpText = {
   details:
     'Shows what will be replaced and asks first. Then it creates an OpenBaoRestore.\n' +
+    'While that has not ended, the same command joins it.\n' +
     'A single argument that is the name of a cluster is CLUSTER, not BACKUP.',
   examples: [
     {
@@ -53,7 +56,8 @@ const HELP: HelpText = {
 };
 
 /** `kubectl openbao restore`. */
-export function restoreCommand({ connect, output, process, log, signal }: Context): Command {
+export function restoreCommand(context: Context): Command {
+  const { connect, output, log, signal } = context;
   return addWaitOption(
     newCommand('restore', 'replace all data of a cluster with a backup', HELP),
     'wait until the cluster serves the data of the backup',
@@ -73,36 +77,81 @@ export function restoreCommand({ connect, output, process, log, signal }: Contex
       const options = { ...flags, ...named };
       const cluster = await findAppliedCluster(access, name, { log, signal });
       requireLogin(cluster, options);
-      requireServer(access, cluster);
-      // The question and the OpenBaoRestore have the full name.
-      const backup =
-        options.backup &&
-        (await resolveBackupName(
-          access,
-          cluster,
-          { keyOrId: options.backup, flags: executorAsOfFlags(options) },
-          { log, signal, copy: options.copy },
-        ));
       const view = viewOf(command, access, cluster.metadata.name, options);
-      const isOwnLatest = [backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined);
-      // Whoever names a copy may have lost the first store, which would have to be listed.
-      const judged = isOwnLatest ? await withAllCandidates(access, cluster, { log, signal }) : cluster;
-      const selected = chooseBackup(judged, { ...options, backup }, view);
-      if (isOwnLatest) requireNotDiscarded(cluster, selected, await listIfAllowed(access, OpenBaoRestores, []), view);
-      const now = new Date();
-      const disksFor = await readDisks(access.client, [cluster], now);
-      log(describeRestore(cluster, selected, now, disksFor(cluster)));
-      if (options.yes !== true) {
-        for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
-        await confirm(restoreQuestion(cluster), process, signal);
-      }
-      const created = await createRestore(access, cluster, selected, { ...options, signal });
-      log(`\nOpenBaoRestore ${created.metadata.name}: created`);
+      const restores = await listIfAllowed(access, OpenBaoRestores, []);
+      const repeated = findRepeated(orderedRestores(cluster, restores), options, new Date());
+      if (repeated !== undefined)
+        log(`OpenBaoRestore ${repeated.metadata.name} is this restore, and has not ended. No second one is started.`);
+      const ordered = repeated ?? (await orderRestore(context, { access, cluster, restores, view }, options));
       const restore =
-        options.wait === true ? await untilRestored(access, created, { ...options, log, signal, view }) : created;
+        options.wait === true ? await untilRestored(access, ordered, { ...options, log, signal, view }) : ordered;
       if (options.wait === true) log(`\n${describeLoginProofs(cluster, access.typed)}`);
       output({ restore: restore.metadata.name, ...restore.status });
     });
+}
+
+/** What the command has found before it chooses a backup. */
+interface Found {
+  readonly access: Access;
+  readonly cluster: Stored<OpenBaoCluster>;
+  /** All restores in the namespace. */
+  readonly restores: readonly Stored<OpenBaoRestore>[];
+  readonly view: ChoiceView;
+}
+
+/** Chooses the backup, shows what will happen, asks, and creates the OpenBaoRestore. */
+async function orderRestore(context: Context, found: Found, options: RestoreFlags): Promise<Stored<OpenBaoRestore>> {
+  const { process, log, signal } = context;
+  const { access, cluster, restores } = found;
+  requireServer(access, cluster);
+  const selected = await selectBackup(found, options, { log, signal });
+  const now = new Date();
+  const disksFor = await readDisks(access.client, [cluster], now);
+  log(describeRestore(cluster, selected, now, disksFor(cluster)));
+  const key = selected.source.key ?? selected.known?.key;
+  for (const text of warningsOnEarlier(orderedRestores(cluster, restores), key, { now, typed: access.typed }))
+    log(warning(text));
+  if (options.yes !== true) {
+    for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
+    await confirm(restoreQuestion(cluster), process, signal);
+  }
+  await requireNoNewRestore(found);
+  const created = await createRestore(access, cluster, selected, { ...options, signal });
+  log(`\nOpenBaoRestore ${created.metadata.name}: created`);
+  return created;
+}
+
+async function selectBackup(
+  { access, cluster, restores, view }: Found,
+  options: RestoreFlags,
+  progress: CommandProgress,
+): Promise<ChosenBackup> {
+  // The question and the OpenBaoRestore have the full name.
+  const backup =
+    options.backup &&
+    (await resolveBackupName(
+      access,
+      cluster,
+      { keyOrId: options.backup, flags: executorAsOfFlags(options) },
+      { ...progress, copy: options.copy },
+    ));
+  const isOwnLatest = [backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined);
+  // Whoever names a copy may have lost the first store, which would have to be listed.
+  const judged = isOwnLatest ? await withAllCandidates(access, cluster, progress) : cluster;
+  const selected = chooseBackup(judged, { ...options, backup }, view);
+  if (isOwnLatest) requireNotDiscarded(cluster, selected, restores, view);
+  return selected;
+}
+
+/** @throws {Failure} `config` if a restore was ordered that the question has not named */
+async function requireNoNewRestore({ access, cluster, restores }: Found): Promise<void> {
+  const known = new Set(restores.map(({ metadata }) => metadata.uid));
+  const present = orderedRestores(cluster, await listIfAllowed(access, OpenBaoRestores, []));
+  const other = present.find(({ metadata }) => !known.has(metadata.uid));
+  if (other === undefined) return;
+  throw new Failure('config', `the restore ${other.metadata.name} was ordered in the meantime`, {
+    hint: 'This command has ordered none. Run it again to see what that restore does.',
+  });
 }
 
 /** Each candidate gets the user's own command, with that backup in place of whatever selected one. */
@@ -168,12 +217,6 @@ function requireOnlyBackup(argument: string, flag: string | undefined): void {
   throw new Failure('config', `${argument}: the plugin restores from the bucket, not from a file`, {
     hint: 'Upload the snapshot to the bucket of the cluster, and give its name there with --backup.',
   });
-}
-
-/** What a restore logs in with. */
-export interface RestoreLogin {
-  /** Name of a Secret with a token. */
-  readonly tokenSecret?: string | undefined;
 }
 
 /**

@@ -1,0 +1,85 @@
+/** Restores that were ordered before this one. A person who has pressed Ctrl-C types the same command again. */
+import { action, commandOf } from '../../advice/actions.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoRestore } from '../../api/restore.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
+import { shortId } from '../../archive/short-id.ts';
+import { ageOf } from '../../base/age.ts';
+import { parseAsOf, parseTime } from '../../base/parse-time.ts';
+import type { Stored } from '../../kube/object.ts';
+import { AS_LATEST, hasEnded, isInitRestore, isRestoreOf } from '../../model/restores.ts';
+import type { SelectionFlags } from './choose-backup.ts';
+
+type Restore = Stored<OpenBaoRestore>;
+
+/** What a restore logs in with. */
+export interface RestoreLogin {
+  /** Name of a Secret with a token. */
+  readonly tokenSecret?: string | undefined;
+}
+
+/** Milliseconds for which a completed restore is named before the same backup is restored again. */
+const RECENT_MS = 24 * 3_600_000;
+
+/** The restores that people have ordered for a cluster, and have not cancelled. */
+export function orderedRestores(cluster: Stored<OpenBaoCluster>, all: readonly Restore[]): Restore[] {
+  return all.filter(
+    (restore) =>
+      isRestoreOf(cluster, restore) && !isInitRestore(restore) && restore.metadata.deletionTimestamp === undefined,
+  );
+}
+
+/** The unfinished restore that these flags would order a second time. */
+export function findRepeated(
+  ordered: readonly Restore[],
+  flags: SelectionFlags & RestoreLogin,
+  now: Date,
+): Restore | undefined {
+  const unfinished = ordered.filter((restore) => !hasEnded(restore));
+  // Behind another restore, the same backup leads to other data.
+  const last = unfinished
+    .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
+    .at(-1);
+  return last && hasSameStore(last, flags, now) && hasSameBackup(last, flags) ? last : undefined;
+}
+
+function hasSameStore({ spec }: Restore, flags: SelectionFlags & RestoreLogin, now: Date): boolean {
+  const { asOf, copy, ...others } = spec?.source ?? {};
+  // A manifest can name another folder or bucket.
+  const isOwn = Object.keys(others).every((field) => field === 'key' || field === 'before');
+  const isSameTime = asOf === (flags.asOf && parseAsOf(flags.asOf, now).toISOString());
+  const isSameLogin = spec?.tokenSecretRef?.name === flags.tokenSecret;
+  return isOwn && copy === flags.copy && isSameTime && isSameLogin;
+}
+
+function hasSameBackup({ spec, metadata }: Restore, flags: SelectionFlags): boolean {
+  const { key, before } = spec?.source ?? {};
+  if (before !== (flags.before && parseTime(flags.before, '--before').toISOString())) return false;
+  if (key === undefined) return flags.backup === undefined;
+  if (flags.backup === undefined) return metadata.annotations?.[AS_LATEST] !== undefined;
+  return flags.backup === key || (parseObjectKey(key) !== undefined && flags.backup === shortId(key));
+}
+
+/**
+ * A warning for each restore that has not ended, or has just restored this backup.
+ * @param typed the user's flags for kubectl
+ */
+export function warningsOnEarlier(
+  ordered: readonly Restore[],
+  key: string | undefined,
+  { now, typed }: { readonly now: Date; readonly typed: readonly string[] },
+): string[] {
+  return ordered.flatMap((restore) => {
+    const { name } = restore.metadata;
+    const { phase, completionTime = '', key: restored } = restore.status ?? {};
+    if (!hasEnded(restore))
+      return (
+        `the restore ${name} has not ended. This one runs after it, and replaces its data, so the backup for an undo ` +
+        `lacks the present data. To cancel that restore: ${commandOf(action('cancelRestore', { name }), typed)}`
+      );
+    const isRecent = phase === 'Completed' && now.getTime() - Date.parse(completionTime) < RECENT_MS;
+    return isRecent && restored !== undefined && restored === key
+      ? `${name} has restored this backup ${ageOf(completionTime, now)} ago. This discards all writes since.`
+      : [];
+  });
+}
