@@ -123,9 +123,12 @@ spec:
             failureThreshold: 150
           livenessProbe:
             httpGet: { path: /healthz, port: telemetry }
-            timeoutSeconds: 5
+            timeoutSeconds: 10
+            # Five minutes: on a busy node, a new process would only need more CPU time than this one.
+            failureThreshold: 30
           readinessProbe:
             httpGet: { path: /readyz, port: telemetry }
+            timeoutSeconds: 5
           {{- with $values.extraVolumeMounts }}
           volumeMounts: {{- toYaml . | nindent 12 }}
           {{- end }}

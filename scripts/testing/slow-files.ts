@@ -181,6 +181,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/disruption/kubernetes-lost.test.ts': 3,
   'integration/e2e/disruption/restart.test.ts': 2,
   'integration/e2e/disruption/audience.test.ts': 2,
+  'integration/e2e/disruption/starved.test.ts': 3,
 
   'integration/e2e/nodes/backup.test.ts': 'gate',
   'integration/e2e/nodes/quorum.test.ts': 'gate',

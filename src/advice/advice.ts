@@ -30,6 +30,8 @@ export interface Advice {
   readonly login?: Action;
   /** For a hint that must not be taken for the answer to what needs attention: it is shown after that. */
   readonly comesLast?: true;
+  /** Set if it comes from a status that the operator no longer updates. */
+  readonly isStale?: true;
 }
 
 /** Whether advice has nothing to add to the result of `doctor`. */
@@ -45,7 +47,7 @@ export interface WordedOffer {
 }
 
 /** {@link Advice} as the plugin prints it. The fields are in its JSON output. */
-export interface WordedAdvice extends Pick<Advice, 'says' | 'givenUp' | 'unusedDisks' | 'comesLast'> {
+export interface WordedAdvice extends Pick<Advice, 'says' | 'givenUp' | 'unusedDisks' | 'comesLast' | 'isStale'> {
   /** Those of `choice` come first. Only one of these is to be run. */
   readonly commands: readonly string[];
   readonly choice?: WordedOffer;

@@ -80,6 +80,11 @@ export function attentionFor(subject: Subject): Advice[] {
   return makesNoBackup(subject) ? advice.map(withoutBackUp) : advice;
 }
 
+/** The advice that rests on pods and Secrets as the plugin has just read them, and not on the operator's status. */
+export function observedAdvice(subject: Subject): Advice[] {
+  return [...(typeof subject.sealKeys === 'object' ? adviceOnSealKey(subject) : []), ...adviceOnMembers(subject)];
+}
+
 function withoutBackUp(advice: Advice): Advice {
   return { ...advice, actions: advice.actions.filter((each) => each.action !== 'backUp') };
 }

@@ -96,7 +96,7 @@ export async function runController(options: ControllerOptions, signal: AbortSig
   };
   const stopped = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   const ends = sources.map(({ feed }) => feed(add));
-  await Promise.all(sources.map(({ synced }) => synced));
+  if (!signal.aborted) await Promise.race([stopped, Promise.all(sources.map(({ synced }) => synced))]);
   if (!signal.aborted) {
     queue.start();
     await stopped;

@@ -15,6 +15,21 @@ export interface LeaderElectionOptions {
   readonly identity: string;
   readonly log: Logger;
   readonly metrics: Metrics;
+  /** Called with true when the lease is lost, and with false when this process or another one holds it again. */
+  readonly onVacancy?: (isVacant: boolean) => void;
+}
+
+/** One period in which this process holds the lease. */
+export interface Term {
+  /** Aborted when the process is to stop, or the lease is lost. */
+  readonly leading: AbortSignal;
+  /** Aborted only when the lease is lost. */
+  readonly lost: AbortSignal;
+  /**
+   * Call it right before each write. A process that was paused runs other callbacks before its overdue timers.
+   * @throws {Failure} `lease-lost` if another process may hold the lease by now
+   */
+  readonly requireLease: () => void;
 }
 
 /** Milliseconds without a renewal after which others take the lease. */
@@ -27,14 +42,39 @@ const PERIOD_MS = 2_000;
 const ATTEMPT_TIMEOUT = 5_000;
 
 /**
- * Runs `work` only while this process holds the lease. The first signal of `work` is aborted with `signal` or when the
- * lease is lost; the second only when it is lost. The lease is released after `work` ends, so that a successor need not
- * wait. If `signal` is aborted before the lease is acquired, `work` does not run.
- * @throws {Failure} `lease-lost`: the process should end, and be started again
+ * Runs `work` whenever this process holds the lease, until `signal` is aborted. After a lost lease it waits for the end
+ * of `work`, and then for the lease: a new process would need more of the CPU time that this one has just lacked.
+ */
+export async function wheneverLeading(
+  options: LeaderElectionOptions,
+  work: (term: Term) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  for (;;) {
+    try {
+      await whileLeading(options, work, signal);
+      return;
+    } catch (error) {
+      if (!isLeaseLost(error)) throw error;
+      options.log.warn({ err: error }, 'stopped leading; waiting for the lease');
+      options.onVacancy?.(true);
+      if (signal.aborted) return;
+    }
+  }
+}
+
+function isLeaseLost(error: unknown): boolean {
+  return error instanceof Failure && error.code === 'lease-lost';
+}
+
+/**
+ * Runs `work` for one term. The lease is released after `work` ends, so that a successor need not wait. If `signal` is
+ * aborted before the lease is acquired, `work` does not run.
+ * @throws {Failure} `lease-lost`
  */
 export async function whileLeading(
   options: LeaderElectionOptions,
-  work: (signal: AbortSignal, lost: AbortSignal) => Promise<void>,
+  work: (term: Term) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
   const { log, metrics, identity } = options;
@@ -44,12 +84,18 @@ export async function whileLeading(
     if (signal.aborted) return;
   }
   log.info({ identity }, 'leading');
+  options.onVacancy?.(false);
   metrics.leader.set(1);
   const lost = new AbortController();
   const done = new AbortController();
-  const keeping = holder.keep(done.signal).catch((error: unknown) => lost.abort(error));
+  const keeping = holder.keep(AbortSignal.any([done.signal, lost.signal])).catch((error: unknown) => lost.abort(error));
+  const requireLease = (): void => {
+    const overdue = holder.whyOverdue();
+    if (overdue !== undefined) lost.abort(overdue);
+    lost.signal.throwIfAborted();
+  };
   try {
-    await work(AbortSignal.any([signal, lost.signal]), lost.signal);
+    await work({ leading: AbortSignal.any([signal, lost.signal]), lost: lost.signal, requireLease });
   } finally {
     done.abort();
     await keeping;
@@ -65,6 +111,8 @@ class LeaseHolder {
   #seen: LeaseObservation | undefined;
   /** The lease as last written. */
   #lease: Stored<Lease> | undefined;
+  /** When the last successful write began. The others count from no earlier time. */
+  #renewed = 0;
 
   constructor(options: LeaderElectionOptions) {
     this.#options = options;
@@ -72,8 +120,9 @@ class LeaseHolder {
 
   /** Takes the lease if it is free. Errors are logged. */
   async take(): Promise<boolean> {
-    const { client, lease: ref, identity, log } = this.#options;
+    const { client, lease: ref, identity, log, onVacancy } = this.#options;
     const signal = AbortSignal.timeout(ATTEMPT_TIMEOUT);
+    this.#renewed = performance.now();
     const acquired = (spec: LeaseSpec): LeaseSpec => heldBy(identity, spec, new Date(), DURATION_MS);
     try {
       const lease = await client.get(Lease, ref, signal);
@@ -84,7 +133,10 @@ class LeaseHolder {
       const spec = lease.spec ?? {};
       const now = performance.now();
       this.#seen = observeLease(spec, this.#seen, now);
-      if (!mayTake(this.#seen, identity, now, DURATION_MS)) return false;
+      if (!mayTake(this.#seen, identity, now, DURATION_MS)) {
+        onVacancy?.(false);
+        return false;
+      }
       this.#lease = await client.replace(Lease, { ...lease, spec: acquired(spec) }, signal);
       return true;
     } catch (error) {
@@ -97,23 +149,30 @@ class LeaseHolder {
   /** Renews the lease until `done`. Rejects as soon as it is lost, or may be. */
   async keep(done: AbortSignal): Promise<void> {
     const { identity, log } = this.#options;
-    let renewed = performance.now();
+
     for (;;) {
       await sleep(PERIOD_MS, done).catch(() => undefined);
       if (done.aborted) return;
       const begun = performance.now();
-      const left = DEADLINE_MS - (begun - renewed);
+      const left = DEADLINE_MS - (begun - this.#renewed);
       try {
         const signal = AbortSignal.timeout(Math.max(0, Math.min(ATTEMPT_TIMEOUT, Math.ceil(left))));
         await this.#write((spec) => heldBy(identity, spec, new Date(), DURATION_MS), signal);
-        renewed = begun;
+        this.#renewed = begun;
       } catch (error) {
-        if (error instanceof Failure && error.code === 'lease-lost') throw error;
+        if (isLeaseLost(error)) throw error;
         log.warn({ err: error }, 'cannot renew the lease');
-        if (performance.now() - renewed >= DEADLINE_MS)
-          throw this.#lost(`not renewed for ${DEADLINE_MS / 1_000} s: ${messageOf(error)}`, error);
+        const overdue = this.whyOverdue(error);
+        if (overdue !== undefined) throw overdue;
       }
     }
+  }
+
+  /** The failure for a lease that was not renewed in time; undefined while it is safe. */
+  whyOverdue(cause?: unknown): Failure | undefined {
+    if (performance.now() - this.#renewed < DEADLINE_MS) return undefined;
+    const why = cause === undefined ? 'this process has had too little CPU time' : messageOf(cause);
+    return this.#lost(`not renewed for ${DEADLINE_MS / 1_000} s: ${why}`, cause);
   }
 
   /** Lets others take the lease at once. If that fails they have to wait until it runs out. */

@@ -15,6 +15,8 @@ export interface TransportOptions {
   /** Sent as User-Agent. */
   readonly agent: string;
   readonly metrics?: Metrics | undefined;
+  /** Called right before each request but a read is sent. It may throw a `Failure`. */
+  readonly beforeWrite?: () => void;
 }
 
 /** Total attempts for a request with transient errors. */
@@ -103,6 +105,7 @@ export class KubeTransport {
     };
     if (body !== undefined) Object.assign(headers, { 'content-type': type, 'content-length': body.length });
     const outgoing = { url: this.#url(request), method, headers, body, tls, timeout, signal };
+    if (method !== 'GET') this.#options.beforeWrite?.();
     return this.#connection.send?.(outgoing) ?? this.#http.send(outgoing);
   }
 

@@ -32,9 +32,30 @@ export function killProgram(pod: Stored<Pod>): Promise<void> {
 
 /** Sends a signal to the program of a pod, from its node. */
 export async function signalProgram(pod: Stored<Pod>, signal: NodeJS.Signals): Promise<void> {
+  await onNode(nodeOf(pod), 'ctr', '--namespace=k8s.io', 'tasks', 'kill', `--signal=${signal}`, containerOf(pod));
+}
+
+function containerOf(pod: Stored<Pod>): string {
   const id = pod.status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '');
   if (id === undefined) throw new Error(`the pod ${pod.metadata.name} has no program that runs`);
-  await onNode(nodeOf(pod), 'ctr', '--namespace=k8s.io', 'tasks', 'kill', `--signal=${signal}`, id);
+  return id;
+}
+
+/** Writes a quota of microseconds in each second into the cgroup of a container, of version 2 or 1. */
+const SET_QUOTA = `file=$(find /sys/fs/cgroup -name cpu.max -o -name cpu.cfs_quota_us | grep -m1 "$0")
+cd "$(dirname "$file")"
+if [ -e cpu.max ]; then echo "$1 1000000" >cpu.max; exit; fi
+echo 1000000 >cpu.cfs_period_us
+echo "$2" >cpu.cfs_quota_us`;
+
+/** Runs `work` while the program of a pod gets a thousandth of a core, as on a node that is overloaded. */
+export async function whileStarved(pod: Stored<Pod>, work: () => Promise<void>): Promise<void> {
+  await onNode(nodeOf(pod), 'sh', '-ec', SET_QUOTA, containerOf(pod), '1000', '1000');
+  try {
+    await work();
+  } finally {
+    await onNode(nodeOf(pod), 'sh', '-ec', SET_QUOTA, containerOf(pod), 'max', '-1');
+  }
 }
 
 /**

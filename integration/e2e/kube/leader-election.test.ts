@@ -21,7 +21,7 @@ function candidate(shop: KubeFixture, identity: string, client = shop.client): C
   let leads = false;
   const ended = whileLeading(
     { client, lease, identity, log, metrics: createMetrics() },
-    async (signal) => {
+    async ({ leading: signal }) => {
       leads = true;
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
       leads = false;

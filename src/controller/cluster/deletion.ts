@@ -73,7 +73,7 @@ export async function finalizeCluster(operator: Operator, known: Cluster, signal
  * Watches for `--cascade=orphan`. Its finalizer may be gone before the next reconcile, and leave no trace: Kubernetes
  * misses objects that are new.
  */
-export function rememberOrphaning({ orphaning }: Operator): OnChange<OpenBaoCluster> {
+export function rememberOrphaning({ orphaning }: Pick<Operator, 'orphaning'>): OnChange<OpenBaoCluster> {
   return (now, before) => {
     if (now === undefined) orphaning.delete(before?.metadata.uid ?? '');
     else if (now.metadata.deletionTimestamp !== undefined && hasFinalizer(now, 'orphan'))

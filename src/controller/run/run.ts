@@ -2,7 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { Applier, ownerCheck } from '../../kube/apply.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { connectToKubernetes } from '../../kube/connect.ts';
-import { runController } from '../../kube/controller.ts';
+import { type KubeConnection } from '../../kube/connection.ts';
+import { type ControllerOptions, runController } from '../../kube/controller.ts';
 import { EventRecorder } from '../../kube/events.ts';
 import { Informer } from '../../kube/informer.ts';
 import {
@@ -19,13 +20,13 @@ import {
   ServiceAccount,
   StatefulSet,
 } from '../../kube/kinds.ts';
-import { whileLeading } from '../../kube/leader-election.ts';
+import { type Term, wheneverLeading } from '../../kube/leader-election.ts';
 import type { Kind, KubeObject } from '../../kube/object.ts';
 import { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
 import type { Logger } from '../../telemetry/log.ts';
-import { createMetrics } from '../../telemetry/metrics.ts';
+import { createMetrics, type Metrics } from '../../telemetry/metrics.ts';
 import { serveTelemetry, telemetryPort } from '../../telemetry/server.ts';
 import { resumeAll } from '../cluster/backup/resume.ts';
 import { rememberOrphaning } from '../cluster/deletion.ts';
@@ -55,13 +56,31 @@ const APPLIED: readonly Kind<KubeObject>[] = [
 /** Clusters reconciled at the same time. */
 const WORKERS = 4;
 
+const AGENT = 'openbao-operator';
+
+/** The parts of the operator that outlast a term as the leader. */
+type Lasting = Omit<
+  Operator,
+  'client' | 'applier' | 'connect' | 'maintenanceSchedule' | 'progressDeadline' | 'started'
+>;
+
+/** What each term starts with. */
+interface Standby {
+  readonly lasting: Lasting;
+  readonly connection: KubeConnection;
+  readonly metrics: Metrics;
+  /** Informers for the objects that clusters own, except StatefulSets. */
+  readonly owned: readonly Informer<KubeObject>[];
+}
+
 /** Runs the controller until `signal` is aborted. */
 export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: AbortSignal): Promise<void> {
   const settings = operatorSettings(env);
   const namespaces = watchedNamespaces(env);
   const instance = env.POD_NAME ?? 'openbao-operator';
   const metrics = createMetrics();
-  const client = new KubeClient(await connectToKubernetes(env), { agent: 'openbao-operator', metrics });
+  const connection = await connectToKubernetes(env);
+  const client = new KubeClient(connection, { agent: AGENT, metrics });
   const watch = <T extends KubeObject>(kind: Kind<T>, labels: string): Informer<T> =>
     new Informer(client, kind, { namespaces: [], log, labels });
 
@@ -73,27 +92,13 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
   const jobs = watch(Job, OURS);
   const cronJobs = watch(CronJob, OURS);
   const owned = [...APPLIED.map((kind) => watch(kind, OURS)), cronJobs as unknown as Informer<KubeObject>];
-  const applied: Informer<KubeObject>[] = [...owned, statefulSets];
   const events = new EventRecorder({ client, controller: 'openbao.org/operator', instance, log });
-  const applier = new Applier({
-    client,
-    name: 'cluster',
-    annotation: 'openbao.org/applied',
-    informers: applied,
-    confirmOwner: ownerCheck(client, OpenBaoClusters),
-  });
   // The informers are needed until the last backup is resumed.
   const ended = new AbortController();
-  const watched = new WatchedNamespaces({
-    client,
-    informers: [pods, claims, jobs, ...applied],
-    signal: ended.signal,
-  });
-  const operator: Operator = {
+  const informers = [pods, claims, jobs, ...owned, statefulSets];
+  const lasting: Lasting = {
     settings,
-    client,
-    applier,
-    namespaces: watched,
+    namespaces: new WatchedNamespaces({ client, informers, signal: ended.signal }),
     clusters,
     restores,
     statefulSets,
@@ -103,55 +108,30 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     cronJobs,
     events,
     log,
-    maintenanceSchedule: new MaintenanceSchedule(),
-    progressDeadline: new ProgressDeadline(),
     disowned: new Set(),
     orphaning: new Set(),
-    connect: (target) => new OpenBaoClient(operator, target),
     tokenIssuer: new TokenIssuerReader(client, () => new Date()),
     now: () => new Date(),
-    started: new Date(),
   };
-  clusters.onChange(rememberOrphaning(operator));
-  registerClusterMetrics(metrics.registry, () => clusters.list(), operator.now);
-  let synced = false;
+  clusters.onChange(rememberOrphaning(lasting));
+  registerClusterMetrics(metrics.registry, () => clusters.list(), lasting.now);
+  let [isSynced, isVacant] = [false, false];
   const server = await serveTelemetry({
     port: telemetryPort(env),
     metrics,
-    missing: () => (synced ? undefined : 'the first list of all OpenBaoClusters and OpenBaoRestores'),
+    missing() {
+      if (!isSynced) return 'the first list of all OpenBaoClusters and OpenBaoRestores';
+      // A pod that is not ready shows the plugin that the status is stale.
+      return isVacant ? 'the lease, which this pod has lost' : undefined;
+    },
   });
   const running = Promise.all([clusters.run(ended.signal), restores.run(ended.signal)]);
-  void Promise.all([clusters.synced, restores.synced]).then(() => (synced = true));
+  void Promise.all([clusters.synced, restores.synced]).then(() => (isSynced = true));
   const lease = { namespace: settings.namespace, name: LEASE };
   try {
-    await whileLeading(
-      { client, lease, identity: `${instance}_${randomUUID()}`, log, metrics },
-      async (leading, lost) => {
-        const common = { workers: WORKERS, log, metrics };
-        // A standby may have started long before the leader went away.
-        const leader = { ...operator, started: new Date() };
-        await Promise.all([
-          runController(
-            {
-              name: 'cluster',
-              ...common,
-              sources: [clusterSource(operator, owned)],
-              reconcile: slowWhenQuiet(leader, (key, stopped) => reconcileCluster(leader, key, stopped)),
-            },
-            leading,
-          ),
-          runController(
-            {
-              name: 'restore',
-              ...common,
-              sources: restoreSources(operator),
-              reconcile: (key, stopped) => reconcileRestore(leader, key, stopped),
-            },
-            leading,
-          ),
-        ]);
-        await resumeAll(operator, lost);
-      },
+    await wheneverLeading(
+      { client, lease, identity: `${instance}_${randomUUID()}`, log, metrics, onVacancy: (now) => (isVacant = now) },
+      (term) => lead({ lasting, connection, metrics, owned }, term),
       signal,
     );
     await events.flush();
@@ -160,6 +140,45 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     ended.abort();
     await running;
     server.close();
+    client.close();
+  }
+}
+
+/** Reconciles for one term. Another process may have led since the last one, so no progress is remembered. */
+async function lead({ lasting, connection, metrics, owned }: Standby, term: Term): Promise<void> {
+  const client = new KubeClient(connection, { agent: AGENT, metrics, beforeWrite: term.requireLease });
+  const operator: Operator = {
+    ...lasting,
+    client,
+    applier: new Applier({
+      client,
+      name: 'cluster',
+      annotation: 'openbao.org/applied',
+      informers: [...owned, lasting.statefulSets],
+      confirmOwner: ownerCheck(client, OpenBaoClusters),
+    }),
+    connect: (target) => new OpenBaoClient(operator, target),
+    maintenanceSchedule: new MaintenanceSchedule(),
+    progressDeadline: new ProgressDeadline(),
+    started: new Date(),
+  };
+  const common = { workers: WORKERS, log: operator.log, metrics };
+  const ofClusters: ControllerOptions = {
+    name: 'cluster',
+    ...common,
+    sources: [clusterSource(operator, owned)],
+    reconcile: slowWhenQuiet(operator, (key, stopped) => reconcileCluster(operator, key, stopped)),
+  };
+  const ofRestores: ControllerOptions = {
+    name: 'restore',
+    ...common,
+    sources: restoreSources(operator),
+    reconcile: (key, stopped) => reconcileRestore(operator, key, stopped),
+  };
+  try {
+    await Promise.all([runController(ofClusters, term.leading), runController(ofRestores, term.leading)]);
+    await resumeAll(operator, term.lost);
+  } finally {
     client.close();
   }
 }

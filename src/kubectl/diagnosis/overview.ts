@@ -1,5 +1,5 @@
 import { type Advice, wordAdvice, type WordedAdvice } from '../../advice/advice.ts';
-import { attentionFor, hintsFor } from '../../advice/attention.ts';
+import { attentionFor, hintsFor, observedAdvice } from '../../advice/attention.ts';
 import { recentRestores } from '../../advice/on-restores.ts';
 import { adviceSubject } from '../../advice/subject.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
@@ -132,7 +132,14 @@ export function overviewOf(state: ClusterState): Overview {
 
 /** What needs attention, the most urgent first: a stale status comes before all that it says. */
 export function attentionIn(state: ClusterState): Advice[] {
-  return [...adviceOnStaleness(state), ...attentionFor(adviceSubject(state))];
+  const subject = adviceSubject(state);
+  const [onStaleness, all] = [adviceOnStaleness(state), attentionFor(subject)];
+  if (onStaleness.length === 0) return all;
+  const observed = new Set(observedAdvice(subject).map(({ says }) => says));
+  return [
+    ...onStaleness,
+    ...all.map((advice): Advice => (observed.has(advice.says) ? advice : { ...advice, isStale: true })),
+  ];
 }
 
 /** The pods show a restart before the condition `Ready` does. */

@@ -41,6 +41,19 @@ test('a cluster is not healthy while the operator is down or absent', () => {
   });
 });
 
+test('what a stopped operator has reported is not shown as current, but a stuck member is', () => {
+  const conditions = [
+    { type: 'BackupHealthy', status: 'False', reason: 'Late', message: 'late', lastTransitionTime: ago(900) },
+  ];
+  const pods = stateOf('prod').pods.map((pod, index) => (index === 0 ? { ...pod, status: {} } : pod));
+  const broken = { cluster: changedCluster({ conditions } as never), pods, now: new Date(now.getTime() + 600_000) };
+  const down = overview({ ...broken, operator: { state: 'down', namespace: 'ops', name: 'op' } });
+  expect(String(describeCluster(down, now))).toMatch(
+    /What needs attention.*1\. The operator is down.*2\. prod-0.*no longer true\s+3\. late/s,
+  );
+  expect(overview(broken).attention.map(({ isStale }) => isStale)).toEqual([undefined, undefined]);
+});
+
 test.each([
   [5, 'not ready yet'],
   [90, 'needs attention'],

@@ -36,7 +36,7 @@ export function adviceOnStaleness(state: ClusterState): Advice[] {
       {
         says:
           `The operator is down: the Deployment ${name} in the namespace ${namespace} has ` +
-          `no available pod. ${effect}`,
+          `no available pod, or its pod has lost the lease. ${effect}`,
         actions: [
           action('describeOperator', { deployment: name, namespace }),
           action('showOperatorLog', { namespace }),

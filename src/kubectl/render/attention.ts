@@ -7,8 +7,19 @@ import type { Unchecked } from '../diagnosis/overview.ts';
 
 /** The section "What needs attention": numbered problems, each with commands to copy. Empty without any. */
 export function describeAttention(attention: readonly WordedAdvice[], now: Date): Words[] {
-  const items = attention.flatMap((advice, index) => ['', ...describeAdvice(advice, 3, `${index + 1}.`, now)]);
-  return items.length === 0 ? [] : ['', toned('bad', 'What needs attention'), ...items];
+  const [current, stale] = [attention.filter(({ isStale }) => !isStale), attention.filter(({ isStale }) => isStale)];
+  const section = (heading: Words, all: readonly WordedAdvice[], first: number): Words[] => {
+    const items = all.flatMap((advice, index) => ['', ...describeAdvice(advice, 3, `${first + index}.`, now)]);
+    return items.length === 0 ? [] : ['', heading, ...items];
+  };
+  return [
+    ...section(toned('bad', 'What needs attention'), current, 1),
+    ...section(
+      toned('warning', 'Last reported by the operator, and perhaps no longer true'),
+      stale,
+      current.length + 1,
+    ),
+  ];
 }
 
 /** {@link describeAttention} for the log of a command that has done its work. */
