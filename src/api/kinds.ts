@@ -2,6 +2,7 @@ import { copyJobNameRule } from './cluster/copies.ts';
 import { firstSpecRule } from './cluster/first-spec.ts';
 import { clusterSpecSchema } from './cluster/spec.ts';
 import { clusterStatusSchema } from './cluster/status.ts';
+import { addedClassRules } from './cluster/storage.ts';
 import type { Column, KindDefinition } from './crd.ts';
 import type { ConditionType } from './reasons.ts';
 import { restoreSpecSchema, restoreStatusSchema } from './restore.ts';
@@ -55,6 +56,7 @@ export const KINDS: readonly KindDefinition[] = [
       },
       copyJobNameRule,
       firstSpecRule,
+      ...addedClassRules,
     ],
     columns: [
       { name: 'Ready', type: 'string', jsonPath: `${condition('Ready')}.status` },

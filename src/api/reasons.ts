@@ -106,7 +106,8 @@ export const CLUSTER_CONDITIONS = {
     description: 'Whether the operator can log in to OpenBao, to manage members and logins.',
     reasons: {
       LoggedIn: 'It can.',
-      Unreachable: 'No leader responds to the operator: check the pods and network policies.',
+      NoLeader: 'No member is the leader. `Ready` says why.',
+      Unreachable: 'The leader does not respond to the operator: check its pod and the network policies.',
       LoginRefused:
         'Its login was changed, or is [that of another ' +
         'cluster](../outage/restore.md#access-after-a-restore-from-another-cluster). Members ' +

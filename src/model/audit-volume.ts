@@ -24,10 +24,19 @@ export function hasAuditVolume({ metadata, spec }: Pod): boolean {
   return spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim) === true;
 }
 
+/** The size and class of a claim template. */
+interface Claimed {
+  readonly size: string;
+  readonly storageClassName?: string | undefined;
+}
+
 /** What a StatefulSet claims for the audit log of each member; undefined if nothing. */
-export function auditClaimIn(
-  set: StatefulSet | undefined,
-): { readonly size: string; readonly storageClassName?: string | undefined } | undefined {
-  const { spec } = set?.spec?.volumeClaimTemplates?.find(({ metadata }) => metadata?.name === AUDIT_VOLUME) ?? {};
+export function auditClaimIn(set: StatefulSet | undefined): Claimed | undefined {
+  return claimTemplateIn(set, AUDIT_VOLUME);
+}
+
+/** What a StatefulSet claims for the volume with this name; undefined if nothing. */
+export function claimTemplateIn(set: StatefulSet | undefined, name: string): Claimed | undefined {
+  const { spec } = set?.spec?.volumeClaimTemplates?.find(({ metadata }) => metadata?.name === name) ?? {};
   return spec && { size: spec.resources?.requests?.storage ?? '', storageClassName: spec.storageClassName };
 }

@@ -236,9 +236,14 @@ function whyWaiting({ state, lastState }: ContainerStatus, owner: string): Start
 
 /** The error that a program printed before it ended, or else its last line. */
 function errorIn(owner: string, output = ''): string | undefined {
-  const lines = output.split('\n').filter((line) => line.trim() !== '');
-  const error = lines.find((line) => !/\[(TRACE|DEBUG|INFO|WARN)\]/.test(line) && /error|fail|invalid/i.test(line));
-  const words = (error ?? lines.at(-1))?.trim().slice(0, 500);
+  const lines = output.split('\n').map((line) => line.trim());
+  const first = lines.findIndex(
+    (line) => !/\[(TRACE|DEBUG|INFO|WARN)\]/.test(line) && /error|fail|invalid/i.test(line),
+  );
+  // An error may go on in further lines, up to an empty one or the next line of the log.
+  const end = lines.findIndex((line, index) => index > first && /^$|\[(TRACE|DEBUG|INFO|WARN|ERROR)\]/.test(line));
+  const error = first < 0 ? lines.findLast(Boolean) : lines.slice(first, end < 0 ? undefined : end).join(' ');
+  const words = error?.slice(0, 500);
   // Kubernetes gives a volume to the group of its pod, but not one of type hostPath, nor some of NFS.
   const isForeign = words?.includes(PATHS.data) === true && words.includes('permission denied');
   return isForeign

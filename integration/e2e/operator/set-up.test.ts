@@ -106,3 +106,22 @@ test('an audit device of the configuration writes requests into the log of the m
   });
   expect(log).not.toContain('not for the log');
 });
+
+test('ordinary edits: the first member logs as others do, and the class in use can be named', async () => {
+  await using plain = await ManagedCluster.start(space(), 'plain', {});
+  await plain.write('sys/mounts/later', { type: 'kv' });
+  expect(await space().kubectl('logs', 'plain-0')).toMatch(/\[INFO\].*successful mount.*later/);
+  const { metadata } = await space().until(Pod, 'plain-0', 'exists', () => true);
+
+  await expect(plain.change({ storage: { storageClassName: 'other' } })).rejects.toThrow('status.storageClasses');
+  for (const storageClassName of ['standard', null]) {
+    await plain.change({ storage: { storageClassName } });
+    await untilCondition(space(), 'plain', { type: 'Reconciling', status: 'False' });
+    await untilCondition(space(), 'plain', { type: 'Stalled', status: 'False' });
+  }
+
+  await plain.change({ configuration: { disable_mlock: false } });
+  const { message } = await untilCondition(space(), 'plain', { type: 'Stalled', status: 'True' });
+  expect(message).toContain('disable_mlock');
+  expect((await space().until(Pod, 'plain-0', 'exists', () => true)).metadata.uid).toBe(metadata.uid);
+});

@@ -8,6 +8,7 @@ import { networkSchema } from './network.ts';
 import { podFields, podRules } from './pod.ts';
 import { rehearsalRule } from './rehearsal.ts';
 import { backupLoginRule, selfInitSchema } from './self-init.ts';
+import { volumeSchema } from './storage.ts';
 import { unsealSchema } from './unseal.ts';
 import { upgradeSchema } from './upgrade.ts';
 
@@ -17,34 +18,8 @@ import { upgradeSchema } from './upgrade.ts';
  */
 export const DEFAULT_OPENBAO_VERSION = '2.6.6';
 
-/**
- * A volume of each member.
- * @param instead what to do for another storage class
- */
-const volume = (instead: string) =>
-  withRules(
-    z.object({
-      size: shaped(/^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|k|M|G|T)?$/, 'is not a quantity: write it like 10Gi', 20)
-        .default('10Gi')
-        .describe(
-          'Volume size of each member. Volumes can grow if the storage class supports expansion, but never shrink.',
-        ),
-      storageClassName: nonEmptyText('Storage class. The default is that of the Kubernetes cluster.')
-        .max(253)
-        .optional(),
-    }),
-    {
-      rule:
-        'has(self.storageClassName) == has(oldSelf.storageClassName) && ' +
-        '(!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)',
-      message: `the storage class of volumes cannot be changed: ${instead}`,
-    },
-  );
-
-const storage = volume('back up, and restore into a new cluster');
-const auditStorage = volume(
-  'remove auditStorage, delete the claims audit-<member> once you have their logs, and add it again',
-);
+const storage = volumeSchema('storage');
+const auditStorage = volumeSchema('auditStorage');
 
 const raft = z.object({
   performanceMultiplier: z

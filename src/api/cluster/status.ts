@@ -6,6 +6,7 @@ import { backupStatusSchema, count, time } from './backup-status.ts';
 import { diskCheckSchema } from './disk-check.ts';
 import { initFromStatusSchema } from './init-from.ts';
 import { pinnedImageSchema } from './pinned-images.ts';
+import { storageClassesSchema } from './storage.ts';
 import { rotationStatusSchema } from './unseal-rotation.ts';
 
 const upgrade = z.object({
@@ -95,6 +96,7 @@ export const clusterStatusSchema = z.object({
     })
     .optional()
     .describe('The certificate that members were given. They keep it while that of the spec is refused.'),
+  storageClasses: storageClassesSchema.optional(),
   certificateExpiry: time.optional().describe('When the server certificate or its CA expires, whichever is first.'),
   tokenKeys: z
     .array(z.string())

@@ -154,6 +154,7 @@ async function maintainAndScale(
   const maintenance = await maintainRaft(ctx, {
     ready: scale.ready,
     shrinks: scale.removes,
+    lacksLeader: !members.some(({ ready, active }) => ready && active),
     keepAdministrator: (send) => keepAdministrator(ctx, send),
   });
   return scaleMembers(ctx, scale, maintenance);

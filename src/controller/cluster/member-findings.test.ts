@@ -86,6 +86,19 @@ test('a member whose volume belongs to another user is reported with the require
   expect(found?.problem).toMatch(/^CrashLoopBackOff: .*permission denied\. .*chown -R 100:1000/);
 });
 
+test('an error of several lines is reported whole, without the log around it', () => {
+  const error = ['error loading configuration: Please remove', 'the line "disable_mlock" = false'];
+  const message = ['2026 [INFO] before', ...error, '2026 [INFO] after'].join('\n');
+  const server = {
+    name: 'openbao',
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+    lastState: { terminated: { message } },
+  };
+  const pod = { ...blank, status: { containerStatuses: [server] } } as unknown as Stored<Pod>;
+  const [found] = observeMembers(names, [pod], { updateRevision: undefined, now: new Date() });
+  expect(found?.problem).toBe(`CrashLoopBackOff: ${error.join(' ')}`);
+});
+
 test.each([
   ['on a lost node', [true, true], '00:06', true],
   ['whose OpenBao does not come up', [false, true], '00:06', true],

@@ -11,6 +11,7 @@ import { appliesMembers, type Mode } from './mode.ts';
 import { observeCluster } from './observe.ts';
 import { guardVolumes, type OldVolumes } from './old-volumes.ts';
 import { planCluster } from './plan.ts';
+import { requireStartableConfiguration } from './refused-settings.ts';
 import { clusterReport } from './report.ts';
 import { RECHECK_INTERVAL, requeueAfter } from './requeue.ts';
 import { writeStatus } from './status.ts';
@@ -33,6 +34,7 @@ export async function runPipeline(given: ClusterContext, mode: Mode): Promise<nu
 }
 
 async function runPass(ctx: ClusterContext, mode: Mode, old?: OldVolumes): Promise<number> {
+  if (appliesMembers(mode)) requireStartableConfiguration(ctx);
   if (appliesMembers(mode) && awaitsData(ctx)) return runInit(ctx);
   if (appliesMembers(mode)) requireWorkingAuditDevices(ctx);
   const secrets = appliesMembers(mode) ? await ensureSecrets(ctx) : undefined;

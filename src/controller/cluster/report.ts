@@ -19,6 +19,7 @@ import { reportSelfInit } from './self-init-changes.ts';
 import { servedSpecOf } from './served-spec.ts';
 import type { StatusUpdate } from './status.ts';
 import { describeUpgrade, isWarning, UPGRADED } from './upgrade/phases.ts';
+import { storageClassesOf } from './volumes.ts';
 
 /** Everything that a reconcile has observed, planned and done. */
 export interface Reconciled {
@@ -48,6 +49,7 @@ export function clusterReport(ctx: ReadContext, reconciled: Reconciled): Report 
     ...selfInit.fields,
     ...(done.rotation && { sealKeyRotation: done.rotation.status }),
     assignedIds: hasAssignedIds(ctx.cluster, ctx.operator.settings) || undefined,
+    storageClasses: storageClassesOf(ctx),
     ...certificates?.fields,
     ...(backups.status && { backup: backups.status }),
     pinnedImages: pinnedImages.length > 0 ? pinnedImages : undefined,

@@ -1,3 +1,5 @@
+import { type ClusterStatus } from '../../api/cluster/status.ts';
+import { type VolumeField } from '../../api/cluster/storage.ts';
 import type { Finding } from '../../api/condition.ts';
 import { parseBytes } from '../../base/units.ts';
 import { matches } from '../../kube/apply.ts';
@@ -103,9 +105,21 @@ export function shrinkFinding(ctx: ReadContext): Finding | undefined {
   return { type: 'Stalled', status: 'False', reason: 'StorageCannotShrink', message };
 }
 
+/** `status.storageClasses`: for each kind of volume the class that all members have, if there is one. */
+export function storageClassesOf(ctx: ReadContext): ClusterStatus['storageClasses'] {
+  const claims = wantedClaims(ctx);
+  const classOf = (wanted: VolumeField): string | undefined => {
+    const all = claims.filter(({ volume }) => volume === wanted).map(({ claim }) => claim.spec?.storageClassName);
+    return new Set(all).size === 1 ? all[0] : undefined;
+  };
+  const [storage, auditStorage] = [classOf('storage'), classOf('auditStorage')];
+  return (storage ?? auditStorage) === undefined ? undefined : { storage, auditStorage };
+}
+
 /** A claim with the size that a field of the spec asks for. */
 interface WantedClaim {
   readonly claim: Stored<PersistentVolumeClaim>;
+  readonly volume: VolumeField;
   readonly field: string;
   readonly size: string;
 }
@@ -113,13 +127,13 @@ interface WantedClaim {
 /** The claims of the members that the spec asks for, as far as they exist. */
 function wantedClaims({ operator, names, spec }: ReadContext): WantedClaim[] {
   const kinds = [
-    { field: 'spec.storage.size', size: spec.storage.size, nameOf: volumeOf },
-    { field: 'spec.auditStorage.size', size: spec.auditStorage?.size, nameOf: auditVolumeOf },
-  ];
-  return kinds.flatMap(({ field, size, nameOf }) =>
+    { volume: 'storage', size: spec.storage.size, nameOf: volumeOf },
+    { volume: 'auditStorage', size: spec.auditStorage?.size, nameOf: auditVolumeOf },
+  ] as const;
+  return kinds.flatMap(({ volume, size, nameOf }) =>
     memberNames(names.members, spec.replicas).flatMap((member) => {
       const claim = operator.claims.get(`${names.namespace}/${nameOf(member)}`);
-      return claim === undefined || size === undefined ? [] : { claim, field, size };
+      return claim === undefined || size === undefined ? [] : { claim, volume, field: `spec.${volume}.size`, size };
     }),
   );
 }

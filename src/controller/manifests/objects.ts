@@ -9,7 +9,7 @@ import {
   StatefulSet,
 } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
-import { auditClaimIn } from '../../model/audit-volume.ts';
+import { auditClaimIn, claimTemplateIn } from '../../model/audit-volume.ts';
 import { type ClusterNames, labelsOf, memberNames } from '../../model/names.ts';
 import { isBeingRestored } from '../../model/restores.ts';
 import {
@@ -90,7 +90,7 @@ export function memberObjects(
         predatesDefaults: predatesDefaults(there, operator.pods.get(`${names.namespace}/${names.members}-0`)),
         proxy: proxyOf(there, { names, spec, image: current.image, ...start }, secrets),
         keySecret: secrets.keySecret,
-        volumeSize: there?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage,
+        dataClaim: claimTemplateIn(there, 'data'),
         auditClaim: there ? auditClaimIn(there) : wantedAuditClaim(ctx, names, current.replicas),
         certificate: [digest, certificateSince(there, digest, operator.now())],
       }),

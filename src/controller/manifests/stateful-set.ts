@@ -45,7 +45,7 @@ export interface MembersInput {
   readonly replicas: number;
   readonly image: string;
   /** What the existing StatefulSet has. Kubernetes does not allow changes to it: it stays, and the claims grow. */
-  readonly volumeSize?: string | undefined;
+  readonly dataClaim?: ClusterSpec['storage'] | undefined;
   /**
    * The claim of each member for its audit log, which cannot be changed either. Without it, `spec.auditStorage` gets a
    * temporary folder.
@@ -85,7 +85,7 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
     spec,
     replicas,
     image,
-    volumeSize = spec.storage.size,
+    dataClaim = spec.storage,
     restartOn,
     turn = 0,
     certificate,
@@ -121,7 +121,7 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
         spec: podSpec(input),
       },
       volumeClaimTemplates: [
-        claimTemplate({ name: 'data', labels }, { ...spec.storage, size: volumeSize }),
+        claimTemplate({ name: 'data', labels }, dataClaim),
         ...(auditClaim === undefined
           ? []
           : [

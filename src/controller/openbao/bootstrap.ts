@@ -63,6 +63,7 @@ export async function bootstrapSecret(ctx: ClusterContext, adminPassword?: strin
       privileges: privilegeRequests(identity, spec),
       defaults: adminPassword === undefined ? [] : defaultRequests(ctx, issuer, adminPassword),
       user: completed.map(({ request }) => request),
+      logging: logLevelRequests(spec),
       closing: closingRequests(identity),
     }),
   };
@@ -76,6 +77,14 @@ export async function bootstrapSecret(ctx: ClusterContext, adminPassword?: strin
       [CONFIGURATION_FILE]: Buffer.from(JSON.stringify(configuration, undefined, 2)).toString('base64'),
     },
   };
+}
+
+/** Gives the first member the log level of the others, once its set-up can hardly fail any more. */
+function logLevelRequests({ configuration, env = [] }: ClusterSpec): SelfInitRequest[] {
+  // A variable overrides the configuration, so it has applied from the start.
+  if (env.some(({ name }) => /^(BAO|VAULT)_LOG_LEVEL$/.test(String(name)))) return [];
+  const data = { level: configuration?.['log_level'] ?? 'info' };
+  return [{ name: 'level', operation: 'update', path: 'sys/loggers', allowFailure: true, data }];
 }
 
 /**

@@ -8,7 +8,7 @@ import { RESYNC_INTERVAL_MS } from '../model/maintenance-schedule.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { CheckedLogin } from './backup-login.ts';
 import { hasRefusedRun, isJobRefused, maintainLogins, repairWantedSince } from './maintain-logins.ts';
-import { accessFinding } from './operator-access.ts';
+import { accessFinding, leaderlessFinding } from './operator-access.ts';
 import { REFUSALS } from './privileged-sessions.ts';
 import { behindFinding, giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
 import { askToStepDown } from './step-down.ts';
@@ -49,6 +49,8 @@ interface MaintenanceInput {
   readonly ready: readonly string[];
   /** Whether surplus members are taken out of the Raft cluster. */
   readonly shrinks: boolean;
+  /** Whether Kubernetes shows no member that is ready and leads. */
+  readonly lacksLeader?: boolean;
   /** Keeps the password of the first administrator usable, and returns {@link Maintenance.awaitsFirstLogin}. */
   readonly keepAdministrator?: (send: SendToLeader) => Promise<boolean>;
 }
@@ -75,7 +77,7 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
       if (await ctx.openbao.useAdminToken({ since })) return work();
       throw error;
     })
-    .catch(lockedOut);
+    .catch((error: unknown) => lockedOut(error, input));
   const { requeueAfter = intervalAfter(maintenance) } = maintenance;
   operator.maintenanceSchedule.record(cluster.metadata, now, requeueAfter, {
     ...maintenance,
@@ -90,9 +92,10 @@ function intervalAfter({ findings }: Maintenance): number {
   return isWell ? RESYNC_INTERVAL_MS : LOGIN_RETRY_INTERVAL_MS;
 }
 
-function lockedOut(error: unknown): Maintenance {
+function lockedOut(error: unknown, { lacksLeader }: MaintenanceInput): Maintenance {
   if (!(error instanceof Failure) || !TRANSIENT.has(error.code)) throw error;
-  return { ...NOTHING_DUE, findings: [accessFinding(error)] };
+  const isExpected = lacksLeader === true && !REFUSALS.includes(error.code);
+  return { ...NOTHING_DUE, findings: [isExpected ? leaderlessFinding() : accessFinding(error)] };
 }
 
 const TRANSIENT: ReadonlySet<string> = new Set([

@@ -22,3 +22,9 @@ export function rightsFinding(problem: string): Finding {
   const message = `${problem}. With the token of an administrator, the operator writes its policies and roles again`;
   return { type: OPERATOR_ACCESS, status: 'False', reason: 'RightsMissing', message };
 }
+
+/** No member leads, so a failed request says nothing about the network or the login. */
+export function leaderlessFinding(): Finding {
+  const message = 'no member is the leader, so the operator cannot log in. The condition Ready says why';
+  return { type: OPERATOR_ACCESS, status: 'False', reason: 'NoLeader', message };
+}

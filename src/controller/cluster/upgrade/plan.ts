@@ -164,7 +164,8 @@ function isComing(set: Stored<StatefulSet>, wanted: string): boolean {
 function lockedOut({ cluster }: ReadContext): CurrentPhase | undefined {
   const access = findCondition(cluster.status?.conditions, OPERATOR_ACCESS);
   if (access?.status !== 'False') return undefined;
-  return { ...phase('noAccess', access.message), reason: access.reason as CurrentPhase['reason'] };
+  const reason = access.reason === 'NoLeader' ? 'Unreachable' : access.reason;
+  return { ...phase('noAccess', access.message), reason: reason as CurrentPhase['reason'] };
 }
 
 /** New members would start with another cluster's data, and later delete it. */
