@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { VERSIONS } from '../../emulators/versions.ts';
 import { ArchiveVerifier } from '../../src/archive/archive.ts';
 import {
   type EngineCounts,
@@ -7,6 +8,7 @@ import {
   type SeparateCounts,
 } from '../../src/archive/engine-list.ts';
 import { describeArchive } from '../../src/archive/manifest.ts';
+import { type MountCategory, needsPlugin } from '../../src/model/mount-types.ts';
 import { transitSealAt } from '../sandbox/executor-container.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { jsonOf } from '../servers/openbao-client.ts';
@@ -65,13 +67,18 @@ describe.each([
   ['OpenBao', openbao],
   ['Vault', vault],
 ])('on %s', (_product, server) => {
+  /** The types that this server includes. */
+  const included = (category: MountCategory, types: readonly string[]): string[] =>
+    types.filter((type) => server === vault || !needsPlugin(VERSIONS.openbao, category, type));
+  const withLdap = (category: MountCategory, write: Write): Write[] => included(category, ['ldap']).map(() => write);
+
   test('HISTORY-1: engines and auth methods that were only enabled count 0', async () => {
     const before = await countsOf(server());
     // The set-up of the tests has two policies and two roles. The rest is the entity of the login.
     expect(before.lasting).toEqual({ entries: 4 + (before.engines.identity?.entries ?? 0), mounts: 1 });
     await writeAll(server(), [
-      ...TYPES.map((type) => mount(`empty-${type}`, type)),
-      ...['approle', 'cert', 'kubernetes', 'ldap', 'userpass'].map((type): Write => [
+      ...included('secret', TYPES).map((type) => mount(`empty-${type}`, type)),
+      ...included('auth', ['approle', 'cert', 'kubernetes', 'ldap', 'userpass']).map((type): Write => [
         `sys/auth/empty-${type}`,
         { type },
       ]),
@@ -92,7 +99,7 @@ describe.each([
 
   test('filled engines have their kind where the keys show it, and count their data', async () => {
     await writeAll(server(), [
-      ...TYPES.map((type) => mount(type)),
+      ...included('secret', TYPES).map((type) => mount(type)),
       ...['roles/a', 'config/a', 'otp/a', 'policy/a', 'certs/a'].map((name): Write => [`kv/${name}`, { name }]),
       ...['a', 'b', 'c'].map((name): Write => [`transit/keys/${name}`, {}]),
       ['transit/keys/a/rotate', {}],
@@ -105,7 +112,10 @@ describe.each([
       ['database/roles/a', { db_name: 'a' }],
       ['rabbitmq/roles/a', { tags: 'management' }],
       ['kubernetes/roles/a', { allowed_kubernetes_namespaces: '*', service_account_name: 'a' }],
-      ['ldap/role/a', { creation_ldif: 'dn: cn=a\nobjectClass: top', deletion_ldif: 'dn: cn=a\nchangetype: delete' }],
+      ...withLdap('secret', [
+        'ldap/role/a',
+        { creation_ldif: 'dn: cn=a\nobjectClass: top', deletion_ldif: 'dn: cn=a\nchangetype: delete' },
+      ]),
     ]);
     await until('KV 2 is ready', () => create(server(), 'kv-v2/data/a', { data: { version: 1 } }));
     await server().write('kv-v2/data/a', { data: { version: 2 } });
@@ -121,7 +131,9 @@ describe.each([
         ssh: { kind: 'ssh', ...plain(server === vault ? 3 : 4) },
         identity: { kind: 'identity', ...plain(4) },
         kv: plain(5),
-        ...Object.fromEntries(['database', 'kubernetes', 'ldap', 'rabbitmq', 'totp'].map((path) => [path, plain(1)])),
+        ...Object.fromEntries(
+          included('secret', ['database', 'kubernetes', 'ldap', 'rabbitmq', 'totp']).map((path) => [path, plain(1)]),
+        ),
       }),
     );
   });
@@ -129,16 +141,16 @@ describe.each([
   test('roles, users and policies count, each once', async () => {
     const before = await countsOf(server());
     await writeAll(server(), [
-      ...['approle', 'ldap', 'userpass'].map((type): Write => [`sys/auth/own-${type}`, { type }]),
+      ...included('auth', ['approle', 'ldap', 'userpass']).map((type): Write => [`sys/auth/own-${type}`, { type }]),
       ['auth/own-approle/role/a', {}],
-      ['auth/own-ldap/groups/a', { policies: 'a' }],
+      ...withLdap('auth', ['auth/own-ldap/groups/a', { policies: 'a' }]),
       ['auth/own-userpass/users/a', { password: 'a' }],
       ['auth/token/roles/a', {}],
       ['sys/policies/acl/a', { policy: 'path "a" { capabilities = ["read"] }' }],
     ]);
     expect((await countsOf(server())).lasting).toEqual({
       ...before.lasting,
-      entries: before.lasting.entries + 5,
+      entries: before.lasting.entries + 4 + included('auth', ['ldap']).length,
     });
   });
 

@@ -15,6 +15,8 @@ const RESULTS = 'test-results/reader.jsonl';
  * wrote a secret.
  */
 const NOT_READ = ['deprecation_status', 'running_plugin_version', 'running_sha256', 'last_updated_by'];
+/** Only some versions have these fields, and a snapshot does not show which. So `false` equals their absence. */
+const ONLY_IF_SET = ['case_sensitive_alias'];
 /** Fields whose keys are the user's. Their order counts, since the product compares them as text. */
 const ORDERED = ['data', 'custom_metadata'];
 /** More differences than these have the same cause. */
@@ -63,7 +65,9 @@ function textOf(result: unknown): string {
     if (value instanceof Map) return sortedByKey([...(value as Map<string, unknown>)]);
     if (value instanceof Set) return [...(value as Set<string>)].sort();
     if (!isRecord(value)) return value;
-    const fields = Object.entries(value).filter(([field]) => !NOT_READ.includes(field));
+    const fields = Object.entries(value).filter(
+      ([field, given]) => !NOT_READ.includes(field) && !(ONLY_IF_SET.includes(field) && given === false),
+    );
     return Object.fromEntries(sortedByKey(fields));
   });
 }

@@ -60,6 +60,8 @@ const mountSchema = z.object({
   seal_wrap: z.boolean().default(false),
   external_entropy_access: z.boolean().default(false),
   plugin_version: z.string().default(''),
+  /** Of auth methods, from late patches of 2.6 on. */
+  case_sensitive_alias: z.boolean().optional(),
   options: z.record(z.string(), z.string()).nullable().default(null),
   config: configSchema.prefault({}),
 });
@@ -97,6 +99,7 @@ export function asMount(stored: StoredMount, table: Table): Mount {
   return {
     ...{ type, uuid, accessor, description, options, local, seal_wrap, plugin_version },
     external_entropy_access: stored.external_entropy_access,
+    ...(stored.case_sensitive_alias === true && { case_sensitive_alias: true }),
     config: table === 'auth' ? { ...config, token_type } : config,
   };
 }

@@ -115,7 +115,7 @@ test('ordinary edits: the first member logs as others do, and the class in use c
 
   await expect(plain.change({ storage: { storageClassName: 'other' } })).rejects.toThrow('status.storageClasses');
   for (const storageClassName of ['standard', null]) {
-    await plain.change({ storage: { storageClassName } });
+    await plain.change({ storage: { storageClassName } } as never);
     await untilCondition(space(), 'plain', { type: 'Reconciling', status: 'False' });
     await untilCondition(space(), 'plain', { type: 'Stalled', status: 'False' });
   }

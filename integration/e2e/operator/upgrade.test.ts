@@ -3,11 +3,11 @@ import { laterVersion, missingImage, VERSIONS } from '../../../emulators/version
 import { backupSchema, type BackupSpec } from '../../../src/api/cluster/backup.ts';
 import { clusterSpecSchema } from '../../../src/api/cluster/spec.ts';
 import type { ClusterStatus } from '../../../src/api/cluster/status.ts';
-import { isOlder } from '../../../src/base/version.ts';
 import type { BackupMade } from '../../../src/health/history.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Pod, Secret } from '../../../src/kube/kinds.ts';
 import type { Stored } from '../../../src/kube/object.ts';
+import { needsPlugin } from '../../../src/model/mount-types.ts';
 import { Clients } from '../../openbao/clients.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
@@ -41,7 +41,7 @@ async function members(): Promise<Stored<Pod>[]> {
 
 const uids = async (): Promise<string[]> => (await members()).map(({ metadata }) => metadata.uid).sort();
 
-if (isOlder(before, '2.7.0')) {
+if (!needsPlugin(before, 'auth', 'ldap')) {
   test('an upgrade to 2.7 names the mounts that it would end, and replaces nothing', async () => {
     await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
     const [there, mounts] = [await uids(), ['sys/auth/staff', 'sys/mounts/accounts']];

@@ -82,7 +82,7 @@ export async function bootstrapSecret(ctx: ClusterContext, adminPassword?: strin
 /** Gives the first member the log level of the others, once its set-up can hardly fail any more. */
 function logLevelRequests({ configuration, env = [] }: ClusterSpec): SelfInitRequest[] {
   // A variable overrides the configuration, so it has applied from the start.
-  if (env.some(({ name }) => /^(BAO|VAULT)_LOG_LEVEL$/.test(String(name)))) return [];
+  if (env.some(({ name }) => /^(BAO|VAULT)_LOG_LEVEL$/.test(name))) return [];
   const data = { level: configuration?.['log_level'] ?? 'info' };
   return [{ name: 'level', operation: 'update', path: 'sys/loggers', allowFailure: true, data }];
 }

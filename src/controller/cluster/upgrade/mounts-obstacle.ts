@@ -1,8 +1,8 @@
 import { asFailure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
-import { isOlder } from '../../../base/version.ts';
 import { versionOf } from '../../../model/image-version.ts';
 import type { Member } from '../../../model/members.ts';
+import { lacksMountTypes, type MountCategory, needsPlugin } from '../../../model/mount-types.ts';
 import { imageIn } from '../../../model/server-pod.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { Mounts, ServerMount } from '../../model/openbao.ts';
@@ -15,11 +15,6 @@ import { type CurrentPhase, phase } from './phases.ts';
  * read; with `all`, for none.
  */
 export const SKIP_MOUNT_CHECK = 'openbao.org/skip-mount-check';
-
-/** The first version without these types. It starts without such a mount, and only logs that. */
-const WITHOUT_MOUNTS = '2.7.0';
-const MOVED_METHODS: ReadonlySet<string> = new Set(['kerberos', 'ldap', 'radius']);
-const MOVED_ENGINES: ReadonlySet<string> = new Set(['ldap', 'openldap']);
 
 /** The most names in a message. */
 const MAX_NAMES = 10;
@@ -45,7 +40,7 @@ export async function findMountsObstacle(
 }
 
 function lacksMounts(version: string | undefined): version is string {
-  return isKnownVersion(version) && !isOlder(version, WITHOUT_MOUNTS);
+  return version !== undefined && isKnownVersion(version) && lacksMountTypes(version);
 }
 
 /** False once a set of members has a version without them: an upgrade that has begun must be able to end. */
@@ -56,9 +51,9 @@ function stillHasMounts({ cluster, sets }: ReadContext, members: readonly Member
 }
 
 function needPlugins({ methods, engines }: Mounts, version: string): CurrentPhase | undefined {
-  const among = (mounts: readonly ServerMount[], types: ReadonlySet<string>): ServerMount[] =>
-    mounts.filter(({ type, isBuiltIn }) => isBuiltIn && types.has(type));
-  const ending = [...among(methods, MOVED_METHODS), ...among(engines, MOVED_ENGINES)];
+  const among = (mounts: readonly ServerMount[], category: MountCategory): ServerMount[] =>
+    mounts.filter(({ type, isBuiltIn }) => isBuiltIn && needsPlugin(version, category, type));
+  const ending = [...among(methods, 'auth'), ...among(engines, 'secret')];
   const names = ending.map(({ path, type }) => `${path} (${type})`);
   return names.length === 0 ? undefined : phase('mountsNeedPlugins', version, firstNames(names, MAX_NAMES));
 }
