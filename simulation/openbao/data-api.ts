@@ -36,6 +36,7 @@ const ROUTES: readonly Route[] = [
   [/^sys\/key-status$/, ({ storage }) => found({ term: keyringTerm(storage.entries) })],
   [/^sys\/leases\/revoke-prefix\/(.+)/, revokePrefix],
   [/^sys\/namespaces/, () => NOT_FOUND],
+  [/^sys\/loggers$/, () => DONE],
   [/^identity\/lookup\/entity$/, lookUpEntity],
   [/^auth\/token\//, (call, _rest, token) => handleTokens(call, token)],
   [/^cubbyhole\/(.+)/, (call, name) => readOrWrite(call, cubbyholeOf(call, call.token ?? '') + name, call.body)],
