@@ -1,4 +1,4 @@
-import { CronJob, Job, PersistentVolume, PersistentVolumeClaim, Pod, Secret } from '../../src/kube/kinds.ts';
+import { CronJob, Job, PersistentVolumeClaim, Pod, Secret } from '../../src/kube/kinds.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
 import { bestOf } from '../model/better-backup.ts';
 import type { InKubernetes } from '../model/scene.ts';
@@ -6,7 +6,7 @@ import type { Server } from '../openbao/server.ts';
 import { PRODUCTION } from '../world/kubernetes-site.ts';
 import { CLUSTER, NAMESPACE } from '../world/site.ts';
 import { createAgain } from './deletions.ts';
-import { createAgainKeepingDisks } from './disks.ts';
+import { createAgainKeepingDisks, setAside } from './disks.ts';
 import { restoreByPlugin } from './restores.ts';
 import { noteRecovered } from './secrets.ts';
 
@@ -91,7 +91,8 @@ function annotate({ site, model }: InKubernetes, words: readonly string[]): unde
 }
 
 /** Retains the disks of the claims that the command names, and deletes these and their pods. */
-function replaceVolumes({ site, model }: InKubernetes, words: readonly string[]): undefined {
+function replaceVolumes(scene: InKubernetes, words: readonly string[]): undefined {
+  const { site, model } = scene;
   const { api } = site.kubernetes;
   for (const word of words.filter((one) => one.startsWith('pod/'))) {
     const name = word.slice('pod/'.length);
@@ -99,7 +100,7 @@ function replaceVolumes({ site, model }: InKubernetes, words: readonly string[])
     const volume = claim?.spec?.volumeName;
     if (claim === undefined || volume === undefined) continue;
     if (site.diskOf(volume) === site.leader()?.disk) model.giveUpServedData(site.diskOf(volume));
-    api.patch(PersistentVolume, { name: volume }, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+    setAside(scene, volume);
     api.delete(PersistentVolumeClaim, claim.metadata);
     api.delete(Pod, { namespace: NAMESPACE, name });
   }

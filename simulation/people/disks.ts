@@ -36,13 +36,20 @@ export function leaveFolders({ site }: InKubernetes, volumes: Volumes): void {
   }
 }
 
+/** Retains a volume, and marks it as one that a person has decided against. */
+export function setAside({ site }: InKubernetes, name: string): void {
+  const patch = {
+    metadata: { annotations: { [SET_ASIDE]: 'true' } },
+    spec: { persistentVolumeReclaimPolicy: 'Retain' },
+  };
+  site.kubernetes.api.patch(PersistentVolume, { name }, patch);
+}
+
 /** Sets the disks of the members aside, and creates the cluster again, with these claims for other disks. */
 export function createAgainKeepingDisks(scene: InKubernetes, claims: readonly PersistentVolumeClaim[]): Promise<void> {
   const { api } = scene.site.kubernetes;
   const present = volumesOf(scene).filter(({ status }) => status?.phase === 'Bound');
-  setReclaimPolicy(scene, present, 'Retain');
-  for (const { metadata } of present)
-    api.patch(PersistentVolume, metadata, { metadata: { annotations: { [SET_ASIDE]: 'true' } } });
+  for (const { metadata } of present) setAside(scene, metadata.name);
   return createAgain(scene, () => {
     const chosen = claims.map(({ spec }) => spec?.volumeName);
     free(

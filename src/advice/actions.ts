@@ -88,7 +88,7 @@ function commandsWith(flags: readonly string[]) {
     `$(${kubectl`get pvc ${claims} --output=jsonpath={..volumeName}`})`;
   const patchDisks = (names: string, patch: object) =>
     withFlags(`patch pv ${names} ${sh`--patch ${JSON.stringify(patch)}`}`);
-  const retainDisks = (names: string) => patchDisks(names, RETAIN_DISK);
+
   const dataClaimsOf = (cluster: string) => ({
     selector: `app.kubernetes.io/name=openbao,app.kubernetes.io/instance=${cluster},openbao.org/volume!=audit`,
   });
@@ -160,12 +160,12 @@ function commandsWith(flags: readonly string[]) {
     /** Gives members empty volumes. One command, so that no claim is deleted unless its disk is retained. */
     replaceVolumes: ({ pods, disks }: OfPods & { disks?: readonly string[] }) => {
       const names = disks ? sh`${disks}` : disksOf(pods.map(volumeOf));
-      return `${retainDisks(names)} && ${deleteMembers({ pods })}`;
+      return `${patchDisks(names, SET_DISK_ASIDE)} && ${deleteMembers({ pods })}`;
     },
     /** One command, as above. The claim goes with its pod. */
     replaceAuditVolume: ({ pod }: { pod: string }) => {
       const claim = auditVolumeOf(pod);
-      return `${retainDisks(disksOf([claim]))} && ${kubectl`delete pvc ${claim} --wait=false`}`;
+      return `${patchDisks(disksOf([claim]), RETAIN_DISK)} && ${kubectl`delete pvc ${claim} --wait=false`}`;
     },
     labelVolume: ({ claim, labels }: { claim: string; labels: readonly string[] }) =>
       kubectl`label pvc ${claim} --overwrite ${labels}`,

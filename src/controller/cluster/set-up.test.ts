@@ -32,8 +32,10 @@ const learnsLate = (changed: object, now: object) => (kube: OperatorFixture) => 
   const { client } = kube.operator;
   const get = client.get.bind(client) as (kind: object, ref: object) => Promise<object>;
   Object.assign(client, {
-    get: (kind: object, ref: { name: string }) =>
-      kind === changed && !ref.name.includes('green') ? Promise.resolve(now) : get(kind, ref),
+    get: async (kind: object, ref: { name: string }) => {
+      const stored = await get(kind, ref);
+      return kind === changed && !ref.name.includes('green') ? { ...stored, ...now } : stored;
+    },
   });
 };
 

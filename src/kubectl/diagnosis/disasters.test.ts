@@ -47,7 +47,8 @@ test('RESCUE-6: status keeps an old disk before it deletes the claim, and delete
   const oldVolumes = [{ member: 'prod-0', volume: 'old' }, { member: 'prod-2' }];
   const { attention } = day({ conditions: [condition('Stalled', 'True', 'OldVolume')], oldVolumes });
   expect(attention.flatMap(({ commands }) => commands)).toEqual([
-    `kubectl patch pv old --patch '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' --namespace=prod && ` +
+    `kubectl patch pv old --patch '{"metadata":{"annotations":{"openbao.org/set-aside":"true"}},` +
+      `"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' --namespace=prod && ` +
       'kubectl delete pvc/data-prod-0 pod/prod-0 --namespace=prod',
   ]);
 });
