@@ -2287,3 +2287,101 @@
       - { do: changeOrigin, onWorkstation: old }
       - { do: lifecycleRule, days: 0, onlyLarge: false }
       - { do: cloneBacksUp }
+
+- id: same-verdict/plugin-takes-refused
+  says: After an earlier executor has listed the bucket, the plugin names a latest backup that no verdict names.
+  history:
+    site: kubernetes
+    seed: 810037
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: wait, minutes: 75 }
+      - { do: recover }
+      - { do: loseVolume, member: 1 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: restoreByExecutor, row: 2, onTerminal: true }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1 }
+      - { do: chooseFirstData }
+      - { do: wait, minutes: 6 }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: before, losesDisk: 1 }
+      - { do: backUpAndDie, writes: 4 }
+      - { do: followStatus, line: 2 }
+      - { do: repairStore }
+      - { do: pinExecutor, release: 1 }
+      - { do: followStatus, line: 1 }
+      - { do: restoreByExecutor, row: 2, onTerminal: true }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: before, losesDisk: -1 }
+      - { do: chooseFirstData }
+      - { do: backUp }
+      - { do: followStatus, line: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: createAgain }
+      - { do: followStatus, line: 0 }
+      - { do: loseVolume, member: 2 }
+      - { do: wait, minutes: 6 }
+      - { do: verifyAll, asRoutine: true }
+      - { do: followStatus, line: 0 }
+      - { do: chooseFirstData }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: 0 }
+      - { do: backUpAndDie, writes: 3 }
+      - { do: followStatus, line: 0 }
+      - { do: moveBucket }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: false }
+      - { do: backUp }
+      - { do: followStatus, line: 0 }
+      - { do: recover }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 12 }
+      - { do: backUp }
+      - { do: followStatus, line: 0 }
+      - { do: write, engine: secret, count: 1 }
+      - { do: setRetention, retention: {} }
+      - { do: wait, minutes: 180 }
+      - { do: storeOutage }
+      - { do: loseVolume, member: 1 }
+      - { do: wait, minutes: 6 }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1 }
+      - { do: chooseFirstData }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: followStatus, line: 2 }
+      - { do: recover }
+      - { do: write, engine: secret, count: 3 }
+      - { do: storeOutage }
+      - { do: write, engine: apps, count: 1 }
+      - { do: setRetention, retention: { maxCount: 3 } }
+
+- id: ends/busy-operator
+  says: Three days of hourly retries, while the store is down, are taken for a busy operator.
+  history:
+    site: kubernetes
+    seed: 7731009
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: storeOutage }
+      - { do: rotateKey, mislaysFile: false }
+      - { do: changePrefix }
+      - { do: nights, count: 3 }
+
+- id: ends/busy-program
+  says: Four nights with the store down and an audit volume full are taken for a busy program.
+  history:
+    site: kubernetes
+    seed: 988134
+    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: storeOutage }
+      - { do: fillAuditVolume }
+      - { do: nights, count: 1 }
+      - { do: nights, count: 3 }

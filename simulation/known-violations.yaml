@@ -80,18 +80,6 @@
       - { do: restoreByExecutor, row: 1, onTerminal: true }
       - { do: damageSnapshot, row: -1 }
       - { do: loseAllVolumes }
-- id: ends/busy-program
-  says: with the store down and an audit volume full, four nights take more than 20000 timers and requests
-  needs: [storeOutage, fillAuditVolume, nights]
-  history:
-    site: kubernetes
-    seed: 988134
-    setup: { members: 3, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
-    steps:
-      - { do: storeOutage }
-      - { do: fillAuditVolume }
-      - { do: nights, count: 1 }
-      - { do: nights, count: 3 }
 - id: comes-to-rest/writes
   says: after a backup dated ahead and a restore, a copy takes the restored backup only in its second run
   needs: [backUpWithWrongClock, restore]

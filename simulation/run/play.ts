@@ -12,7 +12,7 @@ import type { Programs } from '../programs/programs.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { Observation, Run } from '../world/observations.ts';
 import type { ServerSite } from '../world/server-site.ts';
-import { World } from '../world/world.ts';
+import { HOUR, World } from '../world/world.ts';
 import { createSite, firstDay } from './set-up.ts';
 import { shortened, Story } from './story.ts';
 
@@ -56,6 +56,8 @@ export interface PlayOptions {
  * rotation, have about 3,000. It is a count and no time, so that a replay ends at the same point.
  */
 const MAX_TIMERS = 20_000;
+/** So many more for each simulated hour. While a store is down, the hourly retries of an operator take about 300. */
+const TIMERS_PER_HOUR = 500;
 
 /** Ends a step that has run {@link MAX_TIMERS}. */
 class Endless extends Error {}
@@ -91,6 +93,7 @@ class Play {
   #steps = 0;
   #events = 0;
   #timersOfStep = 0;
+  #stepBegan = 0;
   #isOver = false;
   #lastBackupEnd = 0;
 
@@ -112,8 +115,10 @@ class Play {
     world.clock.beforeTimer = () => {
       onTimer();
       this.#timersOfStep += 1;
-      if (this.#timersOfStep > MAX_TIMERS) throw new Endless();
+      const hours = (world.clock.now() - this.#stepBegan) / HOUR;
+      if (this.#timersOfStep > MAX_TIMERS + hours * TIMERS_PER_HOUR) throw new Endless();
     };
+    this.#beginStep();
     try {
       this.#story.tell(world.clock.now(), await firstDay(this.#scene, this.#history.setup));
       for (const step of this.#history.steps) if (!this.#isOver) await this.#take(step);
@@ -130,6 +135,10 @@ class Play {
       counts: this.#counts,
       fingerprint,
     };
+  }
+
+  #beginStep(): void {
+    [this.#timersOfStep, this.#stepBegan] = [0, this.#scene.world.clock.now()];
   }
 
   #violated(id: string, says: string, isFinal = false): void {
@@ -153,7 +162,7 @@ class Play {
     if (kind === undefined) throw new Error(`${this.#history.site} have no step ${step.do}`);
     const [time, wasOrdinary] = [world.clock.now(), model.isOrdinary];
     this.#steps += 1;
-    this.#timersOfStep = 0;
+    this.#beginStep();
     model.isOrdinary &&= kind.isOrdinary;
     this.#kinds.push(step.do);
     const sentence = await kind.run(this.#scene, step);
@@ -184,7 +193,7 @@ class Play {
       this.#story.tell(time, sentence);
       [time, sentence] = [world.clock.now(), next];
     };
-    this.#timersOfStep = 0;
+    this.#beginStep();
     endFaults(scene);
     const end = await (site instanceof KubernetesSite
       ? calmInKubernetes({ ...scene, site }, tell)

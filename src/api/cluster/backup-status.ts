@@ -198,6 +198,10 @@ export const backupStatusSchema = z.object({
     .describe('When the last restore began. Absent with a JWT role that the operator checks itself.'),
   tokenEnd: tokenEndSchema.optional().describe('End of the token in tokenSecretRef, as the last backup found it.'),
   listedTime: time.optional().describe('When the bucket was last listed.'),
+  executorImage: z
+    .string()
+    .optional()
+    .describe('The executor of new Jobs. When it changes, the bucket is listed again.'),
   unusable: z
     .object({
       reason: knownName<'BackupMissing' | 'BackupDamaged'>().describe('BackupMissing or BackupDamaged.'),

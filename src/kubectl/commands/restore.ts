@@ -15,7 +15,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { resolveBackupName, withAllCandidates } from '../jobs/list.ts';
+import { resolveBackupName, withWholeVerdict } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import { type CommandProgress, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { describeLoginProofs } from '../render/both-logins.ts';
@@ -137,7 +137,7 @@ async function selectBackup(
     ));
   const isOwnLatest = [backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined);
   // Whoever names a copy may have lost the first store, which would have to be listed.
-  const judged = isOwnLatest ? await withAllCandidates(access, cluster, progress) : cluster;
+  const judged = isOwnLatest ? await withWholeVerdict(access, cluster, progress) : cluster;
   const selected = chooseBackup(judged, { ...options, backup }, view);
   if (isOwnLatest) requireNotDiscarded(cluster, selected, restores, view);
   return selected;

@@ -87,24 +87,25 @@ export async function runListing(
 }
 
 /**
- * The cluster with all candidates of its verdict, of which the status may have room for only some. Unchanged if a
- * listing fails.
+ * The cluster with the executor's whole verdict on `latest`. The status may have room for only some candidates, and has
+ * no verdict if an earlier executor has listed the bucket. Unchanged if a listing fails, or has no verdict either.
  */
-export async function withAllCandidates(
+export async function withWholeVerdict(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   progress: CommandProgress,
 ): Promise<Stored<OpenBaoCluster>> {
-  const { backup } = cluster.status ?? {};
-  if (!backup?.verdict?.moreCandidates) return cluster;
-  const { candidates = [], moreCandidates } =
-    (await listBackups(access, cluster, progress).catch((error: unknown) => {
+  const { backup = {} } = cluster.status ?? {};
+  const isWhole = backup.verdict ? !backup.verdict.moreCandidates : backup.lastSuccess === undefined;
+  if (isWhole) return cluster;
+  const { verdict } =
+    (await runListing(access, cluster, progress).catch((error: unknown) => {
       if (!(error instanceof Failure) || progress.signal.aborted) throw error;
-      progress.log(warning(`cannot list all backups to choose from: ${error.message}`));
+      progress.log(warning(`cannot list the backups to check which is the latest: ${error.message}`));
     })) ?? {};
-  if (candidates.length === 0) return cluster;
-  const verdict = { ...backup.verdict, candidates, moreCandidates };
-  return { ...cluster, status: { ...cluster.status, backup: { ...backup, verdict } } };
+  return verdict === undefined
+    ? cluster
+    : { ...cluster, status: { ...cluster.status, backup: { ...backup, verdict } } };
 }
 
 /**

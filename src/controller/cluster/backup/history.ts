@@ -21,7 +21,7 @@ import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';
 import { failedAtServer, tokenFields } from './login.ts';
-import { backupInForce } from './objects.ts';
+import { backupInForce, executorInput } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
 import { rulesFields } from './old-executor.ts';
 
@@ -48,11 +48,15 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   const { nextRun, dueSince } = timesOf(backupInForce(ctx, observed.spec), status, ctx.operator.now());
   // The restore may have looked for another key or in another bucket, so only a listing can decide.
   const misses = outcomesOf(observed.restores).filter(foundNoBackup);
-  const listedTime = uncountedOutcomes(before, misses).length > 0 ? undefined : status.listedTime;
+  const hasMissed = uncountedOutcomes(before, misses).length > 0;
+  // Another executor may judge the same backups differently, and it is the one that would restore them.
+  const executorImage = executorInput(ctx, observed.spec).image;
+  const listedTime =
+    hasMissed || (before.executorImage ?? executorImage) !== executorImage ? undefined : status.listedTime;
   // Jobs that are gone cannot be counted again, so their UIDs are dropped.
   const countedJobs = [...listings, ...backups, ...misses].map(({ uid }) => uid).sort();
   return {
-    status: { ...status, nextRun, dueSince, listedTime, countedJobs },
+    status: { ...status, nextRun, dueSince, listedTime, executorImage, countedJobs },
     events: [...history.events, ...predecessorEvents(before, status)],
   };
 }
