@@ -88,7 +88,6 @@ function commandsWith(flags: readonly string[]) {
     `$(${kubectl`get pvc ${claims} --output=jsonpath={..volumeName}`})`;
   const patchDisks = (names: string, patch: object) =>
     withFlags(`patch pv ${names} ${sh`--patch ${JSON.stringify(patch)}`}`);
-
   const dataClaimsOf = (cluster: string) => ({
     selector: `app.kubernetes.io/name=openbao,app.kubernetes.io/instance=${cluster},openbao.org/volume!=audit`,
   });

@@ -63,7 +63,7 @@ export function sealKeyProblem(observed: ObservedCluster): string | undefined {
 }
 
 /** The condition `Stalled`, if the Secret of the seal key causes it. */
-export function stalledBySealKey(observed: ObservedCluster): Condition | undefined {
+export function stalledBySealKey(observed: Pick<ObservedCluster, 'cluster'>): Condition | undefined {
   const stalled = conditionOf(observed, 'Stalled');
   return unusableSealSecret(observed) && stalled?.reason === 'NeedsAttention' ? stalled : undefined;
 }

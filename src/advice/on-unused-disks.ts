@@ -7,6 +7,7 @@ import { type Alternative, type Disk, laterDisks, startableDisks } from '../mode
 import { action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { pendingInit } from './on-init.ts';
+import { stalledBySealKey } from './on-seal-keys.ts';
 import { conditionOf, millisecondsSince, type ObservedCluster, type Subject } from './subject.ts';
 
 type Observed = Pick<ObservedCluster, 'cluster' | 'now'>;
@@ -15,7 +16,7 @@ type Observed = Pick<ObservedCluster, 'cluster' | 'now'>;
 const NOTE_MS = 30 * 24 * 3_600_000;
 
 /** What a person is about to go on with, if the cluster waits for a decision about its data. */
-export function pendingAlternative({ cluster }: Pick<Observed, 'cluster'>): Alternative | undefined {
+function pendingAlternative({ cluster }: Pick<Observed, 'cluster'>): Alternative | undefined {
   const { conditions, initFrom, backup } = cluster.status ?? {};
   const init = pendingInit({ cluster });
   if (init !== undefined) return isInitProgressing(init) ? undefined : { backup: initFrom?.backup };
@@ -24,12 +25,22 @@ export function pendingAlternative({ cluster }: Pick<Observed, 'cluster'>): Alte
 }
 
 function alternativeInStall({ cluster }: Pick<Observed, 'cluster'>): Alternative | undefined {
-  const { diskCheck: check, backup: { lastSuccess } = {} } = cluster.status ?? {};
+  const { diskCheck: check } = cluster.status ?? {};
   const reason = conditionOf({ cluster }, 'Stalled', 'True')?.reason;
-  const backup = (lastSuccess ?? check?.backup)?.key;
+  const backup = knownBackup({ cluster });
   if (reason === 'DataMissing') return { backup, usedData: 'lacking' };
-  if (reason === 'QuorumLost' || reason === 'OtherData') return { backup, usedData: 'surviving' };
+  if (reason === 'QuorumLost' || reason === 'OtherData' || isLockedOut({ cluster }))
+    return { backup, usedData: 'surviving' };
   return reason === 'BackupAhead' && check ? alternativeToDisks(check) : undefined;
+}
+
+function knownBackup({ cluster: { status } }: Pick<Observed, 'cluster'>): string | undefined {
+  return (status?.backup?.lastSuccess ?? status?.diskCheck?.backup)?.key;
+}
+
+/** Whether no member serves for lack of a seal key. A start from a backup is then on offer. */
+function isLockedOut({ cluster }: Pick<Observed, 'cluster'>): boolean {
+  return stalledBySealKey({ cluster }) !== undefined && cluster.status?.leader === undefined;
 }
 
 function alternativeToDisks(check: DiskCheck): Alternative {

@@ -23,11 +23,7 @@ async function serving(spec: object = {}, login: 'True' | 'False' = 'True'): Pro
   };
   kube.putSealKey('bao');
   kube.putCluster('bao', merge(SHORTEST, spec), { initialized: true, conditions: [condition] });
-  kube.putVolume('bao', 'bao-0');
-  kube.openbao.serve(['bao-0']);
-  await kube.reconcile('bao');
-  kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
-  await kube.reconcile('bao');
+  await kube.serveAlone('bao');
   return kube;
 }
 

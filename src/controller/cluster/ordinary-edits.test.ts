@@ -9,11 +9,7 @@ async function running(): Promise<OperatorFixture> {
   const kube = new OperatorFixture();
   kube.putSealKey('bao');
   kube.putCluster('bao', { replicas: 1 }, { initialized: true });
-  kube.putVolume('bao', 'bao-0');
-  kube.openbao.serve(['bao-0']);
-  await kube.reconcile('bao');
-  kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
-  await kube.reconcile('bao');
+  await kube.serveAlone('bao');
   return kube;
 }
 

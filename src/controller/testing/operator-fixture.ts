@@ -133,6 +133,16 @@ export class OperatorFixture extends ApiFixture {
     };
   }
 
+  /** Lets the only member of a cluster start and lead, with the reconciles before and after that. */
+  async serveAlone(cluster: string): Promise<void> {
+    const member = `${cluster}-0`;
+    this.putVolume(cluster, member);
+    this.openbao.serve([member]);
+    await this.reconcile(cluster);
+    this.putMember(cluster, member, { ready: true, labels: { 'openbao-active': 'true' } });
+    await this.reconcile(cluster);
+  }
+
   /** Reconciles a cluster once, and returns the milliseconds until the next reconcile. */
   async reconcile(name: string): Promise<number | undefined> {
     const outcome = await reconcileCluster(this.operator, `team/${name}`, new AbortController().signal);

@@ -2,37 +2,26 @@ import type { Command } from 'commander';
 import { action, commandOf } from '../../advice/actions.ts';
 import type { ChoiceView } from '../../api/candidates.ts';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
-import { blockingStall } from '../../api/condition.ts';
 import type { OpenBaoRestore, RestoreChoice } from '../../api/restore.ts';
 import { isShortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
-import { confirm, type Question } from '../../base/prompt.ts';
 import { sleep } from '../../base/time.ts';
-import { warning } from '../../base/words.ts';
 import type { Stored } from '../../kube/object.ts';
-import { OpenBaoClusters } from '../../model/clusters.ts';
-import { AS_LATEST, CLUSTER_UID, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { type Access } from '../connection/access.ts';
-import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { resolveBackupName, withWholeVerdict } from '../jobs/list.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import { type CommandProgress, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { describeLoginProofs } from '../render/both-logins.ts';
-import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { refusal } from '../state/candidates.ts';
-import { chooseBackup, type ChosenBackup, requireNotDiscarded, type SelectionFlags } from '../state/choose-backup.ts';
-import { readDisks } from '../state/disks.ts';
-import { findRepeated, orderedRestores, type RestoreLogin, warningsOnEarlier } from '../state/earlier-restores.ts';
+import { type SelectionFlags } from '../state/choose-backup.ts';
+import { findRepeated, orderedRestores, type RestoreLogin } from '../state/earlier-restores.ts';
 import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
-import { addWaitOption, asOfOption, executorAsOfFlags, type WaitFlag } from './flags.ts';
+import { addWaitOption, asOfOption, type WaitFlag } from './flags.ts';
 import { repeatCommand } from './repeat.ts';
-
-interface RestoreFlags extends SelectionFlags, RestoreLogin, WaitFlag {
-  readonly yes?: boolean;
-}
+import { orderRestore, type RestoreFlags } from './restore-order.ts';
 
 const HELP: HelpText = {
   details:
@@ -88,70 +77,6 @@ export function restoreCommand(context: Context): Command {
       if (options.wait === true) log(`\n${describeLoginProofs(cluster, access.typed)}`);
       output({ restore: restore.metadata.name, ...restore.status });
     });
-}
-
-/** What the command has found before it chooses a backup. */
-interface Found {
-  readonly access: Access;
-  readonly cluster: Stored<OpenBaoCluster>;
-  /** All restores in the namespace. */
-  readonly restores: readonly Stored<OpenBaoRestore>[];
-  readonly view: ChoiceView;
-}
-
-/** Chooses the backup, shows what will happen, asks, and creates the OpenBaoRestore. */
-async function orderRestore(context: Context, found: Found, options: RestoreFlags): Promise<Stored<OpenBaoRestore>> {
-  const { process, log, signal } = context;
-  const { access, cluster, restores } = found;
-  requireServer(access, cluster);
-  const selected = await selectBackup(found, options, { log, signal });
-  const now = new Date();
-  const disksFor = await readDisks(access.client, [cluster], now);
-  log(describeRestore(cluster, selected, now, disksFor(cluster)));
-  const key = selected.source.key ?? selected.known?.key;
-  for (const text of warningsOnEarlier(orderedRestores(cluster, restores), key, { now, typed: access.typed }))
-    log(warning(text));
-  if (options.yes !== true) {
-    for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
-    await confirm(restoreQuestion(cluster), process, signal);
-  }
-  await requireNoNewRestore(found);
-  const created = await createRestore(access, cluster, selected, { ...options, signal });
-  log(`\nOpenBaoRestore ${created.metadata.name}: created`);
-  return created;
-}
-
-async function selectBackup(
-  { access, cluster, restores, view }: Found,
-  options: RestoreFlags,
-  progress: CommandProgress,
-): Promise<ChosenBackup> {
-  // The question and the OpenBaoRestore have the full name.
-  const backup =
-    options.backup &&
-    (await resolveBackupName(
-      access,
-      cluster,
-      { keyOrId: options.backup, flags: executorAsOfFlags(options) },
-      { ...progress, copy: options.copy },
-    ));
-  const isOwnLatest = [backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined);
-  // Whoever names a copy may have lost the first store, which would have to be listed.
-  const judged = isOwnLatest ? await withWholeVerdict(access, cluster, progress) : cluster;
-  const selected = chooseBackup(judged, { ...options, backup }, view);
-  if (isOwnLatest) requireNotDiscarded(cluster, selected, restores, view);
-  return selected;
-}
-
-/** @throws {Failure} `config` if a restore was ordered that the question has not named */
-async function requireNoNewRestore({ access, cluster, restores }: Found): Promise<void> {
-  const known = new Set(restores.map(({ metadata }) => metadata.uid));
-  const present = orderedRestores(cluster, await listIfAllowed(access, OpenBaoRestores, []));
-  const other = present.find(({ metadata }) => !known.has(metadata.uid));
-  if (other === undefined) return;
-  throw new Failure('config', `the restore ${other.metadata.name} was ordered in the meantime`, {
-    hint: 'This command has ordered none. Run it again to see what that restore does.',
-  });
 }
 
 /** Each candidate gets the user's own command, with that backup in place of whatever selected one. */
@@ -230,57 +155,6 @@ export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecre
       'Name a Secret that has, under the key token, ' +
       'an OpenBao token with the capability update on sys/storage/raft/snapshot.',
   });
-}
-
-/** @throws {Failure} `config` if no member has data: the restore would wait for a leader that never comes */
-function requireServer(access: Access, { metadata: { name }, status }: Stored<OpenBaoCluster>): void {
-  if (blockingStall(status?.conditions)?.reason !== 'DataMissing') return;
-  throw new Failure('config', `the volumes of ${name} are lost, and a restore needs a running OpenBao`, {
-    hint:
-      'Create the cluster again with spec.initFrom, whose source takes key, before, asOf and copy. ' +
-      `${commandOf(action('status', { cluster: name }), access.typed)} prints the command.`,
-  });
-}
-
-/** Asks for the name of the cluster, so that a habitual yes replaces nothing. */
-function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Question {
-  return {
-    prompt: 'Type the name of the cluster to restore it',
-    expected: name,
-    otherwise: 'nothing was restored',
-  };
-}
-
-/**
- * Creates the OpenBaoRestore.
- * @throws {Failure} `config` when it is no longer the cluster that was shown
- */
-async function createRestore(
-  { client }: Pick<Access, 'client'>,
-  { metadata }: Stored<OpenBaoCluster>,
-  { source, isLatest }: ChosenBackup,
-  { tokenSecret, signal }: RestoreLogin & { readonly signal: AbortSignal },
-): Promise<Stored<OpenBaoRestore>> {
-  const { name, namespace, uid } = metadata;
-  const present = await client.get(OpenBaoClusters, { name, namespace }, signal);
-  if (present?.metadata.uid !== uid) {
-    throw new Failure('config', `the cluster ${name} was deleted or replaced in the meantime`, {
-      hint: 'Check its status before you restore.',
-    });
-  }
-  const { apiVersion, kind } = OpenBaoRestores;
-  const restore = {
-    apiVersion: apiVersion as OpenBaoRestore['apiVersion'],
-    kind: kind as OpenBaoRestore['kind'],
-    metadata: {
-      name: `${name.slice(0, 40)}-${stampOf(new Date())}`,
-      namespace,
-      annotations: { [CLUSTER_UID]: uid, ...(isLatest && { [AS_LATEST]: 'true' }) },
-    } as unknown as Stored<OpenBaoRestore>['metadata'],
-    spec: { cluster: name, source, ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }) },
-  };
-  // The CRD of an older operator would drop source.asOf, and another backup would be restored.
-  return createStamped(restore, (named) => client.createStrictly(OpenBaoRestores, named, signal));
 }
 
 /**

@@ -101,6 +101,12 @@ test('after the loss of all claims, their retained disks come before the backup'
   expect(choices(status, volumes, 600)).toEqual(['start from last', 'delete openbaocluster']);
 });
 
+test('disks that no seal key opens are not given up before the unused ones are named', () => {
+  const unusableSecrets = [{ field: 'spec.unseal', name: 'prod-unseal-key', exists: true }];
+  const { attention } = overview(stalled('NeedsAttention', { unusableSecrets, leader: undefined }), [RETIRED, GREEN]);
+  expect(attention.flatMap((advice) => advice.unusedDisks ?? [])).toMatchObject([{ volume: 'retired' }]);
+});
+
 describe('a cluster that came back empty beside a green disk', () => {
   const volumes = [volume('empty', 'prod-0', [9, 'Bound']), volume('green', 'prod-green-0', [400, 'Available'])];
   const undecided = {

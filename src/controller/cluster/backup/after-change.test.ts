@@ -16,11 +16,7 @@ async function serving(backup: object, ofSpec: object = {}): Promise<OperatorFix
   const spec = { replicas: 1, backup: { jwtAuthRole: 'backup', target: { bucket: 'backups' }, ...ofSpec } };
   kube.putSealKey('bao');
   kube.putCluster('bao', spec, { initialized: true, backup });
-  kube.putVolume('bao', 'bao-0');
-  kube.openbao.serve(['bao-0']);
-  await kube.reconcile('bao');
-  kube.putMember('bao', 'bao-0', { ready: true, labels: { 'openbao-active': 'true' } });
-  await kube.reconcile('bao');
+  await kube.serveAlone('bao');
   await kube.reconcile('bao');
   return kube;
 }
