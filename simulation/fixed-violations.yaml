@@ -2385,3 +2385,53 @@
       - { do: fillAuditVolume }
       - { do: nights, count: 1 }
       - { do: nights, count: 3 }
+
+- id: green-status/no-key
+  says: A cluster is healthy although its listing ends before the backup that it has just started with.
+  history:
+    site: kubernetes
+    seed: 8100548
+    setup: { members: 3, retention: { monthly: 12 }, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: true }
+    steps:
+      - { do: setRetention, retention: { maxAgeDays: 2 } }
+      - { do: setRetention, retention: { monthly: 12 } }
+      - { do: followStatus, line: 0 }
+      - { do: removeEngine, engine: secret }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: retireDisks }
+      - { do: backUp }
+      - { do: repairStore }
+      - { do: write, engine: apps, count: 1 }
+      - { do: chooseFirstData }
+      - { do: nights, count: 1 }
+      - { do: repairStore }
+      - { do: write, engine: secret, count: 3 }
+      - { do: nights, count: 1 }
+      - { do: backUp }
+      - { do: write, engine: apps, count: 3 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: repairStore }
+      - { do: setRetention, retention: {} }
+      - { do: nights, count: 1 }
+      - { do: issueCredentials, type: ssh, count: 80 }
+      - { do: backUp }
+      - { do: scale }
+      - { do: recover }
+      - { do: listingEndsEarly }
+      - { do: repairStore }
+      - { do: retireDisks }
+      - { do: followStatus, line: 2 }
+      - { do: repairStore }
+      - { do: rotateKey, mislaysFile: true }
+      - { do: followStatus, line: 2 }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: later, losesDisk: 0, returns: last }
+      - { do: write, engine: apps, count: 12 }
+      - { do: scale }
+      - { do: followStatus, line: 1 }
+      - { do: retireDisks }
+      - { do: followStatus, line: 1 }
+      - { do: repairStore }
+      - { do: rotateKey, mislaysFile: false }
+      - { do: chooseFirstData }

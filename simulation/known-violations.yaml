@@ -126,3 +126,104 @@
       - { do: restore, row: -1, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }
       - { do: disableEngine, engine: secret }
       - { do: backUpWithWrongClock, hours: -3 }
+- id: no-busy-loop/writes
+  says: initFrom finds no backup under a new prefix beside folders of retired disks, and starts and removes its member without end
+  needs: [retireDisks, changePrefix, loseNamespace]
+  history:
+    site: kubernetes
+    seed: 8100446
+    setup:
+      { members: 3, retention: { maxCount: 1 }, hasCopy: true, isVersioned: false, isPrepared: true, isLarge: false }
+    steps:
+      - { do: followStatus, line: 1 }
+      - { do: write, engine: secret, count: 12 }
+      - { do: pinExecutor, release: 1 }
+      - { do: retireDisks }
+      - { do: retireDisks }
+      - { do: retireDisks }
+      - { do: backUp }
+      - { do: changePrefix }
+      - { do: removeEmptyEngine }
+      - { do: verifyAll, asRoutine: false }
+      - { do: loseAllVolumes }
+      - { do: recover }
+      - { do: write, engine: secret, count: 3 }
+      - { do: backUp }
+      - { do: retireDisks }
+      - { do: write, engine: secret, count: 12 }
+      - { do: deleteSecret }
+      - { do: credentialsExpire, type: ssh }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: folders }
+- id: old-backups-named/by-recover
+  says: recover refuses for lack of the seal key, and does not name the earlier prefix
+  needs: [changePrefix, loseKeySecret, recover]
+  history:
+    site: kubernetes
+    seed: 8100183
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: recover }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: followStatus, line: 1 }
+      - { do: followStatus, line: 2 }
+      - { do: upgrade, strategy: RollingUpdate }
+      - { do: nights, count: 3 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: followStatus, line: 1 }
+      - { do: backUp }
+      - { do: changePrefix }
+      - { do: followStatus, line: 1 }
+      - { do: nights, count: 1 }
+      - { do: chooseFirstData }
+      - { do: verifyAll, asRoutine: true }
+      - { do: write, engine: apps, count: 3 }
+      - { do: write, engine: apps, count: 3 }
+      - { do: recover }
+      - { do: backUp }
+      - { do: deleteSecret }
+      - { do: chooseFirstData }
+      - { do: chooseFirstData }
+      - { do: nights, count: 1 }
+      - { do: backUp }
+      - { do: loseKeySecret }
+      - { do: recover }
+- id: reaches-health/NoBackup
+  says: after a new prefix and the loss of the only volume, no printed command leads to the copy
+  needs: [changePrefix, loseVolume, lifecycleRule]
+  history:
+    site: kubernetes
+    seed: 8100341
+    setup:
+      { members: 1, retention: { monthly: 12 }, hasCopy: true, isVersioned: false, isPrepared: false, isLarge: true }
+    steps:
+      - { do: write, engine: apps, count: 1 }
+      - { do: retireDisks }
+      - { do: disableEngines }
+      - { do: nights, count: 3 }
+      - { do: fillAuditVolume }
+      - { do: createAgain }
+      - { do: addEmptyEngine }
+      - { do: lifecycleRule, days: 0, onlyLarge: false }
+      - { do: restore, row: -1, fromCopy: true, patienceSeconds: 120 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: nights, count: 3 }
+      - { do: changePrefix }
+      - { do: lifecycleRule, days: 0, onlyLarge: false }
+      - { do: addAuditLog }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: secret, count: 12 }
+      - { do: wait, minutes: 180 }
+      - { do: repairStore }
+      - { do: restoreByExecutor, row: 2, onTerminal: false }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: loseVolume, member: 2 }

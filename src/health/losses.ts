@@ -73,6 +73,18 @@ function unusableIn(before: BackupStatus, report: ReportedResult): BackupStatus[
   return isBad ? unusable : undefined;
 }
 
+/**
+ * The status of a cluster that has made no backup yet, and whose listing ends before the backup that it started with.
+ * That backup was deleted, or the store hides it, and perhaps later ones that need another seal key.
+ * @param startedWith key of the backup that `spec.initFrom` has restored from the cluster's own folder
+ */
+export function withMissingStart(status: BackupStatus, startedWith: string | undefined): BackupStatus {
+  const { recent = [], lastAttemptTime, unusable } = status;
+  if (startedWith === undefined || (lastAttemptTime ?? unusable) !== undefined || recent.length === 0) return status;
+  const isMissing = recent.every(({ key }) => key < startedWith);
+  return isMissing ? { ...status, unusable: { reason: 'BackupMissing', backup: startedWith } } : status;
+}
+
 function afterEmptying(before: BackupStatus): BackupStatus {
   if (before.count === undefined) return before;
   const unusable = unusableIn(before, { inventory: { count: 0, bytes: 0 } });

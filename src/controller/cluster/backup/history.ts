@@ -11,7 +11,13 @@ import {
 } from '../../../health/history.ts';
 import { assessLoss, type BucketSighting } from '../../../health/intact.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
-import { afterListing, foundNoBackup, vanishedInListing, vanishedInRun } from '../../../health/losses.ts';
+import {
+  afterListing,
+  foundNoBackup,
+  vanishedInListing,
+  vanishedInRun,
+  withMissingStart,
+} from '../../../health/losses.ts';
 import { timesOf } from '../../../health/schedule.ts';
 import { targetUrl } from '../../../health/target.ts';
 import { hasLimit, parseLimits } from '../../../history/retention-limits.ts';
@@ -19,6 +25,7 @@ import type { EventDetails } from '../../../kube/events.ts';
 import { ACCEPTED } from '../../../printed/kubectl.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { initCondition, initSource, searchedFolder } from '../init/state.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';
 import { failedAtServer, tokenFields } from './login.ts';
 import { backupInForce, executorInput } from './objects.ts';
@@ -43,7 +50,8 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   for (const outcome of uncountedOutcomes(before, listings)) history = addListing(ctx, history, outcome, observed);
   const { clusterId } = stored;
   const accepted = metadata.annotations?.[ACCEPTED];
-  const known = withListedPredecessor(withEarlierBackup(history.status, clusterId), clusterId);
+  const listed = withMissingStart(history.status, ownFirstBackup(ctx));
+  const known = withListedPredecessor(withEarlierBackup(listed, clusterId), clusterId);
   const status = withoutAcceptedHolds(withoutSettled(known, clusterId, accepted), accepted);
   const { nextRun, dueSince } = timesOf(backupInForce(ctx, observed.spec), status, ctx.operator.now());
   // The restore may have looked for another key or in another bucket, so only a listing can decide.
@@ -59,6 +67,13 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
     status: { ...status, nextRun, dueSince, listedTime, executorImage, countedJobs },
     events: [...history.events, ...predecessorEvents(before, status)],
   };
+}
+
+/** The backup that the cluster has started with, if that was in its own folder. */
+function ownFirstBackup(ctx: ReadContext): string | undefined {
+  const { backup, location } = ctx.cluster.status?.initFrom ?? {};
+  if (backup === undefined || initCondition(ctx)?.reason !== 'Restored') return undefined;
+  return location === searchedFolder(ctx, { ...initSource(ctx), source: {} }) ? backup : undefined;
 }
 
 /** The history with a new status, and with the backups that are gone or changed although retention did not do it. */
