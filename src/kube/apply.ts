@@ -74,7 +74,6 @@ export class Applier {
         if (there === undefined || !matches(there, marked)) due.push({ ...one, object: marked, there });
       });
     }
-
     // Check ownership of all objects first: applying only some of them might do harm.
     for (const one of due) {
       const { kind, object } = one;

@@ -149,7 +149,6 @@ class LeaseHolder {
   /** Renews the lease until `done`. Rejects as soon as it is lost, or may be. */
   async keep(done: AbortSignal): Promise<void> {
     const { identity, log } = this.#options;
-
     for (;;) {
       await sleep(PERIOD_MS, done).catch(() => undefined);
       if (done.aborted) return;

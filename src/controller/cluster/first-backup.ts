@@ -2,12 +2,11 @@ import type { BackupStatus } from '../../health/history.ts';
 import { targetUrl } from '../../health/target.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
-import { isActive } from '../model/backup-runs.ts';
 import type { ReadContext } from '../model/context.ts';
 import { hasDefaultLogins } from '../model/default-logins.ts';
 import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import type { ObservedBackups } from './backup/observe.ts';
-import type { BackupChange } from './backup/steps.ts';
+import { type BackupChange, startOnceSteps } from './backup/steps.ts';
 
 /**
  * Starts the backup of {@link isFirstBackupOwed}. The caller checks that backups are not suspended, as while a restore
@@ -15,16 +14,15 @@ import type { BackupChange } from './backup/steps.ts';
  */
 export function firstBackupSteps(
   { cluster, names }: ReadContext,
-  { spec, backups, jobs }: ObservedBackups,
+  observed: ObservedBackups,
   status: BackupStatus,
 ): BackupChange[] {
-  const target = targetUrl(spec.target);
+  const target = targetUrl(observed.spec.target);
   // One name for each location, so that a run that fails is repeated only after its delay.
   const name = `${names.cluster}-first-${digestOf(`${cluster.metadata.uid} ${target}`)}`;
-  const isStarted = backups.some(isActive) || jobs.some(({ metadata }) => metadata.name === name);
   // Kubernetes deletes the first Job once three retries have failed.
   const hasFailed = (status.consecutiveFailures ?? 0) > 0 && status.lastFailure?.job.startsWith(names.backup) === true;
-  return !isStarted && !hasFailed ? [{ action: 'startRun', from: 'backup', name }] : [];
+  return hasFailed ? [] : startOnceSteps(observed, name);
 }
 
 /**

@@ -56,7 +56,6 @@ export function describeRescuePlan(
     'check that the other members start empty',
     `restart ${names} without the other members, which then join again`,
   ];
-
   const warnings = [
     `Writes that did not reach ${names} are lost.`,
     disks.unused.length > 0 && 'The unused disks may have such writes, and are kept.',

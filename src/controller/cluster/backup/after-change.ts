@@ -4,10 +4,9 @@
  */
 import type { BackupStatus } from '../../../health/history.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
-import { isActive } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { ObservedBackups } from './observe.ts';
-import type { BackupChange } from './steps.ts';
+import { type BackupChange, startOnceSteps } from './steps.ts';
 
 /**
  * The next `status.backup.memberSet`. The first members that the operator sees are no change.
@@ -32,12 +31,11 @@ export function isOwedAfterChange({ spec, secrets }: ObservedBackups, status: Ba
 /** Starts the backup of {@link isOwedAfterChange}, once. A run that fails is repeated as the schedule allows. */
 export function stepsAfterChange(
   { names }: ReadContext,
-  { backups, jobs }: ObservedBackups,
+  observed: ObservedBackups,
   { memberSet, lastAttemptTime = '' }: BackupStatus,
 ): BackupChange[] {
   const changedTime = memberSet?.changedTime ?? '';
   const name = `${names.cluster}-members-${digestOf(changedTime)}`;
-  const isStarted = backups.some(isActive) || jobs.some(({ metadata }) => metadata.name === name);
   const wasTried = Date.parse(lastAttemptTime) >= Date.parse(changedTime);
-  return isStarted || wasTried ? [] : [{ action: 'startRun', from: 'backup', name }];
+  return wasTried ? [] : startOnceSteps(observed, name);
 }

@@ -25,7 +25,7 @@ import type { EventDetails } from '../../../kube/events.ts';
 import { ACCEPTED } from '../../../printed/kubectl.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { initCondition, initSource, searchedFolder } from '../init/state.ts';
+import { initCondition, ownFolder } from '../init/state.ts';
 import { lossEvents, predecessorEvents, runEvents } from './events.ts';
 import { failedAtServer, tokenFields } from './login.ts';
 import { backupInForce, executorInput } from './objects.ts';
@@ -73,7 +73,7 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
 function ownFirstBackup(ctx: ReadContext): string | undefined {
   const { backup, location } = ctx.cluster.status?.initFrom ?? {};
   if (backup === undefined || initCondition(ctx)?.reason !== 'Restored') return undefined;
-  return location === searchedFolder(ctx, { ...initSource(ctx), source: {} }) ? backup : undefined;
+  return location === ownFolder(ctx) ? backup : undefined;
 }
 
 /** The history with a new status, and with the backups that are gone or changed although retention did not do it. */

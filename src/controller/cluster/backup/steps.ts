@@ -2,7 +2,7 @@ import { isLeftToSidecars, lossOf } from '../../../health/job-failure.ts';
 import type { Job, Pod } from '../../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../../kube/object.ts';
 import { SUSPENDED_BY_OPERATOR } from '../../manifests/backup-cron-job.ts';
-import type { Run } from '../../model/backup-runs.ts';
+import { isActive, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 
 /** One change that a plan for backups or rehearsals requests. `act.ts` performs it. */
@@ -21,6 +21,15 @@ export type BackupChange =
 /** Whether the operator has suspended a Job. One that a user has suspended is left alone. */
 export function isSuspendedByOperator({ metadata, spec }: Stored<Job>): boolean {
   return spec?.suspend === true && metadata.annotations?.[SUSPENDED_BY_OPERATOR] !== undefined;
+}
+
+/** Starts a backup ahead of the schedule, unless one is active or a Job has this name already. */
+export function startOnceSteps(
+  { backups, jobs }: { readonly backups: readonly Run[]; readonly jobs: readonly Stored<Job>[] },
+  name: string,
+): BackupChange[] {
+  const isStarted = backups.some(isActive) || jobs.some(({ metadata }) => metadata.name === name);
+  return isStarted ? [] : [{ action: 'startRun', from: 'backup', name }];
 }
 
 /** Resumes the Jobs that the operator has suspended. */

@@ -9,7 +9,7 @@ import { problemOf } from '../../../health/job-outcome.ts';
 import { isRefusal } from '../../../kube/failure.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { foundBy, isUnused, observeSearch, type StoreSearch } from '../init/search.ts';
-import { initSource, searchedFolder } from '../init/state.ts';
+import { initSource, ownFolder, searchedFolder } from '../init/state.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
 import type { ComparedBackup } from './compare.ts';
 
@@ -40,10 +40,7 @@ export async function lookForBackup(ctx: ClusterContext, check: DiskCheck): Prom
   const lookIn = async (where: RestoreSource, name: string): Promise<BucketLookup> =>
     advance(ctx, await observeSearch(ctx, { source: { ...where, key: undefined, before }, field }, name), check);
   if (spec.backup === undefined) return lookIn(source, names.search);
-  if (
-    source.asOf === undefined &&
-    searchedFolder(ctx, { source, field }) === searchedFolder(ctx, { source: {}, field })
-  )
+  if (source.asOf === undefined && searchedFolder(ctx, { source, field }) === ownFolder(ctx))
     return lookIn({}, names.search);
   const own = await lookIn({}, `${names.search}-1`);
   // Any other source may be outdated, so it does not stand in for a folder that cannot be read.

@@ -24,7 +24,7 @@ import {
   mayFail,
   type StoreSearch,
 } from './search.ts';
-import { searchedFolder } from './state.ts';
+import { ownFolder, searchedFolder } from './state.ts';
 
 /** How far `spec.initFrom` is: a reason of its condition. */
 export interface InitProgress {
@@ -91,7 +91,7 @@ function withoutFailedCopies(
   others: readonly StoreSearch[],
 ): readonly StoreSearch[] {
   if (ctx.spec.backup === undefined) return others;
-  const own = searchedFolder(ctx, { ...first, source: {} });
+  const own = ownFolder(ctx);
   if (![first, ...others].some((search) => foundBy(search) && searchedFolder(ctx, search) === own)) return others;
   return others.filter((search) => {
     const { copy } = search.source;

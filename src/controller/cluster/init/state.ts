@@ -68,3 +68,8 @@ export function searchedFolder(ctx: ReadContext, named: NamedSource): string {
   const { namespace = ctx.names.namespace, cluster = ctx.names.cluster } = named.source;
   return `${targetUrl(sourceInput(ctx, named).backup.target)}, folder ${namespace}/${cluster}`;
 }
+
+/** The cluster's own folder, as {@link searchedFolder} words it. */
+export function ownFolder(ctx: ReadContext): string {
+  return searchedFolder(ctx, { ...initSource(ctx), source: {} });
+}
