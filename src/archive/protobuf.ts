@@ -69,3 +69,34 @@ function valueAt(message: Buffer, tag: Varint): { readonly start: number; readon
   if (number === undefined) return { start: tag.end, end: tag.end + (FIXED_BYTES[type] ?? Infinity) };
   return { start: number.end, end: number.end + (type === VARINT ? 0 : number.value) };
 }
+
+/** A message without those length-delimited fields of a number that match. All other bytes stay. It must be valid. */
+export function withoutFields(message: Buffer, number: number, matches: (value: Buffer) => boolean): Buffer {
+  const kept: Buffer[] = [];
+  for (let at = 0, tag = varintAt(message, 0); tag !== undefined; tag = varintAt(message, at)) {
+    const { start, end } = valueAt(message, tag);
+    const isDropped = tag.value === number * 8 + LENGTH_DELIMITED && matches(message.subarray(start, end));
+    if (!isDropped) kept.push(message.subarray(at, end));
+    at = end;
+  }
+  return Buffer.concat(kept);
+}
+
+/** The number of bytes that a varint takes. */
+export function varintSize(value: number): number {
+  return value < 128 ? 1 : 1 + varintSize(Math.floor(value / 128));
+}
+
+/** Writes a varint at an index, and returns the index of the first byte after it. */
+export function writeVarint(target: Buffer, value: number, at: number): number {
+  if (value < 128) return target.writeUInt8(value, at);
+  return writeVarint(target, Math.floor(value / 128), target.writeUInt8(128 + (value % 128), at));
+}
+
+/** A length-delimited field. Appended to a message, it adds an element to a repeated field. */
+export function encodeField(number: number, value: Buffer | string): Buffer {
+  const bytes = Buffer.from(value);
+  const head = Buffer.alloc(2 * MAX_VARINT_BYTES);
+  const end = writeVarint(head, bytes.length, writeVarint(head, number * 8 + LENGTH_DELIMITED, 0));
+  return Buffer.concat([head.subarray(0, end), bytes]);
+}

@@ -1,7 +1,7 @@
 import { listsAuditDevices } from './audit-tables.ts';
 import { Census, type EngineContents, type StateContents } from './census.ts';
 import { hasAt } from './key-patterns.ts';
-import { bytesField, varintAt } from './protobuf.ts';
+import { bytesField, varintAt, varintSize, writeVarint } from './protobuf.ts';
 import { sealKeyId } from './seal.ts';
 
 export type { EngineContents, StateContents };
@@ -18,6 +18,8 @@ interface Entry {
 /** Tag of the first field of each entry: its key, which is not encrypted. */
 const KEY_TAG = 0x0a;
 const VALUE_FIELD = 2;
+/** Tag of that field. */
+export const VALUE_TAG = 0x12;
 /** A longer key means that the format is unknown. Also the limit for the one value that is read. */
 const MAX_FIELD_BYTES = 65_536;
 /** The root key, encrypted by the seal. */
@@ -119,4 +121,23 @@ export function entryAt(bytes: Buffer, at: number): Entry | 'unknown' | undefine
 /** The value of an entry that is complete in some bytes. */
 export function valueOfEntry(bytes: Buffer, { keyEnd, end }: Entry): Buffer {
   return bytesField(bytes.subarray(keyEnd, end), VALUE_FIELD);
+}
+
+/** As a server writes it, an empty field takes no bytes. */
+const fieldSize = (bytes: number): number => (bytes === 0 ? 0 : 1 + varintSize(bytes) + bytes);
+
+/** The number of bytes that an entry takes in `state.bin`. @param key has one character for each byte */
+export function entrySize(key: string, value: Buffer): number {
+  const size = fieldSize(key.length) + fieldSize(value.length);
+  return varintSize(size) + size;
+}
+
+/** An entry as it stands in `state.bin`. @param key has one character for each byte */
+export function encodeEntry(key: string, value: Buffer): Buffer {
+  const entry = Buffer.allocUnsafe(entrySize(key, value));
+  const start = writeVarint(entry, fieldSize(key.length) + fieldSize(value.length), 0);
+  const keyAt = writeVarint(entry, key.length, entry.writeUInt8(KEY_TAG, start));
+  const keyEnd = keyAt + entry.write(key, keyAt, 'latin1');
+  if (value.length > 0) entry.set(value, writeVarint(entry, value.length, entry.writeUInt8(VALUE_TAG, keyEnd)));
+  return entry;
 }

@@ -1,5 +1,5 @@
 import { parseFields, varintAt } from '../archive/protobuf.ts';
-import { entryAt } from '../archive/state.ts';
+import { entryAt, VALUE_TAG } from '../archive/state.ts';
 import type { Failure } from '../base/failure.ts';
 import { malformedSnapshot, UnknownLayout } from './failures.ts';
 
@@ -12,8 +12,6 @@ export type OnEntry = (key: string, value: Buffer) => void;
 
 /** Twice the largest request that a server takes by default. */
 const MAX_ENTRY_MIB = 64;
-/** Tag of the second field of an entry. */
-const VALUE_TAG = 0x12;
 const EMPTY = Buffer.alloc(0);
 
 /** Splits `state.bin` into its entries. It copies only those that span two pieces. */

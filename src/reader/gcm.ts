@@ -1,4 +1,4 @@
-import { type CipherKey, createDecipheriv } from 'node:crypto';
+import { type CipherKey, createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 
 /** The cipher of the seals that the reader opens, of the barrier, and of the names in KV version 2. */
 export const CIPHER = 'aes-256-gcm';
@@ -24,4 +24,12 @@ export function decrypt(key: CipherKey, sealed: Buffer, associatedData?: Buffer)
   } catch {
     return undefined;
   }
+}
+
+/** The reverse of {@link decrypt}, with a random nonce. */
+export function encryptGcm(key: CipherKey, plaintext: Buffer, associatedData?: Buffer): Buffer {
+  const nonce = randomBytes(NONCE_BYTES);
+  const cipher = createCipheriv(CIPHER, key, nonce);
+  if (associatedData !== undefined) cipher.setAAD(associatedData);
+  return Buffer.concat([nonce, cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
 }

@@ -4,10 +4,10 @@
  */
 import { createSecretKey, type KeyObject } from 'node:crypto';
 import * as z from 'zod';
-import { bytesField } from '../archive/protobuf.ts';
+import { bytesField, encodeField, withoutFields } from '../archive/protobuf.ts';
 import { parseJson } from '../base/json.ts';
 import { UnknownLayout } from './failures.ts';
-import { decrypt, KEY_BYTES } from './gcm.ts';
+import { decrypt, encryptGcm, KEY_BYTES, NONCE_BYTES } from './gcm.ts';
 
 /** The entry with the root key, encrypted by the seal. */
 export const STORED_ROOT_KEY = 'core/hsm/barrier-unseal-keys';
@@ -39,6 +39,17 @@ const keyringSchema = z.object({ Keys: z.array(z.object({ Term: z.int(), Value: 
 /** Decrypts what a static or Shamir seal has encrypted; undefined if it was another key. */
 export function unseal(blob: Buffer, sealKey: Buffer): Buffer | undefined {
   return decrypt(sealKey, Buffer.concat([bytesField(blob, NONCE), bytesField(blob, CIPHERTEXT)]));
+}
+
+/** Encrypts as the static or Shamir seal that has made `model` would, with the same ID of its key. */
+export function sealLike(model: Buffer, plaintext: Buffer, sealKey: Buffer): Buffer {
+  const sealed = encryptGcm(sealKey, plaintext);
+  const fields =
+    bytesField(model, NONCE).length === 0
+      ? [encodeField(CIPHERTEXT, sealed)]
+      : [encodeField(CIPHERTEXT, sealed.subarray(NONCE_BYTES)), encodeField(NONCE, sealed.subarray(0, NONCE_BYTES))];
+  const others = [CIPHERTEXT, NONCE].reduce((blob, number) => withoutFields(blob, number, () => true), model);
+  return Buffer.concat([...fields, others]);
 }
 
 /**
@@ -123,5 +134,18 @@ export class Keyring {
     if (secret === undefined) return undefined;
     requireKnownVersion(value);
     return decryptEntry(secret, key, value);
+  }
+
+  /** Encrypts the value of an entry as a server would: with the newest key. */
+  encrypt(key: string, plaintext: Buffer): Buffer {
+    const [term, secret] = this.#byTerm.entries().reduce((one, other) => (other[0] > one[0] ? other : one));
+    const header = Buffer.alloc(HEADER_BYTES, BOUND);
+    header.writeUInt32BE(term);
+    return Buffer.concat([header, encryptGcm(secret, plaintext, Buffer.from(key, 'latin1'))]);
+  }
+
+  /** Whether it has all keys of another keyring. After a restore, two can have different keys under one term. */
+  includes(other: Keyring): boolean {
+    return other.#byTerm.entries().every(([term, secret]) => this.#byTerm.get(term)?.equals(secret) === true);
   }
 }

@@ -4,7 +4,7 @@ import { malformedSnapshot } from './failures.ts';
 /** Vault's table of 14,000 engines, the most that it stores by default, unpacks to a quarter of this. */
 const MAX_UNPACKED_MIB = 32;
 /** The first byte of an entry that is compressed with gzip. */
-const GZIP = 0x47;
+export const GZIP_MARK = 0x47;
 
 /** Unpacks the compressed tables of one snapshot, within one limit for all of them. */
 export class Unpacker {
@@ -16,7 +16,7 @@ export class Unpacker {
    * @throws {Failure} `snapshot-unproven`
    */
   unpack(plaintext: Buffer, what: string): Buffer {
-    if (plaintext[0] !== GZIP) return plaintext;
+    if (plaintext[0] !== GZIP_MARK) return plaintext;
     try {
       const unpacked = gunzipSync(plaintext.subarray(1), { maxOutputLength: Math.max(1, this.#left) });
       this.#left -= unpacked.length;

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { AUDIT_TABLES } from '../archive/audit-tables.ts';
 import { StateReader } from '../archive/state.ts';
+import { sumOf, sumsFile } from '../archive/sums.ts';
 import { TAR_BLOCK, tarFile, tarHeader } from '../archive/tar-header.ts';
 import { parseJson } from '../base/json.ts';
 import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
@@ -49,20 +50,12 @@ export function snapshotOf(state: Buffer): Buffer[] {
     ['meta.json', meta],
     ['state.bin', state],
   ] as const;
-  const sums = sumsFile(files.map(([name, content]) => [name, sha256(content)]));
+  const sums = sumsFile(files.map(([name, content]) => [name, sumOf(content)]));
   return [
     ...files.flatMap(([name, content]) => tarFile(name, content)),
     ...tarFile('SHA256SUMS', sums),
     Buffer.alloc(2 * TAR_BLOCK),
   ];
-}
-
-function sumsFile(sums: Iterable<readonly [name: string, sum: string]>): Buffer {
-  return Buffer.from([...sums].map(([name, sum]) => `${sum}  ${name}\n`).join(''));
-}
-
-function sha256(content: Buffer): string {
-  return createHash('sha256').update(content).digest('hex');
 }
 
 /** Writes the files of a snapshot as it reads them. */
@@ -138,7 +131,7 @@ class Rewriter {
     if (this.#name !== 'meta.json') return this.#small;
     const meta = parseJson(this.#small.toString()) as { readonly Size: number };
     const content = Buffer.from(JSON.stringify({ ...meta, Size: meta.Size + this.#added.length }));
-    this.#sums.set('meta.json', sha256(content));
+    this.#sums.set('meta.json', sumOf(content));
     return content;
   }
 }

@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
-import { combineCrc32, crc32c, encodeCrc } from './checksum.ts';
+import { crc32c } from '../../base/crc32c.ts';
+import { combineCrc32, encodeCrc } from './checksum.ts';
 
 describe('combineCrc32', () => {
   const text = Buffer.from('a snapshot in several parts, the last one short');

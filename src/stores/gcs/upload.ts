@@ -1,5 +1,6 @@
+import { crc32c } from '../../base/crc32c.ts';
 import { Failure } from '../../base/failure.ts';
-import { crc32c, encodeCrc } from '../common/checksum.ts';
+import { encodeCrc } from '../common/checksum.ts';
 import type { UploadPart } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
 import { UploadLost } from '../failures.ts';

@@ -1,0 +1,109 @@
+/** A partial restore brings back what was lost, and keeps all other data. These are its request, plan and result. */
+import * as z from 'zod';
+
+/** What a partial restore is asked for. Paths are from the root namespace, without a slash at either end. */
+export interface PartialSelection {
+  readonly only: readonly string[];
+  readonly onlyMissing: boolean;
+  /** Left out, with all below them, unless they are named. */
+  readonly except: readonly string[];
+  /** The same for what the operator sets up again by itself. The backup need not have these. */
+  readonly managed?: readonly string[];
+}
+
+/** What can come back, with its noun in the singular and the plural. */
+export const PARTIAL_KINDS = {
+  namespace: ['namespace', 'namespaces'],
+  engine: ['secrets engine', 'secrets engines'],
+  auth: ['auth method', 'auth methods'],
+  policy: ['policy', 'policies'],
+  passwordPolicy: ['password policy', 'password policies'],
+  entity: ['entity', 'entities'],
+  group: ['group', 'groups'],
+  alias: ['alias', 'aliases'],
+  mfa: ['MFA setting', 'MFA settings'],
+  oidc: ['OIDC setting', 'OIDC settings'],
+  tokenRole: ['token role', 'token roles'],
+  plugin: ['plugin', 'plugins'],
+  workflow: ['workflow', 'workflows'],
+  quota: ['quota', 'quotas'],
+} as const;
+
+/** One of {@link PARTIAL_KINDS}. */
+export type PartialKind = keyof typeof PARTIAL_KINDS;
+
+const count = z.int().min(0);
+
+const itemSchema = z.object({
+  kind: z.enum(Object.keys(PARTIAL_KINDS) as PartialKind[]),
+  /** Its path in the API, from the root namespace. */
+  path: z.string(),
+  /** The UUID of a mount or namespace, or the ID of an identity. */
+  id: z.string().optional(),
+  /** Of a mount: its type, its stored entries, and what is among them. */
+  type: z.string().optional(),
+  entries: count.optional(),
+  secretIds: count.optional(),
+  users: count.optional(),
+  certificates: count.optional(),
+  staticRoles: count.optional(),
+  /** Of an entity. */
+  isDisabled: z.boolean().optional(),
+  /** Why a sandbox cannot send it a request. */
+  untried: z.enum(['Locked', 'ExternalPlugin']).optional(),
+  /** Of a mount that still exists: what happens to its stored entries. `digest` stands for those that are given up. */
+  putBack: z
+    .object({ disappearing: count, changed: count, returning: count, hasOtherTuning: z.boolean(), digest: z.string() })
+    .optional(),
+});
+
+/** One line of a plan. */
+export type PartialItem = Readonly<z.output<typeof itemSchema>>;
+
+/** Reads a {@link PartialPlan}. */
+export const partialPlanSchema = z.object({
+  /** Stands for the backup and the items. A run that is given it carries out no other plan. */
+  id: z.string(),
+  items: z.array(itemSchema).readonly(),
+  /** What else only the backup has. */
+  stillMissing: z.array(itemSchema).readonly(),
+  /** What was passed over, and why. */
+  skipped: z.array(z.string()).readonly(),
+  allowsLostWrites: z.boolean(),
+});
+
+/** What a partial restore would do. */
+export type PartialPlan = Readonly<z.output<typeof partialPlanSchema>>;
+
+/** Reads a {@link WriteWindow}. */
+export const writeWindowSchema = z.object({
+  from: z.string().describe("Its start, by the executor's clock."),
+  until: z.string().describe('When the server had accepted the snapshot. Requests that began later have waited.'),
+  lostEntries: count.describe('Entries of the Raft log that are known to be lost. Always 0 without allowLostWrites.'),
+});
+
+/** The time in which the writes of a request may have been lost. */
+export type WriteWindow = Readonly<z.output<typeof writeWindowSchema>>;
+
+/** Reads a {@link PartialResult}. */
+export const partialResultSchema = z.object({
+  key: z.string(),
+  /** `Unchanged` and `Unknown` come with a failure, or from a dry run. */
+  state: z.enum(['Restored', 'NothingToRestore', 'Unchanged', 'Unknown']),
+  /** The numbers of the planned items, for people. */
+  summary: z.string().optional(),
+  preRestoreBackup: z.string().optional(),
+  window: writeWindowSchema.optional(),
+});
+
+/** How a partial restore has ended. It is small enough for a termination message. */
+export type PartialResult = Readonly<z.output<typeof partialResultSchema>>;
+
+/** What may have been lost, in a sentence. */
+export function describeWindow({ from, until, lostEntries }: WriteWindow): string {
+  const times = `between ${from} and ${until} (${Date.parse(until) - Date.parse(from)} ms)`;
+  return lostEntries === 0
+    ? `No write came up to the last check. Only a request that ran ${times} can have lost its write.`
+    : `The writes of requests that ran ${times} are lost: ${lostEntries} Raft entries up to the last check. ` +
+        'The audit log has those requests.';
+}

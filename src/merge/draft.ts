@@ -1,0 +1,99 @@
+/** A plan while it is made. */
+import type { PartialItem, PartialSelection } from '../api/partial-restore.ts';
+import type { MergeSides, PlacedMount } from './inventory.ts';
+
+/** Something of the live data that is where an item of the backup belongs. */
+export interface Newcomer {
+  readonly kind: PartialItem['kind'];
+  /** With its final slash; empty for the root namespace. */
+  readonly namespace: string;
+  /** The path of a mount in its table, the name of a policy or namespace, or the ID of an identity or alias. */
+  readonly name: string;
+  /** Of an alias: its entity or group, and its auth method. */
+  readonly alias?: { readonly of: 'entity' | 'group'; readonly ownerId: string; readonly accessor: string };
+}
+
+/** Why an item cannot come back. */
+export type MergeObstacle = { readonly path: string } & (
+  | { readonly reason: 'NotInBackup' | 'NothingToLeaveOut' }
+  | { readonly reason: 'OwnSeal' | 'BeingDeleted' | 'HalfDeletedInBackup' | 'NotRestorable' | 'Expired' }
+  | { readonly reason: 'InsideOf'; readonly outer: string }
+  | { readonly reason: 'Taken'; readonly by: Newcomer }
+  | { readonly reason: 'Moved'; readonly mounts: MergeSides<PlacedMount> }
+  | { readonly reason: 'Irreplaceable'; readonly what: 'key' | 'revocation'; readonly entries: readonly string[] }
+);
+
+/** The difference between the fresh snapshot and the merged one. */
+export interface MergeChanges {
+  /** The parts of the fresh snapshot that go, and the parts of the backup that come. */
+  readonly dropped: Set<string>;
+  readonly taken: Set<string>;
+  /** The plaintexts of single entries that are added or replaced. None is in a part that is taken. */
+  readonly written: Map<string, Buffer>;
+}
+
+/** Collects the decisions of a plan, and knows what was asked for. */
+export class Draft {
+  readonly sides: MergeSides;
+  readonly changes: MergeChanges = { dropped: new Set(), taken: new Set(), written: new Map() };
+  readonly items: PartialItem[] = [];
+  readonly obstacles: MergeObstacle[] = [];
+  /** What `onlyMissing` passes over. */
+  readonly skipped: MergeObstacle[] = [];
+  /** The mounts whose rows are written. */
+  readonly rows: PlacedMount[] = [];
+  /** The named mounts that still exist. */
+  readonly existing: PlacedMount[] = [];
+  /** The named paths that no item of the backup has had so far. */
+  readonly unmatched: Set<string>;
+  /** The same for the paths that are left out. */
+  readonly unusedExceptions: Set<string>;
+  readonly #selection: PartialSelection;
+
+  constructor(sides: MergeSides, selection: PartialSelection) {
+    this.sides = sides;
+    this.#selection = selection;
+    this.unmatched = new Set(selection.only);
+    this.unusedExceptions = new Set(selection.except);
+  }
+
+  /** Whether an item of the backup is named. */
+  isNamed(path: string): boolean {
+    const bare = path.replace(/\/$/, '');
+    this.unmatched.delete(bare);
+    return this.#selection.only.includes(bare);
+  }
+
+  /** Whether a path, or one above it, is left out. */
+  isExcepted(path: string): boolean {
+    const { except, managed = [] } = this.#selection;
+    const covering = [...except, ...managed].filter((each) => `${path}/`.startsWith(`${each}/`));
+    for (const each of covering) this.unusedExceptions.delete(each);
+    return covering.length > 0;
+  }
+
+  /**
+   * Whether an item of the backup is to come back if it is missing.
+   * @param isImplied whether that holds for all items around it
+   */
+  wants(path: string, isImplied: boolean): boolean {
+    const isExcepted = this.isExcepted(path);
+    return this.isNamed(path) || (isImplied && !isExcepted);
+  }
+
+  /** Refuses an item if it is named, and otherwise notes that it is left out. */
+  passOver(obstacle: MergeObstacle): void {
+    (this.isNamed(obstacle.path) ? this.obstacles : this.skipped).push(obstacle);
+  }
+
+  /** Takes the named paths below a folder out of {@link unmatched}, and returns them. */
+  claimBelow(folder: string): string[] {
+    return [...this.unmatched].filter((path) => path.startsWith(folder) && this.unmatched.delete(path));
+  }
+
+  /** Adds one entry of the backup, unless the live data has its key. */
+  copy(key: string): void {
+    const { backup, live } = this.sides;
+    if (!live.survey.held.has(key)) this.changes.written.set(key, backup.plaintext(key));
+  }
+}

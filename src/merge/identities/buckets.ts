@@ -1,0 +1,99 @@
+/** Entities, groups and local aliases are each packed into 256 buckets, by the hash of their IDs. */
+import { bytesField, encodeField, parseFields, type ProtobufField } from '../../archive/protobuf.ts';
+import { UnknownLayout } from '../../reader/failures.ts';
+import { identityFolderOf, keysBelow, type PlacedNamespace, type SnapshotInventory } from '../inventory.ts';
+import { packFrames, unpackFrames } from './snappy.ts';
+
+/** The folder of each family in an identity store, by the type of its messages. */
+const FOLDERS = {
+  Entity: 'packer/buckets/',
+  Group: 'packer/group/buckets/',
+  LocalAliases: 'packer/local-aliases/buckets/',
+} as const;
+
+/** Field numbers. A bucket has its key and its items, an item its ID and an `Any`, and that a type and a message. */
+const [NAME, CONTENT] = [1, 2];
+
+/** One item of a bucket. */
+export interface PackedItem {
+  readonly id: string;
+  /** The key of its bucket, relative to the identity store. */
+  readonly bucket: string;
+  readonly message: Buffer;
+}
+
+/** The buckets of one family in one namespace. */
+export class IdentityBuckets {
+  /** By their IDs. */
+  readonly items = new Map<string, PackedItem>();
+  readonly #folder: string;
+  readonly #type: string;
+  readonly #changed = new Set<string>();
+
+  /** @throws {UnknownLayout} */
+  constructor(side: SnapshotInventory, namespace: PlacedNamespace, family: keyof typeof FOLDERS) {
+    this.#folder = identityFolderOf(namespace);
+    this.#type = `type.googleapis.com/identity.${family}`;
+    for (const key of keysBelow(namespace, this.#folder + FOLDERS[family])) {
+      const bucket = key.slice(this.#folder.length);
+      const content = requirePair(unpackFrames(side.plaintext(key)));
+      if (textField(content, NAME) !== bucket) throw unknownIdentities();
+      for (const item of repeatedField(content, CONTENT)) this.#read(requirePair(item), bucket);
+    }
+  }
+
+  /** Adds an item, or replaces the one with its ID. */
+  put(item: PackedItem): void {
+    this.items.set(item.id, item);
+    this.#changed.add(item.bucket);
+  }
+
+  /** The keys and plaintexts of the buckets that {@link put} has changed. */
+  changedEntries(): [key: string, plaintext: Buffer][] {
+    const changed = this.items.values().filter(({ bucket }) => this.#changed.has(bucket));
+    return [...Map.groupBy(changed, ({ bucket }) => bucket)].map(([bucket, items]) => {
+      const packed = items.map(({ id, message }) => encodePair(id, [encodePair(this.#type, [message])]));
+      return [this.#folder + bucket, packFrames(encodePair(bucket, packed))];
+    });
+  }
+
+  #read(item: Buffer, bucket: string): void {
+    const [id, any] = [textField(item, NAME), requirePair(bytesField(item, CONTENT))];
+    if (textField(any, NAME) !== this.#type || this.items.has(id)) throw unknownIdentities();
+    this.items.set(id, { id, bucket, message: bytesField(any, CONTENT) });
+  }
+}
+
+function encodePair(name: string, contents: readonly Buffer[]): Buffer {
+  return Buffer.concat([encodeField(NAME, name), ...contents.map((content) => encodeField(CONTENT, content))]);
+}
+
+/** Any other field would be lost when its bucket is written again. */
+function requirePair(message: Buffer | undefined): Buffer {
+  if (message === undefined || identityFields(message).some(({ number }) => number > CONTENT))
+    throw unknownIdentities();
+  return message;
+}
+
+/** The fields of a message in a bucket. @throws {UnknownLayout} */
+export function identityFields(message: Buffer): ProtobufField[] {
+  const fields = parseFields(message);
+  if (fields === undefined) throw unknownIdentities();
+  return fields;
+}
+
+/** All length-delimited fields with a number. @throws {UnknownLayout} */
+export function repeatedField(message: Buffer, wanted: number): Buffer[] {
+  return identityFields(message).flatMap(({ number, value }) =>
+    number === wanted && typeof value !== 'number' ? [value] : [],
+  );
+}
+
+/** The text in a field; empty if it is missing. */
+export function textField(message: Buffer, number: number): string {
+  return bytesField(message, number).toString();
+}
+
+function unknownIdentities(): UnknownLayout {
+  return new UnknownLayout('has identities in an unknown format');
+}

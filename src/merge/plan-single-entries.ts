@@ -1,0 +1,98 @@
+/** Decides about the policies, and the other objects of one entry each, in a namespace that both sides have. */
+import * as z from 'zod';
+import { parseJson } from '../base/json.ts';
+import { decodeKeyPart } from '../reader/namespace-storage.ts';
+import type { Draft } from './draft.ts';
+import { identityFolderOf, keysBelow, type MergeSides, type PlacedNamespace } from './inventory.ts';
+import { MFA_KEYS, MFA_METHODS, OIDC_PUBLIC_KEYS, SINGLE_KINDS, type SingleKind } from './single-entries.ts';
+
+/** What comes back without being named. */
+interface Implied {
+  readonly takesAll: boolean;
+  /** Whether all below `identity/` does. */
+  readonly takesIdentities: boolean;
+  /** The entities that come back. */
+  readonly entityIds: ReadonlySet<string>;
+  readonly now: Date;
+}
+
+interface Single extends Pick<SingleKind, 'kind'> {
+  readonly key: string;
+  readonly name: string;
+  readonly path: string;
+}
+
+/** Fields of a policy, and of a named key for OIDC. */
+const fieldsSchema = z
+  .object({
+    Raw: z.string().optional(),
+    Expiration: z.string().optional(),
+    key_ring: z.array(z.object({ key_id: z.string() })).nullish(),
+  })
+  .catch({});
+const fieldsIn = (plaintext: Buffer): z.output<typeof fieldsSchema> =>
+  fieldsSchema.parse(parseJson(plaintext.toString()));
+
+/** Plans them all. */
+export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace>, implied: Implied): void {
+  const { path: namespace, storage } = both.backup;
+  for (const { kind, folder: relative, isInIdentityStore, path: inApi } of SINGLE_KINDS) {
+    const folder = (isInIdentityStore ? identityFolderOf(both.backup) : storage.prefix) + relative;
+    const isImplied = inApi.startsWith('identity/') ? implied.takesIdentities : implied.takesAll;
+    for (const key of keysBelow(both.backup, folder)) {
+      const name = decodeKeyPart(key.slice(folder.length));
+      const single = { kind, key, name, path: namespace + inApi + name };
+      if (!draft.wants(single.path, isImplied)) continue;
+      if (draft.sides.live.survey.held.has(key)) planExisting(draft, single, namespace);
+      else planLost(draft, single, both, implied.now);
+    }
+  }
+  takeMfaKeys(draft, both.backup, implied.entityIds);
+  if (implied.takesAll) noteAuditDevices(draft, both);
+}
+
+function planExisting(draft: Draft, { kind, key, name, path }: Single, namespace: string): void {
+  if (!draft.isNamed(path)) return;
+  const [old, live] = [draft.sides.backup, draft.sides.live].map((side) => {
+    const plaintext = side.plaintext(key);
+    return fieldsIn(plaintext).Raw ?? plaintext.toString('latin1');
+  });
+  if (old !== live) draft.obstacles.push({ path, reason: 'Taken', by: { kind, namespace, name } });
+}
+
+function planLost(draft: Draft, { kind, key, path }: Single, both: MergeSides<PlacedNamespace>, now: Date): void {
+  // Two quotas for one path fail every request there, and a sandbox runs without quotas.
+  if (kind === 'quota') {
+    draft.passOver({ path, reason: 'NotRestorable' });
+    return;
+  }
+  const { backup } = draft.sides;
+  const { Expiration = '', key_ring: ring } = fieldsIn(backup.plaintext(key));
+  // A policy that never expires has a time in the year 1.
+  const expires = Date.parse(Expiration);
+  if (expires > 0 && expires < now.getTime()) {
+    draft.passOver({ path, reason: 'Expired' });
+    return;
+  }
+  draft.copy(key);
+  draft.items.push({ kind, path, ...(both.live.isLocked && { untried: 'Locked' }) });
+  const publicKeys = (ring ?? []).map(({ key_id: id }) => identityFolderOf(both.backup) + OIDC_PUBLIC_KEYS + id);
+  for (const publicKey of publicKeys.filter((each) => backup.survey.held.has(each))) draft.copy(publicKey);
+}
+
+/** A key whose method and entity both still exist was destroyed on purpose. */
+function takeMfaKeys(draft: Draft, namespace: PlacedNamespace, entityIds: ReadonlySet<string>): void {
+  const { prefix } = namespace.storage;
+  for (const key of keysBelow(namespace, prefix + MFA_KEYS)) {
+    const [method = '', entity = ''] = key.split('/').slice(-2);
+    if (entityIds.has(entity) || draft.changes.written.has(prefix + MFA_METHODS + method)) draft.copy(key);
+  }
+}
+
+/** A server that cannot write to an audit device does not lead, and a sandbox cannot try that. */
+function noteAuditDevices(draft: Draft, { backup, live }: MergeSides<PlacedNamespace>): void {
+  for (const name of backup.storage.table('audit').keys()) {
+    if (!live.storage.table('audit').has(name))
+      draft.passOver({ path: `${backup.path}sys/audit/${name}`, reason: 'NotRestorable' });
+  }
+}

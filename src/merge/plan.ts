@@ -1,0 +1,106 @@
+/** Decides what goes from a backup into a fresh snapshot. It walks the namespaces of the backup. */
+import type { PartialSelection } from '../api/partial-restore.ts';
+import { Draft } from './draft.ts';
+import { planIdentities } from './identities/plan.ts';
+import type { MergeSides, PlacedMount, PlacedNamespace } from './inventory.ts';
+import { isBuiltInMount, newcomersAt, planMount, takeMount, takePlugins } from './plan-mounts.ts';
+import { planSingleEntries } from './plan-single-entries.ts';
+import { planPutBack } from './put-back.ts';
+import { writeRows } from './rows.ts';
+import type { MergeSources } from './sorted-entries.ts';
+
+/** A merge. It may be written only if it has no obstacles. */
+export type MergePlan = Pick<Draft, 'sides' | 'changes' | 'items' | 'obstacles' | 'skipped'>;
+
+/**
+ * Plans a merge. The snapshots are read only if a named mount still exists.
+ * @param now policies that have expired by then are not missing
+ * @throws {Failure} `UnknownLayout`, or `snapshot-unproven`
+ */
+export async function planMerge(
+  sides: MergeSides,
+  selection: PartialSelection,
+  sources: MergeSources,
+  now: Date,
+): Promise<MergePlan> {
+  const draft = planMissing(sides, selection, now);
+  if (draft.existing.length > 0) await planPutBack(draft, sources);
+  takePlugins(draft);
+  writeRows(draft);
+  return draft;
+}
+
+/** The first half of {@link planMerge}: what the live data lacks of a selection. */
+export function planMissing(sides: MergeSides, selection: PartialSelection, now: Date): Draft {
+  const draft = new Draft(sides, selection);
+  planInside(draft, { backup: sides.backup.root, live: sides.live.root }, selection.onlyMissing, now);
+  for (const path of draft.unmatched) {
+    const outer = sides.backup.mounts.values().find((mount) => canBeNamed(mount) && path.startsWith(mount.path));
+    draft.obstacles.push(outer ? { path, reason: 'InsideOf', outer: outer.path } : { path, reason: 'NotInBackup' });
+  }
+  for (const path of draft.unusedExceptions) draft.obstacles.push({ path, reason: 'NothingToLeaveOut' });
+  return draft;
+}
+
+const canBeNamed = (mount: PlacedMount): boolean => !isBuiltInMount(mount) || mount.row.path === 'identity/';
+
+/** A namespace that both sides have. @param takesAll whether all that is missing in it comes back */
+function planInside(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: boolean, now: Date): void {
+  const { backup, live } = both;
+  const closed = live.closed ?? backup.closed;
+  if (closed !== undefined) {
+    for (const path of draft.claimBelow(backup.path)) draft.obstacles.push({ path, reason: closed });
+    // A namespace that is being deleted is about to be missing.
+    if (takesAll && closed === 'BeingDeleted') draft.obstacles.push({ path: backup.path, reason: closed });
+    else if (takesAll) draft.passOver({ path: backup.path, reason: closed });
+    return;
+  }
+  planContents(draft, both, takesAll, now);
+  for (const child of backup.children) {
+    const twin = live.children.find(({ uuid }) => uuid === child.uuid);
+    const isWanted = draft.wants(child.path, takesAll);
+    if (twin === undefined) planLost(draft, child, both, isWanted);
+    else planInside(draft, { backup: child, live: twin }, isWanted, now);
+  }
+}
+
+function planContents(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: boolean, now: Date): void {
+  for (const mount of both.backup.mounts) {
+    if (!isBuiltInMount(mount) && draft.wants(mount.path, takesAll)) planMount(draft, mount, both.live);
+  }
+  const takesIdentities = draft.wants(`${both.backup.path}identity/`, takesAll);
+  const entityIds = takesIdentities ? planIdentities(draft, both) : new Set<string>();
+  planSingleEntries(draft, both, { takesAll, takesIdentities, entityIds, now });
+}
+
+/** A namespace that only the backup has, in one that both have. */
+function planLost(draft: Draft, lost: PlacedNamespace, parent: MergeSides<PlacedNamespace>, isWanted: boolean): void {
+  if (isWanted) {
+    const newcomers = newcomersAt(lost.path, parent.live);
+    for (const by of newcomers) draft.obstacles.push({ path: lost.path, reason: 'Taken', by });
+    takeNamespace(draft, lost, parent.backup);
+  }
+  for (const path of draft.claimBelow(lost.path)) draft.obstacles.push({ path, reason: 'InsideOf', outer: lost.path });
+}
+
+/** Its tokens, leases and cubbyholes were revoked with it, and stay so. */
+function takeNamespace(draft: Draft, namespace: PlacedNamespace, parent: PlacedNamespace): void {
+  const { path, uuid, closed, isLocked, storage } = namespace;
+  if (closed === 'BeingDeleted') {
+    draft.passOver({ path, reason: 'HalfDeletedInBackup' });
+    return;
+  }
+  if (closed === 'OwnSeal') return void draft.obstacles.push({ path, reason: closed });
+  draft.items.push({ kind: 'namespace', path, id: uuid, ...(isLocked && { untried: 'Locked' }) });
+  draft.copy(`${parent.storage.prefix}core/namespaces/${uuid}`);
+  // A deletion can leave entries behind.
+  const leftovers = draft.sides.live.survey.parts.keys().filter((part) => part.startsWith(storage.prefix));
+  for (const part of leftovers) draft.changes.dropped.add(part);
+  draft.changes.taken.add(storage.prefix);
+  for (const mount of namespace.mounts) {
+    if (isBuiltInMount(mount)) takeMount(draft, mount);
+    else if (draft.wants(mount.path, true)) planMount(draft, mount, undefined);
+  }
+  for (const child of namespace.children.filter((each) => draft.wants(each.path, true)))
+    takeNamespace(draft, child, namespace);
+}

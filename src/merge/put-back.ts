@@ -1,0 +1,73 @@
+/** Compares the named mounts that still exist with the backup, entry by entry. */
+import { createHash } from 'node:crypto';
+import { isSameJson } from '../base/json.ts';
+import { decodeKeyPart } from '../reader/namespace-storage.ts';
+import type { Draft } from './draft.ts';
+import type { MergeSides, PlacedMount } from './inventory.ts';
+import { irreplaceableIn } from './irreplaceable.ts';
+import { partOf } from './parts.ts';
+import { itemOfMount, lastingParts, takeMount } from './plan-mounts.ts';
+import { firstKeyOf, type MergeSources, SortedEntries } from './sorted-entries.ts';
+
+/** Plans those that differ, and refuses one that would lose a private key or a revocation. */
+export async function planPutBack(draft: Draft, sources: MergeSources): Promise<void> {
+  const comparisons = draft.existing.map((mount) => new MountComparison(draft, mount));
+  const byPart = new Map(comparisons.flatMap((each) => lastingParts(each.mount).map((part) => [part, each] as const)));
+  const pick = (key: string, value: Buffer): Buffer | undefined =>
+    byPart.has(partOf(key)) ? Buffer.from(value) : undefined;
+  await using backup = new SortedEntries(draft.sides.backup, sources.backup(), pick);
+  await using live = new SortedEntries(draft.sides.live, sources.live(), pick);
+  for (;;) {
+    if (backup.needsFill) await backup.fill();
+    if (live.needsFill) await live.fill();
+    const key = firstKeyOf(backup.head, live.head);
+    if (key === undefined) break;
+    byPart.get(partOf(key))?.add(key, { backup: backup.take(key), live: live.take(key) });
+  }
+  for (const comparison of comparisons) comparison.end();
+}
+
+class MountComparison {
+  readonly mount: PlacedMount;
+  readonly #draft: Draft;
+  readonly #counts = { disappearing: 0, changed: 0, returning: 0 };
+  readonly #lost = { key: [] as string[], revocation: [] as string[] };
+  readonly #digest = createHash('sha256');
+
+  constructor(draft: Draft, mount: PlacedMount) {
+    this.#draft = draft;
+    this.mount = mount;
+  }
+
+  add(key: string, values: MergeSides<Buffer | undefined>): void {
+    const { backup, live } = this.#draft.sides;
+    if (values.live === undefined) return void (this.#counts.returning += 1);
+    if (values.backup?.equals(values.live) === true) return;
+    const old = values.backup && backup.plaintext(key, values.backup);
+    // A live entry that is damaged holds nothing, and may be the reason for this restore.
+    const current = live.keyring.decrypt(key, values.live) ?? values.live;
+    if (old?.equals(current) === true) return;
+    this.#digest.update(values.live);
+    this.#addDifference(decodeKeyPart(key.slice(this.mount.folder.length)), current, old);
+  }
+
+  end(): void {
+    const [draft, mount] = [this.#draft, this.mount];
+    const twin = draft.sides.live.mounts.get(mount.row.uuid);
+    const hasOtherTuning = !isSameJson(mount.row, twin?.row);
+    if (!hasOtherTuning && Object.values(this.#counts).every((count) => count === 0)) return;
+    for (const what of ['key', 'revocation'] as const) {
+      const entries = this.#lost[what];
+      if (entries.length > 0) draft.obstacles.push({ path: mount.path, reason: 'Irreplaceable', what, entries });
+    }
+    takeMount(draft, mount);
+    const digest = this.#digest.update(JSON.stringify(twin?.row)).digest('hex').slice(0, 16);
+    const putBack = { ...this.#counts, hasOtherTuning, digest };
+    draft.items.push({ ...itemOfMount(draft, mount, twin?.namespace), putBack });
+  }
+
+  #addDifference(name: string, current: Buffer, old: Buffer | undefined): void {
+    this.#counts[old === undefined ? 'disappearing' : 'changed'] += 1;
+    for (const what of irreplaceableIn(this.mount.row.type, name, current, old)) this.#lost[what].push(name);
+  }
+}

@@ -1,0 +1,43 @@
+/** The objects outside mounts that are one entry each. */
+import type { PartialKind } from '../api/partial-restore.ts';
+
+/** Where the objects of one kind are. */
+export interface SingleKind {
+  readonly kind: PartialKind;
+  /** Relative to the namespace, or to its identity store. */
+  readonly folder: string;
+  readonly isInIdentityStore?: true;
+  /** The same folder in the API. */
+  readonly path: string;
+}
+
+/** The entries of external plugins, by type of plugin, name and version. */
+export const PLUGIN_CATALOG = 'core/plugin-catalog/';
+/** The methods for MFA at login, by their IDs. */
+export const MFA_METHODS = 'sys/login-mfa/method/';
+/** The keys for TOTP at login, by the IDs of method and entity. */
+export const MFA_KEYS = 'sys/mfa/totpkeys/';
+/** In an identity store: the public keys for OIDC, by the IDs that the named keys have for them. */
+export const OIDC_PUBLIC_KEYS = 'oidc_tokens/public_keys/';
+
+const oidc = (folder: string, name: string): SingleKind => ({
+  kind: 'oidc',
+  folder,
+  isInIdentityStore: true,
+  path: `identity/oidc/${name}/`,
+});
+
+/** All kinds that a merge knows. */
+export const SINGLE_KINDS: readonly SingleKind[] = [
+  { kind: 'policy', folder: 'sys/policy/', path: 'sys/policies/acl/' },
+  { kind: 'passwordPolicy', folder: 'sys/password_policy/', path: 'sys/policies/password/' },
+  { kind: 'tokenRole', folder: 'sys/token/roles/', path: 'auth/token/roles/' },
+  { kind: 'plugin', folder: PLUGIN_CATALOG, path: 'sys/plugins/catalog/' },
+  { kind: 'workflow', folder: 'sys/workflows/', path: 'sys/workflows/manage/' },
+  { kind: 'quota', folder: 'sys/quotas/rate-limit/', path: 'sys/quotas/rate-limit/' },
+  { kind: 'mfa', folder: MFA_METHODS, path: 'identity/mfa/method/' },
+  { kind: 'mfa', folder: 'sys/login-mfa/enforcement/', path: 'identity/mfa/login-enforcement/' },
+  oidc('oidc_tokens/named_keys/', 'key'),
+  oidc('oidc_tokens/roles/', 'role'),
+  ...['assignment', 'client', 'provider', 'scope'].map((name) => oidc(`oidc_provider/${name}/`, name)),
+];

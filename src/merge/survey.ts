@@ -1,0 +1,56 @@
+/** The first pass over a snapshot, which needs no key. */
+import type { VerifiedArchive } from '../archive/archive.ts';
+import { entrySize } from '../archive/state.ts';
+import { EntryStream } from '../reader/entry-stream.ts';
+import { UnknownLayout } from '../reader/failures.ts';
+import { isCoreEntry } from '../reader/namespace-storage.ts';
+import { namespacePrefixOf, partOf } from './parts.ts';
+import { MFA_KEYS, SINGLE_KINDS } from './single-entries.ts';
+
+/** What a plan needs of a snapshot. */
+export interface SnapshotSurvey {
+  readonly archive: VerifiedArchive;
+  /** The size of each part: see {@link partOf}. */
+  readonly parts: ReadonlyMap<string, { readonly entries: number; readonly bytes: number }>;
+  /** Its keys, tables, policies and identities, still encrypted. */
+  readonly held: ReadonlyMap<string, Buffer>;
+}
+
+/** Buckets of identities are entries of at most 1 MiB by default, and a namespace has 256 for its entities. */
+const MAX_HELD_MIB = 512;
+const HELD_FOLDERS = [MFA_KEYS, ...SINGLE_KINDS.flatMap((kind) => (kind.isInIdentityStore ? [] : kind.folder))];
+/** Without a key, only these names show an identity store. */
+const OF_IDENTITY_STORE = /^logical\/[^/]+\/(?:packer\/(?:[a-z-]+\/)?buckets|oidc_tokens|oidc_provider)\//;
+
+/**
+ * Verifies a snapshot, measures its parts, and keeps the entries that a plan reads.
+ * @param chunks each is done with before the next is requested
+ * @throws {Failure} `snapshot-unproven`, or {@link UnknownLayout}
+ */
+export async function surveySnapshot(chunks: AsyncIterable<Buffer>): Promise<SnapshotSurvey> {
+  const parts = new Map<string, { entries: number; bytes: number }>();
+  const held = new Map<string, Buffer>();
+  let heldBytes = 0;
+  await using stream = new EntryStream(chunks, (key, value) => {
+    const part = partOf(key);
+    const size = parts.get(part) ?? { entries: 0, bytes: 0 };
+    if (size.entries === 0) parts.set(part, size);
+    size.entries += 1;
+    size.bytes += entrySize(key, value);
+    if (!isHeld(key.slice(namespacePrefixOf(key).length))) return;
+    heldBytes += value.length;
+    if (heldBytes > MAX_HELD_MIB * 2 ** 20)
+      throw new UnknownLayout(`has more than ${MAX_HELD_MIB} MiB of tables, policies and identities`);
+    held.set(key, Buffer.from(value));
+  });
+  for (;;) {
+    const archive = await stream.advance();
+    if (archive !== undefined) return { archive, parts, held };
+  }
+}
+
+/** @param key relative to its namespace */
+function isHeld(key: string): boolean {
+  if (key.startsWith('logical/')) return OF_IDENTITY_STORE.test(key);
+  return isCoreEntry(key) || HELD_FOLDERS.some((folder) => key.startsWith(folder));
+}
