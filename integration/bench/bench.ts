@@ -19,6 +19,7 @@ import { benchChanges } from './changes.ts';
 import { benchCopies } from './copies.ts';
 import { benchHistory } from './history.ts';
 import type { Usage } from './measure.ts';
+import { benchPartial } from './partial.ts';
 import { benchReading } from './reading.ts';
 import { type Bench, measureExecutor } from './setup.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
@@ -63,7 +64,15 @@ async function main(): Promise<void> {
   };
   const machine = `${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, load ${loadavg()[0]?.toFixed(1)}`;
   process.stdout.write(`Node ${process.version}, ${IMAGES.openbao}, ${machine}\n`);
-  for (const section of [benchStart, benchTransfers, benchReading, benchChanges, benchCopies, benchHistory])
+  for (const section of [
+    benchStart,
+    benchTransfers,
+    benchReading,
+    benchPartial,
+    benchChanges,
+    benchCopies,
+    benchHistory,
+  ])
     await section(bench);
 }
 

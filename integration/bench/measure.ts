@@ -52,13 +52,21 @@ function childrenCpuSeconds(): number {
   return (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND;
 }
 
+/** The largest resident size that a process has had, without its children. */
+export function ownPeakOf(pid: string): number {
+  return Number(/VmHWM:\s+(\d+)/.exec(readOfProcess(pid, 'status'))?.[1] ?? 0) * 1_024;
+}
+
 function peakOf(pid: string): number {
+  const children = readOfProcess(pid, `task/${pid}/children`).match(/\d+/g) ?? [];
+  return Math.max(ownPeakOf(pid), ...children.map(peakOf));
+}
+
+function readOfProcess(pid: string, file: string): string {
   try {
-    const own = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0);
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').match(/\d+/g) ?? [];
-    return Math.max(own * 1_024, ...children.map(peakOf));
+    return readFileSync(`/proc/${pid}/${file}`, 'latin1');
   } catch {
     // It has just ended.
-    return 0;
+    return '';
   }
 }

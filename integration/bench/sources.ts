@@ -49,9 +49,12 @@ export function realSource(bytes: number, hasLargeSecrets: boolean): Promise<Sou
   return sourceWith(secretsOfSize(bytes));
 }
 
-/** A real OpenBao with these secrets. It has read a sample of them back. */
-export function sourceWith(secrets: ManySecrets): Promise<Source> {
-  return filledSource((server, source) => loadSecrets(server, source, secrets));
+/** A real OpenBao with these secrets. It has read a sample of them back. `before` runs while it has none. */
+export function sourceWith(secrets: ManySecrets, before?: (server: OpenBaoServer) => Promise<void>): Promise<Source> {
+  return filledSource(async (server, source) => {
+    await before?.(server);
+    await loadSecrets(server, source, secrets);
+  });
 }
 
 async function filledSource(fill: (server: OpenBaoServer, source: Source) => Promise<void>): Promise<Source> {

@@ -63,6 +63,20 @@ async function expectAppRoleLogin(role: string, secretId: string): Promise<void>
 /** What earlier cases have printed. */
 const printed = { writeBack: '', role: '' };
 
+/** Saves a snapshot, and returns the command that restores some paths of it. */
+async function partialRestoreOf(...paths: string[]): Promise<string> {
+  await succeed('bao operator raft snapshot save partial.snap');
+  return `backup-executor restore ./partial.snap --only=${paths.join(' --only=')}`;
+}
+/** Returns its ID, the accessor of its alias, and the ID of that. */
+async function createTakenEntity(): Promise<string[]> {
+  const made = await inTeam(`id=$(bao write -field=id identity/entity name=taken)
+    of=$(bao read -field=accessor sys/auth/taken)
+    echo $id $of $(bao write -field=id identity/entity-alias name=app canonical_id=$id mount_accessor=$of)`);
+  return made.split(' ');
+}
+const taken = { old: [''], new: [''], restore: '' };
+
 testCommands(runnerOf(BAO, type), {
   readSecret: async (run) => expect(await run(ANY_SECRET, { fill: { PATH: 'team/gone/db' } })).toContain('kept'),
   readMetadata: async (run) => expect(await run(secret)).toContain('owner:the team'),
@@ -204,6 +218,46 @@ testCommands(runnerOf(BAO, type), {
     const wrapped = await inTeam('bao write -f -field=wrapping_token -wrap-ttl=1m auth/approle/role/app/secret-id');
     const secretId = await run({ field: 'secret_id' }, { fill: { 'WRAPPING-TOKEN': wrapped } });
     await expectAppRoleLogin('app', secretId.trim());
+  },
+
+  async moveMount(run) {
+    await inTeam(
+      'bao secrets enable -path=taken kv; bao auth enable -path=taken userpass; bao write taken/db value=old',
+    );
+    const restore = await partialRestoreOf('team/taken', 'team/auth/taken');
+    await inTeam(`bao secrets disable taken; bao secrets enable -path=taken kv; bao write taken/db value=new
+      bao auth disable taken; bao auth enable -path=taken approle`);
+    const printedBy = await provoke(restore);
+    await run({ from: 'team/taken/', to: 'team/new-taken/' }, { printedBy, env: { BAO_NAMESPACE: 'team' } });
+    await run({ from: 'team/auth/taken/', to: 'team/auth/new-taken/' }, { printedBy });
+    await succeed(restore);
+    expect([await valueAt('taken/db'), await valueAt('new-taken/db')]).toEqual(['old', 'new']);
+    expect(await inTeam('bao auth list')).toMatch(/^new-taken\/ +approle[^]*^taken\/ +userpass/m);
+  },
+  async movePolicy(run) {
+    await inTeam(`echo '# old' | bao policy write taken -; echo '# other' | bao policy write new-taken -`);
+    const restore = await partialRestoreOf('team/sys/policies/acl/taken');
+    await inTeam(`echo '# new' | bao policy write taken -`);
+    await run({ namespace, from: 'taken', to: 'new-new-taken' }, { printedBy: await provoke(restore) });
+    await succeed(restore);
+    expect(await inTeam('bao policy read taken; bao policy read new-new-taken')).toBe('# old\n# new');
+  },
+  async renameIdentity(run) {
+    taken.old = await createTakenEntity();
+    taken.restore = await partialRestoreOf('team/identity');
+    await inTeam('bao delete identity/entity/name/taken');
+    taken.new = await createTakenEntity();
+    const [id = ''] = taken.new;
+    await run({ namespace, of: 'entity', id, name: `new-${id}` }, { printedBy: await provoke(taken.restore) });
+    expect(await inTeam(`bao read -field=name identity/entity/id/${id}`)).toBe(`new-${id}`);
+  },
+  async renameAlias(run) {
+    const [ownerId = '', accessor = '', id = ''] = taken.new;
+    const printedBy = await provoke(taken.restore);
+    await run({ namespace, of: 'entity', id, name: `new-${id}`, ownerId, accessor }, { printedBy });
+    await succeed(taken.restore);
+    const lookUp = `bao write -field=id identity/lookup/entity alias_name=app alias_mount_accessor=${accessor}`;
+    expect(await inTeam(lookUp)).toBe(taken.old[0]);
   },
 
   async copyPolicy(run) {

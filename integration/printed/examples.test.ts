@@ -113,6 +113,7 @@ test.each(EXAMPLES)('%s does what it says', async (example) => {
   const isShamir = example.includes('--unseal-keys-file');
   const loses = ['recover', 'restore'].includes(command);
   if (loses) await (isShamir ? shamir() : server()).shell('bao delete secret/app/db');
+  if (example.includes('--only-missing')) await server().shell('bao secrets disable secret');
   const typed = example
     .replace('kqzmtbxw', isShamir ? made.shamirId : made.id)
     .replace('bao.yaml', isShamir ? 'shamir.yaml' : 'bao.yaml')

@@ -169,6 +169,22 @@ testCommands(runnerOf(EXECUTOR_COMMANDS, type), {
     await succeed(`backup-executor restore --dry-run ${live()}`);
     expect(await password()).toBe('later');
   },
+  async allowLostWrites(run) {
+    const backup = await backUp();
+    await bao('bao secrets disable apps');
+    const write = { method: 'POST', headers: { 'x-vault-token': server().token }, body: '{"a":1}' };
+    await machine().startNode(`(async () => { while (!fs.existsSync('/var/tmp/stop'))
+      await fetch('${server().address}/v1/secret/busy', ${JSON.stringify(write)})
+        .then(() => timers.promises.setTimeout(20)) })()`);
+    const completedBy = await provoke(`backup-executor restore ${backup} --only=apps ${live()} ${sealFile()}`);
+    expect(completedBy).toMatch(/nothing was restored: clients are writing: \d+ entries .* s after 5 snapshots/);
+    await run(
+      { command: 'restore', operands: [backup], flags: ['--only=apps', '--allow-lost-writes'] },
+      { completedBy },
+    );
+    await succeed('touch stop');
+    expect(await password()).toBe('later');
+  },
   async prune(run) {
     // The container's shared memory is a small file system.
     const small = '--provider=file --bucket=/dev/shm --cluster=shop';

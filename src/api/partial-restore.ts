@@ -104,6 +104,6 @@ export function describeWindow({ from, until, lostEntries }: WriteWindow): strin
   const times = `between ${from} and ${until} (${Date.parse(until) - Date.parse(from)} ms)`;
   return lostEntries === 0
     ? `No write came up to the last check. Only a request that ran ${times} can have lost its write.`
-    : `The writes of requests that ran ${times} are lost: ${lostEntries} Raft entries up to the last check. ` +
+    : `The writes of requests that ran ${times} are lost. Raft entries up to the last check: ${lostEntries}. ` +
         'The audit log has those requests.';
 }

@@ -4,6 +4,7 @@ import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
 import { keyChangesSchema } from './key-changes.ts';
 import { lossListSchema } from './losses.ts';
+import { partialPlanSchema, partialResultSchema } from './partial-restore.ts';
 import { previewSchema } from './preview.ts';
 import { productSchema } from './product.ts';
 import { protectionSchema, splitPoliciesSchema } from './protection.ts';
@@ -323,6 +324,9 @@ const resultSchema = z.looseObject({
   sandboxNotes: z.array(z.string()).optional().catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
+  /** For `restore --only` and `--only-missing`, in place of `restored`: no reader may take it for a whole restore. */
+  partial: partialResultSchema.optional().catch(undefined),
+  partialPlan: partialPlanSchema.optional().catch(undefined),
   /** For `restore --dry-run` with keys, and `compare BACKUP live`: what a restore would change. */
   preview: previewSchema.optional().catch(undefined),
   /** For `restore --dry-run` with keys: why there is no `preview`. The run succeeds all the same. */

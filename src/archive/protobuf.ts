@@ -71,7 +71,7 @@ function valueAt(message: Buffer, tag: Varint): { readonly start: number; readon
 }
 
 /** A message without those length-delimited fields of a number that match. All other bytes stay. It must be valid. */
-export function withoutFields(message: Buffer, number: number, matches: (value: Buffer) => boolean): Buffer {
+export function dropFields(message: Buffer, number: number, matches: (value: Buffer) => boolean): Buffer {
   const kept: Buffer[] = [];
   for (let at = 0, tag = varintAt(message, 0); tag !== undefined; tag = varintAt(message, at)) {
     const { start, end } = valueAt(message, tag);

@@ -156,12 +156,18 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
   {
     name: 'restore',
     only: 'backup-executor',
-    success: 'OpenBao accepted the snapshot, and the servers are back; with --dry-run, the checks have passed',
+    success:
+      'OpenBao accepted the snapshot, and the servers are back; ' +
+      'with --dry-run, the checks have passed; in a partial restore, the cluster has what was asked for',
     general: [...SERVER, ...READ, ...WRITE, 'yielded', 'restore-unsettled', 'restore-dropped', 'network-open'],
     own: {
       'restore-refused':
         'nothing was sent, because the backup does not fit the servers or the keys do not open it; ' +
-        'or OpenBao or a proxy refused the snapshot. The data is unchanged',
+        'or OpenBao or a proxy refused the snapshot; ' +
+        'or a partial restore found a place taken, a key that it would lose, or clients that write. ' +
+        'The data is unchanged',
+      'rehearsal-failed':
+        'in a partial restore, the seal does not open the live data, or the sandbox fails on the merged data',
     },
     also: { config: 'it is not certain which backup is meant, or there is no terminal to ask on' },
     note: 'After 1, 3, 15 or 42, or if the error says so, the data may be replaced: check it before you try again.',

@@ -160,3 +160,8 @@ export function exitCodesTopic(program: CommandProgram): HelpTopic {
 function exitItem(code: FailureCode, means: string): [term: string, description: string] {
   return [String(FAILURES[code].exit).padStart(2), `${code}: ${means}`];
 }
+
+/** The parser of an option that can be repeated. Without it, commander keeps only the last value. */
+export function collectRepeated(value: string, earlier: readonly string[] = []): string[] {
+  return [...earlier, value];
+}

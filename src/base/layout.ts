@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { joinWords, toned, type Words } from './words.ts';
+import { joinWords, paragraph, toned, type Words } from './words.ts';
 
 /** Columns that every terminal has. */
 export const WIDTH = 80;
@@ -68,4 +68,9 @@ export function printable(text: string): string {
 /** The lines of a heading with a list of items below it. */
 export function itemList(heading: string, items: readonly string[], indent: number): string[] {
   return [wrap(heading, indent), ...items.map((item) => wrap(item, indent + 2, '-'.padStart(indent + 1)))];
+}
+
+/** Sentences of a plan under one label, which a terminal wraps. */
+export function section(label: string, sentences: readonly Words[]): Words[] {
+  return sentences.map((text, index) => paragraph((index === 0 ? label : '').padEnd(8), text));
 }

@@ -44,6 +44,8 @@ export class Draft {
   readonly rows: PlacedMount[] = [];
   /** The named mounts that still exist. */
   readonly existing: PlacedMount[] = [];
+  /** The paths of the namespaces whose API is locked in the merged data. */
+  readonly locked: string[] = [];
   /** The named paths that no item of the backup has had so far. */
   readonly unmatched: Set<string>;
   /** The same for the paths that are left out. */
@@ -79,6 +81,11 @@ export class Draft {
   wants(path: string, isImplied: boolean): boolean {
     const isExcepted = this.isExcepted(path);
     return this.isNamed(path) || (isImplied && !isExcepted);
+  }
+
+  /** Adds a line to the plan. */
+  list(item: PartialItem): void {
+    this.items.push(this.locked.some((path) => item.path.startsWith(path)) ? { untried: 'Locked', ...item } : item);
   }
 
   /** Refuses an item if it is named, and otherwise notes that it is left out. */

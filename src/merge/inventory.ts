@@ -15,7 +15,7 @@ export interface PlacedMount {
   readonly path: string;
   /** The beginning of the keys of its entries. */
   readonly folder: string;
-  readonly namespace: Pick<PlacedNamespace, 'path' | 'storage' | 'isLocked'>;
+  readonly namespace: Pick<PlacedNamespace, 'storage'>;
 }
 
 /** A namespace. */
@@ -26,7 +26,7 @@ export interface PlacedNamespace {
   readonly storage: NamespaceStorage;
   /** Why nothing is known of its mounts and children. */
   readonly closed: 'OwnSeal' | 'BeingDeleted' | undefined;
-  /** Whether its API, or that of a namespace above it, is locked. */
+  /** Whether its API is locked, and with it that of all namespaces below it. */
   readonly isLocked: boolean;
   readonly mounts: readonly PlacedMount[];
   readonly children: readonly PlacedNamespace[];
@@ -50,7 +50,7 @@ export class SnapshotInventory {
       const prefix = namespacePrefixOf(key);
       this.#storage(prefix).entries.set(key.slice(prefix.length), value);
     }
-    this.root = this.#place({ path: '', uuid: '', tainted: false, unlock_key: '' }, false);
+    this.root = this.#place({ path: '', uuid: '', tainted: false, unlock_key: '' });
     // The identity store always has some.
     if (!survey.parts.has(identityFolderOf(this.root)))
       throw new UnknownLayout('has no data of secrets engines where it is expected');
@@ -75,9 +75,9 @@ export class SnapshotInventory {
     return storage;
   }
 
-  #place({ path, uuid, tainted, unlock_key: unlockKey }: ChildNamespace, isInLocked: boolean): PlacedNamespace {
+  #place({ path, uuid, tainted, unlock_key: unlockKey }: ChildNamespace): PlacedNamespace {
     const storage = this.#storage(uuid === '' ? '' : `namespaces/${uuid}/`);
-    const namespace = { path, uuid, storage, isLocked: isInLocked || unlockKey !== '' };
+    const namespace = { path, uuid, storage, isLocked: unlockKey !== '' };
     if (tainted || storage.hasOwnSeal)
       return { ...namespace, closed: tainted ? 'BeingDeleted' : 'OwnSeal', mounts: [], children: [] };
     const mounts = (['mounts', 'auth'] as const).flatMap((table) =>
@@ -93,7 +93,7 @@ export class SnapshotInventory {
       if (this.mounts.has(mount.row.uuid)) throw new UnknownLayout('has two mounts with one UUID');
       this.mounts.set(mount.row.uuid, mount);
     }
-    const children = storage.children().map((child) => this.#place(child, namespace.isLocked));
+    const children = storage.children().map((child) => this.#place(child));
     return { ...namespace, closed: undefined, mounts, children };
   }
 }

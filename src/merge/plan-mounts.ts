@@ -23,7 +23,7 @@ export function planMount(draft: Draft, mount: PlacedMount, around: PlacedNamesp
   else if (twin === undefined) {
     for (const by of around ? newcomersAt(path, around) : []) draft.obstacles.push({ path, reason: 'Taken', by });
     takeMount(draft, mount);
-    draft.items.push(itemOfMount(draft, mount, around));
+    draft.list(itemOfMount(draft, mount));
   } else if (twin.row.tainted) draft.obstacles.push({ path, reason: 'BeingDeleted' });
   else if (twin.path !== path || twin.folder !== mount.folder)
     draft.passOver({ path, reason: 'Moved', mounts: { backup: mount, live: twin } });
@@ -60,12 +60,10 @@ export function takeMount(draft: Draft, mount: PlacedMount): void {
 }
 
 /** A mount as a plan shows it. */
-export function itemOfMount(draft: Draft, mount: PlacedMount, around?: PlacedMount['namespace']): PartialItem {
+export function itemOfMount(draft: Draft, mount: PlacedMount): PartialItem {
   const { path, folder, row } = mount;
   const countOf = (part: string): number => draft.sides.backup.survey.parts.get(part)?.entries ?? 0;
   const counted = COUNTED_FOLDERS.find(({ types }) => types.some((type) => type === row.type));
-  const isLocked = (around ?? mount.namespace).isLocked;
-  const untried = isLocked ? 'Locked' : pluginOf(draft, mount) ? 'ExternalPlugin' : undefined;
   return {
     kind: kindOfMount(mount),
     path,
@@ -73,7 +71,7 @@ export function itemOfMount(draft: Draft, mount: PlacedMount, around?: PlacedMou
     type: row.type,
     entries: lastingParts(mount).reduce((sum, part) => sum + countOf(part), 0),
     ...(counted && { [counted.what]: countOf(folder + counted.folder) }),
-    ...(untried && { untried }),
+    ...(pluginOf(draft, mount) !== undefined && { untried: 'ExternalPlugin' }),
   };
 }
 
@@ -89,6 +87,6 @@ export function takePlugins(draft: Draft): void {
     const key = PLUGIN_CATALOG + encodeKeyPart(name);
     if (draft.sides.live.survey.held.has(key) || draft.changes.written.has(key)) continue;
     draft.copy(key);
-    draft.items.push({ kind: 'plugin', path: `sys/plugins/catalog/${name}` });
+    draft.list({ kind: 'plugin', path: `sys/plugins/catalog/${name}`, untried: 'ExternalPlugin' });
   }
 }

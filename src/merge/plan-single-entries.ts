@@ -1,9 +1,16 @@
 /** Decides about the policies, and the other objects of one entry each, in a namespace that both sides have. */
 import * as z from 'zod';
+import { bytesField } from '../archive/protobuf.ts';
 import { parseJson } from '../base/json.ts';
 import { decodeKeyPart } from '../reader/namespace-storage.ts';
 import type { Draft } from './draft.ts';
-import { identityFolderOf, keysBelow, type MergeSides, type PlacedNamespace } from './inventory.ts';
+import {
+  identityFolderOf,
+  keysBelow,
+  type MergeSides,
+  type PlacedNamespace,
+  type SnapshotInventory,
+} from './inventory.ts';
 import { MFA_KEYS, MFA_METHODS, OIDC_PUBLIC_KEYS, SINGLE_KINDS, type SingleKind } from './single-entries.ts';
 
 /** What comes back without being named. */
@@ -35,32 +42,43 @@ const fieldsIn = (plaintext: Buffer): z.output<typeof fieldsSchema> =>
 
 /** Plans them all. */
 export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace>, implied: Implied): void {
-  const { path: namespace, storage } = both.backup;
-  for (const { kind, folder: relative, isInIdentityStore, path: inApi } of SINGLE_KINDS) {
-    const folder = (isInIdentityStore ? identityFolderOf(both.backup) : storage.prefix) + relative;
-    const isImplied = inApi.startsWith('identity/') ? implied.takesIdentities : implied.takesAll;
-    for (const key of keysBelow(both.backup, folder)) {
-      const name = decodeKeyPart(key.slice(folder.length));
-      const single = { kind, key, name, path: namespace + inApi + name };
-      if (!draft.wants(single.path, isImplied)) continue;
-      if (draft.sides.live.survey.held.has(key)) planExisting(draft, single, namespace);
-      else planLost(draft, single, both, implied.now);
+  const namespace = both.backup.path;
+  for (const kind of SINGLE_KINDS) {
+    const isImplied = kind.path.startsWith('identity/') ? implied.takesIdentities : implied.takesAll;
+    const living = new Map(singlesOf(draft.sides.live, both.live, kind).map((single) => [single.name, single]));
+    const all = singlesOf(draft.sides.backup, both.backup, kind);
+    for (const single of all.filter(({ path }) => draft.wants(path, isImplied))) {
+      const twin = living.get(single.name);
+      if (twin === undefined) planLost(draft, single, both.backup, implied.now);
+      else planExisting(draft, { backup: single, live: twin }, namespace);
     }
   }
   takeMfaKeys(draft, both.backup, implied.entityIds);
   if (implied.takesAll) noteAuditDevices(draft, both);
 }
 
-function planExisting(draft: Draft, { kind, key, name, path }: Single, namespace: string): void {
+function singlesOf(side: SnapshotInventory, namespace: PlacedNamespace, where: SingleKind): Single[] {
+  const { kind, isInIdentityStore, nameField } = where;
+  const folder = (isInIdentityStore ? identityFolderOf(namespace) : namespace.storage.prefix) + where.folder;
+  return keysBelow(namespace, folder).map((key) => {
+    const name = nameField
+      ? String(bytesField(side.plaintext(key), nameField))
+      : decodeKeyPart(key.slice(folder.length));
+    return { kind, key, name, path: namespace.path + where.path + name };
+  });
+}
+
+function planExisting(draft: Draft, singles: MergeSides<Single>, namespace: string): void {
+  const { kind, name, path } = singles.backup;
   if (!draft.isNamed(path)) return;
-  const [old, live] = [draft.sides.backup, draft.sides.live].map((side) => {
-    const plaintext = side.plaintext(key);
+  const [old, live] = (['backup', 'live'] as const).map((side) => {
+    const plaintext = draft.sides[side].plaintext(singles[side].key);
     return fieldsIn(plaintext).Raw ?? plaintext.toString('latin1');
   });
   if (old !== live) draft.obstacles.push({ path, reason: 'Taken', by: { kind, namespace, name } });
 }
 
-function planLost(draft: Draft, { kind, key, path }: Single, both: MergeSides<PlacedNamespace>, now: Date): void {
+function planLost(draft: Draft, { kind, key, path }: Single, namespace: PlacedNamespace, now: Date): void {
   // Two quotas for one path fail every request there, and a sandbox runs without quotas.
   if (kind === 'quota') {
     draft.passOver({ path, reason: 'NotRestorable' });
@@ -75,8 +93,8 @@ function planLost(draft: Draft, { kind, key, path }: Single, both: MergeSides<Pl
     return;
   }
   draft.copy(key);
-  draft.items.push({ kind, path, ...(both.live.isLocked && { untried: 'Locked' }) });
-  const publicKeys = (ring ?? []).map(({ key_id: id }) => identityFolderOf(both.backup) + OIDC_PUBLIC_KEYS + id);
+  draft.list({ kind, path, ...(kind === 'plugin' && { untried: 'ExternalPlugin' }) });
+  const publicKeys = (ring ?? []).map(({ key_id: id }) => identityFolderOf(namespace) + OIDC_PUBLIC_KEYS + id);
   for (const publicKey of publicKeys.filter((each) => backup.survey.held.has(each))) draft.copy(publicKey);
 }
 

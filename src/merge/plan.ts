@@ -65,6 +65,7 @@ function planInside(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: b
 }
 
 function planContents(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: boolean, now: Date): void {
+  if (both.live.isLocked) draft.locked.push(both.live.path);
   for (const mount of both.backup.mounts) {
     if (!isBuiltInMount(mount) && draft.wants(mount.path, takesAll)) planMount(draft, mount, both.live);
   }
@@ -91,7 +92,8 @@ function takeNamespace(draft: Draft, namespace: PlacedNamespace, parent: PlacedN
     return;
   }
   if (closed === 'OwnSeal') return void draft.obstacles.push({ path, reason: closed });
-  draft.items.push({ kind: 'namespace', path, id: uuid, ...(isLocked && { untried: 'Locked' }) });
+  if (isLocked) draft.locked.push(path);
+  draft.list({ kind: 'namespace', path, id: uuid });
   draft.copy(`${parent.storage.prefix}core/namespaces/${uuid}`);
   // A deletion can leave entries behind.
   const leftovers = draft.sides.live.survey.parts.keys().filter((part) => part.startsWith(storage.prefix));

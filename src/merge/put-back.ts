@@ -63,7 +63,7 @@ class MountComparison {
     takeMount(draft, mount);
     const digest = this.#digest.update(JSON.stringify(twin?.row)).digest('hex').slice(0, 16);
     const putBack = { ...this.#counts, hasOtherTuning, digest };
-    draft.items.push({ ...itemOfMount(draft, mount, twin?.namespace), putBack });
+    draft.list({ ...itemOfMount(draft, mount), putBack });
   }
 
   #addDifference(name: string, current: Buffer, old: Buffer | undefined): void {

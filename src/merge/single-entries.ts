@@ -9,6 +9,8 @@ export interface SingleKind {
   readonly isInIdentityStore?: true;
   /** The same folder in the API. */
   readonly path: string;
+  /** Set if the key has an ID, and the name is this field of a protobuf message. */
+  readonly nameField?: number;
 }
 
 /** The entries of external plugins, by type of plugin, name and version. */
@@ -33,10 +35,10 @@ export const SINGLE_KINDS: readonly SingleKind[] = [
   { kind: 'passwordPolicy', folder: 'sys/password_policy/', path: 'sys/policies/password/' },
   { kind: 'tokenRole', folder: 'sys/token/roles/', path: 'auth/token/roles/' },
   { kind: 'plugin', folder: PLUGIN_CATALOG, path: 'sys/plugins/catalog/' },
-  { kind: 'workflow', folder: 'sys/workflows/', path: 'sys/workflows/manage/' },
+  { kind: 'workflow', folder: 'workflows/', path: 'sys/workflows/manage/' },
   { kind: 'quota', folder: 'sys/quotas/rate-limit/', path: 'sys/quotas/rate-limit/' },
   { kind: 'mfa', folder: MFA_METHODS, path: 'identity/mfa/method/' },
-  { kind: 'mfa', folder: 'sys/login-mfa/enforcement/', path: 'identity/mfa/login-enforcement/' },
+  { kind: 'mfa', folder: 'sys/login-mfa/enforcement/', path: 'identity/mfa/login-enforcement/', nameField: 1 },
   oidc('oidc_tokens/named_keys/', 'key'),
   oidc('oidc_tokens/roles/', 'role'),
   ...['assignment', 'client', 'provider', 'scope'].map((name) => oidc(`oidc_provider/${name}/`, name)),

@@ -109,9 +109,19 @@ export async function postSnapshot(
   snapshot: SnapshotToRestore,
   options: PostOptions,
 ): Promise<PostedSnapshot> {
-  const { force, sealType, signal } = options;
+  const marker = await leaveMarker(leader, token, options.signal).catch(withoutMarker);
+  await postUnmarked(leader, token, snapshot, options);
+  return { marker };
+}
+
+/** {@link postSnapshot} for a caller that leaves the mark itself. */
+export async function postUnmarked(
+  leader: OpenBaoNode,
+  token: string,
+  snapshot: SnapshotToRestore,
+  { force, sealType, signal }: PostOptions,
+): Promise<void> {
   const path = restorePath(force);
-  const marker = await leaveMarker(leader, token, signal).catch(withoutMarker);
   const connection = await pinConnection(leader, signal);
   try {
     const response = await upload(connection, { path, token, snapshot, signal });
@@ -128,7 +138,6 @@ export async function postSnapshot(
       };
       throw restoreRefused(refusal, sealType);
     }
-    return { marker };
   } catch (error) {
     if (signal.aborted) throw asFailure(signal.reason, 'interrupted').with({ cause: signal.reason, ...MAY_BE_APPLIED });
     if (error instanceof Failure) throw error;
@@ -210,7 +219,7 @@ async function sendBody(request: ClientRequest, chunks: AsyncIterable<Buffer>): 
 }
 
 /** A restore can do without its mark, unless nothing reaches the server. */
-function withoutMarker(error: unknown): undefined {
+export function withoutMarker(error: unknown): undefined {
   if (error instanceof Failure && ['server-failed', 'no-leader', 'server-sealed'].includes(error.code))
     return undefined;
   throw error;

@@ -30,6 +30,10 @@ interface OfAlias extends InNamespace {
   /** That of the auth method which it gets. */
   readonly accessor: string;
 }
+interface Renaming extends OfProgram {
+  readonly from: string;
+  readonly to: string;
+}
 interface Unsealing extends OfProgram {
   readonly migrate?: boolean | undefined;
   readonly address?: string;
@@ -113,6 +117,27 @@ export const BAO = {
     const kept = of === 'group' ? [`name=${name}`, `canonical_id=${ownerId}`] : [];
     return sh`bao write ${within(where)} ${`identity/${of}-alias/id/${id}`} mount_accessor=${accessor} ${kept}`;
   },
+
+  // What is in the way of a partial restore
+  /** Takes paths from the root namespace, whatever BAO_NAMESPACE says. */
+  moveMount: ({ program = 'bao', from, to }: Renaming): string =>
+    sh`${program} ${/(^|\/)auth\//.test(from) ? 'auth' : 'secrets'} move -namespace=/ ${operands(from, to)}`,
+  movePolicy: ({ program = 'bao', from, to, ...where }: Renaming & InNamespace): string => {
+    const policy = (verb: string, name: string): string =>
+      sh`${program} policy ${verb} ${within(where)} ${operands(name)}`;
+    return `${policy('read', from)} | ${policy('write', to)} - && ${policy('delete', from)}`;
+  },
+  renameIdentity: ({
+    program = 'bao',
+    of,
+    id,
+    name,
+    ...where
+  }: OfProgram & Omit<OfAlias, 'ownerId' | 'accessor'>): string =>
+    sh`${program} write ${within(where)} ${`identity/${of}/id/${id}`} name=${name}`,
+  renameAlias: ({ program = 'bao', of, id, name, ownerId, accessor, ...where }: OfProgram & OfAlias): string =>
+    sh`${program} write ${within(where)} ${`identity/${of}-alias/id/${id}`} name=${name} ` +
+    sh`canonical_id=${ownerId} mount_accessor=${accessor}`,
 
   // Logins and tokens
   logIn: (): string => 'bao login',

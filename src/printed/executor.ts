@@ -30,6 +30,7 @@ export const EXECUTOR_COMMANDS = {
   resolveDoubt: repeat,
   undoChange: repeat,
   readVersions: repeat,
+  allowLostWrites: repeat,
 
   // Looking
   help: ({ command }: { readonly command?: string }): string => sh`backup-executor ${command} --help`,
@@ -54,7 +55,7 @@ export const EXECUTOR_COMMANDS = {
 };
 
 /** The purposes for which a run prints its own command line again. */
-export type RepeatPurpose = 'takeCandidate' | 'resolveDoubt' | 'undoChange' | 'readVersions';
+export type RepeatPurpose = 'takeCandidate' | 'resolveDoubt' | 'undoChange' | 'readVersions' | 'allowLostWrites';
 
 /** The commands for which a run can supply the flags. */
 export type CommandWithFlags = 'list' | 'check' | 'verify' | 'rehearse' | 'prune';

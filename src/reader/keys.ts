@@ -4,7 +4,7 @@
  */
 import { createSecretKey, type KeyObject } from 'node:crypto';
 import * as z from 'zod';
-import { bytesField, encodeField, withoutFields } from '../archive/protobuf.ts';
+import { bytesField, encodeField, dropFields } from '../archive/protobuf.ts';
 import { parseJson } from '../base/json.ts';
 import { UnknownLayout } from './failures.ts';
 import { decrypt, encryptGcm, KEY_BYTES, NONCE_BYTES } from './gcm.ts';
@@ -48,7 +48,7 @@ export function sealLike(model: Buffer, plaintext: Buffer, sealKey: Buffer): Buf
     bytesField(model, NONCE).length === 0
       ? [encodeField(CIPHERTEXT, sealed)]
       : [encodeField(CIPHERTEXT, sealed.subarray(NONCE_BYTES)), encodeField(NONCE, sealed.subarray(0, NONCE_BYTES))];
-  const others = [CIPHERTEXT, NONCE].reduce((blob, number) => withoutFields(blob, number, () => true), model);
+  const others = [CIPHERTEXT, NONCE].reduce((blob, number) => dropFields(blob, number, () => true), model);
   return Buffer.concat([...fields, others]);
 }
 

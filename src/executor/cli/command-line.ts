@@ -1,13 +1,20 @@
 import { type Command as Program, Option } from 'commander';
 import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
-import { addHelp, addTopics, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
+import { addHelp, addTopics, collectRepeated, HELP_LAYOUT, IN_TOPIC } from '../../base/help.ts';
 import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import { isMeantAsRule, nearestTo } from '../config/misspelt-settings.ts';
 import type { GivenFlags } from '../config/settings.ts';
 import { type Command, OUTPUT_SETTINGS } from './command.ts';
 import { camelCase } from './command-words.ts';
-import { describedOption, EXIT_CODES, HIDDEN_SETTINGS, SETTINGS_TOPICS, type SettingsTopic } from './help-topics.ts';
+import {
+  describedOption,
+  EXIT_CODES,
+  HIDDEN_SETTINGS,
+  PARTIAL_TOPIC,
+  SETTINGS_TOPICS,
+  type SettingsTopic,
+} from './help-topics.ts';
 import type { CommandOption } from './options.ts';
 import type { RunInput } from './run.ts';
 
@@ -27,7 +34,7 @@ const SCHEDULED: CommandOption = {
 
 /** Sets up the program itself: its help with the topics, and errors that are thrown. */
 export function describeProgram(program: Program): Program {
-  const topics = [...SETTINGS_TOPICS, EXIT_CODES];
+  const topics = [...SETTINGS_TOPICS, PARTIAL_TOPIC, EXIT_CODES];
   program
     .description('Backs up OpenBao. A backup exists only after it was verified.')
     .configureHelp({ ...HELP_LAYOUT, subcommandTerm: (command) => command.name() })
@@ -55,12 +62,12 @@ export function addCommand(program: Program, command: Command, run: (line: Parse
   // A single flag is not worth a look at another page.
   const topics = SETTINGS_TOPICS.filter(({ settings }) => settings.filter((each) => names.includes(each)).length > 1);
   const sub = program.command(name, { hidden: isHidden }).description(summary);
-  addHelp(sub, { details, examples, topics: [...topics, EXIT_CODES] });
+  const ofOptions = new Set(ownOptions(command).flatMap(({ topic }) => topic ?? []));
+  addHelp(sub, { details, examples, topics: [...ofOptions, ...topics, EXIT_CODES] });
   if (argument !== undefined) sub.argument(ARGUMENT_NAMES[argument.kind], argument.description, argument.default);
   const takesBackup = argument?.kind === 'backup';
-  if (takesBackup) sub.option('--backup <backup>', 'the same as the argument, as kubectl openbao takes it');
-  for (const own of ownOptions(command))
-    sub.addOption(new Option(own.flags, own.description).hideHelp(own.isHidden === true));
+  if (takesBackup) sub.option('--backup <backup>', 'the same as the argument, as in kubectl openbao');
+  for (const own of ownOptions(command)) sub.addOption(declaredOption(own));
   for (const setting of names) sub.addOption(optionFor(setting).helpGroup(headingOf(setting, topics)));
   sub.addHelpOption(new Option('-h, --help', 'show this help').helpGroup(GENERAL));
   let misspeltRule: Failure | undefined;
@@ -103,6 +110,12 @@ function admitMisspeltRules(command: Program, words: readonly string[]): Failure
 
 function ownOptions({ options = [], notifies }: Command): readonly CommandOption[] {
   return notifies === undefined || notifies.isScheduled !== undefined ? options : [...options, SCHEDULED];
+}
+
+function declaredOption({ flags, description, isHidden, isRepeatable, topic }: CommandOption): Option {
+  const option = new Option(flags, description).hideHelp(isHidden === true);
+  if (topic !== undefined) option.helpGroup(IN_TOPIC);
+  return isRepeatable ? option.argParser(collectRepeated) : option;
 }
 
 function headingOf(name: SettingName, topics: readonly SettingsTopic[]): string {

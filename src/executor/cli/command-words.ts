@@ -56,7 +56,7 @@ export function optionWords({ options: known = [] }: Command, options: Options):
     const name = flags.split(' ')[0] ?? '';
     const value = options[camelCase(name.slice(2)) as keyof Options];
     if (value === undefined || value === false) return [];
-    return shellWord(value === true ? name : `${name}=${value}`);
+    return value === true ? name : [value].flat().map((each) => shellWord(`${name}=${each}`));
   });
 }
 

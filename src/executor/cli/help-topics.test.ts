@@ -5,9 +5,9 @@ import { MAX_HELP_LINES } from '../../base/help.ts';
 import { WIDTH } from '../../base/layout.ts';
 import { addCommand, describeProgram } from './command-line.ts';
 import { COMMANDS } from './commands.ts';
-import { EXIT_CODES, SETTINGS_TOPICS } from './help-topics.ts';
+import { EXIT_CODES, PARTIAL_TOPIC, SETTINGS_TOPICS } from './help-topics.ts';
 
-const TOPICS = [...SETTINGS_TOPICS, EXIT_CODES].map(({ name }) => name);
+const TOPICS = [...SETTINGS_TOPICS, PARTIAL_TOPIC, EXIT_CODES].map(({ name }) => name);
 
 let printed = '';
 const print = (text: string): void => void (printed += text);

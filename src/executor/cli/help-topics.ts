@@ -1,3 +1,4 @@
+import { PARTIAL_FLAGS } from '../../recovery/common/partial-flags.ts';
 import { Option } from 'commander';
 import { NOTIFY_VARIABLES } from '../../api/notify.ts';
 import { RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
@@ -131,3 +132,20 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
 
 /** The topic `exit-codes`. */
 export const EXIT_CODES = exitCodesTopic('backup-executor');
+
+/** The flags of `restore` that have a page of their own. */
+export const PARTIAL_TOPIC: HelpTopic = {
+  name: 'partial',
+  summary: 'restore only what was lost: --only, --only-missing',
+  details:
+    'With these flags, restore brings back what was lost with its IDs, and keeps all other data. ' +
+    'It needs the current seal or unseal keys, and bao or vault for a sandbox. ' +
+    'It always backs up the current data first, and applies nothing if a client writes meanwhile.',
+  items: () => itemsOf(PARTIAL_FLAGS.map(({ flags, description }) => new Option(flags, description))),
+  examples: [
+    {
+      comment: 'Bring back lost engines, logins and policies, and keep later writes',
+      command: 'backup-executor restore kqzmtbxw --config bao.yaml --only-missing --seal-file=/etc/openbao/openbao.hcl',
+    },
+  ],
+};

@@ -1,13 +1,16 @@
 /** The options of single commands. Unlike settings, they have no variable and no field in the configuration file. */
+import type { HelpTopic } from '../../base/help.ts';
 
 /** The options without a value. */
 type Switch =
   | 'all'
   | 'allowLostRestrictions'
+  | 'allowLostWrites'
   | 'dryRun'
   | 'force'
   | 'forPlugin'
   | 'liveFromStdin'
+  | 'onlyMissing'
   | 'otherCluster'
   | 'overwrite'
   | 'policy'
@@ -20,12 +23,17 @@ type Switch =
 
 /** The options with a value. */
 type WithValue =
-  'asOf' | 'backup' | 'before' | 'envelope' | 'fallback' | 'file' | 'for' | 'secretVersion' | 'since' | 'to';
+  'asOf' | 'backup' | 'before' | 'envelope' | 'fallback' | 'file' | 'for' | 'plan' | 'secretVersion' | 'since' | 'to';
+
+/** The options that can be given several times. */
+type Repeatable = 'except' | 'managed' | 'only';
 
 /** The options of a command line by their names in camelCase. A command gets only those that it declares. */
 export type Options = { readonly [Name in Switch]?: boolean | undefined } & {
   readonly [Name in WithValue]?: string | undefined;
-} & { readonly wait?: string | boolean | undefined };
+} & { readonly [Name in Repeatable]?: readonly string[] | undefined } & {
+  readonly wait?: string | boolean | undefined;
+};
 
 /** `dry-run` for `dryRun`. */
 type KebabCase<Name extends string> = Name extends `${infer First}${infer Rest}`
@@ -35,8 +43,12 @@ type KebabCase<Name extends string> = Name extends `${infer First}${infer Rest}`
 /** The declaration of an option. */
 export interface CommandOption {
   /** As commander writes it: `--dry-run` or `--before <time>`. It has to be one of {@link Options}. */
-  readonly flags: `--${KebabCase<Switch | 'wait'>}` | `--${KebabCase<WithValue>} <${string}>` | `--wait [${string}]`;
+  readonly flags:
+    `--${KebabCase<Switch | 'wait'>}` | `--${KebabCase<WithValue | Repeatable>} <${string}>` | `--wait [${string}]`;
   readonly description: string;
   /** Whether it serves only the operator or the plugin, so that no help shows it. */
   readonly isHidden?: true;
+  readonly isRepeatable?: true;
+  /** The page of the help that shows it, in place of that of its command. */
+  readonly topic?: HelpTopic;
 }

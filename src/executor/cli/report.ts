@@ -35,6 +35,7 @@ const ESSENTIAL = [
   'failedAt',
   'backup',
   'restored',
+  'partial',
   'keys',
   'verified',
   'rehearsal',

@@ -149,3 +149,8 @@ export function sealConfigIn(
   const { type = 'unknown', secret_shares: count, secret_threshold: threshold } = config ?? {};
   return { type, shares: count && threshold ? `${threshold}/${count}` : undefined };
 }
+
+/** Those of {@link ROOT_KEY_COPIES} that a snapshot has. */
+export function rootKeyCopiesIn(entries: CoreEntries): [key: string, value: Buffer][] {
+  return [...entries].filter(([name]) => ROOT_KEY_COPIES.some((copy) => copy === name));
+}

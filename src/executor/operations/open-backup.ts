@@ -161,7 +161,7 @@ export class BackupOpener {
 
   async #begin(backup: BackupToOpen): Promise<Opening> {
     const settings = await this.#input.sealFor(backup.facts, backup.reader);
-    if ((settings.seal ?? settings.unsealKeys) === undefined) throw sealed(backup.facts, settings);
+    if ((settings.seal ?? settings.unsealKeys) === undefined) throw keysMissing(backup.facts, settings);
     return { ...backup, settings, hasWarned: false };
   }
 
@@ -228,7 +228,7 @@ export class BackupOpener {
     });
     try {
       this.#accept(opening, sandbox.archive, used);
-      if (sandbox.open === undefined) throw sealed(facts, settings);
+      if (sandbox.open === undefined) throw keysMissing(facts, settings);
       return await use(sandbox, sandbox.open).catch(sandbox.quoteLog);
     } finally {
       await sandbox.close();
@@ -264,7 +264,8 @@ function asWrongSeal(backups: readonly Unlocked[]): (error: unknown) => never {
   };
 }
 
-function sealed({ key, seal }: BackupFacts, { threshold }: SealSettings): Failure {
+/** The failure for a snapshot for which neither a seal nor unseal keys were given. */
+export function keysMissing({ key, seal }: BackupFacts, { threshold }: SealSettings): Failure {
   if (threshold !== undefined) return new NeedsUnsealKeys(key, threshold);
   return new Failure(
     'config',

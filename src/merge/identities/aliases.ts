@@ -48,7 +48,7 @@ export class LiveAliases {
    */
   add(alias: Buffer, owner: string): void {
     const [of, namespace, id] = [this.#of, this.#namespace.path, textField(alias, ID)];
-    this.#draft.items.push({ kind: 'alias', path: `${namespace}identity/${of}-alias/id/${id}`, id });
+    this.#draft.list({ kind: 'alias', path: `${namespace}identity/${of}-alias/id/${id}`, id });
     const other = this.#byLogin.get(loginOf(alias));
     if (other === undefined) return;
     const taken = { of, ownerId: textField(other, OWNER), accessor: textField(other, ACCESSOR) };

@@ -3,7 +3,7 @@
  * lost aliases and its links to what comes back.
  */
 import type { PartialItem } from '../../api/partial-restore.ts';
-import { encodeField, withoutFields } from '../../archive/protobuf.ts';
+import { encodeField, dropFields } from '../../archive/protobuf.ts';
 import { UnknownLayout } from '../../reader/failures.ts';
 import type { Draft } from '../draft.ts';
 import { identityFolderOf, type MergeSides, type PlacedNamespace } from '../inventory.ts';
@@ -76,21 +76,17 @@ function planFamily(draft: Draft, both: MergeSides<PlacedNamespace>, family: Fam
     store(family, id, isLost, aliases);
     if (!isLost) continue;
     returned.add(id);
-    draft.items.push({ kind, path, id, ...remarksOn(item, kind, both.live) });
+    draft.list(itemOf(item, kind, path));
     const name = idByName.get(nameOf(item).toLowerCase());
     if (name !== undefined) draft.obstacles.push({ path, reason: 'Taken', by: { kind, namespace, name } });
   }
   return returned;
 }
 
-function remarksOn(
-  { message }: PackedItem,
-  kind: Family['kind'],
-  { isLocked }: PlacedNamespace,
-): Pick<PartialItem, 'isDisabled' | 'untried'> {
+function itemOf({ id, message }: PackedItem, kind: Family['kind'], path: string): PartialItem {
   const isDisabled =
     kind === 'entity' && identityFields(message).some(({ number, value }) => number === FIELDS[kind].disabled && value);
-  return { ...(isDisabled && { isDisabled }), ...(isLocked && { untried: 'Locked' as const }) };
+  return { kind, path, id, ...(isDisabled && { isDisabled }) };
 }
 
 function aliasesOf({ kind, buckets, local }: Family, side: keyof Buckets, id: string): Buffer[] {
@@ -107,7 +103,7 @@ function store({ kind, buckets, local }: Family, id: string, isLost: boolean, al
       // Deleting an entity can leave its local aliases behind, which must not come to life.
       if (isLost && current !== undefined) live.put({ ...current, message: Buffer.alloc(0) });
     } else if (isLost) {
-      live.put({ ...old, message: withoutFields(old.message, field, (alias) => !aliases.lacks(alias)) });
+      live.put({ ...old, message: dropFields(old.message, field, (alias) => !aliases.lacks(alias)) });
     } else {
       const lost = repeatedField(old.message, field).filter((alias) => aliases.lacks(alias));
       append(live, current ?? { ...old, message: Buffer.alloc(0) }, field, lost);
@@ -139,7 +135,7 @@ function link({ backup, live }: Buckets, groupIds: ReadonlySet<string>, links: L
     if (found === undefined) continue;
     const isLost = groupIds.has(old.id);
     const isDangling = (id: Buffer): boolean => !targets.items.has(String(id));
-    const group = isLost ? { ...found, message: withoutFields(found.message, field, isDangling) } : found;
+    const group = isLost ? { ...found, message: dropFields(found.message, field, isDangling) } : found;
     if (isLost) live.put(group);
     const wanted = idsIn(old, field)
       .map((id) => merged?.get(id) ?? id)

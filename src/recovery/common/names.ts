@@ -25,3 +25,8 @@ export function leadingNames(names: readonly string[], maySee: MaySee, limit = S
 export function countSecrets(count: number): string {
   return `${count} ${count === 1 ? 'secret' : 'secrets'}`;
 }
+
+/** Such as `1 policy` or `2 policies`. */
+export function countWithNoun(number: number, [one, many]: readonly [string, string]): string {
+  return `${number} ${number === 1 ? one : many}`;
+}

@@ -60,7 +60,11 @@ export function secretPath(namespace: string, given: string): string {
 /** The characters that OpenBao refuses in a path, with an empty 400. */
 export const UNPRINTABLE = /(?! )[\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Z}]/u;
 
-function cleanPath(path: string): string {
+/**
+ * A path without empty segments, and without a slash at either end.
+ * @throws {Failure} `config` if OpenBao cannot store it
+ */
+export function cleanPath(path: string): string {
   if (UNPRINTABLE.test(path)) {
     throw new Failure('config', `${JSON.stringify(path)}: a path of OpenBao must have only printable characters`, {
       hint:

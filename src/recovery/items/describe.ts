@@ -1,9 +1,8 @@
 /** The text of a recovery of items. It has no content but the `details` of a comparison. */
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { shellWord } from '../../base/shell.ts';
-import { leadingNames, type MaySee, printableName } from '../common/names.ts';
+import { countWithNoun, leadingNames, type MaySee, printableName } from '../common/names.ts';
 import { describeUnread, warningsAboutBackup } from '../common/other-backups.ts';
-import type { ItemKind } from '../kinds/kind.ts';
 import type { ItemDestination } from './destination.ts';
 import { itemKindOf } from './kind-of.ts';
 import type { KnownItem, PlannedItem } from './plan.ts';
@@ -23,15 +22,11 @@ const STATES: Readonly<Record<PlannedItem['state'], string>> = {
 /** So many items have their details in the plan, besides those whose write grants access. */
 const SHOWN_DETAILS = 20;
 
-function count(number: number, [one, many]: ItemKind['noun']): string {
-  return `${number} ${number === 1 ? one : many}`;
-}
-
 /** The numbers of items by kind, such as `1 issuer, 2 revocations`. */
 export function countItems(items: readonly Pick<KnownItem, 'kind'>[]): string {
   return Array.from(
     Map.groupBy(items, ({ kind }) => kind),
-    ([{ noun }, group]) => count(group.length, noun),
+    ([{ noun }, group]) => countWithNoun(group.length, noun),
   ).join(', ');
 }
 
@@ -49,7 +44,7 @@ export function nameItems(items: readonly Named[], label: string, maySee: MaySee
         (name) => maySee(folder + name),
         group.some(opensAccess) ? Infinity : undefined,
       );
-      return `${count(names.length, noun)}${label}${shown}`;
+      return `${countWithNoun(names.length, noun)}${label}${shown}`;
     },
   );
 }
@@ -70,7 +65,7 @@ export function describeFound(
     const noun = itemKindOf(found, first)?.noun ?? [first.kind, `${first.kind}s`];
     const paths = [first, ...others].map(({ path }) => path);
     const reason = paths.some(maySee) ? ` (${printableName(first.reason)})` : '';
-    return `  ${count(paths.length, noun)} that cannot come back${reason}${leadingNames(paths, maySee)}`;
+    return `  ${countWithNoun(paths.length, noun)} that cannot come back${reason}${leadingNames(paths, maySee)}`;
   });
   const has = items.length === 0 ? [] : [`  ${countItems(items)}`];
   return [`${found.path} in ${found.backup}, made ${found.made}`, ...has, ...lost].join('\n');

@@ -5,13 +5,13 @@ import { asFailure, Failure } from '../../../base/failure.ts';
 import { confirm, type Question } from '../../../base/prompt.ts';
 import { parseDuration } from '../../../base/units.ts';
 import { flag, joinWords, sentences, words } from '../../../base/words.ts';
+import { PARTIAL_FLAGS, partialSelectionOf } from '../../../recovery/common/partial-flags.ts';
+import { namespaceIn } from '../../../recovery/common/paths.ts';
 import { hasStore, openRepository } from '../../config/repository.ts';
 import { clusterAccess } from '../../config/server.ts';
 import { loginCredentials } from '../../config/server-login.ts';
-import { missingSetting } from '../../config/settings.ts';
 import { snapshotLimits } from '../../config/snapshot-limits.ts';
 import { readSideAndKeys } from '../../inspect/snapshot-facts.ts';
-import { makeBackup } from '../../operations/backup/backup.ts';
 import { identifyLeader, planRestore, requirePermission, type RestoreInput } from '../../operations/restore/restore.ts';
 import { requireTestServers } from '../../operations/restore/test-servers.ts';
 import { isTokenValid } from '../../operations/restore/token.ts';
@@ -28,9 +28,11 @@ import {
   SERVER_SETTINGS,
   STORE_SETTINGS,
 } from '../command.ts';
+import { PARTIAL_TOPIC } from '../help-topics.ts';
 import { hasNextSteps, nextSteps, refuseLatest, undoCommand, withNextSteps } from '../restore/advice.ts';
 import { obtainConsent } from '../restore/consent.ts';
 import { dryRun, logLines, planText, type Prepared, warningsOf } from '../restore/plan.ts';
+import { backUpCurrentData } from '../restore/pre-restore.ts';
 import { PREVIEW_HINT } from '../restore/preview.ts';
 import { restoredResult } from '../restore/result.ts';
 import { requireSigned, tryKeys } from '../restore/try-keys.ts';
@@ -43,7 +45,7 @@ const DEFAULT_WAIT = '5m';
 export const restoreCommand: Command = {
   name: 'restore',
   pluginCommand: 'restore',
-  summary: 'replace the data of an OpenBao cluster with a backup',
+  summary: 'restore a backup into a cluster: all, or only what was lost',
   details:
     'The backup is verified before any of it is sent. ' +
     'On a terminal the command shows what is lost, asks, and backs up the ' +
@@ -63,6 +65,14 @@ export const restoreCommand: Command = {
   ],
   options: [
     BEFORE,
+    ...PARTIAL_FLAGS.map((option) => ({ ...option, topic: PARTIAL_TOPIC })),
+    { flags: '--plan <id>', description: 'refuse any other plan than this one of a dry run', isHidden: true },
+    {
+      flags: '--managed <path>',
+      description: 'leave out what the operator sets up itself',
+      isHidden: true,
+      isRepeatable: true,
+    },
     {
       flags: '--dry-run',
       description:
@@ -100,6 +110,7 @@ export const restoreCommand: Command = {
   ],
   run: async (input) => {
     const { settings, options, env, log, progress, signal } = input;
+    const selection = partialSelectionOf({ ...options, takeOver: input.flags?.takeOver }, () => namespaceIn(env));
     const cluster = clusterAccess(settings, { env, log, needsAddress: true });
     const credentials = () => loginCredentials(settings, env);
     // Fail early if credentials are missing.
@@ -126,6 +137,10 @@ export const restoreCommand: Command = {
         signal,
       };
       if (stated.isTest) await requireTestServers(restore, destination, { ...stated, now: input.now() });
+      if (selection !== undefined) {
+        const { restorePartly } = await import('../restore/partial.ts');
+        return await restorePartly(input, { ...restore, selection }, destination, restoreCommand);
+      }
       if (options.dryRun === true) return await dryRun(input, restore);
       const plan = await planRestore(restore);
       const trial = await tryKeys(input, restore);
@@ -222,25 +237,11 @@ function askAndBackUp(
   restore: RestoreInput,
   destination: Repository | undefined,
 ): Promise<string | undefined> {
-  const { settings, options, version, now, log, signal } = input;
+  const { options, log, signal } = input;
   const ask = (question: Question): Promise<void> => confirm(question, process, signal);
-  // No retention follows: it might delete the backup that is to be restored.
-  const backUp = async (): Promise<string> => {
-    if (destination === undefined) throw missingSetting('bucket');
-    const made = await makeBackup({
-      ...restore,
-      repository: destination,
-      origin: settings.origin,
-      kind: 'pre-restore',
-      stated: settings.test === true ? { isTest: true } : {},
-      version,
-      now,
-    });
-    return made.manifest.key;
-  };
   return obtainConsent({
     ask: options.yes === true ? undefined : ask,
-    backUp: options.skipBackup === true ? undefined : backUp,
+    backUp: options.skipBackup === true ? undefined : () => backUpCurrentData(input, restore, destination),
     log,
     signal,
   });

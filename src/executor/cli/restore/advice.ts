@@ -53,12 +53,12 @@ function withoutKeys(flags: GivenFlags = {}): GivenFlags {
 export function undoCommand(
   key: string,
   { flags, settings, options }: CommandInput,
-  { keys }: Pick<RestorePlan, 'keys'>,
+  { keys }: Partial<Pick<RestorePlan, 'keys'>>,
   addresses: readonly string[],
 ): string {
   const repeated = flagWords({ ...withoutKeys(flags), address: addresses.join() });
   // The servers then check a backup with the keys that came back.
-  const force = options.force === true && putsBack(keys, 'UnsealKeys') ? ['--force'] : [];
+  const force = options.force === true && keys && putsBack(keys, 'UnsealKeys') ? ['--force'] : [];
   return EXECUTOR_COMMANDS.undoRestore({ backup: nameIn(settings, key), flags: [...repeated, ...force] });
 }
 

@@ -39,7 +39,7 @@ export function restoredResult(
     text: joinWords(
       [
         words`${toned('good', 'Restored:')} ${key}`,
-        ...describeServers(cluster),
+        ...describeRestoredServers(cluster),
         ...(proven
           ? []
           : [note('could not confirm that the cluster has the data of the backup; read a secret to check', '  ')]),
@@ -56,7 +56,13 @@ export function restoredResult(
   };
 }
 
-function describeServers({ clusterId, servers, standbysToRestart, hasStandbyReads }: RestoredCluster): string[] {
+/** The state of the servers after a restore, and those that have to restart. */
+export function describeRestoredServers({
+  clusterId,
+  servers,
+  standbysToRestart,
+  hasStandbyReads,
+}: RestoredCluster): string[] {
   const unsealed = `  cluster ${clusterId}, ${servers} server(s) unsealed`;
   const others = hasStandbyReads ? ['  If the cluster has standbys that --address does not name, restart them.'] : [];
   if (standbysToRestart.length === 0) return [`${unsealed} and up to date`, ...others];

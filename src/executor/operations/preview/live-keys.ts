@@ -3,7 +3,7 @@ import type { SnapshotFacts } from '../../../archive/facts.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { byPlace, flag, type Words, words } from '../../../base/words.ts';
 import { Keyring, type Keys } from '../../../reader/keys.ts';
-import { ROOT_KEY_COPIES } from '../../inspect/snapshot-facts.ts';
+import { rootKeyCopiesIn } from '../../inspect/snapshot-facts.ts';
 import type { BackupOpener, ProvenBackup } from '../open-backup.ts';
 import type { LiveData } from './live-data.ts';
 
@@ -13,8 +13,7 @@ import type { LiveData } from './live-data.ts';
  */
 export async function findLiveKeys(live: LiveData, { keyring }: ProvenBackup, opener: BackupOpener): Promise<Keys> {
   const opens = (keys: Keys): boolean => Keyring.open(live.stored, keys) !== undefined;
-  const copies = [...live.stored].filter(([name]) => ROOT_KEY_COPIES.some((copy) => copy === name));
-  const known = { rootKeys: keyring.rootKeysWith(copies) };
+  const known = { rootKeys: keyring.rootKeysWith(rootKeyCopiesIn(live.stored)) };
   if (opens(known)) return known;
   const given = await opener.keysAtHand(live).catch((error: unknown) => {
     const failure = asFailure(error);

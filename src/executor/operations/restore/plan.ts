@@ -5,8 +5,9 @@ import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import type { Misfit } from '../../../archive/fit.ts';
+import { section } from '../../../base/layout.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
-import { flag, joinWords, paragraph, type Words, words } from '../../../base/words.ts';
+import { flag, joinWords, type Words, words } from '../../../base/words.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
 import { hasOperatorOrigin } from '../../../history/backup.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
@@ -54,8 +55,7 @@ export function describeRestorePlan(
   const lines = [
     'This replaces ALL data of the cluster: secrets, policies, auth methods, tokens.',
     '',
-    `Server  ${target.address} (version ${target.version}, cluster ${target.clusterId ?? 'unknown'})`,
-    ...describeBackup(plan, now),
+    ...describeSides(plan, now),
     `Lost    ${lossOf(target, backup)}`,
     ...section('Keys', [...(ofKeys.length === 0 ? ['No key changes.'] : ofKeys), tried]),
     ...section('Audit', audit),
@@ -66,22 +66,22 @@ export function describeRestorePlan(
   return joinWords(lines, '\n');
 }
 
-function describeBackup({ backup: { key, manifest }, facts, archive }: RestorePlan, now: Date): string[] {
+/** The lines of a plan that name the server and the backup. */
+export function describeSides(
+  { target, backup: { key, manifest }, facts, archive }: Pick<RestorePlan, 'target' | 'backup' | 'facts' | 'archive'>,
+  now: Date,
+): string[] {
   const age = formatDuration(Math.max(0, now.getTime() - facts.started.getTime()));
   const origin = [
     ...(facts.openbao.version === undefined ? [] : [`made by ${programName(facts.product, facts.openbao.version)}`]),
     ...(manifest?.source === undefined ? [] : [`read from ${manifest.source.address}`]),
   ];
   return [
+    `Server  ${target.address} (version ${target.version}, cluster ${target.clusterId ?? 'unknown'})`,
     `Backup  ${key}`,
     `        made ${age} ago, ${manifest?.kind ?? 'without a manifest'}, ${formatBytes(archive.bytes)}, verified`,
     ...(origin.length === 0 ? [] : [`        ${origin.join(', ')}`]),
   ];
-}
-
-/** Sentences of a plan under one label, which a terminal wraps. */
-function section(label: string, sentences: readonly Words[]): Words[] {
-  return sentences.map((text, index) => paragraph((index === 0 ? label : '').padEnd(8), text));
 }
 
 /** The steps of a plan, for a run that has replaced the data. */

@@ -244,7 +244,10 @@ export function identifyLeader(
 }
 
 /** Nothing was changed yet, so DNS failures, elections and restarts are waited out. */
-function findLeaderWithRetries({ cluster, signal }: RestoreInput): Promise<OpenBaoNode> {
+export function findLeaderWithRetries({
+  cluster,
+  signal,
+}: Pick<RestoreInput, 'cluster' | 'signal'>): Promise<OpenBaoNode> {
   return retry(() => findLeader(cluster, { signal, mustBeOnly: true }), {
     attempts: 4,
     firstDelay: 2_000,

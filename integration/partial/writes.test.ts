@@ -1,0 +1,86 @@
+/** A partial restore beside writers, elections, signals and another run. */
+import { expect, test } from '@jest/globals';
+import { SEAL } from '../printed/shell.ts';
+import { until } from '../servers/until.ts';
+import { ended, EXECUTOR_IN_SHELL, sites, UPLOAD } from './site.ts';
+
+const start = sites();
+const STEPS = ['trying the merged data', 'backing up the current', 'taking a fresh', UPLOAD, 'waiting for every'];
+
+/** A cluster that has lost the engines `one/` and `two/`. */
+async function afterLoss(port: number, members = 1) {
+  const site = await start({ port, seal: SEAL, members });
+  await site.shell('for name in one two; do bao secrets enable -path=$name kv; bao write $name/db value=kept; done');
+  const backup = await site.backUp();
+  const lose = () => until('it serves', () => site.shell('bao secrets disable one; bao secrets disable two'));
+  await lose();
+  // A write waits until a restore is over.
+  const has = async (mount: string) => {
+    await until('it serves', () => site.shell('bao write secret/probe a=b'));
+    return (await site.shell(`bao write ${mount}/probe a=b 2>&1 || :`)).includes('Success');
+  };
+  return { ...site, lose, has, restore: (name = 'one') => ['restore', backup, `--only=${name}`] };
+}
+
+test.concurrent('PARTIAL-2: a write during the upload aborts it, and is lost only with consent', async () => {
+  await using site = await afterLoss(8200);
+  const kept = await site.interrupted(UPLOAD, 'bao write secret/during value=kept', ...site.restore());
+  expect(kept).toEqual(ended(0, /1 entry came .*trying again[^]*No write came up to the last check/));
+  expect(await site.shell('bao read -field=value secret/during; bao read -field=value one/db')).toBe('keptkept');
+
+  const write = 'bao write secret/during value=lost; date -u +%FT%T.%3NZ >/tmp/written';
+  const lost = await site.interrupted(UPLOAD, write, ...site.restore('two'), '--allow-lost-writes');
+  expect(lost).toEqual(ended(0, /are lost. Raft entries up to the last check: 1\./));
+  const [, from, to] = /between (\S+Z) and (\S+Z)/.exec(lost.output) ?? [];
+  const times = [from, (await site.shell('cat /tmp/written')).trim(), to];
+  expect(times.toSorted()).toEqual(times);
+  expect(await site.shell('bao read -field=value secret/during')).toBe('kept');
+
+  await site.lose();
+  const rotate = 'bao operator rotate; bao write -f sys/rotate/root';
+  const rotated = await site.interrupted(UPLOAD, rotate, ...site.restore(), '--allow-lost-writes');
+  expect(rotated).toEqual(ended(0, /the keys or the leader have changed[^]*Restored/));
+  expect(await site.shell('bao read -field=term sys/key-status')).toBe('2');
+});
+
+test.concurrent('a run that is killed at any step leaves the cluster as it was or as planned', async () => {
+  await using site = await afterLoss(8300);
+  for (const step of STEPS) {
+    expect((await site.interrupted(step, 'kill -KILL $EXECUTOR_PID', ...site.restore())).exitCode).toBe(137);
+    expect([step, await site.has('one')]).toEqual([step, step === STEPS.at(-1)]);
+  }
+  const stop = (step: string) => site.interrupted(step, 'kill $EXECUTOR_PID', ...site.restore('two'));
+  expect(await stop(UPLOAD)).toEqual(ended(3, /nothing was restored/));
+  expect(await site.has('two')).toBe(false);
+  expect(await stop('waiting for every')).toEqual(ended(3, /either as it was or as planned/));
+  await site.has('one');
+  expect(await site.execute(...site.restore('two'), '--dry-run')).toEqual(ended(0, /Nothing to restore/));
+  expect(await site.shell('ls /tmp')).not.toContain('snapshot-');
+});
+
+test.concurrent('a leader change at any step ends as planned', async () => {
+  await using site = await afterLoss(8400, 3);
+  for (const step of STEPS) {
+    const run = await site.interrupted(step, 'bao operator step-down; sleep 1', ...site.restore());
+    expect([step, run]).toEqual([step, ended(0, /Restored: 1 secrets engine/)]);
+    const [, standbys = ''] = /Restart these standbys([^]*?)note:/.exec(run.output) ?? [];
+    if (standbys.includes(site.servers[0].address)) await site.servers[0].restart();
+    expect(await site.has('one')).toBe(true);
+    await site.lose();
+  }
+});
+
+test.concurrent('of two runs at once, neither undoes the other', async () => {
+  await using site = await afterLoss(8500);
+  const other = `${EXECUTOR_IN_SHELL} ${site.restore('two').join(' ')} >/dev/null 2>&1`;
+  const run = await site.interrupted('sending', other, ...site.restore(), '--allow-lost-writes');
+  expect(run).toEqual(ended(0, /another restore has run[^]*Restored/));
+  expect([await site.has('one'), await site.has('two')]).toEqual([true, true]);
+
+  await site.lose();
+  const runs = await Promise.all(['one', 'two'].map((name) => site.execute(...site.restore(name))));
+  const said = async (name: string) => ((await site.has(name)) ? /^Restored/m : /nothing was restored/);
+  expect(runs[0]?.output).toMatch(await said('one'));
+  expect(runs[1]?.output).toMatch(await said('two'));
+  expect(runs.map(({ exitCode }) => exitCode)).toContain(0);
+});

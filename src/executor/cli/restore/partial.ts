@@ -1,0 +1,180 @@
+/** `restore --only` and `--only-missing`: the plan, the question and the result. */
+import process from 'node:process';
+import { describeWindow, type PartialResult } from '../../../api/partial-restore.ts';
+import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
+import { nameOf } from '../../../archive/backup-names.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
+import { confirm } from '../../../base/prompt.ts';
+import { joinWords, note, paragraph, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
+import { UnknownLayout } from '../../../reader/failures.ts';
+import {
+  describePartialPlan,
+  leftOutOf,
+  PARTIAL_HEADING,
+  summarizePartial,
+} from '../../../recovery/views/describe-partial.ts';
+import { machineSettings } from '../../config/sandbox.ts';
+import { missingSetting } from '../../config/settings.ts';
+import {
+  type AppliedPartial,
+  applyPartial,
+  ClientsWrite,
+  planChanged,
+} from '../../operations/partial-restore/apply.ts';
+import type { PartialInput } from '../../operations/partial-restore/input.ts';
+import { type PreparedPartial, preparePartial } from '../../operations/partial-restore/prepare.ts';
+import { absenteeWarnings } from '../../operations/restore/absentees.ts';
+import { describeSides } from '../../operations/restore/plan.ts';
+import type { RestoreInput } from '../../operations/restore/restore.ts';
+import { isDamage } from '../../repository/object-faults.ts';
+import type { Repository } from '../../repository/repository.ts';
+import { repeatWith } from '../choice.ts';
+import type { Command, CommandInput, CommandResult } from '../command.ts';
+import { sandboxSettingsFor } from '../sandbox-settings.ts';
+import { undoCommand } from './advice.ts';
+import { backUpCurrentData } from './pre-restore.ts';
+import { describeRestoredServers } from './result.ts';
+
+const UNCHANGED = 'nothing was restored';
+
+/** A run whose plan is made. */
+interface PlannedRun {
+  readonly input: CommandInput;
+  readonly restore: PartialInput;
+  readonly prepared: PreparedPartial;
+  readonly preRestoreBackup?: string;
+}
+
+/**
+ * Plans, asks on a terminal, backs up, and restores. It leaves no record, since it discards the data of no backup.
+ * @param destination where the cluster's backups go
+ */
+export async function restorePartly(
+  input: CommandInput,
+  given: RestoreInput & Pick<PartialInput, 'selection'>,
+  destination: Repository | undefined,
+  command: Command,
+): Promise<CommandResult> {
+  const { settings, options, env, now, signal } = input;
+  if (destination === undefined && options.dryRun !== true) {
+    const failure = missingSetting('bucket');
+    throw failure.with({ hint: sentences('A partial restore always backs up the current data.', failure.hintWords) });
+  }
+  const restore = {
+    ...given,
+    allowsLostWrites: options.allowLostWrites === true,
+    settingsFor: sandboxSettingsFor(input),
+    folder: machineSettings(settings, env).folder,
+    now,
+  };
+  const causeOf = (error: unknown): Failure => asFailure(signal.aborted ? signal.reason : error);
+  await using prepared = await preparePartial(restore).catch((error: unknown) => {
+    throw unprepared(causeOf(error));
+  });
+  const planned = { input, restore, prepared };
+  if (prepared.plan.items.length === 0) return nothingToRestore(planned);
+  if (options.dryRun === true) {
+    const data = { dryRun: true, ...reported(planned, { state: 'Unchanged' }) };
+    return { data, text: words`${planText(planned)}\n\nDry run: ${UNCHANGED}.` };
+  }
+  const run = { ...planned, preRestoreBackup: await askAndBackUp(planned, destination) };
+  const applied = await applyPartial(restore, prepared).catch(causeOf);
+  if (!(applied instanceof Failure)) return resultOf(run, applied);
+  const failure = unchanged(applied instanceof ClientsWrite ? withWaysOn(applied, run, command) : applied);
+  return { data: reported(run, { state: 'Unchanged' }), text: '', failure };
+}
+
+async function askAndBackUp(run: PlannedRun, destination: Repository | undefined): Promise<string> {
+  const { options, log, signal } = run.input;
+  if (options.plan !== undefined && options.plan !== run.prepared.plan.id) throw unchanged(planChanged());
+  log(words`\n${planText(run)}`);
+  const question = { prompt: 'Type "restore" to restore this', expected: 'restore', otherwise: UNCHANGED };
+  if (process.stdin.isTTY && options.yes !== true) await confirm(question, process, signal);
+  log('backing up the current data');
+  const key = await backUpCurrentData(run.input, run.restore, destination).catch((error: unknown) => {
+    const failure = asFailure(signal.aborted ? signal.reason : error);
+    throw failure.with({ message: words`${UNCHANGED}: the current data could not be backed up: ${failure.words}` });
+  });
+  log(`the current data is in ${key}`);
+  return key;
+}
+
+function planText({ restore, prepared: { plan, target, backup, absentees } }: PlannedRun): Words {
+  const lines = [
+    PARTIAL_HEADING,
+    '',
+    ...describeSides({ ...restore, target, archive: backup.survey.archive }, restore.now()),
+    ...describePartialPlan(plan),
+    'Undo    the current data is backed up first',
+    ...absenteeWarnings(absentees).map(warning),
+  ];
+  return joinWords(lines, '\n');
+}
+
+function reported(run: PlannedRun, end: Pick<PartialResult, 'state' | 'window'>): CommandResult['data'] {
+  const { restore, prepared, preRestoreBackup } = run;
+  const { state, window } = end;
+  const summary = summarizePartial(prepared.plan.items);
+  return { partial: { key: restore.backup.key, state, summary, preRestoreBackup, window }, partialPlan: prepared.plan };
+}
+
+function nothingToRestore(run: PlannedRun): CommandResult {
+  const { backup, selection } = run.restore;
+  const has = `the cluster has all that you asked for from ${nameOf(backup.key)}`;
+  const inside =
+    'mounts that exist were not compared. For what was lost inside one, use recover, or name it with --only';
+  const notes = [...leftOutOf(run.prepared.plan), ...(selection.onlyMissing ? [inside] : [])];
+  return {
+    data: reported(run, { state: 'NothingToRestore' }),
+    text: joinWords(
+      [words`${toned('good', 'Nothing to restore:')} ${has}`, ...notes.map((each) => note(each, '  '))],
+      '\n',
+    ),
+  };
+}
+
+function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandResult {
+  if (applied.state === 'NothingToRestore') return nothingToRestore(run);
+  const { input, restore, prepared, preRestoreBackup } = run;
+  const [data, window] = [reported(run, applied), describeWindow(applied.window)];
+  if (applied.state === 'Unknown') {
+    const next = 'The cluster is either as it was or as planned: this restore with --dry-run shows which.';
+    const hint = sentences(next, applied.failure.hintWords, `If it is as planned: ${window}`);
+    return { data, text: '', failure: applied.failure.with({ hint }) };
+  }
+  const lines = [
+    paragraph(
+      words`${toned('good', 'Restored:')} `,
+      `${summarizePartial(prepared.plan.items)} from ${nameOf(restore.backup.key)}`,
+    ),
+    ...describeRestoredServers(applied.cluster),
+    ...[window, ...leftOutOf(prepared.plan)].map((each) => note(each, '  ')),
+    `  to undo, with all later writes: ${undoCommand(preRestoreBackup, input, {}, restore.cluster.addresses)}`,
+  ];
+  const { standbysToRestart } = applied.cluster;
+  return { data: { ...data, standbysToRestart }, text: joinWords(lines, '\n') };
+}
+
+function withWaysOn(failure: Failure, { input, restore }: PlannedRun, command: Command): Failure {
+  const ways =
+    'Stop the clients, and repeat this restore. Logins and leases that expire write too.\n' +
+    'Or give up the writes between the last snapshot and the restore';
+  const typed = { ...input, options: { ...input.options, allowLostWrites: true } };
+  const how =
+    input.settings.jobName === undefined
+      ? `:\n  ${repeatWith('allowLostWrites', restore.backup.key, command, typed) ?? ''}`
+      : ', with --allow-lost-writes or spec.partial.allowLostWrites.';
+  return failure.with({ hint: ways + how });
+}
+
+function unchanged(failure: Failure): Failure {
+  return failure.with({ message: words`${UNCHANGED}: ${failure.words}`, cause: failure });
+}
+
+/** Other code knows damage and missing keys by their form, so that stays. */
+function unprepared(failure: Failure): Failure {
+  if (failure instanceof NeedsUnsealKeys) return failure;
+  if (isDamage(failure)) return failure.with({ hint: sentences('Nothing was restored.', failure.hintWords) });
+  const hint = 'A partial restore takes only layouts that it knows. recover and a whole restore take any.';
+  return unchanged(failure instanceof UnknownLayout ? failure.with({ code: 'restore-refused', hint }) : failure);
+}

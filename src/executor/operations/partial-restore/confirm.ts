@@ -1,0 +1,66 @@
+/** Finds out what became of a merged snapshot whose end was sent. */
+import type { PartialItem } from '../../../api/partial-restore.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
+import { retry } from '../../../base/time.ts';
+import { warning, words } from '../../../base/words.ts';
+import { planMerge, planMissing } from '../../../merge/plan.ts';
+import type { ReleasedSnapshot } from '../../../openbao/guarded-restore.ts';
+import { type RestoredCluster, waitUntilRestored } from '../../../openbao/wait-until-restored.ts';
+import { summarizePartial } from '../../../recovery/views/describe-partial.ts';
+import { takeFresh } from './fresh.ts';
+import { openLeaderSession, type PartialInput } from './input.ts';
+import type { PreparedPartial } from './prepare.ts';
+
+/** The cluster is as planned, or that could not be confirmed. */
+export type Confirmation =
+  | { readonly state: 'Restored'; readonly cluster: RestoredCluster }
+  | { readonly state: 'Unknown'; readonly failure: Failure };
+
+/**
+ * Waits for the servers, and reads the items back from another snapshot. That needs no further rights, and the mark
+ * alone would also vanish with another run's restore, or with its token.
+ * @throws {Failure} only `restore-dropped`
+ */
+export async function confirmPartial(
+  input: PartialInput,
+  prepared: PreparedPartial,
+  released: ReleasedSnapshot,
+): Promise<Confirmation> {
+  const { timeout, log, signal } = input;
+  try {
+    signal.throwIfAborted();
+    if (released.failure !== undefined) log(warning(released.failure.words));
+    log('waiting for every server to be unsealed and to have the data');
+    const { notMembers } = prepared.absentees;
+    const cluster = await waitUntilRestored(input.cluster, released, { timeout, progress: log, notMembers, signal });
+    log('the cluster serves; reading back what was restored');
+    const shouldRetry = (): boolean => !signal.aborted;
+    const missing = await retry(() => notBack(input, prepared), {
+      attempts: 3,
+      firstDelay: 2_000,
+      shouldRetry,
+      signal,
+    });
+    if (missing.length === 0) return { state: 'Restored', cluster };
+    throw new Failure('restore-unsettled', `the cluster serves, and still lacks ${summarizePartial(missing)}`);
+  } catch (error) {
+    const failure = asFailure(signal.aborted ? signal.reason : error);
+    if (failure.code === 'restore-dropped') throw failure;
+    const code = failure.code === 'interrupted' ? failure.code : 'restore-unsettled';
+    const message = words`the merged snapshot was sent, and its result is not confirmed: ${failure.words}`;
+    return { state: 'Unknown', failure: failure.with({ code, message }) };
+  }
+}
+
+/** Clients may have written to a mount since it was put back, so it counts unless it differs exactly as before. */
+async function notBack(input: PartialInput, { plan, backup, keys }: PreparedPartial): Promise<PartialItem[]> {
+  await using session = await openLeaderSession(input);
+  await using fresh = await takeFresh(input, session, keys);
+  const sides = { backup: backup.inventory, live: fresh.inventory };
+  const { selection, now } = input;
+  const { items } = plan.items.some(({ putBack }) => putBack)
+    ? await planMerge(sides, selection, { backup: backup.chunks, live: fresh.chunks }, now())
+    : planMissing(sides, selection, now());
+  const left = new Set(items.map((item) => JSON.stringify(item)));
+  return plan.items.filter((item) => left.has(JSON.stringify(item)));
+}

@@ -1,0 +1,77 @@
+/** Takes a snapshot of the live data for a merge. */
+import { LIVE } from '../../../api/preview.ts';
+import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
+import { about, objectProblem } from '../../../archive/backup-names.ts';
+import { describeMisfit } from '../../../archive/describe-fit.ts';
+import type { SnapshotFacts } from '../../../archive/facts.ts';
+import { differ, fitOf } from '../../../archive/fit.ts';
+import { asFailure, Failure } from '../../../base/failure.ts';
+import { words } from '../../../base/words.ts';
+import type { ServerHealth } from '../../../openbao/node.ts';
+import { readSnapshot } from '../../../openbao/snapshot.ts';
+import type { Keys } from '../../../reader/keys.ts';
+import { readSnapshotFacts } from '../../inspect/snapshot-facts.ts';
+import { isDamage } from '../../repository/object-faults.ts';
+import type { LeaderSession, PartialInput } from './input.ts';
+import { type SpooledSnapshot, spoolSnapshot } from './spool.ts';
+import { type UnlockedLive, unlockLive } from './unlock.ts';
+
+/** A verified snapshot of the live data, with its keys. */
+export interface FreshSnapshot extends SpooledSnapshot, UnlockedLive {
+  readonly facts: SnapshotFacts;
+  /** It has every write that was acknowledged before this time. */
+  readonly requestedAt: Date;
+}
+
+/**
+ * Checks that the backup fits the servers, and takes the snapshot.
+ * @param known the keys of an earlier one
+ */
+export async function takeFresh(input: PartialInput, session: LeaderSession, known?: Keys): Promise<FreshSnapshot> {
+  const { limits, now, signal } = input;
+  const { leader, token } = session;
+  const health = await leader.health(signal);
+  requireSameProgram(input, health);
+  requireOwnBackup(input, input.side.clusterId, health.clusterId);
+  const requestedAt = now();
+  await using resources = new AsyncDisposableStack();
+  const read = async () => (await readSnapshot(leader, token, limits, signal)).chunks;
+  const snapshot = resources.use(await spoolSnapshot(read, input).catch(ofLiveData));
+  const own = await readSnapshotFacts(LIVE, await snapshot.reader.read(LIVE, signal));
+  const facts = { ...own, product: health.product };
+  const unlocked = await unlockLive(input, snapshot, facts, known).catch(ofLiveData);
+  resources.move();
+  return { ...snapshot, ...unlocked, facts, requestedAt };
+}
+
+/** The failures of keys and checksums are worded for backups, and would lead to an older one. */
+function ofLiveData(error: unknown): never {
+  const failure = asFailure(error);
+  if (failure instanceof NeedsUnsealKeys || failure.code === 'interrupted') throw error;
+  throw failure.with({
+    message: words`a fresh backup of the live data: ${objectProblem(failure, LIVE)}`,
+    ...(isDamage(failure) && { code: 'server-failed', hint: 'Check the log of the leader.' }),
+  });
+}
+
+function requireSameProgram(
+  { side: { product, version }, backup: { key } }: PartialInput,
+  servers: ServerHealth,
+): void {
+  const backup = { product, version };
+  const fit = fitOf(backup, servers, { isForced: false });
+  if (fit.fits) return;
+  const { message } = describeMisfit(fit.reason, { backup, servers, force: '' });
+  throw new Failure('restore-refused', about(key, message), {
+    hint: fit.reason === 'NewerVersion' ? 'Upgrade the servers first.' : COPY_VALUES,
+  });
+}
+
+const COPY_VALUES = 'A partial restore needs a backup of these servers. The command recover copies values from any.';
+
+/** @throws {Failure} `restore-refused` if the two cluster IDs are known, and differ */
+export function requireOwnBackup({ backup }: PartialInput, ofBackup?: string, ofServers?: string): void {
+  if (!differ(ofBackup, ofServers)) return;
+  const problem = `is of cluster ${ofBackup ?? ''}, but the servers are of ${ofServers ?? ''}`;
+  throw new Failure('restore-refused', about(backup.key, problem), { hint: COPY_VALUES });
+}

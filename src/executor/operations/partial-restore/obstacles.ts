@@ -1,0 +1,119 @@
+/** Words the obstacles of a merge, each with its fix. */
+import { PARTIAL_KINDS } from '../../../api/partial-restore.ts';
+import { Failure } from '../../../base/failure.ts';
+import { firstNames } from '../../../base/first-names.ts';
+import { printable } from '../../../base/layout.ts';
+import type { MergeObstacle, Newcomer } from '../../../merge/draft.ts';
+import type { MergeSides, PlacedMount } from '../../../merge/inventory.ts';
+import type { MergePlan } from '../../../merge/plan.ts';
+import { BAO } from '../../../printed/bao.ts';
+import { encodeKeyPart } from '../../../reader/namespace-storage.ts';
+
+type Program = 'bao' | 'vault';
+
+const LEAVE_OUT = 'To restore the rest without it, name it with --except.';
+const PLAIN = {
+  NotInBackup: [
+    'the backup has no such engine, auth method, namespace or policy',
+    'Write it as in secret/, auth/userpass/ or sys/policies/acl/NAME, or name a backup from before the loss.',
+  ],
+  NothingToLeaveOut: ['--except matches nothing that could be left out', 'Correct the path.'],
+  OwnSeal: [
+    'the namespace has a seal of its own, and cannot be read',
+    `Only a whole restore brings it back. ${LEAVE_OUT}`,
+  ],
+  BeingDeleted: ['it is being deleted or moved', `Wait for that, or finish it if it is stuck. ${LEAVE_OUT}`],
+  HalfDeletedInBackup: ['it was being deleted or moved when the backup was made', 'Name an earlier backup.'],
+  NotRestorable: ['a sandbox cannot try quotas and audit devices, so they do not come back', 'Create it again.'],
+  Expired: ['the policy has expired', 'The command recover can save its text to a file.'],
+} as const;
+
+function problemOf(obstacle: MergeObstacle): string {
+  if (obstacle.reason === 'InsideOf') return `it comes back only as a part of ${obstacle.outer}`;
+  if (obstacle.reason === 'Moved') return `it is not lost, but was moved to ${obstacle.mounts.live.path}`;
+  if (obstacle.reason === 'Irreplaceable') {
+    const what = obstacle.what === 'key' ? 'private keys' : 'revocations';
+    return `it has ${what} that the backup lacks, stored as ${firstNames(obstacle.entries, 5)}`;
+  }
+  if (obstacle.reason !== 'Taken') return PLAIN[obstacle.reason][0];
+  const { kind, name, alias } = obstacle.by;
+  if (alias !== undefined) return `one of its aliases now belongs to the ${alias.of} ${alias.ownerId}`;
+  return `its place is taken by another ${PARTIAL_KINDS[kind][0]}, ${name}`;
+}
+
+/** An obstacle in a sentence. */
+export function describeSkipped(obstacle: MergeObstacle): string {
+  return printable(`${obstacle.path}: ${problemOf(obstacle)}`);
+}
+
+/** The failure for a plan with obstacles. Fixes that begin with the same sentence stand together. */
+export function refuseObstacles({ obstacles, sides }: MergePlan, program: Program): Failure {
+  const problems = obstacles.map(describeSkipped);
+  const fixes = Map.groupBy(
+    obstacles.map((each) => fixOf(each, sides, program)),
+    ([sentence]) => sentence,
+  );
+  const hint = [...fixes].flatMap(([sentence, all]) => [
+    sentence,
+    ...new Set(all.flatMap(([, command]) => (command === undefined ? [] : `  ${command}`))),
+  ]);
+  const isMisspelt = obstacles.some(({ reason }) => ['NotInBackup', 'NothingToLeaveOut', 'InsideOf'].includes(reason));
+  const message = (problems.length === 1 ? problems : [`${problems.length} obstacles:`, ...problems]).join('\n  ');
+  return new Failure(isMisspelt ? 'config' : 'restore-refused', message, { hint: hint.map(printable).join('\n') });
+}
+
+type Fix = readonly [sentence: string, command?: string];
+
+function fixOf(obstacle: MergeObstacle, sides: MergeSides, program: Program): Fix {
+  if (obstacle.reason === 'Taken') return moveAside(obstacle.by, sides, program);
+  if (obstacle.reason === 'Moved') return moveBack(obstacle.mounts, program);
+  if (obstacle.reason === 'InsideOf')
+    return [`Name ${obstacle.outer} instead. For single secrets, keys and roles, use the command recover.`];
+  if (obstacle.reason === 'Irreplaceable')
+    return ['These are never given up. Name a later backup, or bring back single keys and roles with recover.'];
+  return [PLAIN[obstacle.reason][1]];
+}
+
+const MOVE_MOUNT = 'Move it, and repeat this restore. A mount that is moved keeps its data, and loses its leases:';
+
+function moveBack({ backup, live }: MergeSides<PlacedMount>, program: Program): Fix {
+  return [MOVE_MOUNT, BAO.moveMount({ program, from: live.path, to: backup.path })];
+}
+
+function moveAside({ kind, namespace, name, alias }: Newcomer, sides: MergeSides, program: Program): Fix {
+  const to = freeName(name, sides);
+  const renamed = { program, namespace, id: name, name: to };
+  if (alias !== undefined) {
+    return [
+      'A login without its entity creates a new one. Stop those clients, or name their auth method with --except. ' +
+        'To free an alias:',
+      BAO.renameAlias({ ...renamed, ...alias }),
+    ];
+  }
+  if (kind === 'entity' || kind === 'group') return ['To free a name:', BAO.renameIdentity({ ...renamed, of: kind })];
+  if (kind === 'engine' || kind === 'auth') {
+    const folder = namespace + (kind === 'auth' ? 'auth/' : '');
+    return [MOVE_MOUNT, BAO.moveMount({ program, from: folder + name, to: folder + to })];
+  }
+  if (kind === 'policy' && name !== 'default')
+    return [`${OVERWRITE} Or rename the live one:`, BAO.movePolicy({ program, namespace, from: name, to })];
+  return [UNMOVABLE[kind] ?? 'It cannot be renamed. Delete it if the one of the backup is to take its place.'];
+}
+
+const OVERWRITE = 'The command recover with --overwrite replaces a policy without a gap.';
+const UNMOVABLE: Partial<Record<Newcomer['kind'], string>> = {
+  policy: OVERWRITE,
+  passwordPolicy: OVERWRITE,
+  namespace: `A namespace cannot be moved: move its mounts to another, and delete it once it is empty. ${LEAVE_OUT}`,
+};
+
+/** A name that no mount and no policy has, on either side. */
+function freeName(name: string, sides: MergeSides): string {
+  const wanted = `new-${name}`;
+  const isUsed = [sides.backup, sides.live].some(
+    ({ mounts, survey }) =>
+      mounts.values().some(({ row: { path } }) => path.startsWith(wanted) || wanted.startsWith(path)) ||
+      survey.held.keys().some((key) => key.endsWith(`sys/policy/${encodeKeyPart(wanted)}`)),
+  );
+  return isUsed ? freeName(wanted, sides) : wanted;
+}

@@ -1,0 +1,113 @@
+/** All of a partial restore that changes nothing: it reads both sides, plans, and rehearses. */
+import type { PartialItem, PartialPlan } from '../../../api/partial-restore.ts';
+import { cliOf } from '../../../api/product.ts';
+import { requireFacts } from '../../../archive/facts.ts';
+import { digestOf } from '../../../base/digest.ts';
+import type { SnapshotInventory } from '../../../merge/inventory.ts';
+import { type MergedSnapshot, mergeSnapshots } from '../../../merge/merged-snapshot.ts';
+import { type MergePlan, planMerge, planMissing } from '../../../merge/plan.ts';
+import type { Absentees } from '../../../openbao/membership.ts';
+import { checkRestorePolicy } from '../../../openbao/restore.ts';
+import { UnknownLayout } from '../../../reader/failures.ts';
+import type { Keys } from '../../../reader/keys.ts';
+import { readAbsentees } from '../restore/absentees.ts';
+import type { RestoreTarget } from '../restore/plan.ts';
+import { type FreshSnapshot, requireOwnBackup, takeFresh } from './fresh.ts';
+import { openLeaderSession, type PartialInput } from './input.ts';
+import { describeSkipped, refuseObstacles } from './obstacles.ts';
+import { rehearseMerge } from './rehearse-merge.ts';
+import { type SpooledSnapshot, spoolSnapshot } from './spool.ts';
+import { unlockBackup } from './unlock.ts';
+
+/** The backup, verified and opened. */
+export interface SpooledBackup extends SpooledSnapshot {
+  readonly inventory: SnapshotInventory;
+}
+
+/** A partial restore that needs only consent. */
+export interface PreparedPartial extends AsyncDisposable {
+  readonly plan: PartialPlan;
+  readonly backup: SpooledBackup;
+  readonly target: RestoreTarget;
+  readonly absentees: Absentees;
+  /** Those of the live data. */
+  readonly keys: Keys;
+}
+
+/**
+ * Plans a partial restore and, unless there is nothing to restore, starts a sandbox on its result.
+ * @throws {Failure} `restore-refused` for an obstacle; `rehearsal-failed`; or that of the servers, keys or store
+ */
+export async function preparePartial(input: PartialInput): Promise<PreparedPartial> {
+  const { repository, facts, allowsLostWrites, log, signal } = input;
+  await using session = await openLeaderSession(input);
+  const { leader, token } = session;
+  log(`reading the live data from ${leader.address}`);
+  await using fresh = await takeFresh(input, session);
+  await checkRestorePolicy(leader, token, { force: fresh.sealKey === undefined, signal });
+  const { version, clusterId } = await leader.health(signal);
+  const absentees = await readAbsentees(input, leader);
+  log(`verifying ${facts.key}`);
+  await using resources = new AsyncDisposableStack();
+  const read = () => repository.read(facts.key, signal, { borrowed: true });
+  const spooled = resources.use(await spoolSnapshot(read, input));
+  requireFacts(facts, spooled.survey.archive);
+  const backup = { ...spooled, inventory: await unlockBackup(input, spooled, fresh) };
+  const { id, merge, snapshot } = await mergeWith(input, backup, fresh, false);
+  const { items } = merge;
+  const skipped = merge.skipped.map(describeSkipped);
+  const plan = { id, items, stillMissing: missingBesides(input, merge), skipped, allowsLostWrites };
+  if (items.length > 0) await rehearseMerge(input, fresh, snapshot, items);
+  const kept = resources.move();
+  const target = { address: leader.address, version, clusterId };
+  return { plan, backup, target, absentees, keys: fresh.keys, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+/**
+ * Plans the merge with one snapshot of the live data. Every check is repeated for each such snapshot.
+ * @returns with the ID by which two plans are compared
+ * @throws {Failure} `restore-refused` for an obstacle
+ */
+export async function mergeWith(
+  input: PartialInput,
+  backup: SpooledBackup,
+  fresh: FreshSnapshot,
+  isRehearsed: boolean,
+): Promise<{ readonly id: string; readonly merge: MergePlan; readonly snapshot: MergedSnapshot }> {
+  const sides = { backup: backup.inventory, live: fresh.inventory };
+  const sources = { backup: backup.chunks, live: fresh.chunks };
+  requireOwnBackup(input, sides.backup.root.storage.clusterId(), sides.live.root.storage.clusterId());
+  const merge = await planMerge(sides, input.selection, sources, input.now());
+  if (merge.obstacles.length > 0) throw refuseObstacles(merge, cliOf(fresh.facts.product));
+  // A write to a mount that is put back is lost even if it comes before the last snapshot.
+  const agreed = merge.items.map((item) => (input.allowsLostWrites ? { ...item, putBack: 'putBack' in item } : item));
+  return {
+    id: digestOf(JSON.stringify([backup.survey.archive.sha256, agreed])),
+    merge,
+    snapshot: withProgress(mergeSnapshots(merge, sources, { sealKey: fresh.sealKey, isRehearsed }), input),
+  };
+}
+
+function withProgress({ bytes, chunks }: MergedSnapshot, { progress }: PartialInput): MergedSnapshot {
+  async function* counted(beforeEnd?: () => Promise<void>): AsyncGenerator<Buffer> {
+    let sent = 0;
+    for await (const chunk of chunks(beforeEnd)) {
+      // Nothing may delay the last chunk.
+      yield chunk;
+      progress((sent += chunk.length), bytes);
+    }
+  }
+  return { bytes, chunks: counted };
+}
+
+function missingBesides({ selection, now }: PartialInput, { sides, items }: MergePlan): PartialItem[] {
+  const planned = new Set(items.map(({ path }) => path));
+  try {
+    const all = planMissing(sides, { ...selection, only: [], except: [], onlyMissing: true }, now());
+    return all.items.filter(({ path }) => !planned.has(path));
+  } catch (error) {
+    // Only for logins does it matter which identities are gone.
+    if (error instanceof UnknownLayout && items.every(({ kind }) => kind !== 'auth')) return [];
+    throw error;
+  }
+}

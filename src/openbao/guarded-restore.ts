@@ -1,0 +1,116 @@
+/**
+ * Sends a snapshot that was made from the live data, and lets the caller decide at the last moment whether the server
+ * applies it. No API pauses writes, but the length of the Raft log shows whether there were any.
+ */
+import * as z from 'zod';
+import { asFailure, Failure } from '../base/failure.ts';
+import { sleep } from '../base/time.ts';
+import { pinConnection } from './leader.ts';
+import type { OpenBaoNode } from './node.ts';
+import { mayBeApplied, type PostedSnapshot, type PostOptions, postUnmarked, withoutMarker } from './restore.ts';
+import { eraseMarker, leaveMarker } from './restore-marker.ts';
+
+/** A snapshot whose end can be held back. */
+export interface GuardedSnapshot {
+  readonly bytes: number;
+  /** `beforeEnd` is awaited before the checksums, without which a server discards the upload. */
+  readonly chunks: (beforeEnd: () => Promise<void>) => AsyncIterable<Buffer>;
+  /** The last entry of the Raft log that it has. */
+  readonly index: number;
+}
+
+/** How it is sent. */
+export interface GuardOptions extends PostOptions {
+  /** Gets the number of later entries, before the upload and as the last thing before its end. It throws to abort. */
+  readonly check: (laterEntries: number) => void;
+  /** A slower check, for the time in which the end is held back. It runs only if there are later entries. */
+  readonly checkLater: () => Promise<void>;
+  readonly now: () => Date;
+}
+
+/** A snapshot whose end has been sent. */
+export interface ReleasedSnapshot extends PostedSnapshot {
+  /** When the last check began, and what it found. */
+  readonly checkedAt: Date;
+  readonly laterEntries: number;
+  readonly respondedAt: Date;
+  /** Set if the server has not confirmed that it has accepted the snapshot. */
+  readonly failure?: Failure;
+}
+
+/** Milliseconds for the server to take in what is still in buffers. That time would otherwise follow the last check. */
+const DRAIN_MS = 100;
+/** Another restore or a step-down waits for our upload, and all requests wait for that. So we give way soon. */
+const CHECK_TIMEOUT_MS = 3_000;
+
+/** Despite its name, this index is the last of the log, with entries that are not committed yet. */
+const lastIndexSchema = z.object({ is_self: z.literal(true), raft_committed_index: z.int().positive() });
+
+/**
+ * Sends a snapshot to the active server, once.
+ * @throws {Failure} only if the data is unchanged
+ */
+export async function postGuarded(
+  leader: OpenBaoNode,
+  token: string,
+  snapshot: GuardedSnapshot,
+  options: GuardOptions,
+): Promise<ReleasedSnapshot> {
+  const { check, now, signal } = options;
+  check((await readLastIndex(leader, signal)) - snapshot.index);
+  // The mark is one entry of the log. So of two runs at once, at least one sees the other.
+  const marker = await leaveMarker(leader, token, signal).catch(withoutMarker);
+  const expected = snapshot.index + (marker === undefined ? 0 : 1);
+  let released: Pick<ReleasedSnapshot, 'checkedAt' | 'laterEntries'> | undefined;
+  const beforeEnd = async (): Promise<void> => {
+    await sleep(DRAIN_MS, signal);
+    const early = (await readLastIndex(leader, signal)) - expected;
+    check(early);
+    if (early !== 0) await options.checkLater();
+    await withPinned(leader, signal, async (read) => {
+      const checkedAt = now();
+      const laterEntries = (await read()) - expected;
+      check(laterEntries);
+      released = { checkedAt, laterEntries };
+    });
+  };
+  const chunks = snapshot.chunks(beforeEnd);
+  const failure = await postUnmarked(leader, token, { ...snapshot, chunks }, options).then(() => undefined, asFailure);
+  if (released !== undefined && failure?.code !== 'restore-refused')
+    return { ...released, marker, respondedAt: now(), ...(failure && { failure }) };
+  if (marker !== undefined) await eraseMarker(marker, leader, AbortSignal.timeout(CHECK_TIMEOUT_MS)).catch(() => false);
+  throw notReleased(leader, failure);
+}
+
+function notReleased({ address }: OpenBaoNode, failure: Failure | undefined): Failure {
+  if (failure === undefined) return new Failure('server-failed', `${address}: responded before it had the snapshot`);
+  const certain = failure.with({ reason: undefined, hint: undefined });
+  return mayBeApplied(failure) ? certain : failure;
+}
+
+function readLastIndex(leader: OpenBaoNode, signal: AbortSignal): Promise<number> {
+  return withPinned(leader, signal, (read) => read());
+}
+
+/** Behind a load balancer, only a pinned connection leads to the leader. Once it is open, a read is one round trip. */
+async function withPinned<T>(
+  leader: OpenBaoNode,
+  signal: AbortSignal,
+  use: (readIndex: () => Promise<number>) => Promise<T>,
+): Promise<T> {
+  const deadline = AbortSignal.timeout(CHECK_TIMEOUT_MS);
+  const stop = AbortSignal.any([signal, deadline]);
+  try {
+    const connection = await pinConnection(leader, stop);
+    const read = async (): Promise<number> => {
+      const { data } = lastIndexSchema.safeParse(await connection.request('GET', 'sys/leader', { signal: stop }));
+      if (data !== undefined) return data.raft_committed_index;
+      throw new Failure('no-leader', `${leader.address}: is no longer the leader, or does not report its Raft index`);
+    };
+    // Closing takes time too, so it waits until the caller has acted on the result.
+    return await use(read).finally(() => setTimeout(() => connection.close(), DRAIN_MS));
+  } catch (error) {
+    if (signal.aborted || !deadline.aborted) throw error;
+    throw new Failure('no-leader', `${leader.address}: does not respond, as in a leader change or another restore`);
+  }
+}

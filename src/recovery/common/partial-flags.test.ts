@@ -1,0 +1,23 @@
+import { expect, test } from '@jest/globals';
+import { partialSelectionOf } from './partial-flags.ts';
+
+test('paths are relative to the namespace, and --only-missing stays within it', () => {
+  const flags = { only: ['/Secret/', 'sys/policies/acl/App'], onlyMissing: true, except: ['old//'] };
+  expect(partialSelectionOf(flags, () => 'team/')).toMatchObject({
+    only: ['team', 'team/Secret', 'team/sys/policies/acl/app'],
+    onlyMissing: false,
+    except: ['team/old'],
+  });
+  expect(partialSelectionOf({ force: true }, () => '')).toBeUndefined();
+});
+
+test.each([
+  [{ only: [''] }, '--only: the path is empty'],
+  [{ only: ['/'] }, '--only: the path is empty'],
+  [{ except: ['a'] }, '--except: needs --only'],
+  [{ allowLostWrites: true }, '--allow-lost-writes: needs --only'],
+  [{ onlyMissing: true, force: true }, '--force: cannot be combined'],
+  [{ only: ['a'], skipBackup: true }, '--skip-backup: cannot be combined'],
+])('%j is refused, and never a whole restore', (flags, message) => {
+  expect(() => partialSelectionOf(flags, () => '')).toThrow(message);
+});

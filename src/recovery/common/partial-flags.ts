@@ -1,0 +1,82 @@
+/** The flags of a partial restore, which the executor and the plugin both take. */
+import type { PartialSelection } from '../../api/partial-restore.ts';
+import { Failure } from '../../base/failure.ts';
+import { cleanPath } from './paths.ts';
+
+/** Their declarations. */
+export const PARTIAL_FLAGS = [
+  {
+    flags: '--only <path>',
+    description:
+      'restore only this engine, auth/METHOD, namespace, sys/policies/acl/NAME or identity; ' +
+      'a mount that still exists is put back; can be repeated',
+    isRepeatable: true,
+  },
+  {
+    flags: '--only-missing',
+    description: 'restore only the mounts, namespaces, policies and identities that are gone',
+  },
+  { flags: '--except <path>', description: 'leave this out of what is missing; can be repeated', isRepeatable: true },
+  { flags: '--allow-lost-writes', description: 'continue a partial restore although clients write meanwhile' },
+] as const;
+
+/** Their values. */
+export interface PartialFlags {
+  readonly only?: readonly string[] | undefined;
+  readonly onlyMissing?: boolean | undefined;
+  readonly except?: readonly string[] | undefined;
+  readonly allowLostWrites?: boolean | undefined;
+  readonly managed?: readonly string[] | undefined;
+  readonly plan?: string | undefined;
+}
+
+/** The flags of a whole restore that a partial one refuses, and why. */
+const REFUSED = [
+  ['force', '--force', 'A partial restore takes only a backup of the same cluster, and waives no check.'],
+  ['skipBackup', '--skip-backup', 'A partial restore always backs up the current data first.'],
+  ['takeOver', '--take-over', 'A partial restore continues the data that the servers have.'],
+] as const;
+/** Without a selection, these would stand beside a restore of everything. */
+const DEPENDENT = [
+  ['except', '--except'],
+  ['allowLostWrites', '--allow-lost-writes'],
+  ['managed', '--managed'],
+  ['plan', '--plan'],
+] as const;
+
+/**
+ * What the flags of `restore` select; undefined for a whole restore.
+ * @param namespaceOf gives the user's namespace. Paths are relative to it, and `--only-missing` stays within it.
+ * @throws {Failure} `config`
+ */
+export function partialSelectionOf(
+  flags: PartialFlags & Partial<Readonly<Record<(typeof REFUSED)[number][0], unknown>>>,
+  namespaceOf: () => string,
+): PartialSelection | undefined {
+  const isPartial = flags.only !== undefined || flags.onlyMissing === true;
+  const stray = (isPartial ? REFUSED : DEPENDENT).find(([name]) => Boolean(flags[name]));
+  if (stray !== undefined) {
+    const [, name, why = 'Without either, restore replaces all data.'] = stray;
+    const problem = isPartial ? 'cannot be combined with' : 'needs';
+    throw new Failure('config', `${name}: ${problem} --only or --only-missing`, { hint: why });
+  }
+  return isPartial ? selectionIn(flags, namespaceOf()) : undefined;
+}
+
+function selectionIn(flags: PartialFlags, namespace: string): PartialSelection {
+  const { only = [], except = [], managed = [], onlyMissing = false } = flags;
+  const resolve = (name: string, paths: readonly string[]): string[] =>
+    paths.map(cleanPath).map((path) => {
+      // Servers store the names of ACL policies in lower case.
+      if (path !== '')
+        return namespace + path.replace(/(?<=(?:^|\/)sys\/policies\/acl\/).+/, (own) => own.toLowerCase());
+      throw new Failure('config', `${name}: the path is empty`, { hint: 'Write it as in secret/ or auth/userpass/.' });
+    });
+  const within = onlyMissing && namespace !== '' ? [cleanPath(namespace)] : [];
+  return {
+    only: [...new Set([...within, ...resolve('--only', only)])],
+    onlyMissing: onlyMissing && namespace === '',
+    except: resolve('--except', except),
+    managed,
+  };
+}

@@ -1,0 +1,145 @@
+/** The plan of a partial restore, as the executor and the plugin show it. */
+import { PARTIAL_KINDS, type PartialItem, type PartialKind, type PartialPlan } from '../../api/partial-restore.ts';
+import { firstNames } from '../../base/first-names.ts';
+import { printable, section } from '../../base/layout.ts';
+import type { Words } from '../../base/words.ts';
+import { countWithNoun } from '../common/names.ts';
+
+type Items = readonly PartialItem[];
+
+/** The first line of a plan. */
+export const PARTIAL_HEADING = 'This restores only what is listed. All other data stays as it is.';
+
+/** Names that are shown of one kind. A report has all, and every mount and namespace has a line of its own. */
+const MAX_NAMES = 30;
+const ENTRIES = ['entry', 'entries'] as const;
+/** The built-in types of mounts that keep passwords of other systems, and may have changed them. */
+const ROTATING: ReadonlySet<string | undefined> = new Set(['database', 'ldap', 'openldap', 'aws', 'azure', 'gcp']);
+
+const ofKinds = (items: Items, ...kinds: readonly PartialKind[]): Items =>
+  items.filter(({ kind }) => kinds.includes(kind));
+const byKind = (items: Items): (readonly [PartialKind, Items])[] =>
+  (Object.keys(PARTIAL_KINDS) as PartialKind[])
+    .map((kind) => [kind, ofKinds(items, kind)] as const)
+    .filter(([, found]) => found.length > 0);
+const namesOf = (items: Items): string =>
+  firstNames(
+    items.map(({ path }) => path.replace(/^(?:sys\/policies\/\w+|identity\/\w+\/name)\//, '')).sort(),
+    MAX_NAMES,
+  );
+
+/** Such as `2 secrets engines, 1 policy`. */
+export function summarizePartial(items: Items): string {
+  return byKind(items)
+    .map(([kind, { length }]) => countWithNoun(length, PARTIAL_KINDS[kind]))
+    .join(', ');
+}
+
+/** The sections of a plan. */
+export function describePartialPlan(plan: PartialPlan): Words[] {
+  const { items } = plan;
+  const sections = {
+    Back: byKind(items.filter(({ putBack }) => putBack === undefined)).flatMap(describeKind),
+    Reset: items.flatMap(describePutBack),
+    Valid: [...items.flatMap(validAgainIn).sort(), ...validAgain(items), 'Revoked tokens and leases stay revoked.'],
+    Warning: [...missingRestrictions(plan), ...items.flatMap(outsideOf)],
+    Left: leftOutOf(plan),
+    Tried: describeTrial(items),
+    Writes: [plan.allowsLostWrites ? WRITES_LOST : WRITES_KEPT],
+  };
+  return Object.entries(sections).flatMap(([label, lines]) => section(label, lines.map(printable)));
+}
+
+const WRITES_KEPT =
+  'Nothing is applied if a client writes meanwhile. Only a request that runs in the milliseconds after the last ' +
+  'check can lose its write. Requests then wait for some seconds.';
+const WRITES_LOST =
+  'All writes between the last snapshot and the restore are LOST. The result has the times. ' +
+  'Requests then wait for some seconds.';
+
+/** What the backup has besides the items of a plan, in sentences. */
+export function leftOutOf({ stillMissing, skipped }: PartialPlan): string[] {
+  const missing = `The cluster also lacks ${summarizePartial(stillMissing)} of the backup.`;
+  return [...(stillMissing.length > 0 ? [missing] : []), ...skipped];
+}
+
+function describeKind([kind, items]: readonly [PartialKind, Items]): string[] {
+  const nouns = PARTIAL_KINDS[kind];
+  if (kind === 'alias') return [countWithNoun(items.length, nouns)];
+  if (kind === 'namespace')
+    return items.map(({ path }) => `${path} (namespace, with its policies and identities)`).sort();
+  if (kind !== 'engine' && kind !== 'auth') return [`${countWithNoun(items.length, nouns)}: ${namesOf(items)}`];
+  return items
+    .map(({ path, type = '', entries = 0 }) => `${path} (${type}, ${countWithNoun(entries, ENTRIES)})`)
+    .sort();
+}
+
+function describePutBack({ path, putBack }: PartialItem): string[] {
+  if (putBack === undefined) return [];
+  const { disappearing, changed, returning, hasOtherTuning } = putBack;
+  return [
+    `${path} still exists, and LOSES all changes since the backup${hasOtherTuning ? ', also of its tuning' : ''}. ` +
+      `Stored entries that disappear: ${disappearing}, that change back: ${changed}, that return: ${returning}.`,
+  ];
+}
+
+function validAgainIn({
+  kind,
+  path,
+  type,
+  putBack,
+  secretIds = 0,
+  users = 0,
+  certificates = 0,
+}: PartialItem): string[] {
+  const said = (text: string): string[] => [`${path}: ${text} after the backup.`];
+  if (secretIds > 0)
+    return said(`${countWithNoun(secretIds, ['secret ID', 'secret IDs'])}, even if used up or destroyed`);
+  if (users > 0) return said(`${countWithNoun(users, ['password', 'passwords'])}, even if changed or removed`);
+  if (kind === 'auth') return said('its logins, even if removed');
+  if (type !== 'pki' || putBack !== undefined) return [];
+  return said(`its certificates (${certificates} stored), even if revoked`);
+}
+
+function validAgain(items: Items): string[] {
+  const ifAny = (found: Items, text: string): string[] => (found.length > 0 ? [text] : []);
+  const disabled = items.filter(({ isDisabled }) => isDisabled);
+  return [
+    ...ifAny(
+      ofKinds(items, 'policy', 'entity', 'group', 'alias'),
+      'The rights of these policies and identities, also for live tokens that name them.',
+    ),
+    ...ifAny(disabled, `Not those of entities that the backup has as disabled: ${namesOf(disabled)}.`),
+    ...ifAny(ofKinds(items, 'oidc'), 'The client secrets and signing keys of these OIDC settings.'),
+    ...ifAny(ofKinds(items, 'namespace'), 'Batch tokens of these namespaces, until they expire.'),
+  ];
+}
+
+/** A login that comes back without its entity, groups or MFA can do more than it could before. */
+function missingRestrictions({ items, stillMissing }: PartialPlan): string[] {
+  const missing = ofKinds(stillMissing, 'policy', 'entity', 'group', 'alias', 'mfa');
+  if (missing.length === 0 || ofKinds(items, 'auth', 'entity', 'alias').length === 0) return [];
+  const disabled = missing.filter(({ isDisabled }) => isDisabled);
+  return [
+    `Logins come back without ${summarizePartial(missing)}, so what those deny or demand does not hold. ` +
+      (disabled.length > 0 ? `The clients of these disabled entities can log in: ${namesOf(disabled)}. ` : '') +
+      '--only-missing brings them back too.',
+  ];
+}
+
+function outsideOf({ kind, path, type, staticRoles = 0, putBack, untried }: PartialItem): string[] {
+  if (putBack && untried === 'ExternalPlugin')
+    return [`${path}: of a plugin, only private keys in PEM are recognized.`];
+  if (kind !== 'engine' || !ROTATING.has(type)) return [];
+  const resumes = `, and resumes the rotation of ${countWithNoun(staticRoles, ['static role', 'static roles'])}`;
+  return [`${path} has the passwords of the backup, even if it has rotated them since${staticRoles ? resumes : ''}.`];
+}
+
+function describeTrial(items: Items): string[] {
+  const untried = items.filter((item) => item.untried !== undefined);
+  if (untried.length === 0) return ['A sandbox has started on the merged data, and all of this has responded there.'];
+  return [
+    'A sandbox has started on the merged data. ' +
+      `It cannot try external plugins and locked namespaces: ${namesOf(untried)}.`,
+  ];
+}
