@@ -181,6 +181,8 @@ PREVIEW-4: After a rekey, the unseal keys of the backup are enough for a preview
 PARTIAL-1: restore --only-missing brings back lost mounts, namespaces, policies and identities with their IDs, keeps later writes, and revives no revoked token.
 PARTIAL-2: A partial restore is not applied if a write comes before its last check, unless lost writes are allowed; it reports the times of its window.
 PARTIAL-3: A partial restore changes a mount that exists only if it is named, and refuses if a private key or a revocation would be lost.
+PARTIAL-4: The plugin and an OpenBaoRestore restore only what was lost, also into external servers.
+PARTIAL-5: An older CRD, operator or executor never runs a partial restore as a whole one.
 RECOVER-1: recover --recursive deletes nothing, and overwrites what has changed since the backup only with --overwrite, and never what changes after the plan.
 RECOVER-2: A KV engine is enabled again as it was, and never over another engine.
 RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.

@@ -307,3 +307,16 @@
       - { do: backUp }
       - { do: deletePrivateKey, type: pki }
       - { do: backUp }
+
+- id: last-copy/lost-write
+  says: A partial restore takes no notice of a few later writes.
+  plant: { file: executor/operations/partial-restore/apply.ts, replace: 'entries > 0 &&', with: 'entries > 9 &&' }
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: restoreOnly, isNamed: true, writes: 4, diesAfter: 0 }

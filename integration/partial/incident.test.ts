@@ -37,6 +37,9 @@ async function undo(
   }
   await incident.expectUndone();
   expect(await site.execute('restore', backup, '--only-missing')).toEqual(ended(0, /Nothing to restore/));
+  // The breaks have ended, so `latest` is no longer refused.
+  const next = await site.backUp();
+  expect(await site.execute('restore', '--dry-run')).toEqual(ended(0, new RegExp(`Backup +${next}`)));
   return run.output;
 }
 

@@ -169,6 +169,21 @@ testCommands(runnerOf(EXECUTOR_COMMANDS, type), {
     await succeed(`backup-executor restore --dry-run ${live()}`);
     expect(await password()).toBe('later');
   },
+  async restoreOnly(run) {
+    const alarm = () => succeed(`backup-executor backup ${live()}`);
+    const recover = () => provoke(`backup-executor recover apps/ --recursive ${live()} ${sealFile()}`);
+    for (const [only, print] of [
+      [undefined, alarm],
+      ['apps/', recover],
+    ] as const) {
+      const backup = await backUp();
+      await bao('bao secrets disable apps');
+      const completedBy = (await print()).replaceAll('--seal-file=FILE', sealFile());
+      await run({ backup, only, flags: [] }, { completedBy });
+      expect(await password()).toBe('later');
+      expect(await alarm()).not.toContain('Retention is held');
+    }
+  },
   async allowLostWrites(run) {
     const backup = await backUp();
     await bao('bao secrets disable apps');

@@ -101,7 +101,7 @@ describe.each(['bao', 'vault'] as const)('on %s', (program) => {
       ends(0, 'Enabled again, and not compared by this run: transit/\n'),
     );
     expect(await executor('recover ssh/ --recursive --yes')).toMatchObject(
-      ends(2, 'That cannot show the private key of its CA'),
+      ends(2, /the private key of its CA[^]*backup-executor restore .*--only=ssh\//),
     );
   });
 
@@ -159,7 +159,7 @@ describe.each(['bao', 'vault'] as const)('on %s', (program) => {
       await remove('auth/jwt/cel/role/rule');
 
       expect(await executor('recover auth/jwt/ --recursive --yes')).toMatchObject(
-        ends(15, /1 CEL role that cannot come back \(only a restore .*\): cel\/role\/rule/),
+        ends(15, /1 CEL role that cannot come back \(restore --only .*\): cel\/role\/rule/),
       );
     });
   }

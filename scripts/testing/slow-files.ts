@@ -113,6 +113,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/kubectl/examples.test.ts': 6,
   'integration/e2e/operator/restore.test.ts': 1,
   'integration/e2e/kubectl/disk-actions.test.ts': 8,
+  'integration/e2e/drills/partial.test.ts': 2,
   'integration/e2e/drills/bucket-down.test.ts': 3,
   'integration/e2e/drills/kept-disks.test.ts': 2,
   'integration/e2e/drills/retired-disks.test.ts': 1,
@@ -176,6 +177,7 @@ export const SLOW_FILES: SlowFiles = {
 
   'integration/e2e/disruption/release.test.ts': 'gate',
   'integration/e2e/disruption/applications.test.ts': 1,
+  'integration/e2e/disruption/partial-release.test.ts': 'gate',
   'integration/e2e/disruption/node.test.ts': 8,
   'integration/e2e/disruption/token-keys.test.ts': 7,
   'integration/e2e/disruption/upgrade.test.ts': 6,

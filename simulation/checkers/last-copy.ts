@@ -44,9 +44,10 @@ function checkDeletion({ model, site }: Scene, { change, by }: Observed<'object'
     violated(`of-lost-engine${cause}`, `${change.key} is deleted, the last copy of ${some(lost)}`);
 }
 
-function checkRestore({ model, site }: Scene, { restore }: Observed<'restore'>, violated: Violated): void {
-  if (!site.isProduction(restore.leader) || model.isRestoreOrdered || model.isDataGone) return;
+function checkRestore({ model, site }: Scene, { restore, isPartial }: Observed<'restore'>, violated: Violated): void {
   const gone = secretsIn(restore.before).difference(secretsIn(restore.now));
-  if (gone.size > 0)
+  if (!site.isProduction(restore.leader) || gone.size === 0) return;
+  if (isPartial) violated('lost-write', `a partial restore removes ${some(gone)}`);
+  else if (!model.isRestoreOrdered && !model.isDataGone)
     violated('replaced-unasked', `a restore that nobody ordered for this cluster removes ${some(gone)}`);
 }

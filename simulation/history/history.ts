@@ -12,6 +12,7 @@ import { HOUSEKEEPING_STEPS, NAMESPACE_STEPS } from './steps/housekeeping.ts';
 import { KUBERNETES_DISASTER_STEPS } from './steps/kubernetes-disasters.ts';
 import { KUBERNETES_LIFE_STEPS } from './steps/kubernetes-life.ts';
 import { KUBERNETES_PEOPLE_STEPS } from './steps/kubernetes-people.ts';
+import { PARTIAL_RESTORE_STEPS } from './steps/partial-restores.ts';
 import { QUIET_LOSS_STEPS } from './steps/quiet-losses.ts';
 import { SERVER_STEPS } from './steps/servers.ts';
 import { STORE_STEPS } from './steps/store.ts';
@@ -47,13 +48,21 @@ export const STEP_KINDS: {
   servers: readonly StepKind<ServerSite>[];
   kubernetes: readonly StepKind<KubernetesSite>[];
 } = {
-  servers: [...COMMON, ...SERVER_STEPS, ...CLONE_STEPS, ...NAMESPACE_STEPS, ...QUIET_LOSS_STEPS],
+  servers: [
+    ...COMMON,
+    ...SERVER_STEPS,
+    ...CLONE_STEPS,
+    ...NAMESPACE_STEPS,
+    ...QUIET_LOSS_STEPS,
+    ...PARTIAL_RESTORE_STEPS,
+  ],
   kubernetes: [
     ...COMMON,
     ...KUBERNETES_LIFE_STEPS,
     ...KUBERNETES_DISASTER_STEPS,
     ...KUBERNETES_PEOPLE_STEPS,
     ...AUDIT_STEPS,
+    ...PARTIAL_RESTORE_STEPS,
   ],
 };
 

@@ -245,7 +245,9 @@ export class Model {
     if (observation.type === 'snapshot') {
       this.#noteSnapshot(observation);
     } else if (observation.type === 'restore' && this.#site.isProduction(observation.restore.leader)) {
-      this.#replaceData(secretsIn(observation.restore.now));
+      const secrets = secretsIn(observation.restore.now);
+      if (observation.isPartial) this.acknowledge(secrets.difference(this.live));
+      else this.#replaceData(secrets);
     } else if (observation.type === 'run') {
       this.#noteUnlisted(observation.run);
       // Also if it was killed: its record may have been written.

@@ -34,6 +34,7 @@ export const SITUATIONS = [
   'data is restored by initFrom',
   'a restore is given up',
   'a secret is recovered',
+  'an engine is back by a partial restore',
   'a rotation completes',
   'status needs attention',
   'a leader does not serve',

@@ -17,7 +17,20 @@ export const AUDIT = 'core/audit';
 
 /** The table that data has. */
 export function auditTableIn(entries: Entries): AuditTable {
-  return (entries.get(AUDIT) ?? {}) as AuditTable;
+  const { entries: rows = [] } = (entries.get(AUDIT) ?? {}) as { entries?: { path: string; device: Fields }[] };
+  return Object.fromEntries(rows.map(({ path, device }) => [path.slice(0, -1), device]));
+}
+
+/** A table as it is stored: a list with the fields that every mount has. */
+export function storedAuditTable(table: AuditTable): Fields {
+  return {
+    entries: Object.entries(table).map(([path, device]) => ({
+      path: `${path}/`,
+      type: device.type,
+      uuid: path,
+      device,
+    })),
+  };
 }
 
 /**

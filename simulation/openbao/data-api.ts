@@ -83,8 +83,8 @@ function operationOf(call: Call): string {
 }
 
 function inMount(call: Call, mount: Mount | undefined, handle: (call: Call, mount: Mount) => Response): Response {
-  if (mount !== undefined) return handle(call, mount);
-  return refusal(404, `no handler for route "${call.path}". route entry not found.`);
+  if (mount === undefined) return refusal(404, `no handler for route "${call.path}". route entry not found.`);
+  return call.query?.help === undefined ? handle(call, mount) : { status: 200, body: { help: mount.type } };
 }
 
 function readMountAt({ storage }: Call, path: string): Response {

@@ -1,5 +1,6 @@
 import type { Random } from '../../src/base/testing/oracle.ts';
 import { uuid } from '../machine/identifiers.ts';
+import { AUDIT, storedAuditTable } from './audit.ts';
 import type { Call } from './messages.ts';
 import { addMount, folderOf } from './mounts.ts';
 import { DEFAULT_POLICY, policyKey } from './policies.ts';
@@ -12,11 +13,9 @@ export const RAFT_TLS = 'core/raft/tls';
 
 /** Entries that only count, as a self-initialized server has them. */
 const OTHERS = [
-  'core/audit',
   'core/index-header-hmac-key',
   'core/initialize-lock',
   'core/leader/active',
-  'core/local-audit',
   'core/lock',
   'core/recovery-config',
   'core/root-key',
@@ -36,6 +35,7 @@ export function clusterIdIn(entries: Entries): string {
 export function firstData(keys: SealKeys, random: Random): Entries {
   const storage = new Transaction(new Map(OTHERS.map((key) => [key, {}])));
   storage.put(CLUSTER, { id: uuid(random) });
+  for (const key of [AUDIT, 'core/local-audit']) storage.put(key, storedAuditTable({}));
   storage.put(RAFT_TLS, uuid(random));
   rotateKeyring(storage, random);
   rotateRootKey(storage, keys);

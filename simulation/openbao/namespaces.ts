@@ -14,7 +14,7 @@ export function addNamespace({ storage, random }: Context): void {
   const id = uuid(random);
   const own = new Transaction(new Map(['default', 'response-wrapping'].map((name) => [policyKey(name), {}])));
   addBuiltInMounts({ storage: own, random });
-  storage.put(NAMESPACES + id, {});
+  storage.put(NAMESPACES + id, { uuid: id, path: `${id}/` });
   for (const [key, value] of own.entries) storage.put(`namespaces/${id}/${key}`, value);
 }
 

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../src/kube/clock.ts';
+import { storedAuditTable } from './audit.ts';
 import { AUDIT, auditTableIn, setsUpAudit } from './audit.ts';
 import { isAsRecent, type Peer, type Replica } from './disk.ts';
 import { RAFT_TLS } from './first-data.ts';
@@ -127,7 +128,7 @@ export class Raft {
     const { entries } = leader.replica ?? {};
     const { devices = {} } = leader.settings.audit ?? {};
     if (entries !== undefined && !isDeepStrictEqual(auditTableIn(entries), devices))
-      this.commit(leader, { entries: new Map(entries).set(AUDIT, devices) });
+      this.commit(leader, { entries: new Map(entries).set(AUDIT, storedAuditTable(devices)) });
   }
 
   /** Has a leader delete the links to new encryption keys after their period. A new leader starts it again. */

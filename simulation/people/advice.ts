@@ -27,7 +27,7 @@ type Helps = (scene: InKubernetes, command: string) => boolean;
 const ACTIONS: readonly (readonly [begins: string, Action, Helps?])[] = [
   ['kubectl edit openbaocluster', repairAudit, mayRepairAudit],
   ['kubectl logs', makeRoom, (scene, command) => withFullVolume(scene, command.split(' ')) !== undefined],
-  ['kubectl openbao restore', (scene, words) => restoreByPlugin(scene, withSource(scene, words))],
+  ['kubectl openbao restore', (scene, words) => restoreByPlugin(scene, withSource(scene, words)), isWholeRestore],
   ['kubectl openbao recover', recoverEngine],
   ['kubectl openbao seal-key load', ({ site }, words) => site.plugin(['seal-key', 'load', ...words])],
   ['kubectl openbao backup', ({ site }) => site.backUp()],
@@ -64,6 +64,11 @@ export function wantedBackup({ site, model }: InKubernetes): string | undefined 
     model,
     model.backups().filter(({ snapshot }) => keys.includes(snapshot.sealKey.digest)),
   )?.key;
+}
+
+/** Partial restores are a step of their own. */
+function isWholeRestore(_scene: InKubernetes, command: string): boolean {
+  return !command.includes('--only');
 }
 
 /** Without a key, the command lists the candidates, and the person runs it again with one. */

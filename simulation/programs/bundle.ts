@@ -29,6 +29,7 @@ const EDGES: Readonly<Record<string, string>> = {
   'kubectl/connection/proxy-process.ts': 'kubectl-proxy.ts',
   'telemetry/server.ts': 'telemetry-server.ts',
   'executor/cli/notify/send.ts': 'notify-send.ts',
+  'executor/operations/partial-restore/unlock.ts': 'unlock.ts',
   'sandbox/sandbox.ts': 'sandbox.ts',
   'sandbox/copy.ts': 'first-sandbox.ts',
 };

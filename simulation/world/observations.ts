@@ -45,7 +45,7 @@ export type Observation =
       readonly archive: Buffer;
       readonly by: SimulatedProcess;
     }
-  | { readonly type: 'restore'; readonly restore: AppliedRestore }
+  | { readonly type: 'restore'; readonly restore: AppliedRestore; readonly isPartial: boolean }
   /** `by` is undefined for a change by the store itself, or by a person. */
   | {
       readonly type: 'object';

@@ -48,12 +48,15 @@ export class World implements Outside {
   /** Running processes, with the URLs that they have called. */
   readonly #running = new Map<SimulatedProcess, ('success' | 'failure')[]>();
   #acting: SimulatedProcess | undefined;
+  /** Whether the last snapshot that a server was sent came from a partial restore. */
+  readonly #isMerged = new Map<Server, boolean>();
 
   constructor(programs: Programs, seed: number) {
     this.#programs = programs;
     this.random = new Random(seed);
     this.openbao = new OpenBao(this.clock, this.random);
-    this.openbao.onRestore = (restore) => this.report({ type: 'restore', restore });
+    this.openbao.onRestore = (restore) =>
+      this.report({ type: 'restore', restore, isPartial: this.#isMerged.get(restore.leader) === true });
   }
 
   /** The commits of the earlier releases whose executors can run. */
@@ -175,7 +178,12 @@ export class World implements Outside {
     if (server.settings.ca !== undefined && ca?.includes(server.settings.ca.trim()) !== true)
       return 'UNABLE_TO_VERIFY_LEAF_SIGNATURE';
     const by = socket.client;
-    serve(socket, { openbao, server }, ({ method }, { body }) => {
+    serve(socket, { openbao, server }, ({ method, path }, { body }) => {
+      if (method === 'POST' && path.includes('raft/snapshot'))
+        this.#isMerged.set(
+          server,
+          by.launch.args.some((word) => word.startsWith('--only')),
+        );
       if (Buffer.isBuffer(body)) this.report({ type: 'snapshot', server, archive: body, by });
       if (method === 'POST' || method === 'DELETE') by.wrote();
     });

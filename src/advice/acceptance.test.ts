@@ -52,6 +52,7 @@ test("the text of a report cannot add a line that looks like a command, nor leav
 test('with several losses, the advice recovers from the backup of each, and leaves the choice of a restore open', () => {
   const [advice] = adviceOnHold({ retentionHeld: HELD_FOR_TWO }, 'bao').map((each) => wordAdvice(each, []));
   expect(advice?.commands.slice(2)).toEqual([
+    ...[OLDEST, BETWEEN].map((id) => `kubectl openbao restore bao --backup=${id} --only=PATH/ --wait`),
     ...[OLDEST, BETWEEN].map((id) => `kubectl openbao recover PATH/ bao --recursive --backup=${id}`),
     'kubectl openbao restore bao',
     ACCEPT,

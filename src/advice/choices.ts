@@ -2,6 +2,7 @@
 import type { InitChoice } from '../api/cluster/init-from.ts';
 import type { Condition } from '../api/condition.ts';
 import type { OpenBaoRestore, RestoreChoice } from '../api/restore.ts';
+import { clusterNameIn } from '../model/restores.ts';
 import { type Action, action } from './actions.ts';
 import type { Advice, Offer } from './advice.ts';
 
@@ -50,12 +51,14 @@ export function adviceOnInitChoice(
   };
 }
 
-/** Fields of an OpenBaoRestore that `kubectl openbao restore` cannot set, with their defaults. */
+/** Fields of an OpenBaoRestore that the action `restore` cannot set, with their defaults. */
 const BEYOND_THE_PLUGIN = {
   force: false,
   preRestoreSnapshot: true,
   jwtAuthRole: undefined,
   image: undefined,
+  // The action would restore all data.
+  partial: undefined,
 };
 
 /**
@@ -66,7 +69,8 @@ export function restoreOffer(
   { candidates = [], moreCandidates }: RestoreChoice,
   { spec = {} }: Pick<OpenBaoRestore, 'spec'>,
 ): Offer {
-  const { cluster = '', source: { copy, asOf, target } = {}, tokenSecretRef } = spec;
+  const cluster = clusterNameIn({ spec });
+  const { source: { copy, asOf, target } = {}, tokenSecretRef } = spec;
   const isPlain = Object.entries(BEYOND_THE_PLUGIN).every(
     ([field, usual]) => ((spec as Readonly<Record<string, unknown>>)[field] ?? usual) === usual,
   );

@@ -1,6 +1,7 @@
 import { DEFAULT_AUDIENCE } from '../api/audience.ts';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { Condition } from '../api/condition.ts';
+import { partialRestoresFor } from '../api/losses.ts';
 import { backupsWithLostData } from '../api/losses.ts';
 import { TOKEN_NOTICE_MS } from '../api/token-end.ts';
 import { type FailureCode, withoutStop } from '../base/failure.ts';
@@ -124,11 +125,15 @@ export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
           [...withData.map((id) => action('recoverFolder', { cluster, backup: id })), action('restore', { cluster })],
         ]
       : [lastGood ?? 'a backup before the loss', [action('recoverFolder', source), action('restore', source)]];
+  const exact = (reason === 'EntriesLost' ? partialRestoresFor(status.retentionHeld) : []).map((choice) =>
+    action('restoreOnly', { cluster, ...choice }),
+  );
+  const ways = exact.length === 0 ? 'recover a folder or an engine' : 'restore only what is gone, recover a folder';
   const says =
-    `Retention is held: ${message}. If data was lost, recover a folder or an engine, or restore everything, from ` +
+    `Retention is held: ${message}. If data was lost, ${ways}, or restore everything, from ` +
     `${from}. ${remarkOnKeepLostFor(status.retentionHeld)}Run the last command only if the present data is right: ` +
     'it lets retention delete the old data.';
-  return [{ says, ...acceptanceOffer(status, { cluster, backup }, repairs) }];
+  return [{ says, ...acceptanceOffer(status, { cluster, backup }, [...exact, ...repairs]) }];
 }
 
 /**

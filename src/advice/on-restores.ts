@@ -1,7 +1,7 @@
 import type { OpenBaoRestore } from '../api/restore.ts';
 import { regularBackups } from '../health/history.ts';
 import type { Stored } from '../kube/object.ts';
-import { auditWaitIn, hasEnded, isRestoreOf, restoreAfter } from '../model/restores.ts';
+import { auditWaitIn, hasEnded, isPlanOnly, isRestoreOf, restoreAfter } from '../model/restores.ts';
 import { action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { restoreOffer } from './choices.ts';
@@ -18,7 +18,7 @@ export function recentRestores({ cluster, restores, now }: ObservedCluster): Sto
   // One that ended before the cluster was created belongs to an earlier cluster with its name.
   const since = Math.max(now.getTime() - SHOWN_FOR_MS, Date.parse(cluster.metadata.creationTimestamp));
   return restores
-    .filter((restore) => isRestoreOf(cluster, restore))
+    .filter((restore) => isRestoreOf(cluster, restore) && !isPlanOnly(restore))
     .filter((restore) => {
       const { completionTime = restore.metadata.creationTimestamp } = restore.status ?? {};
       return !hasEnded(restore) || Date.parse(completionTime) >= since;

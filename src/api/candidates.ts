@@ -36,6 +36,8 @@ export interface ChoiceView {
   readonly now?: Date | undefined;
   /** The complete command that chooses a candidate; undefined if there is none. */
   readonly commandFor: (candidate: Candidate) => string | undefined;
+  /** Whether the choice is for a partial restore. What a candidate loses holds only for a whole one. */
+  readonly isPartial?: boolean;
   /** A remark on the servers of a candidate, such as whether they are the reader's. */
   readonly remarkOn?: (candidate: Candidate) => string | undefined;
   /** The command that shows all candidates, if some did not fit. */
@@ -67,7 +69,7 @@ function describeAge(time: string | undefined, now: Date | undefined): string {
 /** A block of lines for each candidate, which ends with its command. */
 export function describeChoice({ candidates = [], moreCandidates = 0 }: Choice, view: ChoiceView): Words {
   const blocks = candidates.map((candidate) => {
-    const [heading = [], ...facts] = candidateFacts(candidate, view.now);
+    const [heading = [], ...facts] = candidateFacts(view.isPartial ? { ...candidate, loses: [] } : candidate, view.now);
     const remark = view.remarkOn?.(candidate);
     const lines = facts.map(([label, text]) =>
       paragraph(`  ${label.padEnd(9)}`, label === 'Servers' && remark ? `${text}, ${remark}` : text),

@@ -87,7 +87,7 @@ export const KINDS: readonly KindDefinition[] = [
       },
     ],
     columns: [
-      { name: 'Cluster', type: 'string', jsonPath: '.spec.cluster' },
+      { name: 'Cluster', type: 'string', jsonPath: ".spec['cluster','partial.cluster']" },
       { name: 'Phase', type: 'string', jsonPath: '.status.phase' },
       AGE,
       { name: 'Backup', type: 'string', jsonPath: '.status.key', priority: 1 },

@@ -74,6 +74,15 @@ export function backupsWithLostData({ losses = [] }: LossList): string[] {
 }
 
 /**
+ * The partial restores that bring back lost engines. Of several backups each gives only its own engine, whose path the
+ * reader fills in: an older one also has outdated values of the others.
+ */
+export function partialRestoresFor({ losses = [], moreLosses = 0 }: LossList): { backup: string; only?: string }[] {
+  const last = new Set(losses.flatMap(({ engine, backup }) => (engine === undefined ? [] : (backup ?? []))));
+  return [...last].map((backup) => (last.size === 1 && moreLosses === 0 ? { backup } : { backup, only: 'PATH/' }));
+}
+
+/**
  * One line for each loss, and then the commands that name their paths.
  * @param compareCommand compares the backup with this ID with the newest one
  */

@@ -7,7 +7,7 @@ export interface PartialSelection {
   readonly onlyMissing: boolean;
   /** Left out, with all below them, unless they are named. */
   readonly except: readonly string[];
-  /** The same for what the operator sets up again by itself. The backup need not have these. */
+  /** The auth methods of the operator. They are left out if it has already enabled them again. */
   readonly managed?: readonly string[];
 }
 

@@ -116,6 +116,8 @@ export const missSchema = z.object({
   readPath: z.string().optional(),
   /** Set if the failure names the secrets of a folder: the API path that a token must be allowed to list. */
   listPath: z.string().optional(),
+  /** The path from the root namespace by which `restore --only` brings it back. Absent from older executors. */
+  restorable: z.string().optional(),
   /** Set if no backup can have such a secret. */
   isFinal: z.boolean().optional(),
   /** What both paths were made of, if a KV engine matched. Absent from older executors. */

@@ -35,6 +35,7 @@ test('reports of the first release are read', () => {
   expect(readReport(STORED.failure)?.failure).toMatchObject({ code: 'store-login', hint: 'Check it.' });
   expect(readReport(STORED.verified)?.verified).toEqual({
     key: 'a.snap',
+    bytes: 20_481,
     raftIndex: 812,
     sealKeyId: '1f2e3d4c',
   });

@@ -283,6 +283,7 @@ const resultSchema = z.looseObject({
     .pick({ key: true, sealKeyId: true, rootSealKeyId: true })
     // From its manifest. Missing from older executors.
     .extend({ started: z.iso.datetime().optional(), openbaoVersion: z.string().optional() })
+    .extend({ bytes: count.optional() })
     // For the question whether it fits a cluster. Missing from older executors.
     .extend({
       product: productSchema.optional(),

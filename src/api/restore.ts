@@ -4,17 +4,56 @@ import { choiceSchema } from './candidates.ts';
 import type { OpenBaoCluster } from './cluster/resource.ts';
 import { commonStatus, type ConditionState } from './condition.ts';
 import { keyChangesSchema } from './key-changes.ts';
+import { writeWindowSchema } from './partial-restore.ts';
 import { sourceSchema } from './restore-source.ts';
 import { nonEmptyText, parseSpec, secretRef, withRules } from './schema.ts';
 
 const time = z.string().meta({ format: 'date-time' });
+
+const paths = (description: string): z.ZodOptional<z.ZodArray<z.ZodString>> =>
+  z.array(z.string().min(1).max(1_024)).min(1).max(200).optional().describe(description);
+
+const partialSchema = withRules(
+  z.object({
+    cluster: nonEmptyText(
+      'Name of the OpenBaoCluster. It stands here, so that an older CRD or operator finds no cluster to restore whole.',
+    ).max(253),
+    only: paths(
+      'Paths of engines, auth methods, namespaces or policies, or identity. ' +
+        'A mount that still exists is put back to the state of the backup.',
+    ),
+    onlyMissing: z.boolean().optional().describe('Restore all that the backup has and the cluster lacks.'),
+    except: paths('Paths to leave out of what is missing.'),
+    allowLostWrites: z
+      .boolean()
+      .optional()
+      .describe('Continue although clients write meanwhile, and lose those writes.'),
+    dryRun: z.boolean().optional().describe('Only make and rehearse the plan. The log of the Job NAME-plan has it.'),
+    plan: nonEmptyText('ID of the plan of a dry run. Any other plan then fails the restore.').max(64).optional(),
+    unsealKeysSecretRef: secretRef(
+      'For external servers with a Shamir seal: Secret with their unseal keys under the key keys, one on each line.',
+    ).optional(),
+  }),
+  {
+    rule: 'has(self.only) || (has(self.onlyMissing) && self.onlyMissing)',
+    message: 'say what to restore: list paths in only, or set onlyMissing',
+  },
+);
+
+/** `spec.partial` of an OpenBaoRestore. */
+export type PartialSpec = z.output<typeof partialSchema>;
 
 /** `spec` of an OpenBaoRestore. */
 export const restoreSpecSchema = withRules(
   z.object({
     cluster: nonEmptyText(
       'Name of the OpenBaoCluster whose data is replaced. The restore waits for it, and ends if it is deleted.',
-    ).max(253),
+    )
+      .max(253)
+      .optional(),
+    partial: partialSchema
+      .optional()
+      .describe('In place of cluster: restore only what was lost, and keep all other data.'),
     source: sourceSchema.default({}).describe('Backup to restore. The default is the latest one of the cluster.'),
     preRestoreSnapshot: z
       .boolean()
@@ -42,6 +81,14 @@ export const restoreSpecSchema = withRules(
   {
     rule: 'self == oldSelf',
     message: 'a restore runs once and cannot be changed: create another OpenBaoRestore',
+  },
+  {
+    rule: 'has(self.cluster) != has(self.partial)',
+    message: 'spec.cluster is required for a whole restore, and must be left out beside spec.partial',
+  },
+  {
+    rule: '!has(self.partial) || (self.preRestoreSnapshot && !self.force && !has(self.image))',
+    message: 'a partial restore always backs up first, is never forced, and gives the seal to no other image',
   },
   {
     rule: '!has(self.jwtAuthRole) || !has(self.tokenSecretRef)',
@@ -145,6 +192,14 @@ export const restoreStatusSchema = z.object({
     .string()
     .optional()
     .describe('Object key of the backup of the previous data. Restore it to undo this restore.'),
+  partial: z
+    .object({
+      bytes: z.int().min(0).optional().describe('Size of the backup, which the resources of the Job follow.'),
+      summary: z.string().optional().describe('The numbers of what comes back.'),
+      window: writeWindowSchema.optional().describe('The time in which writes may have been lost.'),
+    })
+    .optional()
+    .describe('The result of a partial restore. An operator that knows spec.partial always sets this field.'),
   job: z.object({ name: z.string(), uid: z.string() }).optional().describe('Job that replaces the data.'),
   startTime: time.optional().describe('When replacing the data began.'),
   completionTime: time.optional().describe('When the restore ended, successfully or not.'),
@@ -159,6 +214,7 @@ export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'met
   /** As stored, possibly under an older CRD: see {@link restoreSpecOf}. */
   readonly spec?: {
     readonly cluster?: string;
+    readonly partial?: PartialSpec;
     readonly source?: {
       readonly key?: string;
       readonly before?: string;

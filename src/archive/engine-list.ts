@@ -26,6 +26,9 @@ const ITEM = /^([\w-]{1,8}):(\d+)(?::(\d+):(\d+))?$/;
 const LEFT_OUT = /^\+(\d+)(?: |$)/;
 const LASTING_ITEM = /([A-Za-z])(\d*)/gy;
 
+/** The beginning of an engine's UUID, by which manifests and records know it. */
+export const shortEngineId = (uuid: string): string => uuid.slice(0, ID_LENGTH);
+
 type Listable = Pick<EngineContents, 'id' | 'entries' | 'certificates' | 'secrets' | 'versions'>;
 
 /** The largest engines first, each with its entries as they are listed. */
@@ -44,7 +47,7 @@ function listed<Engine extends Listable>(engines: readonly Engine[]): Engine[] {
 export function formatEngineList(engines: readonly Listable[]): string {
   return listed(engines)
     .map(({ id, entries, secrets, versions }) =>
-      [id.slice(0, ID_LENGTH), entries, ...(secrets + versions > 0 ? [secrets, versions] : [])].join(':'),
+      [shortEngineId(id), entries, ...(secrets + versions > 0 ? [secrets, versions] : [])].join(':'),
     )
     .join(' ');
 }
@@ -76,7 +79,7 @@ export interface SeparateCounts {
 export function formatSeparateList(engines: readonly EngineContents[]): string {
   const items = listed(engines).map(({ id, keys, identities }) => {
     const counts = identities ? [identities.count, identities.kilobytes, identities.oidcEntries].join(':') : keys;
-    return counts === undefined ? '' : ` ${id.slice(0, ID_LENGTH)}:${counts}`;
+    return counts === undefined ? '' : ` ${shortEngineId(id)}:${counts}`;
   });
   const room = MAX_LIST_BYTES - formatEngineList(engines).length - formatLastingList(engines).length;
   let [bytes, leftOut] = [items.join('').length, 0];

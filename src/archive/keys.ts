@@ -137,9 +137,14 @@ export function endedKey(started: string): string {
   return started.replace(/\.started$/, '.ended');
 }
 
+/** The key of a record of a partial restore. Earlier releases ignore it, and so never take it for a whole one. */
+export function partialKey(prefix: string, time: Date, random: string): string {
+  return `${prefix}restore-${stampOf(time)}-${random}.partial`;
+}
+
 /** The time in the key of a record of a restore; undefined for any other key. */
 export function restoreTime(key: string): Date | undefined {
-  const [, stamp] = /(?:^|\/)restore-(\d{8}T\d{6}\.\d{3}Z)-[0-9a-f]{8}\.(?:started|ended)$/.exec(key) ?? [];
+  const [, stamp] = /(?:^|\/)restore-(\d{8}T\d{6}\.\d{3}Z)-[0-9a-f]{8}\.(?:started|ended|partial)$/.exec(key) ?? [];
   const time = Date.parse(stamp?.replace(/^(.{4})(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:') ?? '');
   return Number.isNaN(time) ? undefined : new Date(time);
 }

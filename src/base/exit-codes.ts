@@ -175,7 +175,9 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
   {
     name: 'restore',
     only: 'kubectl openbao',
-    success: 'the restore is Completed; without --wait, the OpenBaoRestore is created',
+    success:
+      'the restore is Completed; without --wait, the OpenBaoRestore is created; ' +
+      'or a partial restore has nothing to do, or is a dry run',
     general: STORE,
     own: {
       'restore-refused': 'the restore has Failed, for any cause; the data is unchanged',

@@ -135,8 +135,8 @@ function evicted(message: string, field: string): Cause {
 
 /** The field with the settings of a pod: rehearsals have their own. */
 function settingsOf(pod: Stored<Pod> | undefined): string {
-  const isRehearsal = pod?.metadata.labels?.['app.kubernetes.io/component'] === 'rehearsal';
-  return isRehearsal ? 'spec.backup.rehearsal' : 'spec.backup';
+  const component = pod?.metadata.labels?.['app.kubernetes.io/component'];
+  return component === 'rehearsal' || component === 'partial-restore' ? 'spec.backup.rehearsal' : 'spec.backup';
 }
 
 /** A pod may also have waited all the time, for its image or for a node. */

@@ -28,6 +28,8 @@ export interface JobOutcome {
   readonly report: ReportedResult | undefined;
   /** What failed, by the report of the executor or else by Kubernetes. */
   readonly failure: Cause | undefined;
+  /** Of its program, if that has run. */
+  readonly exitCode?: number | undefined;
   /** Whether the report is missing because the kubelet has truncated it. */
   readonly isTruncated?: boolean;
 }
@@ -57,6 +59,7 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
     job: name,
     succeeded,
     report,
+    exitCode: terminated?.exitCode,
     ...(isTruncatedReport(terminated?.message) && { isTruncated: true }),
     ended: new Date(end.lastTransitionTime ?? creationTimestamp),
     target: annotations?.[TARGET],

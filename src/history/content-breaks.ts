@@ -28,7 +28,7 @@ import {
   takeSample,
 } from './engine-changes.ts';
 import { type Break, newestWithData } from './history.ts';
-import { type BackupInLineage, keyJustAfter, restoresBefore, type TakeOver } from './lineage.ts';
+import { type BackupInLineage, keyJustAfter, type OtherRestore, restoresBefore, type TakeOver } from './lineage.ts';
 
 /** A count that falls below this share of an earlier count is a loss. */
 const LOST = 0.5;
@@ -251,7 +251,7 @@ export function isUndone({ found, good, at }: ContentLoss, compared: readonly Ba
   const hadData = ({ restored }: TakeOver): boolean => restored === undefined || has(restored);
   return compared.slice(at + 1).some(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && bringsBack(takeOver)) return hadData(takeOver);
-    return (hasReturned(found, backup) || restores.filter(bringsBack).some(hadData)) && has(backup);
+    return (hasReturned(found, backup) || covering(found, restores).filter(bringsBack).some(hadData)) && has(backup);
   });
 }
 
@@ -266,11 +266,16 @@ export function isBack(found: Break, good: ListedBackup, later: readonly BackupI
     restoresBefore(restore, found.firstBad ?? keyJustAfter(found.lastGood));
   return later.some(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && bringsBack(takeOver)) return has(takeOver.restored ?? backup);
-    const isRestored = restores.some(
+    const isRestored = covering(found, restores).some(
       (restore) => restore.isIntoOwnServers && bringsBack(restore) && has(restore.restored ?? backup),
     );
     return (isRestored || hasReturned(found, backup)) && has(backup);
   });
+}
+
+/** Returns the restores that can have brought back the data of a break: whole ones, and those of its engine. */
+function covering({ engine }: Break, restores: readonly OtherRestore[]): OtherRestore[] {
+  return restores.filter(({ engines }) => engines === undefined || engines.some((id) => id === engine?.id));
 }
 
 /** Whether a backup has the engine that had vanished in a break. Only a restore brings an engine's UUID back. */

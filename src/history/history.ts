@@ -119,6 +119,19 @@ export interface Restore {
   readonly beside?: string | undefined;
 }
 
+/** A restore of some secrets engines. It discards the data of no backup, and can only end the breaks of those. */
+export interface PartialRestore extends Pick<
+  Restore,
+  'record' | 'restored' | 'sha256' | 'time' | 'received' | 'copied'
+> {
+  /** The addresses that the snapshot was sent to. */
+  readonly servers: readonly string[];
+  /** The address of their leader as a member of Raft. */
+  readonly raftAddress?: string | undefined;
+  /** The short IDs of the engines. */
+  readonly engines: readonly string[];
+}
+
 /** The leader that a restore was sent to. */
 interface Recipient {
   /** The cluster ID that the leader had before the restore. */
@@ -148,6 +161,7 @@ export interface BreakMark {
 export interface Past {
   /** The restores, oldest first. */
   readonly restores: readonly Restore[];
+  readonly partialRestores?: readonly PartialRestore[] | undefined;
   readonly acceptances: readonly Acceptance[];
   readonly marks: readonly BreakMark[];
 }

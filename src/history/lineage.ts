@@ -9,7 +9,7 @@ import { acceptedName, backupName } from './acceptance.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
 import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
-import { type Acceptance, type History, isAfter, type Restore, restoredKey } from './history.ts';
+import { type Acceptance, type History, isAfter, type PartialRestore, type Restore, restoredKey } from './history.ts';
 import { acceptanceContext, inOrder, sinceAccepted } from './order.ts';
 import { hasMemberAt, isOtherLog } from './raft-log.ts';
 
@@ -44,6 +44,8 @@ export interface BackupInLineage {
 export interface OtherRestore extends TakeOver {
   /** Whether the snapshot was sent to the servers that made the next backup. */
   readonly isIntoOwnServers: boolean;
+  /** Set for a partial restore: the short IDs of the only engines that it can have brought back. */
+  readonly engines?: readonly string[] | undefined;
 }
 
 /** What the calling command knows about the cluster, besides what is in the store. */
@@ -185,20 +187,33 @@ function takeOversIn(
 /** Finds the confirmed restores that did not take over, by the position of the first backup after each restore. */
 function otherRestoresIn(
   compared: readonly ListedBackup[],
-  { backups, restores }: History,
+  { backups, restores, partialRestores = [] }: History,
   { addresses = [] }: CallerContext,
 ): Map<number, OtherRestore[]> {
   const found = new Map<number, OtherRestore[]>();
-  for (const restore of restores) {
-    const { servers, takesOver, clusterId } = restore;
-    if (servers === undefined || takesOver === true || clusterId === undefined) continue;
+  const whole = restores.filter(({ takesOver, clusterId }) => takesOver !== true && clusterId !== undefined);
+  const all: (Restore & Pick<Partial<PartialRestore>, 'engines' | 'raftAddress'>)[] = [...whole, ...partialRestores];
+  for (const restore of all) {
+    const { servers, engines } = restore;
     const at = positionOf(restore, compared);
+    const next = compared[at];
+    if (servers === undefined || next === undefined) continue;
     const key = restoredKey(backups, restore);
-    const own = [...addresses, compared[at]?.source?.address ?? []].flat();
+    const isIntoOwnServers = comesFrom(next, { ...restore, servers }, addresses);
     const restored = backups.find((backup) => backup.key === key);
-    found.set(at, [...(found.get(at) ?? []), { key, restored, isIntoOwnServers: shareAddress(servers, own) }]);
+    found.set(at, [...(found.get(at) ?? []), { key, restored, isIntoOwnServers, engines }]);
   }
   return found;
+}
+
+/** Whether a backup is known to come from the servers of a restore. @param addresses those of the cluster */
+function comesFrom(
+  backup: ListedBackup,
+  { servers, raftAddress }: Pick<PartialRestore, 'servers' | 'raftAddress'>,
+  addresses: readonly string[],
+): boolean {
+  const own = [...addresses, backup.source?.address ?? []].flat();
+  return shareAddress(servers, own) || (raftAddress !== undefined && hasMemberAt(backup, raftAddress));
 }
 
 /**

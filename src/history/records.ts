@@ -50,6 +50,15 @@ export const endedSchema = z.object({
   clusterId: z.string().optional(),
 });
 
+/** The record `restore-<time>-<random>.partial`, which names the engines that a partial restore brings back. */
+export const partialSchema = z.object({
+  ...startedSchema.pick({ sha256: true, time: true, copied: true }).shape,
+  restored: line,
+  servers: z.array(line).readonly(),
+  raftAddress: line.optional(),
+  engines: z.array(line).readonly(),
+});
+
 /**
  * The record `accepted-<backup>.json` of an acceptance. It outlasts the setting, and the resource that had the
  * annotation.
@@ -72,6 +81,9 @@ export const keepSchema = z.object({ breaks: z.array(breakSchema).min(1) });
 export type Started = z.output<typeof startedSchema>;
 /** The content of a record `.ended`. See {@link endedSchema}. */
 export type Ended = z.output<typeof endedSchema>;
+
+/** The content of a record `.partial`. See {@link partialSchema}. */
+export type PartialRecord = z.output<typeof partialSchema>;
 
 /** A record or mark that a listing shows. Its `content` is undefined if the object cannot be read. */
 export interface StoredRecord<Content> {

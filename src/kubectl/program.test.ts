@@ -102,7 +102,6 @@ test.each([
 test.each([
   ['rehearse latest', 'rehearse: is a command of backup-executor', 'kubectl create job'],
   ['-n vault prune --dry-run', 'prune: is a command', 'spec.backup.retention'],
-  ['restore --dry-run', '--dry-run: is a flag of backup-executor', 'Leave out --yes'],
   ['restore latest --wait=5m --force', '--force: is a flag', 'spec.force'],
   ['list --bucket=b', '--bucket: is a flag', 'spec.backup.target.bucket'],
   ['backup --config bao.yaml', '--config: is a flag', 'from the OpenBaoCluster'],

@@ -51,10 +51,13 @@ export class Draft {
   /** The same for the paths that are left out. */
   readonly unusedExceptions: Set<string>;
   readonly #selection: PartialSelection;
+  readonly #excepted: readonly string[];
 
   constructor(sides: MergeSides, selection: PartialSelection) {
     this.sides = sides;
     this.#selection = selection;
+    const isLive = (path: string): boolean => sides.live.root.mounts.some((mount) => mount.path === `${path}/`);
+    this.#excepted = [...selection.except, ...(selection.managed ?? []).filter(isLive)];
     this.unmatched = new Set(selection.only);
     this.unusedExceptions = new Set(selection.except);
   }
@@ -68,8 +71,7 @@ export class Draft {
 
   /** Whether a path, or one above it, is left out. */
   isExcepted(path: string): boolean {
-    const { except, managed = [] } = this.#selection;
-    const covering = [...except, ...managed].filter((each) => `${path}/`.startsWith(`${each}/`));
+    const covering = this.#excepted.filter((each) => `${path}/`.startsWith(`${each}/`));
     for (const each of covering) this.unusedExceptions.delete(each);
     return covering.length > 0;
   }

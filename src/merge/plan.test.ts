@@ -99,6 +99,14 @@ describe('what is gone', () => {
     expect(misspelt.obstacles).toEqual([{ path: 'unwante', reason: 'NothingToLeaveOut' }]);
   });
 
+  test('an auth method of the operator comes back unless the operator has enabled it again', async () => {
+    const { root, backup, live, liveRoot } = scene();
+    for (const path of ['again/', 'gone/']) root.mount('auth', path, 'jwt');
+    liveRoot.mount('auth', 'again/', 'jwt');
+    const merge = await mergeOf(backup, live, { onlyMissing: true, managed: ['auth/again', 'auth/gone'] });
+    expect([pathsOf(merge), merge.obstacles]).toEqual([['auth/gone/'], []]);
+  });
+
   test('a mount brings its external plugin along', async () => {
     const { root, backup, live } = scene();
     root.mount('mounts', 'own/', 'own', { plugin_version: 'v1.0.0' });

@@ -118,7 +118,15 @@ export function servedCaSecretOf(
  * server.
  */
 export type Component =
-  'server' | 'backup' | 'inventory' | 'verification' | 'restore' | 'rehearsal' | 'isolation' | 'copy';
+  | 'server'
+  | 'backup'
+  | 'inventory'
+  | 'verification'
+  | 'restore'
+  | 'partial-restore'
+  | 'rehearsal'
+  | 'isolation'
+  | 'copy';
 
 /** The label with the name of the cluster that an object belongs to. */
 export const INSTANCE = 'app.kubernetes.io/instance';

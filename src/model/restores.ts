@@ -48,10 +48,20 @@ export const CLUSTER_UID = 'openbao.org/cluster-uid';
  */
 export const AS_LATEST = 'openbao.org/as-latest';
 
+/** The name of the cluster of a whole or a partial restore. Only a whole one has `spec.cluster`. */
+export function clusterNameIn({ spec }: Pick<OpenBaoRestore, 'spec'>): string {
+  return spec?.partial?.cluster ?? spec?.cluster ?? '';
+}
+
+/** Whether a restore only makes a plan. */
+export function isPlanOnly({ spec }: Pick<OpenBaoRestore, 'spec'>): boolean {
+  return spec?.partial?.dryRun === true;
+}
+
 /** Whether a restore is for a cluster, and not for an earlier one with its name. */
-export function isRestoreOf(cluster: Stored<OpenBaoCluster>, { metadata, spec }: Stored<OpenBaoRestore>): boolean {
+export function isRestoreOf(cluster: Stored<OpenBaoCluster>, restore: Stored<OpenBaoRestore>): boolean {
   const { name, uid } = cluster.metadata;
-  return spec?.cluster === name && (metadata.annotations?.[CLUSTER_UID] ?? uid) === uid;
+  return clusterNameIn(restore) === name && (restore.metadata.annotations?.[CLUSTER_UID] ?? uid) === uid;
 }
 
 /** Whether a cluster exists, is not being deleted, and is the one that a restore is for. */
@@ -97,13 +107,13 @@ export function restoresOf(
   const age = ({ metadata }: Stored<OpenBaoRestore>): string => `${metadata.creationTimestamp} ${metadata.name}`;
   return restores
     .list(namespace)
-    .filter((restore) => restore.spec?.cluster === cluster && !hasEnded(restore))
+    .filter((restore) => clusterNameIn(restore) === cluster && !hasEnded(restore))
     .sort((a, b) => (age(a) < age(b) ? -1 : 1));
 }
 
 /**
- * The last restore into a cluster, if it came after a backup and was of another one: that backup has the data that it
- * discarded. A store has no record of a restore from a copy or from another bucket.
+ * The last whole restore into a cluster, if it came after a backup and was of another one: that backup has the data
+ * that it discarded. A store has no record of a restore from a copy or from another bucket.
  * @param before later restores do not count
  */
 export function restoreAfter(

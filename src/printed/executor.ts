@@ -1,7 +1,7 @@
 /** The commands of `backup-executor` that we print. */
 import { sh, withOperands } from '../base/shell.ts';
 import { type Audience, byPlace, forReader, type Phrase } from '../base/words.ts';
-import { sharedKubectlCommands } from './kubectl.ts';
+import { type PartialChoice, sharedKubectlCommands } from './kubectl.ts';
 
 interface Flagged {
   /** Those of the user's flags that lead to the same store and servers, already quoted. */
@@ -51,6 +51,8 @@ export const EXECUTOR_COMMANDS = {
   /** One run of the scheduled backup with its own login, if it is set up as in docs/servers/set-up.md. */
   startService: (): string => 'systemctl start backup-executor.service',
   undoRestore: ({ backup, flags }: OfBackup): string => line('restore', [backup], ...flags),
+  restoreOnly: ({ backup, before, only, flags }: Flagged & PartialChoice): string =>
+    line('restore', [backup ?? []].flat(), sh`${{ before, only, 'only-missing': only === undefined }}`, ...flags),
   prune: ({ flags }: Flagged): string => line('prune', [], ...flags),
 };
 
@@ -58,7 +60,7 @@ export const EXECUTOR_COMMANDS = {
 export type RepeatPurpose = 'takeCandidate' | 'resolveDoubt' | 'undoChange' | 'readVersions' | 'allowLostWrites';
 
 /** The commands for which a run can supply the flags. */
-export type CommandWithFlags = 'list' | 'check' | 'verify' | 'rehearse' | 'prune';
+export type CommandWithFlags = 'list' | 'check' | 'verify' | 'rehearse' | 'restore' | 'prune';
 
 /**
  * A command with the flags that lead to the store of the run that prints it. The user of a Job has no such flags, and
@@ -82,3 +84,13 @@ export const LIST_COMMAND: Phrase = inEitherProgram('list', 'listBackups');
 
 /** The command that tests the login and the store of a run, in the program that its user has. */
 export const CHECK_COMMAND: Phrase = inEitherProgram('check', 'doctor');
+
+/** A partial restore with the store, servers and keys of a run, in the program that its user has. */
+export function partialRestoreCommand(choice: PartialChoice): Phrase {
+  return byPlace({
+    machine: withFlagsOfRun('restore', ({ flags }) => EXECUTOR_COMMANDS.restoreOnly({ ...choice, flags })),
+    kubernetes: forReader(({ flagsFor, cluster }) =>
+      sharedKubectlCommands(flagsFor?.('kubectl') ?? []).restoreOnly({ ...choice, cluster }),
+    ),
+  });
+}

@@ -17,6 +17,11 @@ export interface BackupChoice {
   /** Name of the copy to read instead of the first store. */
   readonly copy?: string | undefined;
 }
+
+/** What a partial restore takes from a backup: one path, or else all that is missing. */
+export interface PartialChoice extends Pick<BackupChoice, 'backup' | 'before'> {
+  readonly only?: string | undefined;
+}
 type InStore = OfAnyCluster & Pick<BackupChoice, 'copy' | 'asOf'>;
 
 /** Annotation of an OpenBaoCluster: key of the backup that may differ from those before it. */
@@ -37,6 +42,7 @@ export interface SharedKubectlCommands {
   readonly listBackups: (given: InStore) => string;
   readonly compare: (given: InStore & { readonly backups: readonly string[] }) => string;
   readonly restore: (given: OfAnyCluster & BackupChoice & { readonly tokenSecret?: string | undefined }) => string;
+  readonly restoreOnly: (given: OfAnyCluster & PartialChoice) => string;
   readonly acceptBackup: (given: { readonly cluster: string; readonly backup: string }) => string;
   /** Without `fromFile`, the plugin takes the seal key from a running member. */
   readonly loadSealKey: (given: OfAnyCluster & { readonly fromFile?: boolean; readonly add?: boolean }) => string;
@@ -55,6 +61,8 @@ export function sharedKubectlCommands(flags: readonly string[]): SharedKubectlCo
       kubectl`openbao compare ${backups} ${cluster} ${{ 'as-of': asOf, copy }}`,
     restore: ({ cluster, backup, before, asOf, copy, tokenSecret }) =>
       kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf, copy, 'token-secret': tokenSecret }}`,
+    restoreOnly: ({ cluster, backup, before, only }) =>
+      kubectl`openbao restore ${cluster} ${{ backup, before, only, 'only-missing': only === undefined }} --wait`,
     acceptBackup: ({ cluster, backup }) =>
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
     loadSealKey: ({ cluster, fromFile, add }) =>

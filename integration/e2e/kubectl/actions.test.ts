@@ -152,6 +152,10 @@ testCommands(runnerOn<OtherAction>(terminal), {
   listBackups: async (run) => expect(await run({ cluster })).toContain(shortId(made.good)),
   compare: async (run) =>
     expect(await run({ cluster, backups: [made.good, made.bad].map(shortId) }, inLogin)).toContain('- apps/db'),
+  async restoreOnly(run) {
+    await run({ cluster, backup: shortId(made.good) });
+    expect(await asAdmin('bao read -field=value apps/db && bao secrets disable apps')).toContain('kept');
+  },
   async recoverFolder(run) {
     await run({ cluster, backup: made.good }, { ...inLogin, fill: { PATH: 'apps' } });
     expect(await asAdmin('bao read -field=value apps/db')).toContain('kept');

@@ -87,6 +87,7 @@ const EFFECTS: Readonly<Record<string, Effect>> = {
 /** What is lost before a command that brings it back. */
 function lossBefore(example: string): string | undefined {
   if (example.includes('recover sys/policies')) return 'bao policy delete app';
+  if (example.includes('--only-missing')) return 'bao secrets disable secret';
   return / (recover|restore) (?!--help)/.test(example) ? 'bao delete secret/app/db' : undefined;
 }
 

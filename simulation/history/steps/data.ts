@@ -57,9 +57,9 @@ export const DATA_STEPS = [
   }),
   step('disableEngine', {
     parameters: { engine },
-    run: (scene, { engine: path }) => disable(scene, [path]),
+    run: (scene, { engine: path }) => disableEngines(scene, [path]),
   }),
-  step('disableEngines', { weight: 1, run: (scene) => disable(scene, ENGINES) }),
+  step('disableEngines', { weight: 1, run: (scene) => disableEngines(scene, ENGINES) }),
   step('removeEngine', {
     isOrdinary: true,
     isReaction: true,
@@ -69,7 +69,7 @@ export const DATA_STEPS = [
       const peak = Math.max(0, ...model.allBackups().map(({ snapshot }) => snapshot.secrets.size));
       const left = model.live.size - model.liveIn(path).length;
       if (site.settings.retention.keepLostForDays === undefined || left < SMALL_LOSS * peak) return undefined;
-      const told = disable(scene, [path], 'on purpose');
+      const told = disableEngines(scene, [path], 'on purpose');
       model.hasRemovedEngine ||= told !== undefined;
       return told;
     },
@@ -77,7 +77,7 @@ export const DATA_STEPS = [
 ];
 
 /** Disables those of these engines that have secrets. */
-function disable(scene: Scene, paths: readonly string[], why = 'by mistake'): string | undefined {
+export function disableEngines(scene: Scene, paths: readonly string[], why = 'by mistake'): string | undefined {
   const { model } = scene;
   const leader = servingLeader(scene);
   if (leader === undefined) return undefined;

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { storedAuditTable } from '../../../simulation/openbao/audit.ts';
 import { attentionFor } from '../../advice/attention.ts';
 import { adviceSubject } from '../../advice/subject.ts';
 import { Pod } from '../../kube/kinds.ts';
@@ -208,7 +209,9 @@ describe('a change of audit devices', () => {
     const kube = await new RunningCluster().start(IN_FILE);
     const options = { ...FILE, hmac_accessor: 'false' };
     const devices = { file: { type: 'file', description: '', options } };
-    kube.world.openbao.change(kube.openbao.leader, ({ storage }) => storage.put('core/audit', devices));
+    kube.world.openbao.change(kube.openbao.leader, ({ storage }) =>
+      storage.put('core/audit', storedAuditTable(devices)),
+    );
     await kube.restart();
     await kube.run(3);
     expect(conditionOf(kube, 'Ready')?.reason).toBe('NotServing');

@@ -101,7 +101,13 @@ function networkPolicies(input: NetworkInput): KubeManifest<NetworkPolicy>[] {
     {
       metadata: metadata(names.rehearsal),
       spec: {
-        podSelector: { matchLabels: selectorOf(names.cluster, 'rehearsal') },
+        // A partial restore needs the seal too, and reaches the members by the policy above.
+        podSelector: {
+          matchLabels: whole,
+          matchExpressions: [
+            { key: 'app.kubernetes.io/component', operator: 'In', values: ['rehearsal', 'partial-restore'] },
+          ],
+        },
         policyTypes: ['Ingress', 'Egress'],
         // The members themselves are out of reach, and what their seal needs is not.
         egress: [DNS, ...ofJobs, ...(members as Egress[])],

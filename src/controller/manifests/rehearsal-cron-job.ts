@@ -31,6 +31,7 @@ export interface RehearsalJobInput extends ExecutorInput, SealInput {
 /** The sandbox's folder. OpenBao also spools the snapshot there. */
 const WORK = '/tmp';
 const PROGRAM = `${WORK}/server`;
+const UNSEAL_KEYS = '/var/run/openbao/unseal-keys';
 const PLUGINS = `${WORK}/plugins`;
 
 /**
@@ -86,6 +87,29 @@ export function readingJobSpec(
 }
 
 /**
+ * The Job of a partial restore: the pod of rehearsals, with a login and a route to OpenBao.
+ * @param unsealKeys the Secret with those of a Shamir seal
+ */
+export function mergingJobSpec(
+  input: Omit<RehearsalJobInput, 'rehearsal'>,
+  args: readonly string[],
+  unsealKeys: { readonly name: string } | undefined,
+): NonNullable<Job['spec']> {
+  const rehearsal = { ...(input.backup.rehearsal ?? rehearsalSchema.parse({})), notifySecretRef: undefined };
+  const pod = sandboxPod({ ...input, rehearsal });
+  const { volumes = [], volumeMounts = [] } = pod.extras;
+  const extras = unsealKeys && {
+    ...pod.extras,
+    volumes: [...volumes, { name: 'unseal-keys', secret: { secretName: unsealKeys.name, defaultMode: 0o440 } }],
+    volumeMounts: [...volumeMounts, { name: 'unseal-keys', mountPath: UNSEAL_KEYS, readOnly: true }],
+  };
+  // The network policies around external servers are the user's, and admit the pods of backups.
+  const component = input.spec.external === undefined ? 'partial-restore' : 'backup';
+  if (extras === undefined) return executorJob({ ...pod, component }, ...args);
+  return executorJob({ ...pod, component, extras }, ...args, `--${SETTINGS.unsealKeysFile.flag}=${UNSEAL_KEYS}/keys`);
+}
+
+/**
  * The identity of rehearsals, if they have their own: with the right to use the seal, that of backups could read every
  * backup.
  */
@@ -108,18 +132,17 @@ export function rehearsalAccount(
 }
 
 function rehearsalJob(input: RehearsalJobInput, args: readonly string[] = ['rehearse']): NonNullable<Job['spec']> {
+  return executorJob({ ...sandboxPod(input), isOffline: true, component: 'rehearsal' }, ...args);
+}
+
+function sandboxPod(input: RehearsalJobInput): ExecutorInput & { readonly extras: PodExtras } {
   const { names, backup, rehearsal } = input;
-  return executorJob(
-    {
-      ...input,
-      backup: { ...backup, timeout: rehearsal.timeout, retention: {} },
-      ...(rehearsal.serviceAccountTemplate && { account: names.rehearsalAccount }),
-      isOffline: true,
-      component: 'rehearsal',
-      extras: sandboxExtras(input),
-    },
-    ...args,
-  );
+  return {
+    ...input,
+    backup: { ...backup, timeout: rehearsal.timeout, retention: {} },
+    ...(rehearsal.serviceAccountTemplate && { account: names.rehearsalAccount }),
+    extras: sandboxExtras(input),
+  };
 }
 
 /** What the pod needs to run the sandbox: OpenBao's program, a work folder and the seal. */

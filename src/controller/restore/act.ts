@@ -11,7 +11,15 @@ import { endSidecars, permitPod } from '../cluster/write-jobs.ts';
 import type { Operator } from '../model/operator.ts';
 import { unread } from './audit.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
-import { auditJob, isolationJob, loginOf, preRestoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
+import {
+  auditJob,
+  isolationJob,
+  loginOf,
+  partialJob,
+  preRestoreBackupJob,
+  restoreJob,
+  verifyBackupJob,
+} from './jobs.ts';
 import { repairLogins } from './logins.ts';
 import type { RestoreObservation } from './observed.ts';
 import type { Act } from './row.ts';
@@ -38,15 +46,14 @@ const ACTS: Readonly<
   run: async (ctx, { due }) => {
     if (due === 'audit') return startReading(ctx);
     if (due === 'check') await ensureJob(ctx, verifyBackupJob(ctx));
+    else if (due === 'plan') await ensureJob(ctx, await sendingJob(ctx));
     else await ensureJob(ctx, due === 'isolation' ? isolationJob(ctx) : await preRestoreJob(ctx));
     return undefined;
   },
 
-  create: async (ctx, { restore }) => {
+  create: async (ctx) => {
     await requirePlaceholder(ctx);
-    await ensureToken(ctx);
-    const job = restoreJob(ctx, restore.status?.key ?? '', loginOf(ctx), await lacksSignatureKey(ctx));
-    const { name, uid } = (await ensureJob(ctx, job)).metadata;
+    const { name, uid } = (await ensureJob(ctx, await sendingJob(ctx))).metadata;
     return { created: { name, uid } };
   },
 
@@ -54,7 +61,7 @@ const ACTS: Readonly<
     const { operator, signal } = ctx;
     if (job?.job === undefined) return undefined;
     await addFinalizer(ctx);
-    await serversOf(ctx).markSealKeys(ctx);
+    if (ctx.wanted.partial === undefined) await serversOf(ctx).markSealKeys(ctx);
     await operator.client.patch(Job, job.job.metadata, { spec: { suspend: false } }, signal);
     return undefined;
   },
@@ -86,10 +93,18 @@ const ACTS: Readonly<
 
   'log in': async (ctx) => {
     const hasAccess = await ensureAccess(ctx);
-    if (hasAccess) await repairLogins(ctx);
+    if (hasAccess && ctx.wanted.partial === undefined) await repairLogins(ctx);
     return { hasAccess };
   },
 };
+
+/** The Job that runs the command `restore`, with a token to log in. */
+async function sendingJob(ctx: RestoreContext): Promise<KubeManifest<Job>> {
+  const { restore, wanted } = ctx;
+  await ensureToken(ctx);
+  if (wanted.partial !== undefined) return partialJob(ctx, wanted.partial);
+  return restoreJob(ctx, restore.status?.key ?? '', loginOf(ctx), await lacksSignatureKey(ctx));
+}
 
 /** Creates the Job that reads the audit devices. A quota or a policy that refuses it does not stop the restore. */
 async function startReading(ctx: RestoreContext): Promise<Partial<RestoreObservation> | undefined> {

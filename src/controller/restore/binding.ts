@@ -4,7 +4,7 @@ import { isRefusal } from '../../kube/failure.ts';
 import { Job } from '../../kube/kinds.ts';
 import { isOwnedBy, keyOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { CLUSTER_UID, isLiveClusterOf, OpenBaoRestores } from '../../model/restores.ts';
+import { CLUSTER_UID, clusterNameIn, isLiveClusterOf, OpenBaoRestores } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
 import { jobName } from './jobs.ts';
 
@@ -16,9 +16,9 @@ type Restore = Stored<OpenBaoRestore>;
  */
 const BEGUN = 'openbao.org/begun';
 
-const clusterRef = ({ metadata, spec }: Restore): { readonly namespace: string; readonly name: string } => ({
-  namespace: metadata.namespace,
-  name: spec?.cluster ?? '',
+const clusterRef = (restore: Restore): { readonly namespace: string; readonly name: string } => ({
+  namespace: restore.metadata.namespace,
+  name: clusterNameIn(restore),
 });
 
 /** Records in a restore its own UID, and that of the first cluster that it finds. Copies of it keep both. */

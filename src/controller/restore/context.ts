@@ -1,7 +1,7 @@
 import { type OpenBaoRestore, type RestoreSpec, restoreSpecOf } from '../../api/restore.ts';
 import { asFailure, Failure, sentence } from '../../base/failure.ts';
 import { isOwnedBy, type KubeObject, type Stored } from '../../kube/object.ts';
-import { isLiveClusterOf, OpenBaoRestores } from '../../model/restores.ts';
+import { clusterNameIn, isLiveClusterOf, OpenBaoRestores } from '../../model/restores.ts';
 import { type ClusterContext, contextOf, type ReadContext } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
 
@@ -38,10 +38,11 @@ export async function restoreContextOf(
   signal: AbortSignal,
 ): Promise<RestoreContext | MissingContext> {
   const { namespace } = restore.metadata;
-  const name = restore.spec?.cluster ?? '';
+  const name = clusterNameIn(restore);
   const cluster = operator.clusters.get(`${namespace}/${name}`);
   if (!isLiveClusterOf(cluster, restore)) {
-    const absence = `spec.cluster: OpenBaoCluster ${name} does not exist in namespace ${namespace}`;
+    const field = restore.spec?.partial ? 'spec.partial.cluster' : 'spec.cluster';
+    const absence = `${field}: OpenBaoCluster ${name} does not exist in namespace ${namespace}`;
     return { isGone: true, absence };
   }
   // The permission comes a moment after the first cluster, or with an OpenBaoTenant.

@@ -10,7 +10,7 @@ import {
 } from '../../health/candidates.ts';
 import { describeDoubt, doubtIn } from '../../health/doubts.ts';
 import type { Stored } from '../../kube/object.ts';
-import { AS_LATEST, restoreAfter } from '../../model/restores.ts';
+import { AS_LATEST, clusterNameIn, restoreAfter } from '../../model/restores.ts';
 import type { RestoreObservation } from './observed.ts';
 
 /** Whether a restore takes whatever the executor finds as the latest backup, or as the latest before a time. */
@@ -56,10 +56,10 @@ function laterRestore(
   key: string,
 ): Stored<OpenBaoRestore> | undefined {
   if (wanted === undefined) return undefined;
-  const own = restore.metadata.namespace;
-  const { target, before, asOf, namespace = own, cluster = wanted.cluster } = wanted.source;
+  const [own, name] = [restore.metadata.namespace, clusterNameIn(restore)];
+  const { target, before, asOf, namespace = own, cluster = name } = wanted.source;
   // Restores into this cluster discard nothing of another one.
-  if (target !== undefined || namespace !== own || cluster !== wanted.cluster) return undefined;
+  if (target !== undefined || namespace !== own || cluster !== name) return undefined;
   return restoreAfter(key, restores, { cluster, before: before ?? asOf });
 }
 

@@ -10,10 +10,11 @@ import { withLeader } from '../../openbao/leader.ts';
 import { findAbsentees, hostOf, membersAmong, readAutopilotMembers } from '../../openbao/membership.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
-import { hasStandbyReads, type ServerState } from '../../openbao/state.ts';
+import type { ServerState } from '../../openbao/state.ts';
 import { BAO } from '../../printed/bao.ts';
 import { phaseStart, type RestoreContext, type RestoreReadContext } from './context.ts';
 import { isReplaced, type RestoredServers } from './members.ts';
+import { needsRestart } from './restarts.ts';
 
 /**
  * External servers: the operator only replaces their data, and the user does the rest. Observed with the official
@@ -142,17 +143,6 @@ function unsealTask(ctx: RestoreReadContext, states: readonly ServerState[]): st
     'Unseal each of them with the unseal keys of the cluster that was backed ' +
     `up: ${commands.join('; ')}`
   );
-}
-
-/** Whether a server keeps serving the old policies and mounts until it restarts. */
-export function needsRestart({
-  active,
-  version,
-}: {
-  readonly active: boolean;
-  readonly version: string | undefined;
-}): boolean {
-  return !active && version !== undefined && hasStandbyReads({ version });
 }
 
 /** Asks to restart one standby after the other: two at once could cost the quorum. */

@@ -31,10 +31,15 @@ export function failedMessage(
 ): string {
   const { key, asOf, copy, before = metadata.creationTimestamp } = spec?.source ?? {};
   const from = key === undefined ? ` with source.before: '${before}'` : '';
-  const advice = SOURCE_ADVICE[sourceFailure ?? ''] ?? `To retry, create a new OpenBaoRestore${from}`;
+  const advice = adviceOnSource(spec, sourceFailure) ?? `To retry, create a new OpenBaoRestore${from}`;
   const keep = asOf === undefined ? '' : '. Set source.asOf there too';
   const other = copy === undefined && STORE_LOST.has(sourceFailure) ? `. ${TRY_A_COPY}` : '';
   return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}${keep}${other}`;
+}
+
+/** For a partial restore, the code `config` is mostly about a path or the seal. */
+function adviceOnSource(spec: OpenBaoRestore['spec'], code = ''): string | undefined {
+  return spec?.partial !== undefined && code === 'config' ? undefined : SOURCE_ADVICE[code];
 }
 
 /** The message of a restore that needs the name of a backup. It ends with the candidates. */

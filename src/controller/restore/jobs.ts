@@ -1,4 +1,5 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
+import type { PartialSpec } from '../../api/restore.ts';
 import { TARGET, targetUrl } from '../../health/target.ts';
 import { controllerReference } from '../../kube/apply.ts';
 import type { Job } from '../../kube/kinds.ts';
@@ -15,11 +16,12 @@ import {
   verifyArguments,
 } from '../cluster/backup/source-job.ts';
 import { type ExecutorInput, executorJob } from '../manifests/executor-pod.ts';
-import { readingJobSpec } from '../manifests/rehearsal-cron-job.ts';
+import { mergingJobSpec, readingJobSpec } from '../manifests/rehearsal-cron-job.ts';
 import { READ_MINUTES } from './audit.ts';
 import type { RestoreContext } from './context.ts';
 import { asksForLatest } from './doubts.ts';
 import type { JobPurpose } from './observed.ts';
+import { bytesToProvideFor, partialArguments } from './partial.ts';
 import { serversOf } from './servers.ts';
 import { tokenRef } from './token.ts';
 
@@ -94,6 +96,27 @@ export function restoreJob(ctx: RestoreContext, key: string, login: Login, skips
     ...force,
     ...options,
   );
+  return onlyOnce(ctx, spec);
+}
+
+/**
+ * The Job of a partial restore, which is suspended like {@link restoreJob}, or that of its dry run. It has the seal, so
+ * it never runs `spec.image`.
+ */
+export function partialJob(ctx: RestoreContext, partial: PartialSpec): KubeManifest<Job> {
+  const source = sourceInput(ctx, namedSource(ctx));
+  const input = {
+    ...source,
+    backup: { ...source.backup, ...loginOf(ctx) },
+    server: serverImage(ctx),
+    bytes: bytesToProvideFor(ctx),
+    needsPermit: partial.dryRun !== true,
+  };
+  const spec = mergingJobSpec(input, partialArguments(ctx, partial), partial.unsealKeysSecretRef);
+  return input.needsPermit ? onlyOnce(ctx, spec) : jobOf(ctx, 'plan', { spec });
+}
+
+function onlyOnce(ctx: RestoreContext, spec: NonNullable<Job['spec']>): KubeManifest<Job> {
   return jobOf(ctx, 'restore', { spec: { ...spec, podFailurePolicy: undefined, suspend: true } });
 }
 

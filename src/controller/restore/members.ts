@@ -92,7 +92,9 @@ export const MEMBERS: RestoredServers = {
  */
 export async function isReplaced(ctx: RestoreReadContext, marker: Marked | undefined): Promise<boolean> {
   const wait = { timeout: 0, waited: timeInPhase(ctx), notMembers: marker?.notMembers, signal: ctx.signal };
-  return (await waitUntilRestored(await ctx.openbao.access(), { marker }, wait)).verified;
+  // The mark outlasts a partial restore, whose Job reads the result back instead.
+  const posted = { marker: ctx.wanted.partial ? undefined : marker };
+  return (await waitUntilRestored(await ctx.openbao.access(), posted, wait)).verified;
 }
 
 /** Asks for the unseal keys that migrate restored data from a Shamir seal to the member's own. */

@@ -4,7 +4,7 @@ import { mayRun, outcomeOf, podOf } from '../../health/job-outcome.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { awaitsPermit } from '../../model/permit.ts';
-import { isInitRestore, restoresOf } from '../../model/restores.ts';
+import { isInitRestore, isPlanOnly, restoresOf } from '../../model/restores.ts';
 import { storageHint } from '../manifests/network-policies.ts';
 import { readingJob } from '../model/backup-runs.ts';
 import { readUncachedPods } from '../model/uncached-pods.ts';
@@ -14,6 +14,7 @@ import { requireOwned, type RestoreReadContext, timeInPhase } from './context.ts
 import { jobName } from './jobs.ts';
 import type { Marked } from './members.ts';
 import type { JobPurpose, ObservedJob, RestoreObservation } from './observed.ts';
+import { requirePartialPossible } from './partial.ts';
 import { isOver, phaseOf } from './phases.ts';
 import { retiredKeyObstacle, rotationObstacle } from './seal-key.ts';
 import { serversOf } from './servers.ts';
@@ -30,6 +31,7 @@ export async function observeRestore(ctx: RestoreReadContext): Promise<Partial<R
     case 'Pending':
       requireOriginal(ctx.restore);
       serversOf(ctx).requireLogin(ctx);
+      requirePartialPossible(ctx);
       return { obstacle: obstacleTo(ctx) ?? rotationObstacle(ctx), auditWait: auditWaitOf(ctx) };
     case 'Preparing':
       requireOriginal(ctx.restore);
@@ -77,12 +79,16 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Rest
   const job = await observeJob(ctx, 'check');
   if (job.outcome === undefined) return { due: 'check', job };
   const restores = ctx.operator.restores.list(ctx.names.namespace);
+  if (ctx.wanted.partial !== undefined) return { due: 'check', job, restores };
   const servers = await serversOf(ctx).describe(ctx);
   return { due: 'check', job, restores, servers, audit: auditAfterCheck(ctx, job) };
 }
 
 /** The steps between verifying the backup and replacing the data. */
 async function observeLastChecks(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
+  // A partial restore keeps the live keys and audit devices.
+  if (isPlanOnly(ctx.restore)) return { due: 'plan', job: await observeJob(ctx, 'plan') };
+  if (ctx.wanted.partial !== undefined) return observeLastJobs(ctx);
   const obstacle = await retiredKeyObstacle(ctx);
   if (obstacle !== undefined) return { obstacle };
   // Only now does the members' seal, which that Job uses, have a retired key.

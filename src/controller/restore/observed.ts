@@ -7,7 +7,7 @@ import type { Stored } from '../../kube/object.ts';
 import type { Member } from '../../model/members.ts';
 
 /** What a Job of a restore is for; also the suffix of its name. */
-export type JobPurpose = 'check' | 'audit' | 'isolation' | 'snapshot' | 'restore';
+export type JobPurpose = 'check' | 'audit' | 'isolation' | 'plan' | 'snapshot' | 'restore';
 
 /** The current state of a Job of a restore. */
 export interface ObservedJob {

@@ -3,9 +3,9 @@ import type { RestoreStatus } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import type { Member } from '../../model/members.ts';
 import { decide } from './decide.ts';
-import { needsRestart } from './external.ts';
 import type { ObservedJob, RestoreObservation } from './observed.ts';
 import { statusAfter } from './reconcile.ts';
+import { needsRestart } from './restarts.ts';
 import { aContext } from './testing/restores.ts';
 
 const MINUTE = 60_000;

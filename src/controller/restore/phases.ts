@@ -1,12 +1,13 @@
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { JobOutcome } from '../../health/job-outcome.ts';
-import type { RestorePhase } from '../../model/restores.ts';
+import { clusterNameIn, type RestorePhase } from '../../model/restores.ts';
 import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notCheckedNote } from './audit-rows.ts';
 import { completedMessage } from './completed-message.ts';
 import { whyRefused } from './doubts.ts';
 import { fitIn, waivedIn, whyUnfit } from './fit.ts';
 import type { JobPurpose, RestoreObservation } from './observed.ts';
+import { PARTIAL_ENDS, PARTIAL_PLANNED, PARTIAL_UNCHANGED, partialStatus } from './partial-rows.ts';
 import { type Row, START_TIMEOUT_MS, type VerifiedBackup } from './row.ts';
 
 /** Milliseconds after which a server that was sent a snapshot has surely begun to apply it. */
@@ -42,6 +43,7 @@ const PREPARATIONS: Readonly<Record<JobPurpose, string>> = {
   check: 'verifying the backup',
   audit: 'reading the audit devices of the backup',
   isolation: 'checking that the members are isolated',
+  plan: 'making the plan, and trying it in a sandbox',
   snapshot: 'backing up the current data',
   restore: SENDING,
 };
@@ -57,7 +59,8 @@ function obstacleIn({ absence, obstacle, failure }: RestoreObservation): string 
 const blocked = (seen: RestoreObservation): boolean => obstacleIn(seen) !== undefined;
 const reportOf = ({ job }: RestoreObservation): JobOutcome['report'] => job?.outcome?.report;
 const verifiedBackup = (seen: RestoreObservation): VerifiedBackup => {
-  const { key, sealKeyId, rootSealKeyId, sealType } = reportOf(seen)?.verified ?? {};
+  const { key, bytes, sealKeyId, rootSealKeyId, sealType } = reportOf(seen)?.verified ?? {};
+  if (seen.wanted?.partial) return { key, partial: { bytes } };
   const fit = fitIn(seen);
   return {
     key,
@@ -74,7 +77,7 @@ const during = (what: string, { job }: RestoreObservation): string =>
   job?.problem === undefined ? what : `${what}; Job ${job.name} has not started: ${job.problem}`;
 
 const lostCluster = ({ restore }: RestoreObservation): string =>
-  `the OpenBaoCluster ${restore.spec?.cluster ?? ''} that this restore was for has been deleted`;
+  `the OpenBaoCluster ${clusterNameIn(restore)} that this restore was for has been deleted`;
 
 /** Rows that fail or delay a restore before the data is touched. */
 const BEFORE_THE_START: readonly Row[] = [
@@ -144,6 +147,7 @@ const UNTIL_THE_RUN_ENDS: readonly Row[] = [
     message: (seen) => `waiting for every member to be unsealed; ${restarting(seen) ?? ''}`,
   },
   { when: isRunning, next: 'Restoring', message: (seen) => during(SENDING, seen) },
+  ...PARTIAL_UNCHANGED,
   {
     when: ({ job }) => job?.outcome?.failure !== undefined && !INCONCLUSIVE.has(job.outcome.failure.code),
     next: 'Failed',
@@ -210,6 +214,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       message: (seen) => `${reportOf(seen)?.verified?.key ?? ''} is verified${waivedIn(seen)}`,
       keep: verifiedBackup,
     },
+    ...PARTIAL_PLANNED,
     {
       when: ({ due }) => due === 'isolation',
       next: 'Failed',
@@ -220,8 +225,8 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       next: 'Failed',
       message: (seen) =>
         'the current data could not be backed up: ' +
-        `${withoutStop(causeOf(seen) ?? 'the report of the backup was lost')}. ` +
-        'To restore without that backup, set preRestoreSnapshot to false',
+        withoutStop(causeOf(seen) ?? 'the report of the backup was lost') +
+        (seen.wanted?.partial ? '' : '. To restore without that backup, set preRestoreSnapshot to false'),
     },
     {
       when: ({ due }) => due === 'snapshot',
@@ -239,7 +244,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       when: always,
       next: 'Settling',
       message: () => 'waiting for all members to serve the restored data',
-      keep: (seen) => ({ keys: reportOf(seen)?.keys }),
+      keep: (seen) => ({ keys: reportOf(seen)?.keys, ...partialStatus(seen) }),
     },
   ],
 
@@ -298,6 +303,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       act: 'log in',
       message: () => 'all members serve; the operator is logging in',
     },
+    ...PARTIAL_ENDS,
     {
       when: (seen) => seen.isVerified === true || reportOf(seen)?.restored?.proven === true,
       next: 'Completed',

@@ -95,7 +95,7 @@ async function actOn(ctx: RestoreContext, seen: RestoreObservation): Promise<Res
 /** The status after a step. */
 export function statusAfter(restore: Stored<OpenBaoRestore>, progress: RestoreProgress, now: Date): RestoreStatus {
   const changes = { waitingForUser: undefined, ...progress, requeueAfter: undefined };
-  const before = restore.status ?? {};
+  const before = statusSoFar(restore);
   const { generation } = restore.metadata;
   const isNew = before.phase !== changes.phase;
   const time = now.toISOString();
@@ -108,6 +108,11 @@ export function statusAfter(restore: Stored<OpenBaoRestore>, progress: RestorePr
     observedGeneration: generation,
     conditions: mergeConditions(before.conditions ?? [], findingsFor(progress), { now, generation }),
   };
+}
+
+/** `partial` is there from the first status on: it tells the plugin that this operator knows such restores. */
+function statusSoFar({ spec, status }: OpenBaoRestore): RestoreStatus {
+  return { ...(spec?.partial && { partial: {} }), ...status };
 }
 
 /** Complete is for users; Reconciling and Stalled are for tools that know only the standard conditions. */

@@ -1,11 +1,9 @@
 import { expect, test } from '@jest/globals';
-import type { Server } from '../../../simulation/openbao/server.ts';
 import { Pod, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { isReady } from '../../model/members.ts';
 import { digestOf } from '../../seal-keys/keys.ts';
-import { staticKey } from '../testing/openbao-fixture.ts';
-import { type RunningCluster, SEAL_KEY } from '../testing/running-cluster.ts';
-import { RestoringCluster } from './testing/restoring-cluster.ts';
+import { SEAL_KEY } from '../testing/running-cluster.ts';
+import { RestoringCluster, underSealKey } from './testing/restoring-cluster.ts';
 
 /** Members that are down or not ready. */
 function downIn(kube: RestoringCluster): string[] {
@@ -21,26 +19,6 @@ function watchMostDown(kube: RestoringCluster): () => number {
   kube.api.onChange(() => (most = Math.max(most, downIn(kube).length)));
   return () => most;
 }
-
-/**
- * The same cluster with its root key under a seal key. After a restore of it, a member goes on serving without that
- * key.
- */
-const underSealKey =
-  (key: Buffer | string) =>
-  ({ openbao }: RunningCluster): Server => {
-    const { replica } = openbao.leader;
-    const peers = [{ id: 'source', host: `source.${openbao.domain}`, isVoter: true }];
-    const keys = [staticKey(key), staticKey(SEAL_KEY)] as const;
-    const source = openbao.start('source', { keys, ca: undefined }, { replica: replica && { ...replica, peers } });
-    openbao.fake.raft.elect(source);
-    openbao.fake.respond(source, {
-      method: 'POST',
-      path: 'sys/rotate/root',
-      token: openbao.fake.rootToken(source),
-    });
-    return source;
-  };
 
 test.each([
   [1, 'another cluster', [0]],

@@ -9,7 +9,7 @@
  */
 import { type Member, observeMembers, serverContainerStatus } from '../../model/members.ts';
 import { memberNames } from '../../model/names.ts';
-import type { ServerState } from '../../openbao/state.ts';
+import { hasStandbyReads, type ServerState } from '../../openbao/state.ts';
 import { isObserved } from '../model/rollout.ts';
 import { readSealKeyIds } from '../model/secrets.ts';
 import { phaseStart, type RestoreReadContext } from './context.ts';
@@ -60,7 +60,10 @@ export function memberThatCannotLead(ctx: RestoreReadContext, states: readonly S
 export async function nextRestart(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
   const { old, restarted } = membersOf(ctx);
   const starting = restarted.find(({ serves }) => !serves)?.pod;
-  const restart = old.find(({ leaving }) => leaving) ?? old.find(({ active }) => !active) ?? old[0];
+  const { version } = ctx.cluster.status ?? {};
+  // A partial restore keeps the TLS key.
+  const owed = old.filter(({ active }) => ctx.wanted.partial === undefined || needsRestart({ active, version }));
+  const restart = old.find(({ leaving }) => leaving) ?? owed.find(({ active }) => !active) ?? owed[0];
   if (restart === undefined) return { starting };
   // Without force, OpenBao has checked the backup against its seal.
   return { starting, ...(ctx.wanted.force ? await checkForcedRestart(ctx, restart) : { restart }) };
@@ -97,4 +100,15 @@ export function mayBeSplit({ operator, names, restore }: RestoreReadContext, sta
       pod && new Date(serverContainerStatus(pod)?.state?.running?.startedAt ?? pod.metadata.creationTimestamp) > sent
     );
   });
+}
+
+/** Whether a server keeps serving the old policies and mounts until it restarts. */
+export function needsRestart({
+  active,
+  version,
+}: {
+  readonly active: boolean;
+  readonly version: string | undefined;
+}): boolean {
+  return !active && version !== undefined && hasStandbyReads({ version });
 }

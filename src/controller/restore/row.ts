@@ -5,7 +5,7 @@ import type { RestoreObservation } from './observed.ts';
 /**
  * What can be done in a step:
  * - `run`: create the Job that verifies the backup, that reads its audit devices, that checks the members' isolation,
- *   or that backs up the current data
+ *   that plans a partial restore, or that backs up the current data
  * - `create`: create the Job that replaces the data, suspended
  * - `release`: let that Job create its pod
  * - `permit`: let that pod run
@@ -18,7 +18,7 @@ export type Act = 'run' | 'create' | 'release' | 'permit' | 'cancel' | 'restart'
 /** The status fields that the verification of the backup sets. */
 export type VerifiedBackup = Pick<
   RestoreStatus,
-  'key' | 'audit' | 'sealKeyId' | 'rootSealKeyId' | 'sealType' | 'steps'
+  'key' | 'audit' | 'sealKeyId' | 'rootSealKeyId' | 'sealType' | 'steps' | 'partial'
 >;
 
 /** One row of the table in `phases.ts`: the first matching row of a phase decides. */

@@ -4,6 +4,7 @@ import { isTrue } from '../../kube/conditions.ts';
 import type { Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
 import type { KubeObject, Stored } from '../../kube/object.ts';
 import { isReady, startProblemOf } from '../../model/members.ts';
+import { clusterNameIn } from '../../model/restores.ts';
 
 // The parts of watched objects that a reconcile reads. Other changes start none: most updates of a pod or Job that
 // starts or ends change only counters and addresses. A reconcile that begins to read another field needs it here too.
@@ -77,8 +78,8 @@ export function ofPod(pod: Stored<Pod>): object {
 }
 
 /** A cluster waits for a restore, but does not follow its progress. */
-export function ofRestore({ spec, status }: Stored<OpenBaoRestore>): object {
-  return { cluster: spec?.cluster, phase: status?.phase };
+export function ofRestore(restore: Stored<OpenBaoRestore>): object {
+  return { cluster: clusterNameIn(restore), phase: restore.status?.phase };
 }
 
 /** The next step of a restore depends on its stored status, but not on the message. */

@@ -3,7 +3,7 @@ import { owns, reconciles, watches, type WatchSource } from '../../kube/controll
 import type { Informer } from '../../kube/informer.ts';
 import { type Key, keyOf, type KubeObject, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { OpenBaoRestores, restoresOf } from '../../model/restores.ts';
+import { clusterNameIn, OpenBaoRestores, restoresOf } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
 import { leaderChanges } from './leader-changes.ts';
 import {
@@ -35,7 +35,7 @@ export function clusterSource(operator: Operator, applied: readonly Informer<Kub
     watches(pods, clusterOf, ofPod),
     watches(jobs, clusterOf, ofJob),
     watches(claims, clusterOf, ofClaim),
-    watches(restores, ({ metadata, spec }) => [`${metadata.namespace}/${spec?.cluster ?? ''}`], ofRestore),
+    watches(restores, (restore) => [`${restore.metadata.namespace}/${clusterNameIn(restore)}`], ofRestore),
     sealKeyChanges(operator),
     leaderChanges(operator),
   ]);

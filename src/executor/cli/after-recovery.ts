@@ -56,7 +56,7 @@ export async function stepAfterRecovery(
   const step =
     'The engine has a new UUID, so the next backup reports the old one as gone. ' +
     `${when}: it prints how to accept that.`;
-  return [...lines, step, `  ${EXECUTOR_COMMANDS.backUp({ flags: repeated })}`].join('\n');
+  return joinWords([...lines, step, `  ${EXECUTOR_COMMANDS.backUp({ flags: repeated })}`], '\n');
 }
 
 /** Whether the loss of an engine after this backup would raise an alarm. */

@@ -101,7 +101,7 @@ test('list shows the candidates with commands that change nothing', async () => 
   using folder = new Folder();
   const [good, bad] = [folder.add(3, 'a:9 b:50'), folder.add(2, 'b:50')];
   const { stdout } = await execute(['list', ...folder.flags, '--max-count=3']);
-  expect(stdout.split('\n').filter((line) => line.includes('backup-executor restore'))).toEqual(
+  expect(stdout.split('\n').filter((line) => line.startsWith('  backup-executor restore'))).toEqual(
     [bad, good].map(({ id }) => `  backup-executor restore ${id} --dry-run ${folder.flags.join(' ')}`),
   );
 });

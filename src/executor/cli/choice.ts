@@ -6,6 +6,7 @@ import { shellWords } from '../../base/shell.ts';
 import { joinWords, type Words, words } from '../../base/words.ts';
 import { shareAddress } from '../../history/addresses.ts';
 import { EXECUTOR_COMMANDS, type RepeatPurpose } from '../../printed/executor.ts';
+import { selectsPart } from '../../recovery/common/partial-flags.ts';
 import { LATEST } from '../repository/select.ts';
 import type { Command, CommandInput } from './command.ts';
 import { flagWords, kubectlOfJob, nameIn, operandsIn, optionWords } from './command-words.ts';
@@ -25,12 +26,13 @@ export function withChoice(failure: Failure, choice: Choice, command: Command, t
  */
 export function offerChoice(
   choice: Choice,
-  { settings, now }: Pick<Typed, 'settings' | 'now'>,
+  { settings, options, now }: Pick<Typed, 'settings' | 'options' | 'now'>,
   commandFor: (key: string) => string | undefined,
 ): Words {
   const count = choice.candidates?.length ?? 0;
   const blocks = describeChoice(choice, {
     now: now(),
+    isPartial: selectsPart(options),
     commandFor: ({ key }) => commandFor(key),
     remarkOn: (candidate) => remarkOn(candidate, settings),
   });

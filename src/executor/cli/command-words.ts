@@ -69,6 +69,7 @@ export const REPEATED_SETTINGS: Readonly<Record<CommandWithFlags, readonly Setti
   verify: OF_STORE,
   rehearse: [...OF_STORE, ...SANDBOX_SETTINGS],
   check: [...OF_STORE, 'origin', ...SERVER_SETTINGS],
+  restore: [...OF_STORE, 'origin', ...SERVER_SETTINGS, ...SANDBOX_SETTINGS],
   prune: [...OF_STORE, 'origin', 'address', ...RETENTION_SETTING_NAMES, 'acceptedBackup'],
 };
 

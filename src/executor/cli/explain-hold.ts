@@ -1,3 +1,4 @@
+import { partialRestoresFor } from '../../api/losses.ts';
 import { describeLosses, type LossList, mayBeRoutine } from '../../api/losses.ts';
 import { SETTINGS, type Settings } from '../../api/settings.ts';
 import { nameOf } from '../../archive/backup-names.ts';
@@ -6,9 +7,10 @@ import { field, joinWords, paragraph, toned, type Words, words } from '../../bas
 import type { Hold } from '../../history/retention-holds.ts';
 import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import type { GivenFlags } from '../config/settings.ts';
+import { CONNECTION_SETTINGS } from './command.ts';
 import { flagsAmong, flagWords, kubectlOfJob, OF_STORE } from './command-words.ts';
 
-/** The flags that lead `compare` to the same backups. */
+/** The flags that lead a command to the same backups. */
 const OF_BACKUPS: readonly string[] = [...OF_STORE, 'sealFile'];
 
 /**
@@ -33,6 +35,7 @@ export function explainHold(hold: Hold, settings: Settings, holdsAll = true, fla
       paragraph('  ', message),
       listGivenUp(hold, settings, flags),
       `  ${howToGetBack(hold)}`,
+      ...offerPartialRestores(hold, settings, flags),
       `  If you need none of that, ${howToAccept(key, settings)}`,
       ...(isMissing ? [] : ['  Retention then deletes all older backups that exceed its limits.']),
       ...(mayBeRoutine(hold) && !holdsAll ? [paragraph('  ', ROUTINE)] : []),
@@ -78,18 +81,35 @@ function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
   return `If data is missing, restore or recover it from ${isOne ? nameOf(lastGood, key) : 'the last backup with it'}`;
 }
 
+/** The commands leave out the login of this run, since that of a backup may not restore. */
+function offerPartialRestores(hold: Hold, settings: Settings, flags: GivenFlags): string[] {
+  const { jobName, cluster } = settings;
+  const given = [...flagWords(flagsAmong(flags, ['origin', ...CONNECTION_SETTINGS])), ...openingFlags(settings, flags)];
+  const commands = (hold.reason === 'EntriesLost' ? partialRestoresFor(hold) : []).map((choice) =>
+    jobName === undefined
+      ? EXECUTOR_COMMANDS.restoreOnly({ ...choice, flags: given })
+      : kubectlOfJob(settings).restoreOnly({ ...choice, cluster }),
+  );
+  const heading = '  To get back engines or identities that are gone, and keep later writes:';
+  return commands.length === 0 ? [] : [heading, ...commands.map((command) => `    ${command}`)];
+}
+
 /**
  * The command that names the paths in which an older backup differs from the newest.
  * @param older its ID or name
  */
 export function compareCommandLine(older: string, newest: string, settings: Settings, flags: GivenFlags): string {
-  const { jobName, sealFile, cluster } = settings;
+  const { jobName, cluster } = settings;
   const backups = [older, nameOf(newest)];
   if (jobName !== undefined) return kubectlOfJob(settings).compare({ cluster, backups });
+  return EXECUTOR_COMMANDS.compare({ backups, flags: openingFlags(settings, flags) });
+}
+
+function openingFlags({ sealFile, config }: Settings, flags: GivenFlags): string[] {
   const given = flagsAmong(flags, OF_BACKUPS);
-  const isSealKnown = sealFile !== undefined && (flags.sealFile !== undefined || given.config === settings.config);
+  const isSealKnown = sealFile !== undefined && (flags.sealFile !== undefined || given.config === config);
   const seal = isSealKnown ? [] : ['--seal-file=FILE'];
-  return EXECUTOR_COMMANDS.compare({ backups, flags: [...flagWords(given), ...seal] });
+  return [...flagWords(given), ...seal];
 }
 
 /** With the full name, which keeps its meaning after that backup is deleted. An ID does not. */

@@ -23,7 +23,18 @@ type Switch =
 
 /** The options with a value. */
 type WithValue =
-  'asOf' | 'backup' | 'before' | 'envelope' | 'fallback' | 'file' | 'for' | 'plan' | 'secretVersion' | 'since' | 'to';
+  | 'asOf'
+  | 'backup'
+  | 'before'
+  | 'envelope'
+  | 'fallback'
+  | 'file'
+  | 'for'
+  | 'plan'
+  | 'preRestoreBackup'
+  | 'secretVersion'
+  | 'since'
+  | 'to';
 
 /** The options that can be given several times. */
 type Repeatable = 'except' | 'managed' | 'only';

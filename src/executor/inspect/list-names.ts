@@ -212,8 +212,7 @@ function unlisted({ path }: Walk, mount: MountInBackup, kinds: readonly ItemKind
       ? `the contents of ${place}, of type ${mount.entry.type}, cannot be listed`
       : `only the ${nounsOf(kinds)} of ${place} can be listed`;
   const hint =
-    'The backup may have it. To look, restore the backup into a second, isolated server: ' +
-    'see docs/outage/restore.md#isolate-a-second-cluster.';
+    'The backup may have it. restore --only-missing --dry-run lists the mounts and identities that only it has.';
   return { code: 'config', message: `${path}: ${cause}`, hint };
 }
 

@@ -82,28 +82,40 @@ async function findInChild(backup: MountTables, path: string, parent: string): P
 }
 
 /** The miss for a path of which nothing can be recovered. It says what can. */
-export function cannotRecover(path: string, { mount: { namespace, mount, type, table, entry } }: InMount): NotInBackup {
+export function cannotRecover(path: string, within: InMount): NotInBackup {
+  const { namespace, mount, type, table, entry } = within.mount;
   const what =
     table === 'auth'
       ? `is part of an auth method of type ${entry.type}`
       : (BUILT_IN[type] ?? `${namespace}${mount} is a secrets engine of type ${entry.type}`);
   const can = kindsOf(type).map(({ noun, folder }) => `${noun[1]} (${mount}${folder})`);
-  const hidden = onlyRestored(type);
+  const restorable = restorablePath(within);
   const hint =
     (can.length === 0 ? 'Nothing of it can be recovered. ' : `Only these can be recovered there: ${can.join(', ')}. `) +
-    'To read it, restore a backup into a second, isolated server: ' +
-    'see docs/outage/restore.md#isolate-a-second-cluster. ' +
-    (hidden === undefined ? '' : `That cannot show ${hidden}, which only a restore in place brings back. `) +
-    'To get it back, restore a whole backup, which undoes all later changes: the sooner, the fewer.';
+    howToRestore(restorable, type);
   // An older backup may have had a KV engine at the path of another engine, or of a namespace.
   const isFinal = namespace === '' && (table === 'auth' || isBuiltIn(entry));
   return {
-    miss: { readPath: path, isFinal, failure: { code: 'config', message: `${path}: ${what}`, hint } },
+    miss: { readPath: path, isFinal, restorable, failure: { code: 'config', message: `${path}: ${what}`, hint } },
   };
+}
+
+/** Of the mounts that every namespace has, a partial restore takes only the identities and some single entries. */
+function restorablePath({ mount: { namespace, mount }, rest }: InMount): string | undefined {
+  if (/^(?:sys\/policies\/password|auth\/token\/roles)\/./.test(mount + rest)) return namespace + mount + rest;
+  return ['sys/', 'cubbyhole/', 'auth/token/'].includes(mount) ? undefined : namespace + mount;
+}
+
+function howToRestore(restorable: string | undefined, type: string): string {
+  if (restorable === undefined)
+    return 'To get it back, restore a whole backup, which undoes all later changes: the sooner, the fewer.';
+  return `restore --only brings back ${restorable} with ${onlyRestored(type) ?? 'its data'}, and keeps all other data.`;
 }
 
 function aboveMounts(path: string): NotInBackup {
   const message = `${path}: is a namespace, or only the beginning of the path of a secrets engine`;
-  const hint = 'Name one secrets engine, or a path in it. The command browse lists what the backup has there.';
+  const hint =
+    'Name one secrets engine, or a path in it. The command browse lists what the backup has there. ' +
+    'restore --only brings back a whole namespace.';
   return { miss: { failure: { code: 'config', message, hint } } };
 }

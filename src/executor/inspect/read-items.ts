@@ -76,7 +76,7 @@ function celRolesIn({ storage }: ItemSource, { table }: MountInBackup): ItemCont
   return paths.map((path) => ({
     kind: 'CEL role',
     path,
-    reason: 'only a restore brings back those of an auth method',
+    reason: 'restore --only brings back those of an auth method',
   }));
 }
 

@@ -16,6 +16,7 @@ import {
   type Acceptance,
   type BreakMark,
   type History,
+  type PartialRestore,
   type Past,
   type Restore,
   timeOfRestore,
@@ -24,6 +25,7 @@ import {
   acceptedSchema,
   endedSchema,
   keepSchema,
+  partialSchema,
   restoreFromRecords,
   startedSchema,
   type StoredRecord,
@@ -274,7 +276,9 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
     return received && { key, received, content: await json(key, schema) };
   };
   const [recorded, acceptances, earlier, marks]: [Restore[], Acceptance[], Marks[], BreakMark[]] = [[], [], [], []];
+  const partialRestores: PartialRestore[] = [];
   await forEachConcurrently(listing.records, async ({ key }) => {
+    partialRestores.push(...(await readPartialRestore(key, read)));
     recorded.push(...(await readRestore(key, read)));
     acceptances.push(...(await readAcceptance(key, read)));
   });
@@ -287,7 +291,7 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
   const restores = addRestoresOfMarks(recorded, earlier).sort(
     (a, b) => timeOfRestore(a) - timeOfRestore(b) || (a.record < b.record ? -1 : 1),
   );
-  return { restores, acceptances: acceptances.sort(byKey), marks: marks.sort(byKey) };
+  return { restores, partialRestores, acceptances: acceptances.sort(byKey), marks: marks.sort(byKey) };
 }
 
 async function readRestore(key: string, read: Read): Promise<Restore[]> {
@@ -295,6 +299,12 @@ async function readRestore(key: string, read: Read): Promise<Restore[]> {
   const started = time && (await read(key, startedSchema));
   const restore = time && started && restoreFromRecords(time, started, await read(endedKey(key), endedSchema));
   return restore === undefined ? [] : [restore];
+}
+
+/** A record that cannot be read ends no break. */
+async function readPartialRestore(record: string, read: Read): Promise<PartialRestore[]> {
+  const stored = record.endsWith('.partial') ? await read(record, partialSchema) : undefined;
+  return stored?.content === undefined ? [] : [{ ...stored.content, record, received: stored.received }];
 }
 
 /** Reads the acceptance in a record, if it is such a record. A record that cannot be read accepts nothing. */

@@ -1,7 +1,7 @@
 /** Short histories for tests, with one backup a day. A backup is written as its list of engines, such as `a:9 b:90`. */
 import type { BackupManifest } from '../../archive/manifest.ts';
 import { aManifest } from '../../archive/testing/manifest.ts';
-import type { BreakMark } from '../history.ts';
+import type { BreakMark, Past } from '../history.ts';
 import { type RetentionPlan } from '../retention.ts';
 import { type MarkedBackup, marksAfter, planWithMarks, type RestoreMark } from './past.ts';
 
@@ -27,11 +27,17 @@ export function contentsWith(engines: string, certificates = 0): NonNullable<Bac
   };
 }
 
+interface Circumstances extends Pick<Past, 'partialRestores'> {
+  readonly maxAge?: number;
+  readonly addresses?: string[];
+  readonly pinned?: string[];
+}
+
 /** Makes one backup a day, and applies `maxCount: 2` after each. Returns the days that are left, and the last hold. */
 export function run(
   days: readonly Day[],
   accepted?: number,
-  { maxAge = 0, addresses = [] as string[], pinned = [] as string[] } = {},
+  { maxAge = 0, addresses = [], pinned = [], partialRestores }: Circumstances = {},
 ): { kept: number[]; held: RetentionPlan['held']; keptLosses?: RetentionPlan['keptLosses'] } {
   let manifests: BackupManifest[] = [];
   let marks: BreakMark[] = [];
@@ -53,6 +59,7 @@ export function run(
       withoutObject: [],
       addresses,
       marks,
+      partialRestores,
       accepted: accepted === undefined ? '' : dayKey(accepted),
     };
     const plan = planWithMarks(stored, { maxCount: 2, maxAge, pinned, abandonedAfter: DAY_MS }, started);

@@ -29,7 +29,14 @@ export type GivenBackups = Omit<StoredBackups, 'past' | 'manifests'> &
 export function planWithMarks(given: GivenBackups, policy: RetentionPolicy, now: Date): RetentionPlan {
   const { manifests, modified, restores = [], acceptances = [], marks = [] } = given;
   const stored = manifests.map((each) => ({ ...each, stored: modified?.get(each.key) }));
-  return planRetention({ ...given, past: historyWithMarks(stored, { restores, acceptances, marks }) }, policy, now);
+  return planRetention(
+    {
+      ...given,
+      past: historyWithMarks(stored, { restores, partialRestores: given.partialRestores, acceptances, marks }),
+    },
+    policy,
+    now,
+  );
 }
 
 /** Returns the marks that a store has after a plan was carried out. A mark that exists already is not written again. */

@@ -26,10 +26,6 @@ const IN_SPEC = 'The plugin takes the store and the login from the OpenBaoCluste
 /** The same for the flags of each command. */
 const FLAGS: Readonly<Record<string, Readonly<Record<string, Words>>>> = {
   restore: {
-    '--dry-run': sentences(
-      'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
-      words`${commandForUser('compare', { backups: ['BACKUP', 'live'] })} names the secrets that would change.`,
-    ),
     '--force': 'Apply an OpenBaoRestore with spec.force: true.',
     '--skip-backup': 'Apply an OpenBaoRestore with spec.preRestoreSnapshot: false.',
     '--test': 'To try a backup, start another cluster from it with spec.initFrom, or set spec.backup.rehearsal.',

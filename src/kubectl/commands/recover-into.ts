@@ -18,6 +18,7 @@ import {
 } from '../../recovery/kv/recover-folder.ts';
 import { type SecretOutcome, writeVersion } from '../../recovery/kv/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/kv/versions.ts';
+import { withPartialRestore } from '../../recovery/live/exact-way.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import { findEarlierPath, searchAcrossMove } from '../../recovery/live/moved-engine.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
@@ -100,7 +101,7 @@ export async function recoverInto(
   if ('items' in found) return intoItems(run, found.items);
   if ('secret' in found) return { report: await intoSecret(run, found.secret) };
   source.onMiss?.();
-  throw await failureFor(run, found.miss, path, options);
+  throw withPartialRestore(await failureFor(run, found.miss, path, options), found.miss, options, live.namespace);
 }
 
 async function intoFolder(run: Run, folder: RecoveredFolder): Promise<FolderOutcome> {

@@ -38,5 +38,6 @@ function limitIn({ waitLimit }: WaitFlag): string | undefined {
 }
 
 function flagOf(name: string, value: unknown): string[] {
+  if (Array.isArray(value)) return value.flatMap((each) => flagOf(name, each));
   return shellWords({ [name]: typeof value === 'string' ? value : value === true });
 }

@@ -3,6 +3,7 @@ import { gzipSync } from 'node:zlib';
 import type { CoreV1Event } from '@kubernetes/client-node';
 import type { Command } from 'commander';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoRestore } from '../../api/restore.ts';
 import { TAR_BLOCK, tarFile } from '../../archive/tar-header.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
@@ -20,7 +21,7 @@ import {
 } from '../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored, Wire } from '../../kube/object.ts';
 import { isPartOf } from '../../model/names.ts';
-import { OpenBaoRestores } from '../../model/restores.ts';
+import { clusterNameIn, OpenBaoRestores } from '../../model/restores.ts';
 import type { Access, ReadOnlyClient } from '../connection/access.ts';
 import { readKubectl } from '../connection/kubectl.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
@@ -151,8 +152,7 @@ export async function collectReport(input: ReportInput): Promise<Record<string, 
 
 /** Whether an object belongs to a cluster: the report leaves out others in the namespace. */
 function concerns(object: Stored<KubeObject>, cluster: string): boolean {
-  const { spec } = object as { readonly spec?: { readonly cluster?: string } };
-  return isPartOf(cluster, object) || spec?.cluster === cluster;
+  return isPartOf(cluster, object) || clusterNameIn(object as OpenBaoRestore) === cluster;
 }
 
 const isOperator = ({ metadata }: Stored<KubeObject>): boolean =>

@@ -27,6 +27,7 @@ async function failureOf(line: string, backup: object, kube = new ApiFixture()):
   kube.put(OpenBaoClusters, { metadata, spec, status });
   const program = rootCommand('0.0.0');
   addCommands(program, {
+    process: { env: {} },
     connect: () => Promise.resolve({ client: kube.client, namespace: 'team', typed: TYPED }),
     ...{ log: () => undefined, output: () => undefined, signal: new AbortController().signal },
   } as never);
@@ -165,4 +166,17 @@ test('list keeps the losses and commands of a note on their lines, which cannot 
       .split('\n')
       .slice(1),
   ).toEqual(['note: held', '  - an engine [2J', '    kubectl openbao compare a b']);
+});
+
+test('--dry-run without a selection is refused, and never restores everything', async () => {
+  const kube = new ApiFixture();
+  const failure = await failureOf('restore --dry-run --yes', {}, kube);
+  expect(failure).toMatchObject({ code: 'config', hint: expect.stringContaining('Leave out --yes') });
+  expect(kube.api.list(OpenBaoRestores)).toEqual([]);
+});
+
+test('the candidates of a partial restore keep its selection, and lose no later writes', async () => {
+  const failure = await failureOf('restore --only=a --only=b', { verdict: TWO_LOSSES, retentionHeld });
+  expect(commandsIn(failure)).toEqual(Array(3).fill(expect.stringContaining('--only=a --only=b')));
+  expect(failure.hint).not.toContain('Loses');
 });

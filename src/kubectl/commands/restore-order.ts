@@ -3,7 +3,7 @@ import { action, commandOf } from '../../advice/actions.ts';
 import type { ChoiceView } from '../../api/candidates.ts';
 import { type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { blockingStall } from '../../api/condition.ts';
-import type { OpenBaoRestore } from '../../api/restore.ts';
+import type { OpenBaoRestore, PartialSpec } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import { confirm, type Question } from '../../base/prompt.ts';
 import { warning } from '../../base/words.ts';
@@ -28,7 +28,7 @@ export interface RestoreFlags extends SelectionFlags, RestoreLogin, WaitFlag {
 }
 
 /** What the command has found before it chooses a backup. */
-interface Found {
+export interface RestoreSite {
   readonly access: Access;
   readonly cluster: Stored<OpenBaoCluster>;
   /** All restores in the namespace. */
@@ -39,34 +39,44 @@ interface Found {
 /** Chooses the backup, shows what will happen, asks, and creates the OpenBaoRestore. */
 export async function orderRestore(
   context: Context,
-  found: Found,
+  found: RestoreSite,
   options: RestoreFlags,
 ): Promise<Stored<OpenBaoRestore>> {
-  const { process, log, signal } = context;
+  const { log, signal } = context;
   const { access, cluster, restores } = found;
-  requireServer(access, cluster);
-  const selected = await selectBackup(found, options, { log, signal });
+  const selected = await selectBackupToRestore(found, options, { log, signal });
   const now = new Date();
   const disksFor = await readDisks(access.client, [cluster], now);
   log(describeRestore(cluster, selected, now, disksFor(cluster)));
   const key = selected.source.key ?? selected.known?.key;
   for (const text of warningsOnEarlier(orderedRestores(cluster, restores), key, { now, typed: access.typed }))
     log(warning(text));
-  if (options.yes !== true) {
-    for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
-    await confirm(restoreQuestion(cluster), process, signal);
-  }
+  if (options.yes !== true) for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
+  return askAndCreate(context, found, selected, options);
+}
+
+/** Asks about what was shown, and creates the OpenBaoRestore. */
+export async function askAndCreate(
+  { process, log, signal }: Context,
+  found: RestoreSite,
+  selected: ChosenBackup,
+  options: RestoreFlags & { readonly partial?: PartialSpec },
+): Promise<Stored<OpenBaoRestore>> {
+  const { access, cluster } = found;
+  if (options.yes !== true) await confirm(restoreQuestion(cluster), process, signal);
   await requireNoNewRestore(found);
   const created = await createRestore(access, cluster, selected, { ...options, signal });
   log(`\nOpenBaoRestore ${created.metadata.name}: created`);
   return created;
 }
 
-async function selectBackup(
-  { access, cluster, restores, view }: Found,
+/** Finds the backup that the flags mean. */
+export async function selectBackupToRestore(
+  { access, cluster, restores, view }: RestoreSite,
   options: RestoreFlags,
   progress: CommandProgress,
 ): Promise<ChosenBackup> {
+  requireServer(access, cluster);
   // The question and the OpenBaoRestore have the full name.
   const backup =
     options.backup &&
@@ -85,7 +95,7 @@ async function selectBackup(
 }
 
 /** @throws {Failure} `config` if a restore was ordered that the question has not named */
-async function requireNoNewRestore({ access, cluster, restores }: Found): Promise<void> {
+async function requireNoNewRestore({ access, cluster, restores }: RestoreSite): Promise<void> {
   const known = new Set(restores.map(({ metadata }) => metadata.uid));
   const present = orderedRestores(cluster, await listIfAllowed(access, OpenBaoRestores, []));
   const other = present.find(({ metadata }) => !known.has(metadata.uid));
@@ -118,11 +128,11 @@ function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Questi
  * Creates the OpenBaoRestore.
  * @throws {Failure} `config` when it is no longer the cluster that was shown
  */
-async function createRestore(
+export async function createRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoCluster>,
   { source, isLatest }: ChosenBackup,
-  { tokenSecret, signal }: RestoreLogin & { readonly signal: AbortSignal },
+  { tokenSecret, partial, signal }: RestoreLogin & { readonly partial?: PartialSpec; readonly signal: AbortSignal },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name, namespace, uid } = metadata;
   const present = await client.get(OpenBaoClusters, { name, namespace }, signal);
@@ -140,7 +150,11 @@ async function createRestore(
       namespace,
       annotations: { [CLUSTER_UID]: uid, ...(isLatest && { [AS_LATEST]: 'true' }) },
     } as unknown as Stored<OpenBaoRestore>['metadata'],
-    spec: { cluster: name, source, ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }) },
+    spec: {
+      ...(partial ? { partial } : { cluster: name }),
+      source,
+      ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }),
+    },
   };
   // The CRD of an older operator would drop source.asOf, and another backup would be restored.
   return createStamped(restore, (named) => client.createStrictly(OpenBaoRestores, named, signal));

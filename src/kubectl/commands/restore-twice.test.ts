@@ -18,6 +18,7 @@ function scene() {
   const restore = async (line: string): Promise<string> => {
     const logged: unknown[] = [];
     const context = {
+      process: { env: {} },
       connect: () => Promise.resolve({ client: kube.client, namespace: 'team', typed: [] }),
       ...{ log: (text: unknown) => logged.push(text), output: () => undefined, signal: new AbortController().signal },
     };
@@ -74,4 +75,13 @@ test('a restore that was ordered while the question was open stops this one', as
   };
   await expect(restore('--yes')).rejects.toThrow('the restore other was ordered in the meantime');
   expect(all()).toHaveLength(1);
+});
+
+test('a partial restore is joined by the same command, and not by a whole restore of its backup', async () => {
+  const { kube, restore, all } = scene();
+  const spec = { partial: { cluster: 'bao', only: ['pki'], plan: '0edd2259' }, source: { key: older.key } };
+  kube.put(OpenBaoRestores, { metadata: { name: 'first' }, spec });
+  expect(await restore(`--backup=${older.key} --only=pki/`)).toContain('first is this restore');
+  await restore(`--backup=${older.key} --yes`);
+  expect(all()).toHaveLength(2);
 });

@@ -9,7 +9,8 @@ import { AS_LATEST, OpenBaoRestores } from '../../model/restores.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { requireNotDiscarded } from '../state/choose-backup.ts';
 import { choose, FLAGS_ONLY } from '../testing/choices.ts';
-import { readOperands, requireLogin, restoreCommand, untilRestored } from './restore.ts';
+import { readOperands, requireLogin, restoreCommand } from './restore.ts';
+import { untilRestored } from './restore-wait.ts';
 
 const made = (day: number): BackupMade => ({
   key: `prod/bao/${day}.snap`,
@@ -376,6 +377,7 @@ test.each([
     status: { ...status, observedGeneration: 1 },
   });
   const context = {
+    process: { env: {} },
     connect: () => Promise.resolve({ client: kube.client, namespace: 'team', typed: [] }),
     ...{ log: () => undefined, output: () => undefined, signal: new AbortController().signal },
   };

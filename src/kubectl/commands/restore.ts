@@ -2,26 +2,25 @@ import type { Command } from 'commander';
 import { action, commandOf } from '../../advice/actions.ts';
 import type { ChoiceView } from '../../api/candidates.ts';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { OpenBaoRestore, RestoreChoice } from '../../api/restore.ts';
+import type { RestoreChoice } from '../../api/restore.ts';
 import { isShortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
-import { sleep } from '../../base/time.ts';
-import type { Stored } from '../../kube/object.ts';
-import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { OpenBaoRestores } from '../../model/restores.ts';
+import { type PartialFlags, selectsPart } from '../../recovery/common/partial-flags.ts';
 import { type Access } from '../connection/access.ts';
 import { copyOption } from '../jobs/use-copy.ts';
-import { type CommandProgress, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { describeLoginProofs } from '../render/both-logins.ts';
-import { refusal } from '../state/candidates.ts';
 import { type SelectionFlags } from '../state/choose-backup.ts';
 import { findRepeated, orderedRestores, type RestoreLogin } from '../state/earlier-restores.ts';
 import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
-import { addWaitOption, asOfOption, type WaitFlag } from './flags.ts';
+import { addWaitOption, asOfOption } from './flags.ts';
 import { repeatCommand } from './repeat.ts';
-import { orderRestore, type RestoreFlags } from './restore-order.ts';
+import { orderRestore } from './restore-order.ts';
+import { addPartialOptions, orderPartialRestore, type PartialRestoreFlags, partialSpecOf } from './restore-partial.ts';
+import { untilRestored } from './restore-wait.ts';
 
 const HELP: HelpText = {
   details:
@@ -38,7 +37,11 @@ const HELP: HelpText = {
       command: 'kubectl openbao restore kqzmtbxw --wait',
     },
     {
-      comment: 'The same for the cluster bao, waiting at most half an hour',
+      comment: 'Bring back lost engines, logins and policies, and keep later writes',
+      command: 'kubectl openbao restore kqzmtbxw --only-missing --wait',
+    },
+    {
+      comment: 'Restore the cluster bao, waiting at most half an hour',
       command: 'kubectl openbao restore bao --backup kqzmtbxw --wait=30m',
     },
   ],
@@ -48,7 +51,7 @@ const HELP: HelpText = {
 export function restoreCommand(context: Context): Command {
   const { connect, output, log, signal } = context;
   return addWaitOption(
-    newCommand('restore', 'replace all data of a cluster with a backup', HELP),
+    addPartialOptions(newCommand('restore', 'restore a backup: all data, or only what was lost', HELP)),
     'wait until the cluster serves the data of the backup',
   )
     .argument('[BACKUP]', 'ID or name of the backup; default: latest')
@@ -59,7 +62,7 @@ export function restoreCommand(context: Context): Command {
     .option('--token-secret <name>', 'Secret with an OpenBao token that may restore; needed for external servers')
     .addOption(copyOption())
     .option('--yes', 'do not ask for confirmation')
-    .action(async (_first: unknown, _second: unknown, flags: RestoreFlags, command: Command) => {
+    .action(async (_first: unknown, _second: unknown, flags: PartialRestoreFlags, command: Command) => {
       const access = await connect('change');
       const clusters = (await listClusters(access, access.namespace)).map(({ metadata }) => metadata.name);
       const { name, ...named } = readOperands(command.args, flags, clusters, access);
@@ -68,20 +71,29 @@ export function restoreCommand(context: Context): Command {
       requireLogin(cluster, options);
       const view = viewOf(command, access, cluster.metadata.name, options);
       const restores = await listIfAllowed(access, OpenBaoRestores, []);
-      const repeated = findRepeated(orderedRestores(cluster, restores), options, new Date());
+      const partial = partialSpecOf(options, cluster.metadata.name, context.process.env);
+      const repeated = findRepeated(orderedRestores(cluster, restores), { ...options, partial }, new Date());
       if (repeated !== undefined)
         log(`OpenBaoRestore ${repeated.metadata.name} is this restore, and has not ended. No second one is started.`);
-      const ordered = repeated ?? (await orderRestore(context, { access, cluster, restores, view }, options));
+      const found = { access, cluster, restores, view };
+      const ordered =
+        repeated ??
+        (await (partial
+          ? orderPartialRestore(context, found, options, partial)
+          : orderRestore(context, found, options)));
+      if (ordered === undefined) return;
       const restore =
         options.wait === true ? await untilRestored(access, ordered, { ...options, log, signal, view }) : ordered;
-      if (options.wait === true) log(`\n${describeLoginProofs(cluster, access.typed)}`);
+      if (options.wait === true && partial === undefined) log(`\n${describeLoginProofs(cluster, access.typed)}`);
       output({ restore: restore.metadata.name, ...restore.status });
     });
 }
 
 /** Each candidate gets the user's own command, with that backup in place of whatever selected one. */
-function viewOf(command: Command, access: Access, cluster: string, { copy, asOf }: SelectionFlags): ChoiceView {
+function viewOf(command: Command, access: Access, cluster: string, flags: SelectionFlags & PartialFlags): ChoiceView {
+  const { copy, asOf } = flags;
   return {
+    isPartial: selectsPart(flags),
     now: new Date(),
     commandFor: ({ key, id = key, copy: store = copy }: NonNullable<RestoreChoice['candidates']>[number]) =>
       repeatCommand('restoreCandidate', command, access, {
@@ -155,53 +167,4 @@ export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecre
       'Name a Secret that has, under the key token, ' +
       'an OpenBao token with the capability update on sys/storage/raft/snapshot.',
   });
-}
-
-/**
- * Waits until a restore has ended.
- * @throws {Failure} `restore-refused` or `restore-unsettled` unless it has completed
- */
-export function untilRestored(
-  access: Pick<Access, 'client' | 'typed'>,
-  restore: Stored<OpenBaoRestore>,
-  { view, ...progress }: CommandProgress & WaitFlag & { readonly view: ChoiceView },
-): Promise<Stored<OpenBaoRestore>> {
-  const { name } = restore.metadata;
-  const cancel = commandOf(action('cancelRestore', { name }), access.typed);
-  const what = `the restore ${name} continues, and replaces all data as soon as it can. To cancel it: ${cancel}`;
-  return warnIfInterrupted(progress, what, (waiting) => followRestore(access, restore, waiting, view));
-}
-
-async function followRestore(
-  { client }: Pick<Access, 'client'>,
-  { metadata }: Stored<OpenBaoRestore>,
-  { log, signal }: CommandProgress,
-  view: ChoiceView,
-): Promise<Stored<OpenBaoRestore>> {
-  let logged: string | undefined;
-  for (;;) {
-    const restore = await client.get(OpenBaoRestores, metadata, signal);
-    if (restore === undefined) throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
-    requireNoChoice(restore, view);
-    const { phase, message, waitingForUser } = restore.status ?? {};
-    // Within a phase, only instructions for the user are worth another line.
-    const step = waitingForUser === true ? message : phase;
-    if (step !== logged) log([phase, message].filter(Boolean).join(': '));
-    logged = step;
-    if (phase === 'Completed') return restore;
-    if (hasEnded(restore)) {
-      const code = phase === 'Failed' ? 'restore-refused' : 'restore-unsettled';
-      throw new Failure(code, `the restore ${metadata.name} did not succeed: ${message ?? ''}`);
-    }
-    await sleep(1_000, signal);
-  }
-}
-
-/**
- * The operator's message has commands too, but without the user's flags. The exit code is that of any restore that has
- * failed.
- */
-function requireNoChoice({ status }: OpenBaoRestore, view: ChoiceView): void {
-  if (status?.refusal === undefined) return;
-  throw refusal(status.refusal.cause, status.refusal, view).with({ code: 'restore-refused' });
 }

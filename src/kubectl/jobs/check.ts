@@ -34,10 +34,17 @@ export function runForReport(
 ): Promise<JobOutcome> {
   return withJob(access, manifest, signal, async (job) => {
     const outcome = await untilEnded(access, job, { log, signal, startTimeout: START_TIMEOUT_MS });
-    const logs = ['logs', `job/${job.metadata.name}`, `--container=${EXECUTOR}`, ...access.flags];
-    // The termination message is too small for the whole report.
-    return { ...outcome, report: reportInLog(await readKubectl(logs, signal)) ?? outcome.report };
+    return { ...outcome, report: (await readLoggedReport(access, job.metadata.name, signal)) ?? outcome.report };
   });
+}
+
+/** The report that a Job has printed. The termination message is too small for all of it. */
+export async function readLoggedReport(
+  { flags }: Pick<Access, 'flags'>,
+  job: string,
+  signal: AbortSignal,
+): Promise<ReportedResult | undefined> {
+  return reportInLog(await readKubectl(['logs', `job/${job}`, `--container=${EXECUTOR}`, ...flags], signal));
 }
 
 /** Extracts the indented JSON report from a log, in which the lines of stderr may be anywhere. */

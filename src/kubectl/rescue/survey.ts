@@ -9,7 +9,7 @@ import { type Disk, type Disks, disksOfCluster } from '../../model/disks.ts';
 import { type Member, observeMembers, serverContainerStatus } from '../../model/members.ts';
 import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
 import { rescueRecordOf } from '../../model/old-volumes.ts';
-import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { clusterNameIn, hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { turnOf } from '../../model/server-pod.ts';
 import type { ReadOnlyClient } from '../connection/access.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
@@ -80,7 +80,7 @@ export async function surveyCluster(sources: Sources, { metadata }: Stored<OpenB
     cluster,
     ...found,
     sealKey,
-    restores: restores.filter((restore) => restore.spec?.cluster === name && !hasEnded(restore)),
+    restores: restores.filter((restore) => clusterNameIn(restore) === name && !hasEnded(restore)),
     mayListVolumes: unseen.length === 0,
     now: sources.now(),
   };

@@ -1,13 +1,14 @@
 /** Restores that were ordered before this one. A person who has pressed Ctrl-C types the same command again. */
 import { action, commandOf } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { OpenBaoRestore } from '../../api/restore.ts';
+import type { OpenBaoRestore, PartialSpec } from '../../api/restore.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { ageOf } from '../../base/age.ts';
+import { isSameJson } from '../../base/json.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import type { Stored } from '../../kube/object.ts';
-import { AS_LATEST, hasEnded, isInitRestore, isRestoreOf } from '../../model/restores.ts';
+import { AS_LATEST, hasEnded, isInitRestore, isPlanOnly, isRestoreOf } from '../../model/restores.ts';
 import type { SelectionFlags } from './choose-backup.ts';
 
 type Restore = Stored<OpenBaoRestore>;
@@ -25,14 +26,17 @@ const RECENT_MS = 24 * 3_600_000;
 export function orderedRestores(cluster: Stored<OpenBaoCluster>, all: readonly Restore[]): Restore[] {
   return all.filter(
     (restore) =>
-      isRestoreOf(cluster, restore) && !isInitRestore(restore) && restore.metadata.deletionTimestamp === undefined,
+      isRestoreOf(cluster, restore) &&
+      !isInitRestore(restore) &&
+      !isPlanOnly(restore) &&
+      restore.metadata.deletionTimestamp === undefined,
   );
 }
 
 /** The unfinished restore that these flags would order a second time. */
 export function findRepeated(
   ordered: readonly Restore[],
-  flags: SelectionFlags & RestoreLogin,
+  flags: SelectionFlags & RestoreLogin & { readonly partial?: PartialSpec | undefined },
   now: Date,
 ): Restore | undefined {
   const unfinished = ordered.filter((restore) => !hasEnded(restore));
@@ -40,7 +44,14 @@ export function findRepeated(
   const last = unfinished
     .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
     .at(-1);
-  return last && hasSameStore(last, flags, now) && hasSameBackup(last, flags) ? last : undefined;
+  const isSameScope = isSameJson(scopeOf(last?.spec?.partial), scopeOf(flags.partial));
+  return last && isSameScope && hasSameStore(last, flags, now) && hasSameBackup(last, flags) ? last : undefined;
+}
+
+function scopeOf(partial: PartialSpec | undefined): unknown {
+  if (partial === undefined) return undefined;
+  const { only = [], except = [], onlyMissing = false, allowLostWrites = false, dryRun = false } = partial;
+  return { only, except, onlyMissing, allowLostWrites, dryRun };
 }
 
 function hasSameStore({ spec }: Restore, flags: SelectionFlags & RestoreLogin, now: Date): boolean {

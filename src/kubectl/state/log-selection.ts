@@ -8,6 +8,7 @@ const SOURCE_OF: Readonly<Record<Component, 'members' | 'backups'>> = {
   backup: 'backups',
   inventory: 'backups',
   restore: 'backups',
+  'partial-restore': 'backups',
   verification: 'backups',
   rehearsal: 'backups',
   isolation: 'backups',

@@ -27,6 +27,7 @@ export interface PartialFlags {
   readonly except?: readonly string[] | undefined;
   readonly allowLostWrites?: boolean | undefined;
   readonly managed?: readonly string[] | undefined;
+  readonly preRestoreBackup?: string | undefined;
   readonly plan?: string | undefined;
 }
 
@@ -41,6 +42,7 @@ const DEPENDENT = [
   ['except', '--except'],
   ['allowLostWrites', '--allow-lost-writes'],
   ['managed', '--managed'],
+  ['preRestoreBackup', '--pre-restore-backup'],
   ['plan', '--plan'],
 ] as const;
 
@@ -53,7 +55,7 @@ export function partialSelectionOf(
   flags: PartialFlags & Partial<Readonly<Record<(typeof REFUSED)[number][0], unknown>>>,
   namespaceOf: () => string,
 ): PartialSelection | undefined {
-  const isPartial = flags.only !== undefined || flags.onlyMissing === true;
+  const isPartial = selectsPart(flags);
   const stray = (isPartial ? REFUSED : DEPENDENT).find(([name]) => Boolean(flags[name]));
   if (stray !== undefined) {
     const [, name, why = 'Without either, restore replaces all data.'] = stray;
@@ -79,4 +81,9 @@ function selectionIn(flags: PartialFlags, namespace: string): PartialSelection {
     except: resolve('--except', except),
     managed,
   };
+}
+
+/** Whether flags ask for a partial restore. */
+export function selectsPart({ only, onlyMissing }: PartialFlags): boolean {
+  return only !== undefined || onlyMissing === true;
 }

@@ -6,6 +6,7 @@ import { type CommandFor, doubtAboutItems } from '../common/doubts.ts';
 import type { RecoverFlags } from '../common/flags.ts';
 import type { MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
+import { offerOriginalEngine } from '../live/exact-way.ts';
 import { identifyServer, type ServerIdentity } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
 import { describeTuningPlan, writesTuning } from '../live/tuning.ts';
@@ -76,6 +77,7 @@ async function showPlan(
   log(
     ['', server.description, ...describeTuningPlan(tuning), ...describeItemPlan(plan, destination, maySee)].join('\n'),
   );
+  for (const line of offerOriginalEngine(found, destination, server, live.namespace)) log(line);
   for (const { text } of cautions) log(warning(text));
   return { found, destination, plan, tuning, cautions, maySee, userNamespace: live.namespace };
 }

@@ -2,8 +2,11 @@
 import { isKv } from '../../api/kv-engine.ts';
 import type { ListedMount } from '../../api/recovered.ts';
 import type { RecoveredItems } from '../../api/recovered-items.ts';
+import { nameOf } from '../../archive/backup-names.ts';
 import type { TableName } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
+import { type Words, words } from '../../base/words.ts';
+import { partialRestoreCommand } from '../../printed/executor.ts';
 import { printableName } from '../common/names.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import { onlyRestored } from '../kinds/only-restored.ts';
@@ -11,7 +14,7 @@ import { allMounts, isSameMount, type LiveEngine } from '../live/mounts.ts';
 import type { LiveServer, Place } from '../live/server.ts';
 
 /** What a run has recovered. */
-export interface RecoveredPart extends Pick<RecoveredItems, 'mounts' | 'others'>, Place {
+export interface RecoveredPart extends Pick<RecoveredItems, 'mounts' | 'others' | 'backup'>, Place {
   readonly path: string;
 }
 
@@ -19,7 +22,7 @@ export interface RecoveredPart extends Pick<RecoveredItems, 'mounts' | 'others'>
  * Holds the mounts of the backup against the live ones. Never rejects: the recovery itself is done.
  * @returns no line if all are there
  */
-export async function findStillMissing(live: LiveServer, recovered: RecoveredPart): Promise<string[]> {
+export async function findStillMissing(live: LiveServer, recovered: RecoveredPart): Promise<Words[]> {
   const { path, mounts, others } = recovered;
   const whole = recovered.namespace + recovered.mount;
   const isPart = path !== whole && others !== 0;
@@ -29,7 +32,7 @@ export async function findStillMissing(live: LiveServer, recovered: RecoveredPar
     live,
     mounts.filter((each) => !isSameMount(each, recovered)),
   );
-  return [...rest, ...describeGroups(groups)];
+  return [...rest, ...describeGroups(groups, recovered)];
 }
 
 /** The mounts of a backup that the live server does not have with their UUIDs. */
@@ -48,10 +51,12 @@ async function groupMounts(live: LiveServer, mounts: readonly ListedMount[]): Pr
   );
 }
 
-function describeGroups({ missing, enabledAgain, unknown }: Groups): string[] {
+function describeGroups({ missing, enabledAgain, unknown }: Groups, { backup }: RecoveredPart): Words[] {
+  const command = partialRestoreCommand({ backup: nameOf(backup), only: 'PATH/' });
   const paths = enabledAgain?.map(({ namespace, mount }) => printableName(namespace + mount));
   return [
     missing && ['Still missing of this backup:', ...missing.map(describeMissing)].join('\n'),
+    missing && words`To get one back as it was, and keep all other data:\n  ${command}`,
     paths && `Enabled again, and not compared by this run: ${paths.join(', ')}`,
     unknown &&
       `Not checked whether ${unknown.length} of its other mounts are missing: ` +

@@ -1,4 +1,4 @@
-/** What no endpoint of a server returns, by the type of its mount. So not even a second server shows it. */
+/** What no endpoint of a server returns, by the type of its mount. */
 const NEVER_RETURNED: Readonly<Record<string, string>> = {
   ssh: 'the private key of its CA',
   totp: 'the seeds of its keys',

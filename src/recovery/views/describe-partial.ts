@@ -1,14 +1,14 @@
 /** The plan of a partial restore, as the executor and the plugin show it. */
 import { PARTIAL_KINDS, type PartialItem, type PartialKind, type PartialPlan } from '../../api/partial-restore.ts';
+import { nameOf } from '../../archive/backup-names.ts';
 import { firstNames } from '../../base/first-names.ts';
 import { printable, section } from '../../base/layout.ts';
-import type { Words } from '../../base/words.ts';
+import { joinWords, note, toned, type Words, words } from '../../base/words.ts';
 import { countWithNoun } from '../common/names.ts';
 
 type Items = readonly PartialItem[];
 
-/** The first line of a plan. */
-export const PARTIAL_HEADING = 'This restores only what is listed. All other data stays as it is.';
+const HEADING = 'This restores only what is listed. All other data stays as it is.';
 
 /** Names that are shown of one kind. A report has all, and every mount and namespace has a line of its own. */
 const MAX_NAMES = 30;
@@ -35,8 +35,8 @@ export function summarizePartial(items: Items): string {
     .join(', ');
 }
 
-/** The sections of a plan. */
-export function describePartialPlan(plan: PartialPlan): Words[] {
+/** A plan, to read before agreeing. @param sides the lines that name the cluster and the backup */
+export function describePartialPlan(plan: PartialPlan, sides: readonly string[]): Words {
   const { items } = plan;
   const sections = {
     Back: byKind(items.filter(({ putBack }) => putBack === undefined)).flatMap(describeKind),
@@ -46,8 +46,18 @@ export function describePartialPlan(plan: PartialPlan): Words[] {
     Left: leftOutOf(plan),
     Tried: describeTrial(items),
     Writes: [plan.allowsLostWrites ? WRITES_LOST : WRITES_KEPT],
+    Undo: ['the current data is backed up first'],
   };
-  return Object.entries(sections).flatMap(([label, lines]) => section(label, lines.map(printable)));
+  const body = Object.entries(sections).flatMap(([label, lines]) => section(label, lines.map(printable)));
+  return joinWords([HEADING, '', ...sides, ...body], '\n');
+}
+
+/** The result for a plan without items. */
+export function describeNothingToRestore(plan: PartialPlan, key: string): Words {
+  const has = `the cluster has all that you asked for from ${nameOf(key)}`;
+  const inside = 'Mounts that exist are not compared unless --only names them. For a part of one, use recover.';
+  const notes = [...leftOutOf(plan), inside].map((each) => note(each, '  '));
+  return joinWords([words`${toned('good', 'Nothing to restore:')} ${has}`, ...notes], '\n');
 }
 
 const WRITES_KEPT =

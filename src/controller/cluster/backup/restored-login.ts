@@ -17,6 +17,7 @@ export function restoredTime({ operator, cluster, names, spec }: ReadContext): s
   const starts = operator.restores
     .list(names.namespace)
     .filter((restore) => isRestoreOf(cluster, restore) && restore.status?.phase !== 'Failed')
+    .filter(({ spec: wanted }) => wanted?.partial === undefined)
     .map(({ status }) => status?.startTime);
   return [cluster.status?.backup?.restoredTime, ...starts]
     .filter((time) => time !== undefined)

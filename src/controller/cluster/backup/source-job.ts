@@ -65,12 +65,14 @@ export function asOfFlags({ asOf }: RestoreSource): string[] {
   return asOf === undefined ? [] : [`--as-of=${asOf}`];
 }
 
-/**
- * A foreign key can be any text. Kubernetes expands `$(NAME)` in arguments, and the executor drops a slash before a
- * key.
- */
+/** Keeps Kubernetes from expanding `$(NAME)` in an argument. */
+export function literalArgument(text: string): string {
+  return text.replaceAll('$', () => '$$');
+}
+
+/** A foreign key can be any text. The executor drops a slash before a key. */
 export function keyArgument(key: string): string {
-  return key.replace(/^-/, '/-').replaceAll('$', () => '$$');
+  return literalArgument(key.replace(/^-/, '/-'));
 }
 
 /** The status of a cluster has the keys of the first store. */

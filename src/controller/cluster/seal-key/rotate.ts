@@ -88,7 +88,9 @@ async function serveRestore(
   situation: RotationSituation,
   secret: Stored<Secret>,
 ): Promise<RotationProgress> {
-  const verified = restoresOf(ctx.operator, ctx.names).find(({ status }) => status?.phase === 'Preparing')?.status;
+  const verified = restoresOf(ctx.operator, ctx.names).find(
+    ({ spec, status }) => status?.phase === 'Preparing' && spec?.partial === undefined,
+  )?.status;
   const step = verified?.key === undefined ? {} : await prepareMembers(ctx, situation, [secret, verified]);
   const progress = await record(ctx, step);
   // No reconcile starts when a restore has verified its backup.

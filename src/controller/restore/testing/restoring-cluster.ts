@@ -26,6 +26,26 @@ function earlierCluster({ openbao }: RunningCluster): Server {
   return openbao.start('source', { ...settings, ca: undefined });
 }
 
+/**
+ * The same cluster with its root key under a seal key. After a restore of it, a member goes on serving without that
+ * key.
+ */
+export const underSealKey =
+  (key: Buffer | string = SEAL_KEY) =>
+  ({ openbao }: RunningCluster): Server => {
+    const { replica } = openbao.leader;
+    const peers = [{ id: 'source', host: `source.${openbao.domain}`, isVoter: true }];
+    const keys = [staticKey(key), staticKey(SEAL_KEY)] as const;
+    const source = openbao.start('source', { keys, ca: undefined }, { replica: replica && { ...replica, peers } });
+    openbao.fake.raft.elect(source);
+    openbao.fake.respond(source, {
+      method: 'POST',
+      path: 'sys/rotate/root',
+      token: openbao.fake.rootToken(source),
+    });
+    return source;
+  };
+
 /** A running cluster whose backups are paused for the restore `undo`. */
 export class RestoringCluster extends RunningCluster {
   /** The key of the backup that is to be restored. */

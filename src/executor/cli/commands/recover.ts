@@ -5,6 +5,7 @@ import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/c
 import { applyChoice, RECOVER_FLAGS, type RecoverFlags, requireRecoverFlags } from '../../../recovery/common/flags.ts';
 import { namespaceIn, secretPath } from '../../../recovery/common/paths.ts';
 import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
+import { withPartialRestore } from '../../../recovery/live/exact-way.ts';
 import { findEarlierPath, searchAcrossMove } from '../../../recovery/live/moved-engine.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
@@ -159,7 +160,8 @@ async function handOver(run: RecoverRun, found: Found): Promise<CommandResult> {
     return runRecoverSecret(run, found.secret);
   }
   const { code, message, hint } = found.miss.failure;
-  throw new Failure(code as FailureCode, message, { hint });
+  const failure = new Failure(code as FailureCode, message, { hint });
+  throw withPartialRestore(failure, found.miss, run.input.options, namespaceIn(run.input.env));
 }
 
 /** A miss is encrypted too: the plugin decides who may see it. */

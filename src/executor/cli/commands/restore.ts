@@ -66,6 +66,7 @@ export const restoreCommand: Command = {
   options: [
     BEFORE,
     ...PARTIAL_FLAGS.map((option) => ({ ...option, topic: PARTIAL_TOPIC })),
+    { flags: '--pre-restore-backup <key>', description: 'the one that the operator has just made', isHidden: true },
     { flags: '--plan <id>', description: 'refuse any other plan than this one of a dry run', isHidden: true },
     {
       flags: '--managed <path>',

@@ -8,9 +8,9 @@ import { confirm } from '../../../base/prompt.ts';
 import { joinWords, note, paragraph, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
 import {
+  describeNothingToRestore,
   describePartialPlan,
   leftOutOf,
-  PARTIAL_HEADING,
   summarizePartial,
 } from '../../../recovery/views/describe-partial.ts';
 import { machineSettings } from '../../config/sandbox.ts';
@@ -46,7 +46,7 @@ interface PlannedRun {
 }
 
 /**
- * Plans, asks on a terminal, backs up, and restores. It leaves no record, since it discards the data of no backup.
+ * Plans, asks on a terminal, backs up, and restores.
  * @param destination where the cluster's backups go
  */
 export async function restorePartly(
@@ -63,6 +63,7 @@ export async function restorePartly(
   const restore = {
     ...given,
     allowsLostWrites: options.allowLostWrites === true,
+    destination: settings.test === true ? undefined : destination,
     settingsFor: sandboxSettingsFor(input),
     folder: machineSettings(settings, env).folder,
     now,
@@ -90,6 +91,7 @@ async function askAndBackUp(run: PlannedRun, destination: Repository | undefined
   log(words`\n${planText(run)}`);
   const question = { prompt: 'Type "restore" to restore this', expected: 'restore', otherwise: UNCHANGED };
   if (process.stdin.isTTY && options.yes !== true) await confirm(question, process, signal);
+  if (options.preRestoreBackup !== undefined) return options.preRestoreBackup;
   log('backing up the current data');
   const key = await backUpCurrentData(run.input, run.restore, destination).catch((error: unknown) => {
     const failure = asFailure(signal.aborted ? signal.reason : error);
@@ -100,15 +102,8 @@ async function askAndBackUp(run: PlannedRun, destination: Repository | undefined
 }
 
 function planText({ restore, prepared: { plan, target, backup, absentees } }: PlannedRun): Words {
-  const lines = [
-    PARTIAL_HEADING,
-    '',
-    ...describeSides({ ...restore, target, archive: backup.survey.archive }, restore.now()),
-    ...describePartialPlan(plan),
-    'Undo    the current data is backed up first',
-    ...absenteeWarnings(absentees).map(warning),
-  ];
-  return joinWords(lines, '\n');
+  const sides = describeSides({ ...restore, target, archive: backup.survey.archive }, restore.now());
+  return joinWords([describePartialPlan(plan, sides), ...absenteeWarnings(absentees).map(warning)], '\n');
 }
 
 function reported(run: PlannedRun, end: Pick<PartialResult, 'state' | 'window'>): CommandResult['data'] {
@@ -119,18 +114,8 @@ function reported(run: PlannedRun, end: Pick<PartialResult, 'state' | 'window'>)
 }
 
 function nothingToRestore(run: PlannedRun): CommandResult {
-  const { backup, selection } = run.restore;
-  const has = `the cluster has all that you asked for from ${nameOf(backup.key)}`;
-  const inside =
-    'mounts that exist were not compared. For what was lost inside one, use recover, or name it with --only';
-  const notes = [...leftOutOf(run.prepared.plan), ...(selection.onlyMissing ? [inside] : [])];
-  return {
-    data: reported(run, { state: 'NothingToRestore' }),
-    text: joinWords(
-      [words`${toned('good', 'Nothing to restore:')} ${has}`, ...notes.map((each) => note(each, '  '))],
-      '\n',
-    ),
-  };
+  const text = describeNothingToRestore(run.prepared.plan, run.restore.backup.key);
+  return { data: reported(run, { state: 'NothingToRestore' }), text };
 }
 
 function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandResult {
@@ -142,6 +127,7 @@ function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandRe
     const hint = sentences(next, applied.failure.hintWords, `If it is as planned: ${window}`);
     return { data, text: '', failure: applied.failure.with({ hint }) };
   }
+  const undo = undoCommand(preRestoreBackup, input, {}, restore.cluster.addresses);
   const lines = [
     paragraph(
       words`${toned('good', 'Restored:')} `,
@@ -149,7 +135,7 @@ function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandRe
     ),
     ...describeRestoredServers(applied.cluster),
     ...[window, ...leftOutOf(prepared.plan)].map((each) => note(each, '  ')),
-    `  to undo, with all later writes: ${undoCommand(preRestoreBackup, input, {}, restore.cluster.addresses)}`,
+    ...(input.settings.jobName === undefined ? [`  to undo this and all later writes: ${undo}`] : []),
   ];
   const { standbysToRestart } = applied.cluster;
   return { data: { ...data, standbysToRestart }, text: joinWords(lines, '\n') };

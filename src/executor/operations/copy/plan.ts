@@ -50,6 +50,10 @@ export function pastOfBoth({ from, to, prefix }: CopyPlanning): Past {
     restores: [...from.restores, ...to.restores.map((each) => ({ ...each, copied: true }))].sort(
       (a, b) => timeOfRestore(a) - timeOfRestore(b),
     ),
+    partialRestores: [
+      ...(from.partialRestores ?? []),
+      ...(to.partialRestores ?? []).map((each) => ({ ...each, copied: true })),
+    ],
     acceptances: [...moved(from.acceptances), ...to.acceptances],
     marks: [...moved(from.marks.filter(({ isOrphan }) => isOrphan !== true)), ...to.marks],
   };

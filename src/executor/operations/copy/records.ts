@@ -81,7 +81,8 @@ function missingKinds({ destination, from, to }: Ends, { key }: ListedBackup): (
 export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): Promise<boolean> {
   const { source, destination, from, to, signal } = ends;
   const { prefix } = destination;
-  const texts = new Map<string, string | undefined>(startsToCopy(ends, wanted));
+  const oldest = [...to.backups, ...wanted].reduce((time, each) => Math.min(time, each.started.getTime()), Infinity);
+  const texts = new Map<string, string | undefined>([...startsToCopy(ends, oldest), ...partialsToCopy(ends, oldest)]);
   for (const { key, origin } of from.acceptances)
     texts.set(acceptedKey(keyBelow(prefix, key)), JSON.stringify({ origin }));
   const present = new Set(to.records);
@@ -99,12 +100,8 @@ export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): 
 /**
  * The records of the restores that are open, or that followed a backup of the destination: it would delete any other.
  */
-function startsToCopy(
-  { destination, from, to, now, origin }: Ends,
-  wanted: readonly ListedBackup[],
-): [string, string][] {
+function startsToCopy({ destination, from, now, origin }: Ends, oldest: number): [string, string][] {
   const latest = latestBackup(from.backups, now, { origin });
-  const oldest = [...to.backups, ...wanted].reduce((time, each) => Math.min(time, each.started.getTime()), Infinity);
   return from.restores.flatMap((restore) => {
     const isOpen = latest === undefined || isAfter(restore, latest);
     if (!isOpen && (restore.time === undefined || timeOfRestore(restore) < oldest)) return [];
@@ -126,6 +123,17 @@ function startsToCopy(
     };
     return [[keyIn(destination.prefix, restore), JSON.stringify(record)] as [string, string]];
   });
+}
+
+function partialsToCopy({ destination, from: { partialRestores = [] } }: Ends, oldest: number): [string, string][] {
+  return partialRestores
+    .filter((restore) => timeOfRestore(restore) >= oldest)
+    .map((restore) => {
+      const { record, restored, sha256, servers, raftAddress, engines } = restore;
+      const time = new Date(timeOfRestore(restore));
+      const copy = { restored, sha256, time, servers, raftAddress, engines, copied: true };
+      return [keyBelow(destination.prefix, record), JSON.stringify(copy)];
+    });
 }
 
 function keyIn(prefix: string, restore: Restore): string {

@@ -11,6 +11,7 @@ import { type Confirmation, confirmPartial } from './confirm.ts';
 import { type FreshSnapshot, takeFresh } from './fresh.ts';
 import { type LeaderSession, openLeaderSession, type PartialInput } from './input.ts';
 import { mergeWith, type PreparedPartial } from './prepare.ts';
+import { recordPartial } from './record.ts';
 
 /** How a partial restore has ended, if a server may have applied it, or there was nothing left to do. */
 export type AppliedPartial = { readonly state: 'NothingToRestore' } | (Confirmation & { readonly window: WriteWindow });
@@ -46,6 +47,13 @@ const TRANSIENT: ReadonlySet<FailureCode> = new Set([
  * that of the servers
  */
 export async function applyPartial(input: PartialInput, prepared: PreparedPartial): Promise<AppliedPartial> {
+  await recordPartial(input, prepared, 'planned');
+  const applied = await tryRepeatedly(input, prepared);
+  if (applied.state === 'Restored') await recordPartial(input, prepared, 'confirmed');
+  return applied;
+}
+
+async function tryRepeatedly(input: PartialInput, prepared: PreparedPartial): Promise<AppliedPartial> {
   const busy = { entries: 0, milliseconds: 0, snapshots: 0 };
   for (let attempt = 1; ; attempt += 1) {
     const result = await tryOnce(input, prepared).catch(asFailure);

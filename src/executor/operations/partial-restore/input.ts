@@ -1,6 +1,7 @@
 import type { PartialSelection } from '../../../api/partial-restore.ts';
 import { login } from '../../../openbao/login.ts';
 import type { OpenBaoNode } from '../../../openbao/node.ts';
+import type { Repository } from '../../repository/repository.ts';
 import type { SandboxSettings, SettingsFor } from '../open-settings.ts';
 import { findLeaderWithRetries, type RestoreInput } from '../restore/restore.ts';
 
@@ -8,6 +9,8 @@ import { findLeaderWithRetries, type RestoreInput } from '../restore/restore.ts'
 export interface PartialInput extends RestoreInput {
   readonly selection: PartialSelection;
   readonly allowsLostWrites: boolean;
+  /** The store that gets its records. A drill has none. */
+  readonly destination: Repository | undefined;
   readonly settingsFor: SettingsFor<SandboxSettings>;
   /** Where the two snapshots are kept, as encrypted as they come. */
   readonly folder: string;

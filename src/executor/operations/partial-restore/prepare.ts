@@ -6,6 +6,7 @@ import { digestOf } from '../../../base/digest.ts';
 import type { SnapshotInventory } from '../../../merge/inventory.ts';
 import { type MergedSnapshot, mergeSnapshots } from '../../../merge/merged-snapshot.ts';
 import { type MergePlan, planMerge, planMissing } from '../../../merge/plan.ts';
+import { type RestoredEngine, restoredEngines } from '../../../merge/restored-engines.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
 import { checkRestorePolicy } from '../../../openbao/restore.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
@@ -28,6 +29,7 @@ export interface SpooledBackup extends SpooledSnapshot {
 export interface PreparedPartial extends AsyncDisposable {
   readonly plan: PartialPlan;
   readonly backup: SpooledBackup;
+  readonly engines: readonly RestoredEngine[];
   readonly target: RestoreTarget;
   readonly absentees: Absentees;
   /** Those of the live data. */
@@ -46,6 +48,7 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   await using fresh = await takeFresh(input, session);
   await checkRestorePolicy(leader, token, { force: fresh.sealKey === undefined, signal });
   const { version, clusterId } = await leader.health(signal);
+  const { raftAddress } = await leader.leadership(signal);
   const absentees = await readAbsentees(input, leader);
   log(`verifying ${facts.key}`);
   await using resources = new AsyncDisposableStack();
@@ -58,9 +61,18 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const skipped = merge.skipped.map(describeSkipped);
   const plan = { id, items, stillMissing: missingBesides(input, merge), skipped, allowsLostWrites };
   if (items.length > 0) await rehearseMerge(input, fresh, snapshot, items);
+  const engines = restoredEngines(merge, plan.stillMissing);
   const kept = resources.move();
-  const target = { address: leader.address, version, clusterId };
-  return { plan, backup, target, absentees, keys: fresh.keys, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  const target = { address: leader.address, version, clusterId, raftAddress };
+  return {
+    plan,
+    backup,
+    engines,
+    target,
+    absentees,
+    keys: fresh.keys,
+    [Symbol.asyncDispose]: () => kept.disposeAsync(),
+  };
 }
 
 /**

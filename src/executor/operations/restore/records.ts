@@ -39,6 +39,8 @@ interface Target {
   readonly noted?: (note: Words) => void;
 }
 
+/** Milliseconds for each record. A signal does not stop it. */
+export const RECORD_TIMEOUT_MS = 20_000;
 /** Milliseconds for reading the history, which must leave time for the record. */
 const LISTING_TIMEOUT_MS = 10_000;
 

@@ -7,11 +7,9 @@ import { mayBeApplied } from '../../../openbao/restore.ts';
 import { type RestoredCluster, STILL_SEALED } from '../../../openbao/wait-until-restored.ts';
 import type { Repository } from '../../repository/repository.ts';
 import type { RestorePlan } from './plan.ts';
+import { RECORD_TIMEOUT_MS } from './records.ts';
 import { type LastBackup, markRestored, type Recording, startRecord } from './records.ts';
 import { restoreBackup, type RestoreInput } from './restore.ts';
-
-/** Milliseconds for each record. A signal does not stop it. */
-const RECORD_TIMEOUT_MS = 20_000;
 
 const BACK_UP_NOW =
   'Make a backup now: until then, latest there may select the replaced data, ' +

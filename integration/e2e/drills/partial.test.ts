@@ -1,0 +1,110 @@
+import { expect, test } from '@jest/globals';
+import { codeBlocksIn } from '../../../scripts/docs/examples.ts';
+import { shortId } from '../../../src/archive/short-id.ts';
+import { desired } from '../../../src/kube/apply.ts';
+import { Secret } from '../../../src/kube/kinds.ts';
+import { hasEnded, OpenBaoRestores } from '../../../src/model/restores.ts';
+import { Incident } from '../../partial/incident.ts';
+import { shared } from '../../servers/shared.ts';
+import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
+import { applyCluster, untilCondition } from '../harness/managed.ts';
+import { TestNamespace } from '../harness/namespace.ts';
+import { createRestore } from '../harness/restored.ts';
+import { StoreInCluster } from '../harness/stores/store.ts';
+import { succeeds, Terminal } from '../harness/terminal.ts';
+import { drill } from './drill.ts';
+
+const TIMEOUT_MS = 900_000;
+const s3 = shared(() => StoreInCluster.open('s3'));
+const space = shared(() => TestNamespace.create('drill-partial'));
+const other = shared(() => TestNamespace.create('drill-partial'));
+
+async function backUp(terminal: Terminal): Promise<string> {
+  const { output } = await terminal.type('kubectl openbao backup --wait');
+  return /\S+\.snap/.exec(output)?.[0] ?? output;
+}
+
+test.concurrent(
+  'PARTIAL-4: the plugin undoes the whole incident with one command',
+  async () => {
+    const { target } = await s3().backupFrom(space());
+    await applyCluster(space(), 'bao', { replicas: 3, backup: { schedule: '0 3 1 1 *', target } });
+    await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
+    await using terminal = await Terminal.withBao(space().name);
+    const shell = async (script: string) => {
+      const { code, output } = await terminal.inLogin(
+        '',
+        `set -o pipefail; echo BEGIN; (set +o pipefail; ${script}) | cat`,
+      );
+      if (code !== 0) throw new Error(output);
+      return output.slice(output.indexOf('BEGIN\n') + 6);
+    };
+    const incident = new Incident(shell);
+    await incident.setUp();
+    const backup = shortId(await backUp(terminal));
+    await incident.destroy();
+    await shell('bao auth disable openbao-operator-backup; bao secrets enable ssh');
+
+    const taken = await terminal.type(`kubectl openbao restore ${backup} --only-missing --yes`);
+    expect(taken).toEqual({ code: 41, output: expect.stringContaining('ssh/: its place is taken') });
+    await shell(/bao secrets move.*/.exec(taken.output)?.[0] ?? 'false');
+    await drill(terminal, 'Engines, logins or identities are gone', {
+      env: { backup },
+      verify: () => incident.expectUndone(),
+    });
+
+    expect(await space().kubectl('get', 'openbaorestores', '--no-headers')).toMatch(/^\S+ +bao +Completed .*$/);
+    await space().kubectl('delete', 'pod', 'bao-0', 'bao-1', 'bao-2');
+    await incident.expectUndone();
+    await backUp(terminal);
+    await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'False' });
+
+    const [manifest = ''] = codeBlocksIn('docs/outage/partial-restore.md', 'yaml');
+    const time = new Date().toISOString();
+    await shell('bao secrets disable pki; bao auth disable approle');
+    await space().applyText(manifest.replace('2026-12-18T09:30:00Z', time));
+    const { status } = await space().until(OpenBaoRestores, 'lost-ca', 'has ended', hasEnded);
+    expect(status).toMatchObject({ phase: 'Completed', partial: { summary: '1 secrets engine, 1 auth method' } });
+    await shell('bao read pki/cert/ca; bao read auth/approle/role/ci');
+  },
+  TIMEOUT_MS,
+);
+
+test.concurrent(
+  'PARTIAL-4: an engine of external servers with a Shamir seal comes back',
+  async () => {
+    const [server, { target }] = await Promise.all([ForeignOpenBao.start(other(), 'own'), s3().backupFrom(other())]);
+    const policy = 'path "sys/storage/raft/snapshot" { capabilities = ["read", "update"] }';
+    await server.bao(['write', 'sys/policies/acl/restore', `policy=${policy}`]);
+    const token = await server.bao(['token', 'create', '-policy=restore', '-period=24h', '-field=token']);
+    await server.bao(['write', 'secret/db', 'value=kept']);
+    const stringData = { token, keys: server.unsealKey ?? '' };
+    await other().apply(desired(Secret, { metadata: { name: 'access' }, stringData }));
+    const spec = { external: { addresses: [server.address] }, backup: { tokenSecretRef: { name: 'access' }, target } };
+    await applyCluster(other(), 'bao', spec);
+    await untilCondition(other(), 'bao', { type: 'Ready', status: 'True' });
+    await using terminal = await Terminal.open(other().name);
+    await backUp(terminal);
+    await server.bao(['secrets', 'disable', 'secret']);
+    await server.bao(['write', 'cubbyhole/later', 'value=stays']);
+
+    const restore = 'kubectl openbao restore --only=secret --token-secret=access --yes --wait';
+    expect(await terminal.type(restore)).toEqual({ code: 41, output: expect.stringContaining('--unseal-keys-secret') });
+    expect(await terminal.type(`${restore} --unseal-keys-secret=access`)).toEqual(succeeds('1 secrets engine'));
+    expect(await server.bao(['read', '-field=value', 'secret/db'])).toBe('kept');
+    expect(await server.bao(['read', '-field=value', 'cubbyhole/later'])).toBe('stays');
+  },
+  TIMEOUT_MS,
+);
+
+const partial = { cluster: 'bao', onlyMissing: true };
+test.each([
+  [{ cluster: 'bao', partial }, 'must be left out'],
+  [{ partial: { cluster: 'bao', onlyMissing: false } }, 'say what to restore'],
+  [{ partial: { cluster: 'bao', only: [] } }, 'spec.partial.only'],
+  [{ partial, force: true }, 'never forced'],
+  [{ partial, image: 'localhost/other' }, 'no other image'],
+  [{ partial, preRestoreSnapshot: false }, 'always backs up'],
+])('the API server refuses %j', async (spec, message) => {
+  await expect(createRestore(other(), 'invalid', spec)).rejects.toThrow(message);
+});

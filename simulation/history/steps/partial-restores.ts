@@ -1,0 +1,58 @@
+import type { Scene } from '../../model/scene.ts';
+import { servingLeader, writeSecrets } from '../../people/secrets.ts';
+import { KubernetesSite } from '../../world/kubernetes-site.ts';
+import { CLUSTER, type Site } from '../../world/site.ts';
+import { counted, oneOf, stepsFor } from '../step.ts';
+import { disableEngines } from './data.ts';
+
+const step = stepsFor<Site>();
+
+/** A person brings back only what was lost, while an application goes on writing. */
+export const PARTIAL_RESTORE_STEPS = [
+  step('restoreOnly', {
+    weight: 4,
+    parameters: {
+      isNamed: oneOf(true, false),
+      writes: oneOf(0, 3, 4, 99),
+      diesAfter: oneOf(0, 0, 0, 0, 0, 4, 6, 7, 8),
+    },
+    async run(scene, { isNamed, writes, diesAfter }) {
+      const { world, site, model } = scene;
+      // Other steps lose an engine too rarely.
+      const cause = model.lost.size === 0 ? disableEngines(scene, ['apps']) : undefined;
+      const [lost = ''] = model.lost;
+      const backup = model.backups().findLast(({ snapshot }) => snapshot.secrets.has(lost))?.key;
+      if (backup === undefined || servingLeader(scene) === undefined) return cause;
+      const flag = isNamed ? `--only=${lost.replace(/\/.*/, '/')}` : '--only-missing';
+      const stopWriter = startWriter(scene, writes);
+      const missing = model.lost.size;
+      if (site instanceof KubernetesSite) await site.plugin(['restore', CLUSTER, `--backup=${backup}`, flag, '--wait']);
+      else
+        await world.finish(site.startExecutor(['restore', backup, flag], { diesAfterWrites: diesAfter || undefined }));
+      // A server applies a snapshot even if its sender has died.
+      await world.clock.run(10_000);
+      const back = missing - model.lost.size;
+      if (back > 0) scene.reached('an engine is back by a partial restore');
+      const told =
+        `A person runs restore ${backup} ${flag} beside ${counted(stopWriter(), 'write')}, ` +
+        `and gets ${counted(back, 'secret')} back.`;
+      return [cause, told].filter(Boolean).join(' ');
+    },
+  }),
+];
+
+/**
+ * Writes right after each of the next snapshots, which is the worst moment that a restore must notice.
+ * @returns a function that stops it, and gives the number of its writes
+ */
+function startWriter(scene: Scene, writes: number): () => number {
+  const { world, model } = scene;
+  let [limit, done] = [writes, 0];
+  world.observe(({ type }) => {
+    const leader = type === 'snapshot' && done < limit ? servingLeader(scene) : undefined;
+    if (leader === undefined) return;
+    model.acknowledge(writeSecrets(scene, leader, 'busy', 1));
+    done += 1;
+  });
+  return () => (limit = done);
+}

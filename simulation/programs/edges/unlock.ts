@@ -1,0 +1,27 @@
+/** Takes the place of the search for keys before a merge: the fake does not encrypt. The merge itself is real. */
+import { SnapshotInventory } from '../../../src/merge/inventory.ts';
+import type { SnapshotSurvey } from '../../../src/merge/survey.ts';
+import type { Keyring, Keys } from '../../../src/reader/keys.ts';
+
+interface Surveyed {
+  readonly survey: SnapshotSurvey;
+}
+
+const UNENCRYPTED: Pick<Keyring, 'decrypt' | 'encrypt' | 'includes'> = {
+  decrypt: (_key, value) => value,
+  encrypt: (_key, plaintext) => plaintext,
+  includes: () => true,
+};
+
+/** Opens a backup. */
+export function unlockBackup(_input: unknown, { survey }: Surveyed): Promise<SnapshotInventory> {
+  return Promise.try(() => new SnapshotInventory(survey, UNENCRYPTED as Keyring));
+}
+
+/** Opens the live data. Wrong keys are refused later, by the sandbox. */
+export async function unlockLive(
+  input: unknown,
+  live: Surveyed,
+): Promise<{ inventory: SnapshotInventory; keys: Keys }> {
+  return { inventory: await unlockBackup(input, live), keys: {} };
+}

@@ -1,0 +1,79 @@
+/** The rows of `phases.ts` that only a partial restore has. Its Job alone knows the result. */
+import { describeWindow, type PartialResult } from '../../api/partial-restore.ts';
+import type { RestoreStatus } from '../../api/restore.ts';
+import { FAILURES, sentence, withoutStop } from '../../base/failure.ts';
+import type { RestoreObservation } from './observed.ts';
+import type { Row } from './row.ts';
+
+const resultIn = ({ job }: RestoreObservation): PartialResult | undefined => job?.outcome?.report?.partial;
+const keyOf = ({ restore }: RestoreObservation): string => restore.status?.key ?? 'the backup';
+const isPartial = ({ wanted }: RestoreObservation): boolean => wanted?.partial !== undefined;
+
+/** An executor exits like this for a flag that it does not know, before it does anything. */
+const isTooOld = ({ job }: RestoreObservation): boolean =>
+  job?.outcome?.exitCode === FAILURES.config.exit && job.outcome.report === undefined;
+
+function whyFailed(seen: RestoreObservation): string {
+  const { name = '', outcome } = seen.job ?? {};
+  if (isTooOld(seen))
+    return 'the executor is too old for a partial restore: remove or update spec.backup.executorImage';
+  if (outcome?.failure === undefined) return `Job ${name} has left no report`;
+  return `${withoutStop(sentence(outcome.failure))}. The log of Job ${name} has more`;
+}
+
+/** What the status keeps of the report; nothing for a whole restore. */
+export function partialStatus(seen: RestoreObservation): Pick<RestoreStatus, 'partial'> {
+  const { summary, window } = resultIn(seen) ?? {};
+  return isPartial(seen) ? { partial: { ...seen.restore.status?.partial, summary, window } } : {};
+}
+
+const NOTHING_TO_RESTORE: Row = {
+  when: (seen) => resultIn(seen)?.state === 'NothingToRestore',
+  next: 'Completed',
+  message: (seen) => `nothing to restore: the cluster has all that was asked for from ${keyOf(seen)}`,
+};
+
+/** The ends of a dry run, once its Job is over. */
+export const PARTIAL_PLANNED: readonly Row[] = [
+  NOTHING_TO_RESTORE,
+  { when: (seen) => seen.due === 'plan' && resultIn(seen) === undefined, next: 'Failed', message: whyFailed },
+  {
+    when: ({ due }) => due === 'plan',
+    next: 'Completed',
+    message: (seen) =>
+      `dry run: nothing was restored. The plan has ${resultIn(seen)?.summary ?? ''}, ` +
+      `and is in the log of Job ${seen.job?.name ?? ''}`,
+    keep: partialStatus,
+  },
+];
+
+/** A run that may have changed the data reports the state `Unknown`, unless it has crashed. */
+function hasFailedCleanly(seen: RestoreObservation): boolean {
+  const { code = 'internal' } = seen.job?.outcome?.report?.failure ?? {};
+  return isTooOld(seen) || (code !== 'internal' && resultIn(seen)?.state !== 'Unknown');
+}
+
+/** The ends after which no member has anything to load. */
+export const PARTIAL_UNCHANGED: readonly Row[] = [
+  NOTHING_TO_RESTORE,
+  { when: (seen) => isPartial(seen) && hasFailedCleanly(seen), next: 'Failed', message: whyFailed },
+];
+
+/** The ends once all members serve. */
+export const PARTIAL_ENDS: readonly Row[] = [
+  {
+    when: (seen) => resultIn(seen)?.state === 'Restored',
+    next: 'Completed',
+    message: (seen: RestoreObservation): string => {
+      const { summary = '', window } = resultIn(seen) ?? {};
+      return withoutStop(`restored ${summary} from ${keyOf(seen)}.${window ? ` ${describeWindow(window)}` : ''}`);
+    },
+  },
+  {
+    when: isPartial,
+    next: 'Unknown',
+    message: (seen) =>
+      `${whyFailed(seen)}. The cluster is serving, and is either as it was or as planned: ` +
+      'a dry run of the same restore shows which',
+  },
+];

@@ -1,0 +1,70 @@
+import { expect, test } from '@jest/globals';
+import { mountAt } from '../../../simulation/openbao/mounts.ts';
+import { executorIn } from '../../health/job-failure.ts';
+import { Job } from '../../kube/kinds.ts';
+import { restoreAfter } from '../../model/restores.ts';
+import type { RunningCluster } from '../testing/running-cluster.ts';
+import { partialJob } from './jobs.ts';
+import { aContext } from './testing/restores.ts';
+import { RestoringCluster, underSealKey } from './testing/restoring-cluster.ts';
+
+/** The backup has the engine `lost/`, and the cluster has `later/`. */
+function prepare(partial: object = {}): Promise<RestoringCluster> {
+  const source = (kube: RunningCluster) => {
+    const { fake, leader } = kube.openbao;
+    const earlier = underSealKey()(kube);
+    for (const [name, server] of Object.entries({ lost: earlier, later: leader })) {
+      const token = fake.rootToken(server);
+      fake.respond(server, { method: 'POST', path: `sys/mounts/${name}`, body: { type: 'kv-v2' }, token });
+    }
+    return earlier;
+  };
+  const wanted = { cluster: undefined, partial: { cluster: 'bao', only: ['lost'], ...partial } };
+  return RestoringCluster.prepare({ source, wanted });
+}
+
+const enginesOf = ({ openbao }: RunningCluster) =>
+  ['lost', 'later'].filter((path) => mountAt(openbao.leader.replica?.entries ?? new Map(), 'mounts', path));
+
+test('a partial restore keeps later data, restarts only standbys, and discards no backup', async () => {
+  const kube = await prepare();
+  await kube.until('Completed');
+  expect([enginesOf(kube), kube.restarted]).toEqual([
+    ['lost', 'later'],
+    ['bao-1', 'bao-2'],
+  ]);
+  expect(kube.status).toMatchObject({
+    message: expect.stringMatching(/^restored 1 secrets engine from .* No write came/),
+    snapshot: expect.stringContaining('-pre-restore-'),
+    partial: { window: { lostEntries: 0 } },
+  });
+  expect(restoreAfter(kube.status.snapshot ?? '', [kube.restore], { cluster: 'bao' })).toBeUndefined();
+});
+
+test.each([
+  [{ dryRun: true }, 'Completed', /^dry run: .* 1 secrets engine/],
+  [{ only: ['sys/policies/acl/default'] }, 'Completed', /^nothing to restore/],
+  [{ only: ['typo'] }, 'Failed', /typo: the backup has no such.*data is unchanged/],
+  [{ only: ['typo'], dryRun: true }, 'Failed', /typo: the backup has no such/],
+  [{ plan: 'another' }, 'Failed', /changed since the plan/],
+])('%j changes nothing, and ends as %s', async (partial, phase, message) => {
+  const kube = await prepare(partial);
+  await kube.until(phase);
+  expect(kube.status.message).toMatch(message);
+  expect([kube.replacements, kube.restarted]).toEqual([0, []]);
+});
+
+test('without the report of its Job, the result is not called either way', async () => {
+  const kube = await prepare();
+  await kube.until('Restoring');
+  await kube.operator.client.delete(Job, { namespace: kube.namespace, name: 'undo-restore' }, {});
+  await kube.until('Unknown');
+  expect(kube.status.message).toContain('either as it was or as planned');
+});
+
+test('paths stay text, and the pod with the seal never runs the image of the restore', () => {
+  const ctx = aContext({ wanted: { image: 'localhost/other' }, status: { key: 'a.snap' } });
+  const container = executorIn(partialJob(ctx, { cluster: 'bao', only: ['$(SECRET)', '--force'] }));
+  expect(container?.args?.slice(0, 4)).toEqual(['restore', 'a.snap', '--only=$$(SECRET)', '--only=--force']);
+  expect(container?.image).toBe(ctx.operator.settings.executorImage);
+});

@@ -1,0 +1,55 @@
+/** What the Job of a partial restore needs. */
+import type { PartialSpec } from '../../api/restore.ts';
+import { SPACE_FACTOR } from '../../api/sandbox.ts';
+import { Failure } from '../../base/failure.ts';
+import { OWN_AUTH_PATH } from '../../model/backup-login.ts';
+import { asOfFlags, keyArgument, literalArgument } from '../cluster/backup/source-job.ts';
+import { OPERATOR_MOUNT, RECOVERY_MOUNT } from '../openbao/operator-login.ts';
+import type { RestoreReadContext } from './context.ts';
+
+/** The operator enables these again by itself, and logs in through them, so they would always be in the way. */
+const MANAGED = [OPERATOR_MOUNT, RECOVERY_MOUNT, OWN_AUTH_PATH].map((mount) => `auth/${mount}`);
+
+/** @throws {Failure} `config` for a partial restore that could not back up, or open the live data */
+export function requirePartialPossible({ wanted: { partial }, spec, names }: RestoreReadContext): void {
+  if (partial === undefined) return;
+  if (spec.backup === undefined)
+    throw new Failure('config', `spec.partial: OpenBaoCluster ${names.cluster} has no spec.backup`, {
+      hint: 'Add it: a partial restore always backs up the current data first.',
+    });
+  if (spec.external === undefined || (spec.backup.rehearsal?.sealSecretRef ?? partial.unsealKeysSecretRef)) return;
+  throw new Failure('config', 'spec.partial: the seal of the external servers is not known', {
+    hint:
+      `Set spec.backup.rehearsal.sealSecretRef of OpenBaoCluster ${names.cluster}. For a Shamir seal, name a Secret ` +
+      'that has the unseal keys under the key keys, with --unseal-keys-secret or spec.partial.unsealKeysSecretRef.',
+  });
+}
+
+/** All are flags, never variables: an older executor has to refuse them, and not restore everything. */
+export function partialArguments({ restore, wanted, spec }: RestoreReadContext, partial: PartialSpec): string[] {
+  const { key = '', snapshot } = restore.status ?? {};
+  const flags = {
+    only: partial.only,
+    'only-missing': partial.onlyMissing,
+    except: partial.except,
+    'allow-lost-writes': partial.allowLostWrites,
+    managed: spec.external === undefined && MANAGED,
+    plan: partial.plan,
+    // The executor refuses this flag without a selection.
+    'pre-restore-backup': snapshot,
+    'dry-run': partial.dryRun,
+    // The plugin reads the plan from the log.
+    output: partial.dryRun === true && 'json',
+  };
+  const given = Object.entries(flags).flatMap(([name, value = false]) => {
+    if (typeof value === 'boolean') return value ? `--${name}` : [];
+    return [value].flat().map((each) => literalArgument(`--${name}=${each}`));
+  });
+  return ['restore', keyArgument(key), ...asOfFlags(wanted.source), ...given];
+}
+
+/** The size of a backup whose rehearsal has room for a sandbox on the larger side, and for both snapshots. */
+export function bytesToProvideFor({ restore, cluster }: RestoreReadContext): number {
+  const [backup = 0, live = 0] = [restore.status?.partial?.bytes, cluster.status?.backup?.lastSuccess?.bytes];
+  return Math.max(backup, live) + (backup + live) / SPACE_FACTOR;
+}

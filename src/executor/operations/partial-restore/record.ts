@@ -1,0 +1,41 @@
+/**
+ * Tells the store which engines a partial restore brings back, so that their breaks end. Backups alone cannot show it:
+ * an engine that has returned looks like one that was emptied and filled again.
+ */
+import { randomBytes } from 'node:crypto';
+import { shortEngineId } from '../../../archive/engine-list.ts';
+import { partialKey } from '../../../archive/keys.ts';
+import { asFailure } from '../../../base/failure.ts';
+import { withoutPassword } from '../../../base/urls.ts';
+import { warning, words } from '../../../base/words.ts';
+import type { PartialRecord } from '../../../history/records.ts';
+import { RECORD_TIMEOUT_MS } from '../restore/records.ts';
+import type { PartialInput } from './input.ts';
+import type { PreparedPartial } from './prepare.ts';
+
+/**
+ * Writes one record. Never rejects.
+ * @param stage `planned` is for a run that gets killed. It names only the engines that are gone, which no later backup
+ * can have unless they were restored.
+ */
+export async function recordPartial(
+  { destination, cluster, backup, now, log }: PartialInput,
+  prepared: PreparedPartial,
+  stage: 'planned' | 'confirmed',
+): Promise<void> {
+  const engines = prepared.engines.filter(({ isGone }) => isGone || stage === 'confirmed');
+  if (destination === undefined || engines.length === 0) return;
+  const record: PartialRecord = {
+    restored: backup.key,
+    sha256: prepared.backup.survey.archive.sha256,
+    time: now(),
+    servers: cluster.addresses.map(withoutPassword),
+    raftAddress: prepared.target.raftAddress,
+    engines: engines.map(({ uuid }) => shortEngineId(uuid)),
+  };
+  const key = partialKey(destination.prefix, record.time, randomBytes(4).toString('hex'));
+  await destination.add(key, JSON.stringify(record), AbortSignal.timeout(RECORD_TIMEOUT_MS)).catch((error: unknown) => {
+    const effect = 'An alarm about this loss may stay until you accept the next backup.';
+    log(warning(words`the store has taken no record of this restore (${asFailure(error).words}). ${effect}`));
+  });
+}

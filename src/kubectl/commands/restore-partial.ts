@@ -1,0 +1,145 @@
+/**
+ * The part of `restore` that leads to a partial OpenBaoRestore. The plan comes from another one that is a dry run, so
+ * the user needs no login: it may be among what was lost.
+ */
+import { type Command, Option } from 'commander';
+import { commandForUser } from '../../advice/actions.ts';
+import type { PartialPlan } from '../../api/partial-restore.ts';
+import type { OpenBaoRestore, PartialSpec } from '../../api/restore.ts';
+import { Failure } from '../../base/failure.ts';
+import { collectRepeated } from '../../base/help.ts';
+import { sleep } from '../../base/time.ts';
+import { joinWords, sentences, words } from '../../base/words.ts';
+import { isRefusal } from '../../kube/failure.ts';
+import type { Stored } from '../../kube/object.ts';
+import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { PARTIAL_FLAGS, type PartialFlags, partialSelectionOf } from '../../recovery/common/partial-flags.ts';
+import { namespaceIn } from '../../recovery/common/paths.ts';
+import { describeNothingToRestore, describePartialPlan } from '../../recovery/views/describe-partial.ts';
+import { readLoggedReport } from '../jobs/check.ts';
+import { type CommandProgress, failureFrom, warnIfInterrupted } from '../jobs/wait-for-job.ts';
+import type { Context } from './context.ts';
+import {
+  askAndCreate,
+  createRestore,
+  type RestoreFlags,
+  type RestoreSite,
+  selectBackupToRestore,
+} from './restore-order.ts';
+import { requireNoChoice } from './restore-wait.ts';
+
+/** All flags of `restore`. */
+export interface PartialRestoreFlags extends RestoreFlags, PartialFlags {
+  readonly dryRun?: boolean;
+  readonly unsealKeysSecret?: string;
+}
+
+const UPGRADE = 'Nothing was restored. Upgrade the chart with its CRDs, or use the executor of this version.';
+
+/** Adds the flags of a partial restore. */
+export function addPartialOptions(command: Command): Command {
+  for (const each of PARTIAL_FLAGS) {
+    const option = new Option(each.flags, each.description);
+    command.addOption('isRepeatable' in each ? option.argParser(collectRepeated) : option);
+  }
+  return command
+    .option('--dry-run', 'only show the plan of a partial restore')
+    .option('--unseal-keys-secret <name>', 'for a partial restore under a Shamir seal: Secret with the key keys');
+}
+
+/**
+ * The `spec.partial` of some flags; undefined for a whole restore.
+ * @throws {Failure} `config`
+ */
+export function partialSpecOf(
+  flags: PartialRestoreFlags,
+  cluster: string,
+  env: NodeJS.ProcessEnv,
+): PartialSpec | undefined {
+  const { allowLostWrites, dryRun, unsealKeysSecret: name } = flags;
+  const selection = partialSelectionOf(flags, () => namespaceIn(env));
+  if (selection === undefined) {
+    if ((dryRun ?? name) === undefined) return undefined;
+    throw new Failure('config', `${dryRun ? '--dry-run' : '--unseal-keys-secret'}: needs --only or --only-missing`, {
+      hint: sentences(
+        'Without either, restore replaces all data.',
+        'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
+        words`${commandForUser('compare', { backups: ['BACKUP', 'live'] })} names the secrets that would change.`,
+      ),
+    });
+  }
+  const [only, except] = [selection.only, selection.except].map((paths) => (paths.length > 0 ? [...paths] : undefined));
+  const unsealKeysSecretRef = name === undefined ? undefined : { name };
+  return { cluster, only, onlyMissing: selection.onlyMissing, except, allowLostWrites, dryRun, unsealKeysSecretRef };
+}
+
+/**
+ * Has the plan made, shows it, asks, and creates an OpenBaoRestore that carries out no other plan.
+ * @returns undefined after a dry run, or if there is nothing to restore
+ */
+export async function orderPartialRestore(
+  context: Context,
+  found: RestoreSite,
+  options: PartialRestoreFlags,
+  partial: PartialSpec,
+): Promise<Stored<OpenBaoRestore> | undefined> {
+  const { output, log, signal } = context;
+  const { access, cluster } = found;
+  const selected = await selectBackupToRestore(found, options, context);
+  const planning = { ...options, partial: { ...partial, dryRun: true }, signal };
+  const { metadata } = await createRestore(access, cluster, selected, planning).catch(ofOlderCrd);
+  const { key, plan } = await warnIfInterrupted({ ...options, log, signal }, 'nothing was restored', (waiting) =>
+    readPlan(waiting, found, metadata),
+  ).finally(() => access.client.delete(OpenBaoRestores, metadata, { uid: metadata.uid }).catch(() => undefined));
+  const sides = [`Cluster ${partial.cluster} in the namespace ${metadata.namespace}`, `Backup  ${key}`];
+  const text = plan.items.length === 0 ? describeNothingToRestore(plan, key) : describePartialPlan(plan, sides);
+  if (plan.items.length === 0 || partial.dryRun === true) {
+    output({ key, partialPlan: plan }, () => text);
+    return undefined;
+  }
+  log(joinWords(['', text], '\n'));
+  return askAndCreate(context, found, selected, { ...options, partial: { ...partial, plan: plan.id } });
+}
+
+function ofOlderCrd(error: unknown): never {
+  if (!isRefusal(error, 'BadRequest')) throw error;
+  throw new Failure('config', 'the CRD of OpenBaoRestore is too old for a partial restore', {
+    hint: UPGRADE,
+    cause: error,
+  });
+}
+
+async function readPlan(
+  progress: CommandProgress,
+  { access, view }: RestoreSite,
+  metadata: Stored<OpenBaoRestore>['metadata'],
+): Promise<{ readonly key: string; readonly plan: PartialPlan }> {
+  const ended = await untilPlanned(progress, access, metadata);
+  requireNoChoice(ended, view);
+  const { key = '', phase, message = '' } = ended.status ?? {};
+  const report = await readLoggedReport(access, `${metadata.name}-plan`, progress.signal);
+  if (report?.partialPlan !== undefined) return { key, plan: report.partialPlan };
+  if (report?.failure !== undefined) throw failureFrom(report.failure).with({ code: 'restore-refused' });
+  if (phase === 'Failed') throw new Failure('restore-refused', message);
+  throw new Failure('config', 'nothing was restored, because the plan could not be read from the log of its Job', {
+    hint: 'Check that you may get jobs and pods/log in this namespace.',
+  });
+}
+
+async function untilPlanned(
+  { log, signal }: CommandProgress,
+  { client }: RestoreSite['access'],
+  metadata: Stored<OpenBaoRestore>['metadata'],
+): Promise<OpenBaoRestore> {
+  for (let logged: string | undefined; ;) {
+    const restore = await client.get(OpenBaoRestores, metadata, signal);
+    if (restore === undefined) throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
+    const { phase, partial, message = 'waiting for the operator' } = restore.status ?? {};
+    if (phase !== undefined && partial === undefined)
+      throw new Failure('config', 'the operator is too old for a partial restore', { hint: UPGRADE });
+    if (hasEnded(restore)) return restore;
+    if (message !== logged) log(message);
+    logged = message;
+    await sleep(1_000, signal);
+  }
+}
