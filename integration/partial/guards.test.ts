@@ -78,7 +78,7 @@ test.concurrent(
     expect(await site.execute('restore', backup, '--only-missing')).toEqual(RESTORED);
 
     const logIn = (code: string) => site.shell(`bao write -mfa=${method}:${code} auth/userpass/login/app password=old`);
-    await expect(logIn('000000')).rejects.toThrow(/MFA|TOTP/);
+    await expect(logIn('000000')).rejects.toThrow('permission denied');
     expect(await logIn('$(bao read -field=code totp/code/app)')).toMatch(/identity_policies +\["later"\]/);
     await site.shell('bao write identity/oidc/introspect token=@/tmp/jwt | grep true; bao read auth/token/roles/ci');
   },

@@ -179,7 +179,7 @@ testCommands(runnerOf(EXECUTOR_COMMANDS, type), {
       const backup = await backUp();
       await bao('bao secrets disable apps');
       const completedBy = (await print()).replaceAll('--seal-file=FILE', sealFile());
-      await run({ backup, only, flags: [] }, { completedBy });
+      await run({ backup: shortId(backup), only, flags: [] }, { completedBy });
       expect(await password()).toBe('later');
       expect(await alarm()).not.toContain('Retention is held');
     }

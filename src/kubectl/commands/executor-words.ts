@@ -3,7 +3,7 @@ import { commandForUser } from '../../advice/actions.ts';
 import type { Setting } from '../../api/setting.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { Failure } from '../../base/failure.ts';
-import { sentences, type Words, words } from '../../base/words.ts';
+import { type Words, words } from '../../base/words.ts';
 import { BAO } from '../../printed/bao.ts';
 import { ACCEPTED } from '../../printed/kubectl.ts';
 
