@@ -361,7 +361,7 @@ const restore = (changes: object): unknown => ({
 });
 
 test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
-  ['cluster', restore({}), { metadata: { name: 'x' }, spec: {} }, 'spec.cluster: Required value'],
+  ['cluster', restore({}), { metadata: { name: 'x' }, spec: {} }, 'spec.cluster is required'],
   ['spec', restore({}), { metadata: { name: 'x' } }, 'spec.cluster is required'],
   [
     'one source',
