@@ -4,7 +4,7 @@
  */
 import { createSecretKey, type KeyObject } from 'node:crypto';
 import * as z from 'zod';
-import { bytesField, encodeField, dropFields } from '../archive/protobuf.ts';
+import { bytesField, dropFields, encodeField } from '../archive/protobuf.ts';
 import { parseJson } from '../base/json.ts';
 import { UnknownLayout } from './failures.ts';
 import { decrypt, encryptGcm, KEY_BYTES, NONCE_BYTES } from './gcm.ts';

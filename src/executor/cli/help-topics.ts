@@ -1,9 +1,9 @@
-import { PARTIAL_FLAGS } from '../../recovery/common/partial-flags.ts';
 import { Option } from 'commander';
 import { NOTIFY_VARIABLES } from '../../api/notify.ts';
 import { RETENTION_SETTING_NAMES } from '../../api/retention-settings.ts';
 import { type Setting, type SettingName, SETTINGS } from '../../api/settings.ts';
 import { exitCodesTopic, type HelpTopic, itemsOf } from '../../base/help.ts';
+import { PARTIAL_FLAGS } from '../../recovery/common/partial-flags.ts';
 import { LOCATION_SETTINGS, OPEN_SETTINGS, SERVER_SETTINGS, STORE_SETTINGS } from './command.ts';
 
 /** Settings that serve only the operator. They work, but no help shows them. */

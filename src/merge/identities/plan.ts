@@ -3,7 +3,7 @@
  * lost aliases and its links to what comes back.
  */
 import type { PartialItem } from '../../api/partial-restore.ts';
-import { encodeField, dropFields } from '../../archive/protobuf.ts';
+import { dropFields, encodeField } from '../../archive/protobuf.ts';
 import { UnknownLayout } from '../../reader/failures.ts';
 import type { Draft } from '../draft.ts';
 import { identityFolderOf, type MergeSides, type PlacedNamespace } from '../inventory.ts';
