@@ -2,7 +2,8 @@
  * The commands of `backup-executor` that we print, each as a run has printed it. The shell has only the secrets, so a
  * command that lacks one of the user's flags fails.
  */
-import { beforeAll, expect } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
+import { manifestKey } from '../../src/archive/keys.ts';
 import { shortId } from '../../src/archive/short-id.ts';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import { EXECUTOR_COMMANDS } from '../../src/printed/executor.ts';
@@ -44,7 +45,21 @@ const keyIn = (output: string): string => /default\/shop\/\S+\.snap/.exec(output
 const backUp = async (more = '') => keyIn(await succeed(`backup-executor backup ${live()} ${more} 2>/dev/null`));
 const stored = async () => (await succeed(`backup-executor list ${STORE} --quiet`)).split('\n');
 
+/** A bucket whose only backup is left in its versions, with a time at which it was there. */
+async function emptiedBucket() {
+  const bucket = await minio().newProtectedBucket('versions');
+  const inBucket = `--endpoint=${STORE_ENDPOINT} --use-path-style --bucket=${bucket} --cluster=shop`;
+  await until('the store is reached', () =>
+    succeed(`backup-executor backup ${inBucket} --address=${server().address}`),
+  );
+  const asOf = new Date().toISOString();
+  await using store = await openFor(minio().target(bucket), minio().credentials);
+  for (const { key } of await Array.fromAsync(store.list('', neverAborted))) await store.delete(key, neverAborted);
+  return { inBucket, asOf };
+}
+
 beforeAll(async () => {
+  await machine().forwardStore(minio());
   await succeed(`mkdir '${BUCKET}'`);
   await server().shell('bao secrets enable -path=apps -version=2 kv; bao secrets enable -path=-x kv');
   await bao('bao kv put apps/db password=right; bao write -- -x/db password=right');
@@ -213,17 +228,37 @@ testCommands(runnerOf(EXECUTOR_COMMANDS, type), {
   },
 
   async readVersions(run) {
-    await machine().forwardStore(minio());
-    const bucket = await minio().newProtectedBucket('versions');
-    const inBucket = `--endpoint=${STORE_ENDPOINT} --use-path-style --bucket=${bucket} --cluster=shop`;
-    await until('the store is reached', () =>
-      succeed(`backup-executor backup ${inBucket} --address=${server().address}`),
-    );
-    await using store = await openFor(minio().target(bucket), minio().credentials);
-    for (const { key } of await Array.fromAsync(store.list('', neverAborted))) await store.delete(key, neverAborted);
+    const { inBucket } = await emptiedBucket();
     await bao('bao kv put apps/db password=wrong');
     const completedBy = await provoke(`backup-executor restore ${inBucket} --address=${server().address}`);
     await run({ command: 'restore', operands: ['latest'], flags }, { completedBy });
     expect(await password()).toBe('later');
   },
+});
+
+/** Backups that their ID does not find in the store, each as the flags with which `recover` reads it. */
+const SOURCES = {
+  async 'the versions of a bucket'() {
+    const { inBucket, asOf } = await emptiedBucket();
+    return `${inBucket} --address=${server().address} --as-of=${asOf}`;
+  },
+  async 'another folder'() {
+    return `${live()} --backup=moved/${await backUp('--path-prefix=moved')}`;
+  },
+  async 'a backup without its manifest'() {
+    const key = await backUp();
+    await succeed(`rm '${BUCKET}/${manifestKey(key)}'`);
+    return `${live()} --backup=${key} --without-manifest`;
+  },
+};
+
+test.each(Object.entries(SOURCES))('the partial restore that recover offers also reads %s', async (name, prepare) => {
+  const path = name.replaceAll(' ', '-');
+  await server().shell(`bao secrets enable -path=${path} kv; bao write ${path}/db password=kept`);
+  const source = await prepare();
+  await bao(`bao secrets disable ${path}`);
+  const printed = await provoke(`backup-executor recover ${path}/ --recursive ${source} ${sealFile()}`);
+  const [offered = 'false'] = /backup-executor restore .*--only=.*/.exec(printed) ?? [];
+  await succeed(`${offered} --yes`);
+  expect(await bao(`bao read -field=password ${path}/db`)).toBe('kept');
 });

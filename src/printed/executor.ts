@@ -51,8 +51,16 @@ export const EXECUTOR_COMMANDS = {
   /** One run of the scheduled backup with its own login, if it is set up as in docs/servers/set-up.md. */
   startService: (): string => 'systemctl start backup-executor.service',
   undoRestore: ({ backup, flags }: OfBackup): string => line('restore', [backup], ...flags),
-  restoreOnly: ({ backup, before, only, flags }: Flagged & PartialChoice): string =>
-    line('restore', [backup ?? []].flat(), sh`${{ before, only, 'only-missing': only === undefined }}`, ...flags),
+  restoreOnly: ({ backup, before, asOf, withoutManifest, only, flags }: Flagged & PartialChoice): string => {
+    const own = {
+      before,
+      'as-of': asOf,
+      'without-manifest': withoutManifest,
+      only,
+      'only-missing': only === undefined,
+    };
+    return line('restore', [backup ?? []].flat(), sh`${own}`, ...flags);
+  },
   prune: ({ flags }: Flagged): string => line('prune', [], ...flags),
 };
 

@@ -19,7 +19,9 @@ export interface BackupChoice {
 }
 
 /** What a partial restore takes from a backup: one path, or else all that is missing. */
-export interface PartialChoice extends Pick<BackupChoice, 'backup' | 'before'> {
+export interface PartialChoice extends BackupChoice {
+  /** Only the executor has this flag. */
+  readonly withoutManifest?: boolean | undefined;
   readonly only?: string | undefined;
 }
 type InStore = OfAnyCluster & Pick<BackupChoice, 'copy' | 'asOf'>;
@@ -61,8 +63,10 @@ export function sharedKubectlCommands(flags: readonly string[]): SharedKubectlCo
       kubectl`openbao compare ${backups} ${cluster} ${{ 'as-of': asOf, copy }}`,
     restore: ({ cluster, backup, before, asOf, copy, tokenSecret }) =>
       kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf, copy, 'token-secret': tokenSecret }}`,
-    restoreOnly: ({ cluster, backup, before, only }) =>
-      kubectl`openbao restore ${cluster} ${{ backup, before, only, 'only-missing': only === undefined }} --wait`,
+    restoreOnly: ({ cluster, backup, before, asOf, copy, only }) => {
+      const source = { backup, before, 'as-of': asOf, copy };
+      return kubectl`openbao restore ${cluster} ${source} ${{ only, 'only-missing': only === undefined }} --wait`;
+    },
     acceptBackup: ({ cluster, backup }) =>
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
     loadSealKey: ({ cluster, fromFile, add }) =>

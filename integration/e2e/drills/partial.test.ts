@@ -1,11 +1,13 @@
 import { expect, test } from '@jest/globals';
 import { codeBlocksIn } from '../../../scripts/docs/examples.ts';
+import { manifestKey } from '../../../src/archive/keys.ts';
 import { shortId } from '../../../src/archive/short-id.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { hasEnded, OpenBaoRestores } from '../../../src/model/restores.ts';
 import { Incident } from '../../partial/incident.ts';
 import { shared } from '../../servers/shared.ts';
+import { until } from '../../servers/until.ts';
 import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
 import { applyCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
@@ -17,6 +19,7 @@ import { drill } from './drill.ts';
 const TIMEOUT_MS = 900_000;
 const s3 = shared(() => StoreInCluster.open('s3'));
 const space = shared(() => TestNamespace.create('drill-partial'));
+const copied = shared(() => TestNamespace.create('drill-partial'));
 const other = shared(() => TestNamespace.create('drill-partial'));
 
 async function backUp(terminal: Terminal): Promise<string> {
@@ -93,6 +96,32 @@ test.concurrent(
     expect(await terminal.type(`${restore} --unseal-keys-secret=access`)).toEqual(succeeds('1 secrets engine'));
     expect(await server.bao(['read', '-field=value', 'secret/db'])).toBe('kept');
     expect(await server.bao(['read', '-field=value', 'cubbyhole/later'])).toBe('stays');
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'without the first store, the partial restore that recover offers reads the same copy',
+  async () => {
+    const [{ target }, offsite] = [await s3().backupFrom(copied()), await s3().backupFrom(copied())];
+    const copies = [{ name: 'offsite', target: { ...offsite.target, pathPrefix: 'far' } }];
+    await applyCluster(copied(), 'bao', { backup: { schedule: '0 3 1 1 *', target, copies } });
+    await untilCondition(copied(), 'bao', { type: 'BackupHealthy', status: 'True' });
+    await using terminal = await Terminal.withBao(copied().name);
+    expect(await terminal.inLogin('', 'bao secrets enable -path=apps kv; bao write apps/db v=kept')).toEqual(
+      succeeds(),
+    );
+    const key = `far/${manifestKey(await backUp(terminal))}`;
+    const isCopied = async () => (await s3().objects(offsite.target.bucket)).some((each) => each.key === key);
+    await until('the copy has the backup', isCopied, 180_000);
+    await s3().destroy(target.bucket);
+
+    const recover = 'kubectl openbao recover apps/ --recursive --copy=offsite < /dev/null';
+    const { output } = await terminal.inLogin('', `bao secrets disable apps; ${recover}`);
+    expect(output).toContain('--only=apps/');
+    const [offered = 'false'] = /kubectl openbao restore .*--only=.*/.exec(output) ?? [];
+    expect(await terminal.type(`${offered} --yes`)).toEqual(succeeds('1 secrets engine'));
+    expect(await terminal.inLogin('', 'bao read -field=v apps/db')).toEqual(succeeds('kept'));
   },
   TIMEOUT_MS,
 );

@@ -42,7 +42,7 @@ export async function stepAfterRecovery(
     // One run, so that no backup is deleted before a new one has the recovered secrets.
     const accept = EXECUTOR_COMMANDS.backUpAndAccept({ backup: hold.key, flags: repeated });
     const lines = [
-      ...(await findStillMissing(live, recovered)),
+      ...(await findStillMissing(live, recovered, input.options)),
       'The break stays open until you accept it: no backup can show that these secrets are back.',
       listGivenUp(hold, settings, flags),
       '  If all that you need of that is back, back up and end the break:',
@@ -51,7 +51,7 @@ export async function stepAfterRecovery(
     return joinWords(lines, '\n');
   }
   if (engineAction !== 'enable' || !wouldRaiseAlarm(latest, mountId)) return undefined;
-  const lines = await findStillMissing(live, recovered);
+  const lines = await findStillMissing(live, recovered, input.options);
   const when = lines.length === 0 ? 'Make it now' : 'Make it once you have all that you need';
   const step =
     'The engine has a new UUID, so the next backup reports the old one as gone. ' +

@@ -124,13 +124,13 @@ async function intoItems(run: Run, found: RecoveredItems): Promise<ItemsOutcome>
 
 /** The offer to accept a loss comes only after what is still missing. */
 async function showNextStep(
-  { live, source, terminal }: Run,
+  { live, source, options, terminal }: Run,
   recovered: RecoveredPart,
   action: EngineAction,
 ): Promise<void> {
   const step = source.stepAfterEngine?.(action === 'enable');
   if (step === undefined) return;
-  for (const line of await findStillMissing(live, recovered)) terminal.log(line);
+  for (const line of await findStillMissing(live, recovered, options)) terminal.log(line);
   step();
 }
 

@@ -3,10 +3,9 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { asFailure } from '../../base/failure.ts';
 import { warning } from '../../base/words.ts';
 import { type CommandFor, doubtAboutItems } from '../common/doubts.ts';
-import type { RecoverFlags } from '../common/flags.ts';
 import type { MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
-import { offerOriginalEngine } from '../live/exact-way.ts';
+import { offerOriginalEngine, type SourcedFlags } from '../live/exact-way.ts';
 import { identifyServer, type ServerIdentity } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
 import { describeTuningPlan, writesTuning } from '../live/tuning.ts';
@@ -33,7 +32,7 @@ export interface ItemRecovery extends RecoveringUser {
 export async function recoverItems(
   session: ItemRecovery,
   given: RecoveredItems,
-  flags: RecoverFlags,
+  flags: SourcedFlags,
   terminal: RecoverTerminal,
 ): Promise<ItemsOutcome> {
   const { log } = terminal;
@@ -59,7 +58,7 @@ export async function recoverItems(
 async function showPlan(
   session: ItemRecovery & { readonly access: ItemAccess; readonly server: ServerIdentity },
   given: RecoveredItems,
-  flags: RecoverFlags,
+  flags: SourcedFlags,
   log: RecoverTerminal['log'],
 ): Promise<Planned> {
   const { live, access, server } = session;
@@ -77,7 +76,7 @@ async function showPlan(
   log(
     ['', server.description, ...describeTuningPlan(tuning), ...describeItemPlan(plan, destination, maySee)].join('\n'),
   );
-  for (const line of offerOriginalEngine(found, destination, server, live.namespace)) log(line);
+  for (const line of offerOriginalEngine(found, destination, session, flags)) log(line);
   for (const { text } of cautions) log(warning(text));
   return { found, destination, plan, tuning, cautions, maySee, userNamespace: live.namespace };
 }

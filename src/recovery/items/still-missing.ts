@@ -2,14 +2,13 @@
 import { isKv } from '../../api/kv-engine.ts';
 import type { ListedMount } from '../../api/recovered.ts';
 import type { RecoveredItems } from '../../api/recovered-items.ts';
-import { nameOf } from '../../archive/backup-names.ts';
 import type { TableName } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { type Words, words } from '../../base/words.ts';
-import { partialRestoreCommand } from '../../printed/executor.ts';
 import { printableName } from '../common/names.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import { onlyRestored } from '../kinds/only-restored.ts';
+import { restoreFromSameBackup, type SourcedFlags } from '../live/exact-way.ts';
 import { allMounts, isSameMount, type LiveEngine } from '../live/mounts.ts';
 import type { LiveServer, Place } from '../live/server.ts';
 
@@ -22,7 +21,11 @@ export interface RecoveredPart extends Pick<RecoveredItems, 'mounts' | 'others' 
  * Holds the mounts of the backup against the live ones. Never rejects: the recovery itself is done.
  * @returns no line if all are there
  */
-export async function findStillMissing(live: LiveServer, recovered: RecoveredPart): Promise<Words[]> {
+export async function findStillMissing(
+  live: LiveServer,
+  recovered: RecoveredPart,
+  flags: SourcedFlags,
+): Promise<Words[]> {
   const { path, mounts, others } = recovered;
   const whole = recovered.namespace + recovered.mount;
   const isPart = path !== whole && others !== 0;
@@ -32,7 +35,7 @@ export async function findStillMissing(live: LiveServer, recovered: RecoveredPar
     live,
     mounts.filter((each) => !isSameMount(each, recovered)),
   );
-  return [...rest, ...describeGroups(groups, recovered)];
+  return [...rest, ...describeGroups(groups, restoreFromSameBackup(recovered.backup, 'PATH/', flags))];
 }
 
 /** The mounts of a backup that the live server does not have with their UUIDs. */
@@ -51,8 +54,7 @@ async function groupMounts(live: LiveServer, mounts: readonly ListedMount[]): Pr
   );
 }
 
-function describeGroups({ missing, enabledAgain, unknown }: Groups, { backup }: RecoveredPart): Words[] {
-  const command = partialRestoreCommand({ backup: nameOf(backup), only: 'PATH/' });
+function describeGroups({ missing, enabledAgain, unknown }: Groups, command: Words): Words[] {
   const paths = enabledAgain?.map(({ namespace, mount }) => printableName(namespace + mount));
   return [
     missing && ['Still missing of this backup:', ...missing.map(describeMissing)].join('\n'),

@@ -8,7 +8,7 @@ import { type CommandFor, doubtAboutFolder } from '../common/doubts.ts';
 import type { RecoverFlags } from '../common/flags.ts';
 import { countSecrets, leadingNames, type MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
-import { offerOriginalEngine } from '../live/exact-way.ts';
+import { offerOriginalEngine, type SourcedFlags } from '../live/exact-way.ts';
 import { identifyServer, requireConsentToOverwrite } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
 import {
@@ -91,7 +91,7 @@ export interface FolderOutcome {
 export async function recoverFolder(
   recovery: FolderRecovery,
   found: RecoveredFolder,
-  flags: RecoverFlags,
+  flags: SourcedFlags,
   terminal: RecoverTerminal,
 ): Promise<FolderOutcome> {
   const { log } = terminal;
@@ -110,7 +110,7 @@ export async function recoverFolder(
   const report = { ...reportOf(folder, plan.older), ...reportedTo(destination), ...planReport(plan, maySee) };
   const doubt = doubtAboutFolder(folder, toWrite, maySee, commandFor);
   if (doubt !== undefined) return { report: { ...report, written: 0, left: wanted }, failure: doubt };
-  offerOriginalEngine(folder, { action: plan.engine, to: flags.to }, server, live.namespace).forEach((line) =>
+  offerOriginalEngine(folder, { action: plan.engine, to: flags.to }, { server, live }, flags).forEach((line) =>
     log(line),
   );
   if (plan.secrets.some(overwrites) || replacesTuning(plan.tuning)) requireConsentToOverwrite(server, flags);
