@@ -135,3 +135,24 @@ test.concurrent('the current unseal keys are enough after a rekey, also if the k
   await server.enter('bao operator unseal', server.keys);
   expect(await until('it serves', () => site.shell('bao read -field=value kv/db'))).toBe('kept');
 });
+
+test('the audit log goes on, and shows the requests that SECURITY.md names, and none for what came back', async () => {
+  const log = '/tmp/partial-audit.log';
+  await using site = await start({ port: 9400, seal: SEAL, config: 'unsafe_allow_api_audit_creation = true' });
+  await site.shell('bao secrets enable -path=payroll kv; bao write payroll/db value=kept');
+  const backup = await site.backUp();
+  await site.shell(`bao secrets disable payroll; bao audit enable file file_path=${log}`);
+  expect(await site.execute('restore', backup, '--only=payroll')).toEqual(RESTORED);
+
+  const text = await site.shell(`cat ${log}`);
+  const requests = text
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => JSON.parse(line) as { type: string; request: { operation: string; path: string } })
+    .flatMap(({ type, request }) => (type === 'request' ? `${request.operation} ${request.path}` : []));
+  expect(requests).toContain('read sys/storage/raft/snapshot');
+  expect(requests).toContainEqual(expect.stringMatching(/^(create|update) cubbyhole\//));
+  expect(requests.filter((each) => each === 'update sys/storage/raft/snapshot')).toHaveLength(1);
+  expect(requests.join()).not.toContain('payroll');
+  expect(await site.shell(`bao read payroll/db; cat ${log}`)).toContain('"path":"payroll/db"');
+});

@@ -79,10 +79,12 @@ export function restoreOffer(
   return {
     candidates: candidates.map((candidate) => {
       const { key, copy: store = copy } = candidate;
+      // What a candidate loses holds only for a whole restore.
+      const loses = spec.partial === undefined ? candidate.loses : [];
       return isRepeatable
         ? { ...candidate, action: action('restore', { ...flags, backup: key, copy: store }) }
         : // The heading then has the name that source.key takes.
-          { ...candidate, id: undefined };
+          { ...candidate, loses, id: undefined };
     }),
     moreCandidates,
     list: target === undefined ? action('listBackups', { cluster, copy, asOf }) : undefined,

@@ -4,6 +4,7 @@ import { executorIn } from '../../health/job-failure.ts';
 import { Job } from '../../kube/kinds.ts';
 import { restoreAfter } from '../../model/restores.ts';
 import type { RunningCluster } from '../testing/running-cluster.ts';
+import { refusedMessage } from './failed-message.ts';
 import { partialJob } from './jobs.ts';
 import { aContext } from './testing/restores.ts';
 import { RestoringCluster, underSealKey } from './testing/restoring-cluster.ts';
@@ -67,4 +68,13 @@ test('paths stay text, and the pod with the seal never runs the image of the res
   const container = executorIn(partialJob(ctx, { cluster: 'bao', only: ['$(SECRET)', '--force'] }));
   expect(container?.args?.slice(0, 4)).toEqual(['restore', 'a.snap', '--only=$$(SECRET)', '--only=--force']);
   expect(container?.image).toBe(ctx.operator.settings.executorImage);
+});
+
+test('a refusal says what each candidate loses only for a whole restore', () => {
+  const refusal = { cause: 'two fit', candidates: [{ key: 'a.snap', about: 'older', loses: ['later writes'] }] };
+  const { restore } = aContext({});
+  expect(refusedMessage(refusal, restore)).toContain('later writes');
+  const message = refusedMessage(refusal, { ...restore, spec: { partial: { cluster: 'bao', onlyMissing: true } } });
+  expect(message).toContain('a.snap');
+  expect(message).not.toContain('later writes');
 });

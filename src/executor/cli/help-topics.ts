@@ -140,7 +140,8 @@ export const PARTIAL_TOPIC: HelpTopic = {
   details:
     'With these flags, restore brings back what was lost with its IDs, and keeps all other data. ' +
     'It needs the current seal or unseal keys, and bao or vault for a sandbox. ' +
-    'It always backs up the current data first, and applies nothing if a client writes meanwhile.',
+    'It always backs up the current data first, and applies nothing while it sees clients writing. ' +
+    'A write in the milliseconds after its last check is lost: the result gives the times of that window.',
   items: () => itemsOf(PARTIAL_FLAGS.map(({ flags, description }) => new Option(flags, description))),
   examples: [
     {

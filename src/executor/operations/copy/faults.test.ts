@@ -1,5 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
+import { partialKey } from '../../../archive/keys.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { Limits } from '../../../history/retention-limits.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
@@ -116,6 +117,18 @@ test('one run brings a restore from a source that has been copied back to', asyn
   await restore(from, 2);
   await copy();
   expect(await lastRestoredIn(to)).toBe(keys[2]);
+  writes(to);
+  await copy();
+  expect(writes(to)).toEqual([]);
+});
+
+test('the record of a partial restore is copied once, and stays that of a partial one', async () => {
+  const { from, to, keys, copy } = await stores(3);
+  const record = { restored: keys[0], sha256: 'a'.repeat(64), time: ago(HOUR), servers: ['here'], engines: ['1234'] };
+  const key = partialKey(repositoryIn(from).prefix, record.time, '0123abcd');
+  from.bucket.put(key, Buffer.from(JSON.stringify(record)), record.time);
+  await copy();
+  expect(await repositoryIn(to).list(signal)).toMatchObject({ restores: [], partialRestores: [record] });
   writes(to);
   await copy();
   expect(writes(to)).toEqual([]);
