@@ -125,9 +125,7 @@ export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
           [...withData.map((id) => action('recoverFolder', { cluster, backup: id })), action('restore', { cluster })],
         ]
       : [lastGood ?? 'a backup before the loss', [action('recoverFolder', source), action('restore', source)]];
-  const exact = (reason === 'EntriesLost' ? partialRestoresFor(status.retentionHeld) : []).map((choice) =>
-    action('restoreOnly', { cluster, ...choice }),
-  );
+  const exact = partialRestoresFor(status.retentionHeld).map((choice) => action('restoreOnly', { cluster, ...choice }));
   const ways = exact.length === 0 ? 'recover a folder or an engine' : 'restore only what is gone, recover a folder';
   const says =
     `Retention is held: ${message}. If data was lost, ${ways}, or restore everything, from ` +

@@ -77,7 +77,9 @@ export function backupsWithLostData({ losses = [] }: LossList): string[] {
  * The partial restores that bring back lost engines. Of several backups each gives only its own engine, whose path the
  * reader fills in: an older one also has outdated values of the others.
  */
-export function partialRestoresFor({ losses = [], moreLosses = 0 }: LossList): { backup: string; only?: string }[] {
+export function partialRestoresFor(hold: LossList & { readonly reason: string }): { backup: string; only?: string }[] {
+  const { reason, losses = [], moreLosses = 0 } = hold;
+  if (reason !== 'EntriesLost') return [];
   const last = new Set(losses.flatMap(({ engine, backup }) => (engine === undefined ? [] : (backup ?? []))));
   return [...last].map((backup) => (last.size === 1 && moreLosses === 0 ? { backup } : { backup, only: 'PATH/' }));
 }

@@ -154,6 +154,11 @@ export function asFailure(error: unknown, code: FailureCode = 'internal'): Failu
   return error instanceof Failure ? error : new Failure(code, messageOf(error), { cause: error });
 }
 
+/** Why some work has ended: after an abort that is the signal's reason, and `error` is only its effect. */
+export function causeOfEnd(error: unknown, signal: AbortSignal): Failure {
+  return asFailure(signal.aborted ? signal.reason : error);
+}
+
 /**
  * The message of an error, including its causes and aggregated errors: network errors often have an empty message of
  * their own.

@@ -1,6 +1,6 @@
 import tab from '@bomb.sh/tab/commander';
 import { Command, CommanderError } from 'commander';
-import { asFailure, Failure, FAILURES, sentence, tonedLabel } from '../base/failure.ts';
+import { causeOfEnd, Failure, FAILURES, sentence, tonedLabel } from '../base/failure.ts';
 import { addHelp, addTopics, HELP_LAYOUT, type HelpText, IN_TOPIC } from '../base/help.ts';
 import { renderFor } from '../base/terminal.ts';
 import { causesOf, traceRequests } from '../base/verbose.ts';
@@ -100,7 +100,7 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? 0 : FAILURES.config.exit;
     } else {
-      const failure = asFailure(signal.aborted ? signal.reason : error);
+      const failure = causeOfEnd(error, signal);
       const hint = failure.hintWords && render(failure.hintWords, reader);
       log(words`${tonedLabel(failure)} ${sentence({ code: failure.code, message: failure.message, hint })}`);
       for (const line of causesOf(failure)) debug(line);

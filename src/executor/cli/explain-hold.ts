@@ -85,7 +85,7 @@ function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
 function offerPartialRestores(hold: Hold, settings: Settings, flags: GivenFlags): string[] {
   const { jobName, cluster } = settings;
   const given = [...flagWords(flagsAmong(flags, ['origin', ...CONNECTION_SETTINGS])), ...openingFlags(settings, flags)];
-  const commands = (hold.reason === 'EntriesLost' ? partialRestoresFor(hold) : []).map((choice) =>
+  const commands = partialRestoresFor(hold).map((choice) =>
     jobName === undefined
       ? EXECUTOR_COMMANDS.restoreOnly({ ...choice, flags: given })
       : kubectlOfJob(settings).restoreOnly({ ...choice, cluster }),

@@ -8,7 +8,6 @@ import type { PartialPlan } from '../../api/partial-restore.ts';
 import type { OpenBaoRestore, PartialSpec } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import { collectRepeated } from '../../base/help.ts';
-import { sleep } from '../../base/time.ts';
 import { joinWords, sentences, words } from '../../base/words.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -26,7 +25,7 @@ import {
   type RestoreSite,
   selectBackupToRestore,
 } from './restore-order.ts';
-import { requireNoChoice } from './restore-wait.ts';
+import { pollRestore, requireNoChoice } from './restore-wait.ts';
 
 /** All flags of `restore`. */
 export interface PartialRestoreFlags extends RestoreFlags, PartialFlags {
@@ -126,20 +125,17 @@ async function readPlan(
   });
 }
 
-async function untilPlanned(
+function untilPlanned(
   { log, signal }: CommandProgress,
-  { client }: RestoreSite['access'],
+  access: RestoreSite['access'],
   metadata: Stored<OpenBaoRestore>['metadata'],
 ): Promise<OpenBaoRestore> {
-  for (let logged: string | undefined; ;) {
-    const restore = await client.get(OpenBaoRestores, metadata, signal);
-    if (restore === undefined) throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
+  let logged: string | undefined;
+  return pollRestore(access, metadata, signal, (restore) => {
     const { phase, partial, message = 'waiting for the operator' } = restore.status ?? {};
     if (phase !== undefined && partial === undefined)
       throw new Failure('config', 'the operator is too old for a partial restore', { hint: UPGRADE });
-    if (hasEnded(restore)) return restore;
-    if (message !== logged) log(message);
+    if (message !== logged && !hasEnded(restore)) log(message);
     logged = message;
-    await sleep(1_000, signal);
-  }
+  });
 }

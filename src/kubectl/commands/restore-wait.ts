@@ -27,29 +27,45 @@ export function untilRestored(
   return warnIfInterrupted(progress, what, (waiting) => followRestore(access, restore, waiting, view));
 }
 
-async function followRestore(
+/**
+ * Reads a restore every second, and returns it once it has ended.
+ * @param onRead gets each state, the last one too, and may end the wait by throwing
+ * @throws {Failure} `interrupted` if the restore is deleted
+ */
+export async function pollRestore(
   { client }: Pick<Access, 'client'>,
+  metadata: Stored<OpenBaoRestore>['metadata'],
+  signal: AbortSignal,
+  onRead: (restore: OpenBaoRestore) => void,
+): Promise<Stored<OpenBaoRestore>> {
+  for (;;) {
+    const restore = await client.get(OpenBaoRestores, metadata, signal);
+    if (restore === undefined) throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
+    onRead(restore);
+    if (hasEnded(restore)) return restore;
+    await sleep(1_000, signal);
+  }
+}
+
+async function followRestore(
+  access: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoRestore>,
   { log, signal }: CommandProgress,
   view: ChoiceView,
 ): Promise<Stored<OpenBaoRestore>> {
   let logged: string | undefined;
-  for (;;) {
-    const restore = await client.get(OpenBaoRestores, metadata, signal);
-    if (restore === undefined) throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
+  const ended = await pollRestore(access, metadata, signal, (restore) => {
     requireNoChoice(restore, view);
     const { phase, message, waitingForUser } = restore.status ?? {};
     // Within a phase, only instructions for the user are worth another line.
     const step = waitingForUser === true ? message : phase;
     if (step !== logged) log([phase, message].filter(Boolean).join(': '));
     logged = step;
-    if (phase === 'Completed') return restore;
-    if (hasEnded(restore)) {
-      const code = phase === 'Failed' ? 'restore-refused' : 'restore-unsettled';
-      throw new Failure(code, `the restore ${metadata.name} did not succeed: ${message ?? ''}`);
-    }
-    await sleep(1_000, signal);
-  }
+  });
+  const { phase, message = '' } = ended.status ?? {};
+  if (phase === 'Completed') return ended;
+  const code = phase === 'Failed' ? 'restore-refused' : 'restore-unsettled';
+  throw new Failure(code, `the restore ${metadata.name} did not succeed: ${message}`);
 }
 
 /**

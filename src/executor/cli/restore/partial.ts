@@ -3,7 +3,7 @@ import process from 'node:process';
 import { describeWindow, type PartialResult } from '../../../api/partial-restore.ts';
 import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
-import { asFailure, Failure } from '../../../base/failure.ts';
+import { causeOfEnd, Failure } from '../../../base/failure.ts';
 import { confirm } from '../../../base/prompt.ts';
 import { joinWords, note, paragraph, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
@@ -68,7 +68,7 @@ export async function restorePartly(
     folder: machineSettings(settings, env).folder,
     now,
   };
-  const causeOf = (error: unknown): Failure => asFailure(signal.aborted ? signal.reason : error);
+  const causeOf = (error: unknown): Failure => causeOfEnd(error, signal);
   await using prepared = await preparePartial(restore).catch((error: unknown) => {
     throw unprepared(causeOf(error));
   });
@@ -94,7 +94,7 @@ async function askAndBackUp(run: PlannedRun, destination: Repository | undefined
   if (options.preRestoreBackup !== undefined) return options.preRestoreBackup;
   log('backing up the current data');
   const key = await backUpCurrentData(run.input, run.restore, destination).catch((error: unknown) => {
-    const failure = asFailure(signal.aborted ? signal.reason : error);
+    const failure = causeOfEnd(error, signal);
     throw failure.with({ message: words`${UNCHANGED}: the current data could not be backed up: ${failure.words}` });
   });
   log(`the current data is in ${key}`);

@@ -6,6 +6,7 @@ import { formatBytes } from '../../../base/units.ts';
 import { words } from '../../../base/words.ts';
 import { postGuarded } from '../../../openbao/guarded-restore.ts';
 import { readSnapshot } from '../../../openbao/snapshot.ts';
+import { countWithNoun } from '../../../recovery/common/names.ts';
 import { readBeginning } from '../../../sandbox/core-entries.ts';
 import { type Confirmation, confirmPartial } from './confirm.ts';
 import { type FreshSnapshot, takeFresh } from './fresh.ts';
@@ -22,7 +23,7 @@ export class ClientsWrite extends Failure {
   readonly milliseconds: number;
 
   constructor(entries: number, milliseconds: number, when = 'after the snapshot') {
-    const came = `${entries} ${entries === 1 ? 'entry' : 'entries'} came into the Raft log`;
+    const came = `${countWithNoun(entries, ['entry', 'entries'])} came into the Raft log`;
     super('restore-refused', `clients are writing: ${came} in ${(milliseconds / 1_000).toFixed(2)} s ${when}`);
     this.entries = entries;
     this.milliseconds = milliseconds;

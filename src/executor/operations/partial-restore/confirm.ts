@@ -1,6 +1,6 @@
 /** Finds out what became of a merged snapshot whose end was sent. */
 import type { PartialItem } from '../../../api/partial-restore.ts';
-import { asFailure, Failure } from '../../../base/failure.ts';
+import { causeOfEnd, Failure } from '../../../base/failure.ts';
 import { retry } from '../../../base/time.ts';
 import { warning, words } from '../../../base/words.ts';
 import { planMerge, planMissing } from '../../../merge/plan.ts';
@@ -44,7 +44,7 @@ export async function confirmPartial(
     if (missing.length === 0) return { state: 'Restored', cluster };
     throw new Failure('restore-unsettled', `the cluster serves, and still lacks ${summarizePartial(missing)}`);
   } catch (error) {
-    const failure = asFailure(signal.aborted ? signal.reason : error);
+    const failure = causeOfEnd(error, signal);
     if (failure.code === 'restore-dropped') throw failure;
     const code = failure.code === 'interrupted' ? failure.code : 'restore-unsettled';
     const message = words`the merged snapshot was sent, and its result is not confirmed: ${failure.words}`;

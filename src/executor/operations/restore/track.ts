@@ -1,5 +1,5 @@
 import { needsUnsealing } from '../../../archive/fit.ts';
-import { asFailure, type Failure } from '../../../base/failure.ts';
+import { asFailure, causeOfEnd, type Failure } from '../../../base/failure.ts';
 import { withoutPassword } from '../../../base/urls.ts';
 import { joinWords, warning, type Words, words } from '../../../base/words.ts';
 import { backupName } from '../../../history/acceptance.ts';
@@ -49,7 +49,7 @@ export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, t
     if (repository !== undefined)
       await markRestored(repository, plan.backup.key, AbortSignal.timeout(RECORD_TIMEOUT_MS)).catch(() => false);
     return await wait().catch((error: unknown) => {
-      const failure = asFailure(input.signal.aborted ? input.signal.reason : error);
+      const failure = causeOfEnd(error, input.signal);
       outcome.applied = failure.code !== 'restore-dropped';
       throw outcome.applied ? addUndoHint(failure, undo, recording?.replaced ?? {}, plan) : failure;
     });
