@@ -12,6 +12,7 @@ import { endOf } from '../harness/job.ts';
 import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { PolicyEnforcer } from '../harness/policy-enforcer.ts';
+import { restore } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const space = shared(() => TestNamespace.create('hardened'));
@@ -91,6 +92,19 @@ test('NET-1: backups reach the store when the network lets them, and name the fi
   await space().kubectl('create', 'job', '--from=cronjob/bao-backup', 'open');
   expect(await endOf(space(), 'open')).toMatchObject({ succeeded: true });
   await untilCondition(space(), 'bao', { type: 'BackupHealthy', status: 'True' });
+});
+
+test('a partial restore reaches the store and the members through the closed network', async () => {
+  await bao().write('sys/mounts/apps', { type: 'kv' });
+  await bao().write('apps/db', { value: 'kept' });
+  await space().kubectl('create', 'job', '--from=cronjob/bao-backup', 'before-loss');
+  const { key } = (await endOf(space(), 'before-loss')).report?.backup ?? {};
+  await bao().request('DELETE', 'sys/mounts/apps');
+  await bao().setSecret('later', 'stays');
+  const status = await restore(space(), 'apps', { partial: { cluster: 'bao', only: ['apps'] }, source: { key } });
+  expect(status).toMatchObject({ phase: 'Completed', partial: { summary: '1 secrets engine' } });
+  expect(await bao().read('apps/db')).toEqual({ value: 'kept' });
+  expect(await bao().secret('later')).toBe('stays');
 });
 
 test('a namespace for hardened clusters takes no others, and its clusters report what they lack', async () => {
