@@ -108,10 +108,17 @@ const JWT_LEEWAY = 210_000;
 
 function issue(login: Login, role: Role, name: unknown): Response {
   const { key, alias, bucket } = bucketOf(login, login.mount.accessor, name);
-  if (bucket[alias] === undefined) login.storage.put(key, { ...bucket, [alias]: { name } });
+  if (bucket[alias] === undefined) login.storage.put(key, { ...bucket, [alias]: entityOf(login, name) });
   const policies = [role.token_policies ?? [], role.token_no_default_policy === true ? [] : 'default'].flat();
   const expires = login.now + (millisecondsOf(role.token_ttl) ?? DEFAULT_TTL_MS);
   return loggedIn(login, { path: `auth/${login.mount.path}login`, policies, expires, period: 0 });
+}
+
+/** Its size matters: a backup tells a bucket with an entity from an empty one only by that. */
+function entityOf({ mount, now }: Login, name: unknown): Fields {
+  const time = new Date(now).toISOString();
+  const alias = { name, mount_accessor: mount.accessor, mount_type: mount.type, creation_time: time };
+  return { name, aliases: [alias], creation_time: time, last_update_time: time, namespace_id: 'root' };
 }
 
 /** OpenBao creates an entity at the first login of a user, in one of 256 entries. */

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../src/kube/clock.ts';
-import { storedAuditTable } from './audit.ts';
-import { AUDIT, auditTableIn, setsUpAudit } from './audit.ts';
+import { AUDIT, auditTableIn, setsUpAudit, storedAuditTable } from './audit.ts';
 import { isAsRecent, type Peer, type Replica } from './disk.ts';
 import { RAFT_TLS } from './first-data.ts';
 import { KEY_UPGRADES, opens } from './seal.ts';
