@@ -172,12 +172,11 @@ export class Client {
       string,
       Fields
     >;
-    const byPath = engines.map(({ id, entries, lasting, identities, ...engine }) => {
+    const byPath = engines.map(({ id, entries, lasting, ...engine }) => {
       const path = Object.keys(table).find((one) => table[one]?.uuid === id);
       // Two entities share an entry by chance, so those of the identity engine count only in the total.
-      const ofIdentities = identities && { hasIdentities: identities.count > 0, oidcEntries: identities.oidcEntries };
       const counts = path === 'identity/' ? { hasUserData: lasting > 0 } : { entries, lasting };
-      return JSON.stringify({ path, ...engine, ...counts, ...ofIdentities });
+      return JSON.stringify({ path, ...engine, ...counts });
     });
     return {
       status,
