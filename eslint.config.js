@@ -21,6 +21,7 @@ const MODULES = {
   stores: ['base', 'printed', 'api'],
   openbao: ['base', 'printed', 'api'],
   sandbox: ['base', 'printed', 'api', 'archive', 'reader', 'openbao'],
+  questions: ['base', 'printed', 'api', 'openbao', 'sandbox'],
   recovery: ['base', 'printed', 'api', 'archive', 'openbao'],
   executor: [
     'base',
@@ -34,6 +35,7 @@ const MODULES = {
     'stores',
     'openbao',
     'sandbox',
+    'questions',
   ],
   telemetry: ['base'],
   kube: ['base', 'printed', 'api', 'telemetry'],

@@ -55,7 +55,8 @@ export function sites(): (options: OwnServerOptions & { readonly members?: numbe
       };
     };
     const addresses = `--address=${servers.map(({ address }) => address).join()}`;
-    const execute: Site['execute'] = async (...args) => machine().execute([...args, addresses], await envOf());
+    const execute: Site['execute'] = async (...args) =>
+      machine().execute(args[0] === 'rehearse' ? args : [...args, addresses], await envOf());
     const kept = resources.move();
     return {
       servers,

@@ -14,6 +14,7 @@ import {
 import { byPath, changeMount, type Mount, mountAt } from './mounts.ts';
 import { capabilitiesAt, policyKey } from './policies.ts';
 import { keyringTerm } from './seal.ts';
+import { below } from './storage.ts';
 import { cubbyholeOf, handleTokens, revokeWhere, type Token, tokenOf } from './tokens.ts';
 
 /** Handles the paths that match a pattern. `rest` is the pattern's group. */
@@ -29,6 +30,12 @@ const ROUTES: readonly Route[] = [
   [/^sys\/mounts\/(.+)/, (call, path) => changeMount(call, 'mounts', path, (mount) => setUpEngine(call, mount))],
   [/^sys\/auth$/, ({ storage }) => found(byPath(storage.entries, 'auth'))],
   [/^sys\/auth\/(.+)/, (call, path) => changeMount(call, 'auth', path)],
+  [/^sys\/plugins\/catalog$/, () => found({ auth: ['approle', 'jwt'], secret: ['kv'], database: [] })],
+  [/^sys\/policies\/password\/$/, () => NOT_FOUND],
+  [
+    /^sys\/policies\/acl\/$/,
+    ({ storage }) => found({ keys: below(storage.entries, policyKey('')).map(([name]) => name) }),
+  ],
   [/^sys\/policies\/acl\/(.+)/, (call, name) => readOrWrite(call, policyKey(name), { name, ...call.body })],
   [/^sys\/internal\/ui\/mounts$/, ({ storage }) => found({ secret: byPath(storage.entries, 'mounts') })],
   [/^sys\/internal\/ui\/mounts\/(.+)/, readMountAt],
@@ -84,7 +91,8 @@ function operationOf(call: Call): string {
 
 function inMount(call: Call, mount: Mount | undefined, handle: (call: Call, mount: Mount) => Response): Response {
   if (mount === undefined) return refusal(404, `no handler for route "${call.path}". route entry not found.`);
-  return call.query?.help === undefined ? handle(call, mount) : { status: 200, body: { help: mount.type } };
+  const isHelp = call.method === 'HELP' || call.query?.help !== undefined;
+  return isHelp ? { status: 200, body: { help: mount.type } } : handle(call, mount);
 }
 
 function readMountAt({ storage }: Call, path: string): Response {

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { parseJson } from '../base/json.ts';
 import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
+import { partFaultSchema } from './faults.ts';
 import { keyChangesSchema } from './key-changes.ts';
 import { lossListSchema } from './losses.ts';
 import { partialPlanSchema, partialResultSchema } from './partial-restore.ts';
@@ -153,8 +154,8 @@ const serverSchema = z.object({
 });
 
 /**
- * How far a rehearsal came: 1 the archive is verified, 2 a server accepted it, 3 it opened as the right cluster, 4 a
- * known secret was read.
+ * How far a rehearsal came: 1 the archive is verified, 2 a server accepted it, 3 it opened as the right cluster and
+ * its mounts and policies work, 4 a known secret was read.
  */
 const levelSchema = z.union([z.literal(0), z.literal(1), z.literal(2), z.literal(3), z.literal(4)]);
 
@@ -188,6 +189,8 @@ const rehearsalSchema = z.object({
   older: olderSchema.optional(),
   /** Backups that were marked as damaged, and have passed now. */
   repaired: z.array(z.string()).readonly().optional(),
+  /** What does not work in a sandbox that has opened the backup. The rehearsal has then failed at level 2. */
+  faults: z.array(partFaultSchema).readonly().optional(),
   /** What a real restore needs and the sandbox did not try, such as audit devices. */
   notTried: z.array(z.string()).readonly().optional(),
   /** The audit devices of the backup. Missing if they were not read or are too many, and from older executors. */

@@ -85,7 +85,7 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     general: OPEN,
     also: {
       config: 'the unseal keys are wrong, a sandbox cannot start, or the backup stayed sealed despite --secret',
-      'rehearsal-failed': 'the sandbox lacks data of the backup, or the value of --secret',
+      'rehearsal-failed': 'the sandbox lacks data or the value of --secret, or a mount or a policy does not work there',
     },
   },
   {

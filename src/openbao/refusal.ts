@@ -94,6 +94,10 @@ const REASONS = [
   ['voter-change-requested', /server is (not|already) a non-voter/],
   ['leadership-lost', /leadership lost|not the leader/],
   ['string-too-long', /JSON string value exceeds allowed length/],
+  ['mount-without-plugin', /route entry found, but backend is nil/],
+  // It is being disabled or moved.
+  ['mount-tainted', /route entry (or namespace )?is tainted/],
+  ['unsupported-path', /^unsupported path$/],
 ] as const;
 
 /** The `reason` of a failure that {@link refused} returns. */

@@ -113,7 +113,7 @@ export class NamespaceStorage {
       .flatMap((name) => this.#parseAll(name, tableEntrySchema, `a table of ${table}`))
       .flat();
     if (this.prefix === '' && mounts.some(({ namespace_id: id }) => id !== '' && id !== 'root'))
-      throw new UnknownLayout('has the namespaces of Vault Enterprise');
+      throw new UnknownLayout('has mounts of other namespaces in the table of the root namespace');
     const byPath = new Map(mounts.map((mount) => [mount.path, mount]));
     if (byPath.size < mounts.length) throw new UnknownLayout(`has a path twice in a table of ${table}`);
     // Every namespace has these, so without them its table is somewhere else.

@@ -75,7 +75,7 @@ test.each<[change: string, cause: string, make: (cluster: Cluster) => unknown]>(
   ['two engines at one path', 'a path twice', ({ root }) => root.mount('mounts', 'secret/', 'kv')],
   [
     "another namespace's engine in the root's table",
-    'Vault Enterprise',
+    'mounts of other namespaces in the table of the root namespace',
     ({ root }) => root.mount('mounts', 'other/', 'kv', { namespace_id: 'a1B2c' }),
   ],
   [

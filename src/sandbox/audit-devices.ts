@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { type AuditDevice, summarizeAuditDevice } from '../api/audit-device.ts';
+import type { AuditSettings } from '../api/audit-device.ts';
 import { listsAuditDevices } from '../archive/audit-tables.ts';
 import { entryAt } from '../archive/state.ts';
 import { parseJson } from '../base/json.ts';
@@ -42,7 +42,7 @@ export interface UsedSandbox {
  * is read in recovery mode, which sets up nothing.
  * @param entries the keys and audit tables of the backup, as stored in `state.bin`
  */
-export async function readAuditDevices(sandbox: UsedSandbox, entries: Buffer): Promise<AuditDevice[]> {
+export async function readAuditDevices(sandbox: UsedSandbox, entries: Buffer): Promise<AuditSettings[]> {
   const { server, input, keys } = sandbox;
   const { signal } = input;
   await sendSnapshot(server.node, sandbox.token, snapshotOf(Buffer.concat([entries, BROKEN_MOUNTS])), signal);
@@ -50,10 +50,10 @@ export async function readAuditDevices(sandbox: UsedSandbox, entries: Buffer): P
   await server[Symbol.asyncDispose]();
   await using recovery = await startServer({ ...input, isRecovery: true });
   const token = await makeRecoveryToken(recovery.node, keys, signal);
-  const devices: AuditDevice[] = [];
+  const devices: AuditSettings[] = [];
   for (const table of usedAuditTables(entries)) {
     const raw = rawSchema.parse(await recovery.node.request('GET', `sys/raw/${table}`, { token, signal }));
-    devices.push(...tableEntrySchema.parse(parseJson(raw.data.value)).map(summarizeAuditDevice));
+    devices.push(...tableEntrySchema.parse(parseJson(raw.data.value)));
   }
   return devices;
 }

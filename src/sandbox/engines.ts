@@ -4,6 +4,7 @@ import type { StateSummary } from '../archive/state.ts';
 import { Failure } from '../base/failure.ts';
 import { words } from '../base/words.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
+import { requestSandbox } from './login.ts';
 import { PROGRAM_SETTING } from './server.ts';
 
 /** Access to an open sandbox. */
@@ -13,42 +14,78 @@ export interface SandboxAccess {
   readonly signal: AbortSignal;
 }
 
-/** The secrets engines that a sandbox has mounted. */
-export interface MountedEngines {
-  /** Their types, by the IDs under which they store their entries. */
-  readonly types: Map<string, string>;
-  /** Paths of the namespaces that cannot be read, because they are sealed or locked. */
-  readonly closedNamespaces: string[];
+/** A secrets engine or an auth method, as a sandbox lists it. That does not show that it runs. */
+export interface ListedMount {
+  readonly namespace: string;
+  readonly table: 'mounts' | 'auth';
+  /** From the root namespace, such as `team/auth/jwt/`. */
+  readonly path: string;
+  readonly type: string;
+  readonly uuid: string;
+  readonly accessor: string;
+  /** Whether the listing shows that its plugin is not built in. */
+  readonly isExternal: boolean;
 }
 
-const mountsSchema = z.object({
-  data: z.record(z.string(), z.object({ uuid: z.string(), type: z.string() })),
+/** What a sandbox has mounted. */
+export interface MountedEngines {
+  /** The types of the mounts, by the IDs under which they store their entries. */
+  readonly types: ReadonlyMap<string, string>;
+  readonly mounts: readonly ListedMount[];
+  /** Paths of the namespaces that can be read. That of the root namespace is empty. */
+  readonly namespaces: readonly string[];
+  /** Paths of those that cannot, because they are sealed or locked. */
+  readonly closedNamespaces: readonly string[];
+}
+
+const mountSchema = z.object({
+  uuid: z.string(),
+  type: z.string(),
+  accessor: z.string().default(''),
+  plugin_version: z.string().default(''),
 });
+const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
 const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
 
-async function readTypes({ node, token, signal }: SandboxAccess, namespace: string): Promise<Map<string, string>> {
-  const response = await node.request('GET', `${namespace}sys/mounts`, { token, signal });
-  return new Map(Object.values(mountsSchema.parse(response).data).map(({ uuid, type }) => [uuid, type]));
+async function readTable(
+  sandbox: SandboxAccess,
+  namespace: string,
+  table: ListedMount['table'],
+): Promise<ListedMount[]> {
+  const { data } = mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`));
+  return Object.entries(data).map(([path, { plugin_version: version, ...mount }]) => ({
+    ...mount,
+    namespace,
+    table,
+    path: `${namespace}${table === 'auth' ? 'auth/' : ''}${path}`,
+    isExternal: mount.type === 'plugin' || (version !== '' && !version.includes('+builtin')),
+  }));
+}
+
+async function readTables(sandbox: SandboxAccess, namespace: string): Promise<ListedMount[]> {
+  return (await Promise.all([readTable(sandbox, namespace, 'mounts'), readTable(sandbox, namespace, 'auth')])).flat();
 }
 
 /** Reads the mounts of all namespaces. */
 export async function readMountedEngines(sandbox: SandboxAccess): Promise<MountedEngines> {
   const { node, token, signal } = sandbox;
-  const found: MountedEngines = { types: await readTypes(sandbox, ''), closedNamespaces: [] };
-  const open = [''];
-  for (const parent of open) {
+  const tables = [await readTables(sandbox, '')];
+  const namespaces = [''];
+  const closedNamespaces: string[] = [];
+  for (const parent of namespaces) {
     // Servers without namespaces reject this request.
     const list = await node
       .request('GET', `${parent}sys/namespaces`, { query: { list: 'true' }, token, signal })
       .catch(() => undefined);
-    for (const name of listSchema.safeParse(list).data?.data.keys ?? []) {
-      const types = await readTypes(sandbox, parent + name).catch(() => undefined);
-      (types === undefined ? found.closedNamespaces : open).push(parent + name);
-      types?.forEach((type, id) => found.types.set(id, type));
+    for (const name of listSchema.safeParse(list).data?.data.keys.sort() ?? []) {
+      const own = await readTables(sandbox, parent + name).catch(() => undefined);
+      (own === undefined ? closedNamespaces : namespaces).push(parent + name);
+      tables.push(own ?? []);
     }
     signal.throwIfAborted();
   }
-  return found;
+  const mounts = tables.flat();
+  return { types: new Map(mounts.map(({ uuid, type }) => [uuid, type])), mounts, namespaces, closedNamespaces };
 }
 
 /**
@@ -57,8 +94,8 @@ export async function readMountedEngines(sandbox: SandboxAccess): Promise<Mounte
  */
 export async function requireAnyEngine(sandbox: SandboxAccess, { engines = [] }: StateSummary): Promise<void> {
   const wanted = engines.filter(({ namespace }) => namespace === undefined);
-  const types = await readTypes(sandbox, '');
-  if (wanted.length === 0 || wanted.some(({ id }) => types.has(id))) return;
+  const mounted = new Set((await readTable(sandbox, '', 'mounts')).map(({ uuid }) => uuid));
+  if (wanted.length === 0 || wanted.some(({ id }) => mounted.has(id))) return;
   const { product, version } = await sandbox.node.health(sandbox.signal);
   throw enginesMissing(programName(product, version), wanted.length, wanted.length);
 }

@@ -51,7 +51,7 @@ export async function migrateSeal(input: MigrationInput): Promise<MigratedSeal> 
   const seal = await withPluginFolder(input.seal, folder);
   const withServer = async <T>(options: Seal['options'], work: (server: Server) => Promise<T>): Promise<T> => {
     const stanzas = sealStanzas({ ...seal, options });
-    await using server = await startServer({ ...input, logsRestore: input.isQuick, stanzas });
+    await using server = await startServer({ ...input, stanzas });
     return await work(server).catch(quoteLogOf(server));
   };
   try {

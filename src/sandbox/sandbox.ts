@@ -1,21 +1,23 @@
 import { join } from 'node:path';
-import type { AuditDevice } from '../api/audit-device.ts';
+import { type AuditDevice, type AuditSettings, summarizeAuditDevice } from '../api/audit-device.ts';
+import type { PartFault } from '../api/faults.ts';
 import type { UnsealKeys } from '../api/unseal-keys.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import type { OpenBaoNode, ServerHealth } from '../openbao/node.ts';
 import { makeRootToken } from '../openbao/root-token.ts';
 import { requireSignedSums } from '../reader/signed-sums.ts';
-import { readAuditDevices, usedAuditTables } from './audit-devices.ts';
+import { readAuditDevices, usedAuditTables, type UsedSandbox } from './audit-devices.ts';
+import { findRefusedAuditOptions } from './audit-options.ts';
 import { storedRootKeyIn } from './core-entries.ts';
 import { requireAnyEngine } from './engines.ts';
-import { explainFor } from './explain.ts';
+import { blameData, explainFor, type LoadingStage } from './explain.ts';
 import { type MigratedSeal, migrateSeal } from './migrate-seal.ts';
 import { confineNetwork } from './no-network.ts';
 import { initialize, initializeWithSeal, sendSnapshot } from './requests.ts';
 import { type BackupSetup, rewriteBackup } from './rewrite-backup.ts';
 import { type Seal, sealStanzas } from './seal-configuration.ts';
-import { quoteLogOf, type Server, startServer, waitUntilActive, waitUntilStored } from './server.ts';
+import { type Server, startServer, waitForLeases, waitUntilActive, waitUntilStored } from './server.ts';
 import { staticKeysOf } from './static-keys.ts';
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
 import { requireKnownSeal, unsealWith } from './unseal.ts';
@@ -66,6 +68,13 @@ export interface Sandbox {
    * @returns undefined if there are some, and they cannot be read
    */
   readonly readAuditDevices: () => Promise<readonly AuditDevice[] | undefined>;
+  /**
+   * Finds the audit devices whose options the program refuses. It ends the sandbox as `readAuditDevices` does.
+   * @returns undefined if they cannot be tried
+   */
+  readonly tryAuditOptions: () => Promise<readonly PartFault[] | undefined>;
+  /** Whether it has loaded its leases in time. It throws if one of them is broken. */
+  readonly waitForLeases: () => Promise<boolean>;
   /** For `catch`, before it is closed: adds its log to the error of a request. */
   readonly quoteLog: (error: unknown) => Promise<never>;
   readonly close: () => Promise<void>;
@@ -124,39 +133,64 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
     folder,
     confine: withoutNetwork,
   };
-  const empty = resources.use(await startServer({ ...serverInput, logsRestore: input.isQuick }));
+  const empty = resources.use(await startServer(serverInput));
   let running = empty;
-  const quoteLog: Sandbox['quoteLog'] = (error) => quoteLogOf(running)(error);
   const restart: Loading['restart'] = async (initialId) => {
     await waitUntilStored(empty, initialId, signal);
     await empty[Symbol.asyncDispose]();
     running = resources.use(await startServer(serverInput));
     return running;
   };
-  input.requireFit?.(await empty.node.health(signal));
+  const health = await empty.node.health(signal);
+  input.requireFit?.(health);
+  let stage: LoadingStage = 'empty';
+  const quoteLog: Sandbox['quoteLog'] = (error) => blameData(running, { stage, health, maker: input.maker }, error);
+  const onStage: SandboxInput['onStage'] = (reached) => {
+    if (reached === 'accepted') stage = 'loading';
+    input.onStage(reached);
+  };
   using backup = unpackBackup(input.chunks());
   const loading = { empty, backup, restart };
-  const loaded = isStatic ? loadWithStaticSeal(loading, input) : loadWithShamir(loading, migrated, input);
+  const loaded = isStatic
+    ? loadWithStaticSeal(loading, { ...input, onStage })
+    : loadWithShamir(loading, migrated, { ...input, onStage });
   const { server, archive, setup, added, open } = await loaded.catch(quoteLog);
   const { node } = server;
   if (open !== undefined) await requireAnyEngine({ node, token: open.token, signal }, archive).catch(quoteLog);
-  const auditDevices = async (): Promise<AuditDevice[] | undefined> => {
-    if (usedAuditTables(setup.coreEntries).length === 0) return [];
-    const entries = Buffer.concat([setup.coreEntries, added]);
-    const devices = await (open &&
-      readAuditDevices({ ...open, server, input: serverInput }, entries).catch(() => undefined));
-    signal.throwIfAborted();
-    return devices;
-  };
+  stage = 'open';
   const kept = resources.move();
   return {
     archive,
     node,
     open,
     plugins: setup.plugins,
-    readAuditDevices: auditDevices,
+    waitForLeases: () => waitForLeases(server, signal),
+    ...auditQuestions(
+      open && { ...open, server, input: serverInput },
+      Buffer.concat([setup.coreEntries, added]),
+      signal,
+    ),
     quoteLog,
     close: () => kept.disposeAsync(),
+  };
+}
+
+/** @param entries the keys and audit tables of the backup, as stored in `state.bin` */
+function auditQuestions(
+  used: UsedSandbox | undefined,
+  entries: Buffer,
+  signal: AbortSignal,
+): Pick<Sandbox, 'readAuditDevices' | 'tryAuditOptions'> {
+  const unlessAborted = (): undefined => signal.throwIfAborted();
+  let reading: Promise<AuditSettings[] | undefined> | undefined;
+  const read = async (): Promise<AuditSettings[] | undefined> => {
+    if (usedAuditTables(entries).length === 0) return [];
+    reading ??= used && readAuditDevices(used, entries).catch(unlessAborted);
+    return reading;
+  };
+  return {
+    readAuditDevices: async () => (await read())?.map(summarizeAuditDevice),
+    tryAuditOptions: async () => used && findRefusedAuditOptions(used.input, (await read()) ?? []).catch(unlessAborted),
   };
 }
 

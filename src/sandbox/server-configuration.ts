@@ -3,12 +3,11 @@ import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 
+/** The servers may have raised these limits, and their data then needs that. */
+const RAISED_LIMITS = { max_entry_size: String(2 ** 30), max_transaction_size: String(2 ** 30) };
+
 /** The configuration of a server that only its Unix socket gives access to. */
-export async function serverConfiguration(
-  data: string,
-  socket: string,
-  { stanzas, logLevel }: { readonly stanzas: object; readonly logLevel: 'info' | 'warn' },
-): Promise<object> {
+export async function serverConfiguration(data: string, socket: string, stanzas: object): Promise<object> {
   const [api = '', raft = ''] = await freeAddresses(2);
   const unix = {
     address: socket,
@@ -29,7 +28,6 @@ export async function serverConfiguration(
     proxy_protocol_authorized_addrs: '2001:db8::1',
   };
   return {
-    ...stanzas,
     api_addr: `http://${api}`,
     cluster_addr: `http://${raft}`,
     // Vault only. A pod may not lock memory.
@@ -38,9 +36,11 @@ export async function serverConfiguration(
     enable_unauthenticated_access: ['generate-root'],
     // For keys that no other endpoint returns. It needs the root token, which only this process has.
     raw_storage_endpoint: true,
-    log_level: logLevel,
-    storage: [{ raft: { path: data, node_id: 'sandbox', performance_multiplier: 1 } }],
+    // Only the log shows when a snapshot is stored, and when the leases are loaded.
+    log_level: 'info',
+    storage: [{ raft: { path: data, node_id: 'sandbox', performance_multiplier: 1, ...RAISED_LIMITS } }],
     listener: [{ unix }, { tcp }],
+    ...stanzas,
   };
 }
 

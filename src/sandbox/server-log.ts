@@ -9,9 +9,10 @@ const MAX_KEPT_ERRORS = 16;
 export const MAX_ERROR_LENGTH = 600;
 
 /** A server that cannot unseal itself at its start only warns. */
-const ERROR = /\[ERROR\]|^Error|panic:|failed to unseal core/i;
-/** Harmless errors that every server logs while it is empty, or its data is replaced. */
-const HARMLESS_ERRORS = /none were found|not initialized|cannot find peer|Raft RPC layer closed/;
+const ERROR = /\[ERROR\]|^Error|panic:|^fatal error:|failed to unseal core/i;
+/** Harmless errors that every server logs while it is empty, while its data is replaced, or before it leads. */
+const HARMLESS_ERRORS =
+  /none were found|not initialized|cannot find peer|Raft RPC layer closed|to readonly storage|read-only post-unseal/;
 
 /** What OpenBao logs each time that it cannot load the unsealed data. It retries forever. */
 const SETUP_FAILED = /(post-unseal|cluster) setup failed/;
@@ -19,11 +20,29 @@ const SETUP_FAILED = /(post-unseal|cluster) setup failed/;
 const NOT_OF_THE_DATA =
   /context canceled|deadline exceeded|timed out|leadership lost|not the leader|cannot allocate|too many open files/;
 
-/** The errors in the log of a temporary server. */
+/** A single failure can come from the restore that interrupts the setup. */
+const SETUP_TRIES = 3;
+
+/** The first line of a crash. The stack that follows means nothing to a user. */
+const CRASH = /^(panic|fatal error):/;
+/** After these, a server ends or seals itself. */
+const GAVE_UP = /^panic:|^fatal error: stack overflow|error restoring leases/;
+
+const SETUP_BEGINS = /\[INFO\] +core: post-unseal setup starting/;
+const LEASES_LOADED = /\[INFO\] +expiration: lease restore complete/;
+
+/** What the log of a temporary server shows. */
 export class ServerLog {
-  /** How often the server has failed to load its data. */
-  failedSetups = 0;
+  /** A server is active before it has loaded its leases, and shuts down later if one of them is broken. */
+  isLoadingLeases = false;
+  #failedSetups = 0;
+  #hasGivenUp = false;
   readonly #errors: string[] = [];
+
+  /** Whether the server will not get through its data. */
+  get cannotLoad(): boolean {
+    return this.#hasGivenUp || this.#failedSetups >= SETUP_TRIES;
+  }
 
   /** The last errors, each once. */
   get errors(): string {
@@ -34,12 +53,21 @@ export class ServerLog {
   read(output: Readable): void {
     let isKept = false;
     createInterface(output).on('line', (line) => {
-      const continues = isKept && !/^\S+ \[[A-Z]+\]/.test(line);
+      this.#follow(line);
+      const continues = isKept && !CRASH.test(line) && !/^\S+ \[[A-Z]+\]/.test(line);
       isKept = continues || (ERROR.test(line) && !HARMLESS_ERRORS.test(line));
       if (!isKept) return;
-      if (SETUP_FAILED.test(line) && !NOT_OF_THE_DATA.test(line)) this.failedSetups += 1;
+      isKept = !CRASH.test(line);
       this.add(`${continues ? this.#errors.pop() : ''} ${line.replace(/^(\S+ \[(ERROR|WARN)\]|\s*\|)/, '')}`);
     });
+  }
+
+  #follow(line: string): void {
+    if (SETUP_BEGINS.test(line)) this.isLoadingLeases = true;
+    if (LEASES_LOADED.test(line)) this.isLoadingLeases = false;
+    if (NOT_OF_THE_DATA.test(line)) return;
+    if (SETUP_FAILED.test(line)) this.#failedSetups += 1;
+    if (GAVE_UP.test(line)) this.#hasGivenUp = true;
   }
 
   /** Keeps an error. */

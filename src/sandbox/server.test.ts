@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
 import { ServerFailure } from '../openbao/refusal.ts';
-import { quoteLogOf, type Server, waitUntilActive } from './server.ts';
+import { quoteLogOf, type Server, waitForLeases, waitUntilActive } from './server.ts';
 import { ServerLog } from './server-log.ts';
 import { isUnloadable } from './unloadable.ts';
 
@@ -21,7 +21,7 @@ async function serverWith(logged: string, { standby = true, hasEnded = false } =
   return {
     node: { address: 'http://localhost', health: () => Promise.resolve(health) },
     errors: () => log.errors,
-    failedSetups: () => log.failedSetups,
+    log,
     hasEnded: () => hasEnded,
   } as unknown as Server;
 }
@@ -82,4 +82,22 @@ test.each([
   } as unknown as Server;
   const waiting = waitUntilActive(server, undefined, AbortSignal.timeout(2_000), { rootKeyId: 'k1' });
   await expect(waiting).rejects.toMatchObject({ code: 'rehearsal-failed', message });
+});
+
+test.each([
+  ['panic: nil pointer\n\ngoroutine 7 [running]:\nmain.go:1\n', true, 'panic: nil pointer'],
+  [line('error restoring leases: error="no JSON"'), true, 'core: error restoring leases: error="no JSON"'],
+  ['fatal error: runtime: out of memory\n\nruntime stack:\n', false, 'fatal error: runtime: out of memory'],
+])('whether the log %j blames the data: %s', async (logged, cannotLoad, quoted) => {
+  const { log, errors } = await serverWith(logged);
+  expect([log.cannotLoad, errors()]).toEqual([cannotLoad, quoted]);
+});
+
+test('an active sandbox is waited for until it has loaded its leases', async () => {
+  const begun = '2026-12-18T03:00:00.000Z [INFO]  core: post-unseal setup starting\n';
+  const loaded = '2026-12-18T03:00:00.000Z [INFO]  expiration: lease restore complete\n';
+  const waitFor = async (logged: string) => waitForLeases(await serverWith(logged), AbortSignal.timeout(50));
+  await expect(waitFor(begun + loaded)).resolves.toBe(true);
+  await expect(waitFor(begun + loaded + begun)).rejects.toThrow(/abort/);
+  await expect(waitFor(begun + line('error restoring leases'))).rejects.toThrow('error restoring leases');
 });

@@ -9,7 +9,7 @@ import { WRONG_KEYS } from '../api/unseal-keys.ts';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
-import { byPlace, field, flag, joinWords, type Words, words } from '../base/words.ts';
+import { byPlace, field, flag, sentences, type Words, words } from '../base/words.ts';
 import { OpenBaoNode, type ServerHealth } from '../openbao/node.ts';
 import { ServerFailure } from '../openbao/refusal.ts';
 import { type Confine, NOT_EXECUTED } from './launchers.ts';
@@ -33,8 +33,8 @@ export interface ServerInput {
   readonly confine: Confine;
   /** Starts it in recovery mode, in which it only gives access to its storage. */
   readonly isRecovery?: boolean;
-  /** Lets it log when it has stored a snapshot, for {@link Server.restored}. */
-  readonly logsRestore?: boolean | undefined;
+  /** Whether {@link Server.restored} resolves. */
+  readonly isQuick?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -43,8 +43,7 @@ export interface Server extends AsyncDisposable {
   readonly node: OpenBaoNode;
   /** The last errors in its log. */
   readonly errors: () => string;
-  /** How often it has failed to load its data. */
-  readonly failedSetups: () => number;
+  readonly log: Readonly<Pick<ServerLog, 'cannotLoad' | 'isLoadingLeases'>>;
   readonly hasEnded: () => boolean;
   /** Resolves when it has logged that a snapshot is on its disk, five seconds before it opens that data. */
   readonly restored: Promise<void>;
@@ -93,18 +92,13 @@ async function spawnServer({
   confine,
   stanzas,
   isRecovery,
-  logsRestore,
+  isQuick,
 }: ServerInput): Promise<Server> {
   const [data, temporary] = [join(folder, 'data'), join(folder, 'tmp')];
   await Promise.all([data, temporary].map((path) => mkdir(path, { recursive: true })));
   await using resources = new AsyncDisposableStack();
   const socket = resources.use(await socketIn(folder, 'api.sock'));
-  const file = resources.use(
-    await unnamedFile(
-      folder,
-      await serverConfiguration(data, socket.path, { stanzas, logLevel: logsRestore ? 'info' : 'warn' }),
-    ),
-  );
+  const file = resources.use(await unnamedFile(folder, await serverConfiguration(data, socket.path, stanzas)));
   const mode = isRecovery ? ['-recovery'] : [];
   const [command, args] = confine(program, 'server', '-config=/proc/self/fd/3', ...mode);
   // It runs in our working directory, so that relative paths mean what they do for the user.
@@ -121,7 +115,7 @@ async function spawnServer({
   const restored = Promise.withResolvers<undefined>();
   createInterface(child.stderr as Readable).on('line', (line) => {
     lastLine = line.trim() || lastLine;
-    if (RESTORED.test(line)) restored.resolve(undefined);
+    if (isQuick === true && RESTORED.test(line)) restored.resolve(undefined);
   });
   const ended = once(child, 'close').catch((error: unknown) => log.add(messageOf(error)));
   const node = new OpenBaoNode({ timeout: REQUEST_TIMEOUT_MS, socketPath: socket.path }, 'http://localhost');
@@ -137,7 +131,7 @@ async function spawnServer({
     node,
     // A program that cannot be run, and its launcher, print their error in another form than the log has.
     errors: () => log.errors || (child.exitCode === null ? '' : lastLine.slice(0, MAX_ERROR_LENGTH)),
-    failedSetups: () => log.failedSetups,
+    log,
     hasEnded: () => child.exitCode !== null || child.signalCode !== null,
     restored: restored.promise,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
@@ -165,9 +159,6 @@ const WITHOUT_KEY = /restore failed to get stored keys|failed to unseal core|err
 
 /** How the system reports a full disk. */
 export const NO_SPACE = /no space left|disk quota exceeded/i;
-
-/** A single failure can come from the restore that interrupts the setup. */
-const SETUP_TRIES = 3;
 
 /** What a static seal logs if its key has the right ID and other bytes. For an unknown ID it tries no key. */
 const WRONG_KEY_BYTES = /decrypt keys from storage[^;]*message authentication failed/;
@@ -215,20 +206,43 @@ function requireProgress(server: Server, health: ServerHealth | undefined, hints
   const errors = server.errors();
   if (NO_SPACE.test(errors)) throw serverFailure(server, 'cannot write', RESOURCES_HINT);
   if (WITHOUT_KEY.test(errors)) throw stayedSealed(server, hints);
-  if (health !== undefined && server.failedSetups() >= SETUP_TRIES) throw unloadable(server, health, hints);
+  if (health !== undefined && server.log.cannotLoad) throw unloadable(server, health, hints);
 }
 
-function unloadable(server: Server, { product, version }: ServerHealth, { maker }: BackupHints): Failure {
+/** The failure of a server that has unsealed a backup, and does not get through its data. */
+export function unloadable(
+  server: Pick<Server, 'errors'>,
+  { product, version }: ServerHealth,
+  { maker }: BackupHints,
+): Failure {
   const program = programName(product, version);
   const hint =
     program === maker
-      ? `The sandbox ran ${program}, which made the backup, so the data is the likely cause. ` +
-        'Servers that still have this data may not start again: keep them running.'
-      : joinWords([
-          words`The sandbox ran ${program}. `,
+      ? sentences(
+          `The sandbox ran ${program}, which made the backup, so the data is the likely cause.`,
+          'Servers that still have this data may not start again: keep them running.',
+          words`Another version may open it: set ${PROGRAM_SETTING}.`,
+        )
+      : sentences(
+          `The sandbox ran ${program}.`,
           words`Use ${maker ?? 'the version'}, which made the backup: set ${PROGRAM_SETTING}.`,
-        ]);
+          'Servers that still have this data may not start again: keep them running.',
+        );
   return serverFailure(server, 'cannot load the data', hint).with({ reason: UNLOADABLE });
+}
+
+/**
+ * Waits until an active server has loaded its leases.
+ * @returns false if it is still at that after the timeout
+ * @throws {Failure} `rehearsal-failed` if it has given up
+ */
+export async function waitForLeases(server: Server, signal: AbortSignal): Promise<boolean> {
+  const { log } = server;
+  await poll(server, UNSEAL_TIMEOUT_MS, signal, () =>
+    Promise.resolve(log.cannotLoad || !log.isLoadingLeases || undefined),
+  );
+  if (log.cannotLoad || server.hasEnded()) throw serverFailure(server, HAS_ENDED, RESOURCES_HINT);
+  return !log.isLoadingLeases;
 }
 
 /** The failure of a server whose seal does not open the data. */
@@ -289,7 +303,7 @@ function isReset(error: unknown): boolean {
   return ['ECONNRESET', 'EPIPE'].includes(String((error as NodeJS.ErrnoException | undefined)?.code));
 }
 
-function serverFailure({ errors }: Server, problem: string, hint: Words): Failure {
+function serverFailure({ errors }: Pick<Server, 'errors'>, problem: string, hint: Words): Failure {
   return new Failure('rehearsal-failed', `the sandbox ${problem}: ${errors() || 'it logged no error'}`, {
     hint,
   });

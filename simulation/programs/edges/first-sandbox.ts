@@ -11,7 +11,7 @@ interface CopyInput extends Pick<SandboxInput, 'chunks' | 'seal'> {
 const { ArchiveProof } = archives as unknown as { ArchiveProof: typeof archives.ArchiveVerifier };
 
 /** Takes the place of the sandbox of 0.1.0, which has other names for the same things. */
-export async function openCopy(input: CopyInput): Promise<Omit<Sandbox, 'plugins' | 'readAuditDevices' | 'quoteLog'>> {
+export async function openCopy(input: CopyInput): Promise<Pick<Sandbox, 'archive' | 'node' | 'open' | 'close'>> {
   const snapshot = await readWhole(input);
   const proof = new ArchiveProof();
   try {

@@ -11,5 +11,14 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
   input.onStage('accepted');
   const ofEarlierReleases = { auditDevices: () => Promise.resolve([]) };
   const quoteLog = (error: unknown) => Promise.reject(error as Error);
-  return { archive, ...(await serve(snapshot, input)), plugins: [], quoteLog, ...ofEarlierReleases };
+  return {
+    archive,
+    ...(await serve(snapshot, input)),
+    plugins: [],
+    quoteLog,
+    // The fake has no leases, and one version.
+    waitForLeases: () => Promise.resolve(true),
+    tryAuditOptions: () => Promise.resolve([]),
+    ...ofEarlierReleases,
+  };
 }

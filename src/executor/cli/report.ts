@@ -150,6 +150,7 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
         why: shortened(rehearsal.why),
         // A part of them would lead to a wrong verdict.
         auditDevices: sizeOf(rehearsal.auditDevices ?? []) <= half ? rehearsal.auditDevices : undefined,
+        faults: firstOf(rehearsal.faults, half),
         damaged: firstOf(rehearsal.damaged, half),
         repaired: firstOf(rehearsal.repaired, limit),
         notTried: firstOf(

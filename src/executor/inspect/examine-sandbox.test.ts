@@ -37,18 +37,18 @@ test.each(['Vault 2.0.1', 'OpenBao 2.4.0'])(
   (program) => {
     expect(() => check(program, ['kv', 'pki'])).toThrow(`${program} unsealed the backup, but does not see 1 of its 3`);
     expect(check(program, ['kv', 'pki', 'team-kv'])).toEqual([
-      `OpenBao 2.6.2, which made the backup: the sandbox ran ${program}`,
+      `whether ${program} answers as OpenBao 2.6.2 does, which made the backup`,
     ]);
   },
 );
 
-test.each(['OpenBao 2.6.2', 'OpenBao 2.10.0'])(
-  'for %s, leftovers of an unmount and closed namespaces are no failure',
-  (program) => {
-    expect(check(program, ['kv', 'team-kv'])).toEqual(['data of engines that are not mounted: pki']);
-    expect(check(program, ['kv', 'pki'], ['team/'])).toEqual([]);
-  },
-);
+test.each([
+  ['OpenBao 2.6.2', []],
+  ['OpenBao 2.10.0', ['whether OpenBao 2.10.0 answers as OpenBao 2.6.2 does, which made the backup']],
+])('for %s, leftovers of an unmount and closed namespaces are no failure', (program, caveats) => {
+  expect(check(program, ['kv', 'team-kv'])).toEqual(['data of engines that are not mounted: pki', ...caveats]);
+  expect(check(program, ['kv', 'pki'], ['team/'])).toEqual(caveats);
+});
 
 function lookFor(secret: string, namespace = ''): Promise<void> {
   const stored = ['kv/my canary', 'kv/a%20b', 'kv/100%', 'team/kv/x', 'v2/config', 'v2/metadata/destroyed'];

@@ -10,6 +10,7 @@ import { verifyStream } from '../../archive/verify-stream.ts';
 import { Failure } from '../../base/failure.ts';
 import { firstNames } from '../../base/first-names.ts';
 import { byPlace, field, flag, type Words, words } from '../../base/words.ts';
+import { type CheckedPart, checkParts, type Excuse, faultsAmong } from '../../questions/check-parts.ts';
 import { enginesMissing, type MountedEngines, readMountedEngines, type SandboxAccess } from '../../sandbox/engines.ts';
 import { takeSandboxSnapshot } from '../../sandbox/requests.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
@@ -31,30 +32,39 @@ export interface Examination {
 }
 
 /**
- * Compares a sandbox with its backup, and reports what it could not try. The sandbox cannot be read afterwards.
+ * Compares a sandbox with its backup, and reports what does not work there and what it could not try. The sandbox
+ * cannot be read afterwards.
  * @throws {Failure} `rehearsal-failed`
  */
 export async function examineSandbox(sandbox: Sandbox, examination: Examination): Promise<Partial<Rehearsal>> {
-  const { manifest, secret } = examination;
-  const { notTried: gaps = [], ...found } =
-    sandbox.open === undefined
-      ? { ...whySealed(manifest, secret), notTried: [] }
-      : await examineOpen(sandbox, sandbox.open, examination);
+  const { open } = sandbox;
+  const found: Partial<Rehearsal> =
+    open === undefined
+      ? whySealed(examination.manifest, examination.secret)
+      : await examineOpen(sandbox, open, examination);
   const devices = await sandbox.readAuditDevices();
+  const refused = open === undefined ? [] : await sandbox.tryAuditOptions();
   const notTried = [
-    ...(devices === undefined ? ['audit devices'] : named('audit devices', devices.map(describeAuditDevice))),
-    ...named('external plugins', sandbox.plugins),
-    ...gaps,
-  ];
-  return { ...found, auditDevices: devices, ...(notTried.length > 0 && { notTried }) };
+    devices === undefined ? 'audit devices' : named('audit devices', devices.map(describeAuditDevice)),
+    refused === undefined ? 'the options of audit devices' : [],
+    named('external plugins', sandbox.plugins),
+    found.notTried ?? [],
+  ].flat();
+  const faults = faultsAmong([found.faults ?? [], refused ?? []].flat());
+  return {
+    ...found,
+    ...(faults.length > 0 && { faults, level: 2, reason: undefined, why: undefined }),
+    auditDevices: devices,
+    notTried: notTried.length > 0 ? notTried : undefined,
+  };
 }
 
 async function examineOpen(
-  { node, archive }: Sandbox,
+  { node, archive, plugins, waitForLeases }: Sandbox,
   { token, clusterId }: NonNullable<Sandbox['open']>,
   examination: Examination,
 ): Promise<Partial<Rehearsal>> {
-  const { manifest, secret, namespace, signal } = examination;
+  const { manifest, signal } = examination;
   const expectedId = manifestIn(manifest)?.cluster.id;
   if (expectedId !== undefined && clusterId !== expectedId) {
     throw new Failure(
@@ -64,23 +74,46 @@ async function examineOpen(
   }
   const access = { node, token, signal };
   const mounted = await readMountedEngines(access);
+  const parts = await checkParts(access, mounted, plugins);
   const notTried = [
+    ...excusedAmong(parts),
     ...named('sealed or locked namespaces', mounted.closedNamespaces),
     ...checkEngines(archive, mounted, examination),
     ...(expectedId === undefined ? [`whether ${clusterId} is the right cluster: there is no manifest`] : []),
   ];
   requireSecretsKept(archive, await verifyStream(await takeSandboxSnapshot(node, token, signal)), mounted);
+  if (!(await waitForLeases())) notTried.push('leases: the sandbox was still loading them');
+  const faults = faultsAmong(parts);
+  // The known secret may be in a mount that does not work.
+  const result = faults.length > 0 ? { faults } : await readKnownSecrets(access, examination, mounted);
+  return { ...archive.contents, notTried, ...result };
+}
+
+const EXCUSES: Readonly<Record<Excuse, string>> = {
+  ExternalPlugin: 'what needs an external plugin',
+  NoData: 'empty mounts whose plugin the sandbox lacks',
+  BeingRemoved: 'mounts that were being disabled or moved',
+};
+
+function excusedAmong(parts: readonly CheckedPart[]): string[] {
+  const namesWith = (excuse: string): string[] => parts.flatMap((part) => (part.excuse === excuse ? part.name : []));
+  return Object.entries(EXCUSES).flatMap(([excuse, what]) => named(what, namesWith(excuse)));
+}
+
+async function readKnownSecrets(
+  access: SandboxAccess,
+  { secret, namespace }: Examination,
+  { closedNamespaces }: MountedEngines,
+): Promise<Partial<Rehearsal>> {
   const canary = await findCanary(access);
-  if (secret !== undefined) await requireSecret(access, { secret, namespace }, mounted.closedNamespaces);
-  const found = { ...archive.contents, notTried };
+  if (secret !== undefined) await requireSecret(access, { secret, namespace }, closedNamespaces);
   if (canary === undefined && secret === undefined)
     return {
-      ...found,
       level: 3,
       reason: 'NoKnownSecret',
       why: words`no known secret to read: name one with ${field('spec.backup.rehearsal.secretPath')}`,
     };
-  return { ...found, level: 4, ...(canary !== undefined && { canary: canary.toISOString() }) };
+  return { level: 4, ...(canary !== undefined && { canary: canary.toISOString() }) };
 }
 
 /**
@@ -91,7 +124,7 @@ async function examineOpen(
  */
 export function checkEngines(
   { engines = [] }: StateSummary,
-  { types, closedNamespaces }: MountedEngines,
+  { types, closedNamespaces }: Pick<MountedEngines, 'types' | 'closedNamespaces'>,
   { manifest, program }: Pick<Examination, 'manifest' | 'program'>,
 ): string[] {
   const readable = new Set(engines.filter(({ id }) => types.has(id)).map(({ namespace }) => namespace)).add(undefined);
@@ -108,9 +141,7 @@ export function checkEngines(
       'data of engines that are not mounted',
       missing.map(({ id }) => id),
     ),
-    ...(isMaker || isLaterVersion(program, maker)
-      ? []
-      : [`${maker}, which made the backup: the sandbox ran ${program}`]),
+    ...(isMaker ? [] : [`whether ${program} answers as ${maker} does, which made the backup`]),
   ];
 }
 

@@ -3,8 +3,9 @@ import * as z from 'zod';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { hideSecretValue } from '../../openbao/refusal.ts';
 import { apiPath } from '../../recovery/common/paths.ts';
+import { requestSandbox, type SandboxLogin } from '../../sandbox/login.ts';
 import { locate } from './locate.ts';
-import { requestSandbox, type SandboxLogin, sandboxTables } from './sandbox-backup.ts';
+import { sandboxTables } from './sandbox-backup.ts';
 
 /**
  * Looks for the known secret: as it is written and percent-decoded, from the root namespace and from the user's.

@@ -17,36 +17,10 @@ import {
 } from '../../archive/opened-backup.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
-import { onceSetUp } from '../../openbao/engine-setup.ts';
-import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
 import { compareNames } from '../../reader/folders.ts';
 import { apiPath, keysIn, type KvPath } from '../../recovery/common/paths.ts';
+import { requestSandbox, type SandboxLogin } from '../../sandbox/login.ts';
 import { sandboxStorage } from './sandbox-storage.ts';
-
-/** What a request to a sandbox takes. */
-export interface SandboxLogin {
-  readonly node: Pick<OpenBaoNode, 'request'>;
-  readonly token: string;
-  readonly signal: AbortSignal;
-}
-
-/** The sandbox is our own process, and KV version 1 cannot list in pages. This fits a folder of six million UUIDs. */
-const MAX_BYTES = 256 * 2 ** 20;
-
-/** A backup from during the upgrade of a KV engine makes the sandbox rewrite each of its secrets. */
-const UPGRADE_LIMIT_MS = 10 * 60_000;
-
-/** Sends a request to a sandbox. */
-export function requestSandbox(
-  { node, token, signal }: SandboxLogin,
-  method: string,
-  path: string,
-  options: RequestOptions = {},
-): Promise<unknown> {
-  const request = (): Promise<unknown> =>
-    node.request(method, path, { token, signal, maxBytes: MAX_BYTES, ...options });
-  return onceSetUp(request, UPGRADE_LIMIT_MS, signal);
-}
 
 /** The namespaces and mounts of a sandbox. */
 export function sandboxTables(sandbox: SandboxLogin): MountTables {

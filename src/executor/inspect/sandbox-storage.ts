@@ -3,6 +3,7 @@ import { isLastingEntry } from '../../archive/lasting-entries.ts';
 import { type MountStorage, type TableName, UnreadableEntry } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { keysIn } from '../../recovery/common/paths.ts';
+import { rawFolderOf } from '../../sandbox/login.ts';
 
 type Request = (method: string, path: string, query?: Record<string, string>) => Promise<unknown>;
 
@@ -15,13 +16,12 @@ export interface SandboxMount {
   readonly uuid: string | undefined;
 }
 
-const namespaceSchema = z.object({ data: z.object({ uuid: z.string() }) });
 const rawSchema = z.object({ data: z.object({ value: z.base64().nullable() }) });
 
 /** The lasting entries of a mount, read through `sys/raw`: no other endpoint returns a private key. */
 export async function sandboxStorage(request: Request, mount: SandboxMount): Promise<MountStorage> {
-  const { namespace, table, path, type, uuid = '' } = mount;
-  const root = `sys/raw/${await prefixOf(request, namespace)}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;
+  const { table, path, type } = mount;
+  const root = await rawFolderOf(request, mount);
   const below = async (folder: string): Promise<string[]> => {
     const keys: string[] = [];
     for (const name of keysIn(await request('LIST', root + folder))) {
@@ -45,11 +45,4 @@ export async function sandboxStorage(request: Request, mount: SandboxMount): Pro
     return Buffer.from(stored.value ?? '', 'base64');
   };
   return { keys, read };
-}
-
-async function prefixOf(request: Request, namespace: string): Promise<string> {
-  if (namespace === '') return '';
-  const segments = namespace.split('/').slice(0, -1);
-  const path = [...segments.slice(0, -1), 'sys/namespaces', ...segments.slice(-1)].join('/');
-  return `namespaces/${namespaceSchema.parse(await request('GET', path)).data.uuid}/`;
 }

@@ -219,7 +219,8 @@ function resultOf(
   { done, started }: Readonly<Record<'done' | 'started', string>>,
 ): RotationStepResult {
   const rehearsal = report?.rehearsal;
-  const why = failure ? sentence(failure) : whyNotConclusive(rehearsal, started);
+  // A mount or a policy that does not work is found only after the seal key has opened the backup.
+  const why = failure && rehearsal?.faults === undefined ? sentence(failure) : whyNotConclusive(rehearsal, started);
   return why === undefined
     ? {
         next: 'Completed',
@@ -233,10 +234,10 @@ type Rehearsal = NonNullable<JobOutcome['report']>['rehearsal'];
 
 function whyNotConclusive(rehearsal: Rehearsal, started: string): string | undefined {
   if (rehearsal === undefined) return 'its report was lost';
-  const { key, made, level, rootSealKeyId, why = '' } = rehearsal;
+  const { key, made, level, rootSealKeyId, faults, why = '' } = rehearsal;
   if (Date.parse(made) < Date.parse(started) || rootSealKeyId !== undefined)
     return `it found only the earlier backup ${key}`;
-  return level < 3 ? `the sandbox stayed sealed. ${why}` : undefined;
+  return level < 3 && faults === undefined ? `the sandbox stayed sealed. ${why}` : undefined;
 }
 
 /** The Job with that name, which is created from the CronJob if it is missing; undefined until it exists. */

@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os';
 import process from 'node:process';
+import { describePartFault } from '../../../api/faults.ts';
 import type { Inventory } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { about, nameOf } from '../../../archive/backup-names.ts';
@@ -174,7 +175,7 @@ const LEVELS = [
   'the backup was not read to its end',
   'the backup is complete, but OpenBao did not accept it',
   'OpenBao accepted the backup',
-  'OpenBao opened the backup, and its secrets engines are mounted',
+  'OpenBao opened the backup, and its mounts and policies work',
   'OpenBao opened the backup, and a known secret was read',
 ] as const;
 
@@ -210,6 +211,7 @@ function caveats({
   program,
   rootSealKeyId,
   older,
+  faults = [],
   repaired = [],
   notTried = [],
   damaged = [],
@@ -219,6 +221,7 @@ function caveats({
     ...(rootSealKeyId === undefined ? [] : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
     ...(older === undefined ? [] : [`  older backup ${older.result}: ${nameOf(older.key)}`]),
     ...repaired.map((each) => `  no longer damaged: ${nameOf(each)}`),
+    ...faults.map((fault) => words`  ${toned('bad', 'does not work:')} ${describePartFault(fault)}`),
     ...notTried.map((what) => words`  not tried: ${what}`),
     ...damaged.filter((other) => other !== key).map((newer) => `  ${newer} is newer, and damaged`),
   ];

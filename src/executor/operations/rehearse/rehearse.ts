@@ -1,9 +1,12 @@
+import type { PartFault } from '../../../api/faults.ts';
 import { programName } from '../../../api/product.ts';
 import { nameOf, nameToRestore, withKey } from '../../../archive/backup-names.ts';
 import { type BackupFacts, requireFacts } from '../../../archive/facts.ts';
 import { asFailure, describeFailure, Failure } from '../../../base/failure.ts';
+import { firstNames } from '../../../base/first-names.ts';
 import { sentences, type Words, words } from '../../../base/words.ts';
 import type { Sandbox } from '../../../sandbox/sandbox.ts';
+import { PROGRAM_SETTING } from '../../../sandbox/server.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { requireChecksumKey } from '../../inspect/checksum-key.ts';
 import { examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
@@ -133,6 +136,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
       ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal }).catch(sandbox.quoteLog)),
     };
     found = addMigrationGap(found, used);
+    if (found.faults !== undefined) throw partsFail(found.faults, program, used.maker);
   } catch (error) {
     signal.throwIfAborted();
     failure = withKey(key, asFailure(error));
@@ -143,6 +147,27 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
   const finished = input.now().toISOString();
   const why = failure === undefined ? {} : { why: failure.words };
   return { rehearsal: { key, made, finished, level, seconds, ...why, ...found }, failure };
+}
+
+/** Faults that an error names. The result above it lists them all. */
+const MAX_NAMED_FAULTS = 3;
+
+function partsFail(faults: readonly PartFault[], program: string, maker: string | undefined): Failure {
+  const names = firstNames(
+    faults.map(({ kind, name }) => `${kind} ${name}`),
+    MAX_NAMED_FAULTS,
+  );
+  const hint =
+    program === maker
+      ? sentences(
+          `${program} made the backup, so check these on the servers.`,
+          'Correct or remove them there, and back up again. The other data can be restored.',
+        )
+      : sentences(
+          `Correct or remove these on the servers before they run ${program}.`,
+          words`To rehearse with the program that made the backup, set ${PROGRAM_SETTING}.`,
+        );
+  return new Failure('rehearsal-failed', `${program} opened the backup, but cannot use: ${names}`, { hint });
 }
 
 /** A sandbox opens a backup with a disabled seal. The servers that have this configuration refuse it. */
