@@ -4,7 +4,15 @@ import { knownName } from './schema.ts';
 
 /** What a rehearsal asks for. Each is the noun that people read. */
 export type PartKind =
-  'secrets engine' | 'auth method' | 'policy' | 'password policy' | 'catalog' | 'database connection' | 'audit device';
+  | 'secrets engine'
+  | 'auth method'
+  | 'policy'
+  | 'password policy'
+  | 'catalog'
+  | 'database connection'
+  | 'audit device'
+  | 'group'
+  | 'backup of keys';
 
 /** A part that does not work, in a report. */
 export const partFaultSchema = z.object({

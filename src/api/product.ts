@@ -15,3 +15,11 @@ export function programName(product: Product = 'openbao', version = ''): string 
 export function cliOf(product: Product | undefined): 'bao' | 'vault' {
   return product === 'vault' ? 'vault' : 'bao';
 }
+
+/**
+ * Whether a program is the one that made a backup, both as {@link programName} has them. An adopted backup records no
+ * version, so only its product counts.
+ */
+export function isSameProgram(program: string, maker: string): boolean {
+  return `${program} `.startsWith(`${maker} `);
+}

@@ -11,6 +11,7 @@ import { productSchema } from './product.ts';
 import { protectionSchema, splitPoliciesSchema } from './protection.ts';
 import { knownName } from './schema.ts';
 import { tokenEndSchema } from './token-end.ts';
+import { upgradeRehearsalSchema } from './upgrade-rehearsal.ts';
 import { wouldDeleteSchema } from './would-delete.ts';
 
 const count = z.int().min(0);
@@ -338,6 +339,8 @@ const resultSchema = z.looseObject({
   /** For `restore` and `compare BACKUP live`: the keys that a restore puts back. Missing from older executors. */
   keys: keyChangesSchema.optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),
+  /** For `rehearse --upgrade-to`, in place of `rehearsal`. */
+  upgradeRehearsal: upgradeRehearsalSchema.optional().catch(undefined),
   /** The destination of `copy` after the run. */
   copy: copySchema.optional().catch(undefined),
 });

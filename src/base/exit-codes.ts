@@ -82,7 +82,8 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     name: 'rehearse',
     only: 'backup-executor',
     success: 'the rehearsal has passed; without keys, or in a Job, the backup may have stayed sealed',
-    general: OPEN,
+    general: [...OPEN, 'answers-differ'],
+    note: 'With --upgrade-to, the code is 2 if the new program is older, or the old one is missing.',
     also: {
       config: 'the unseal keys are wrong, a sandbox cannot start, or the backup stayed sealed despite --secret',
       'rehearsal-failed': 'the sandbox lacks data or the value of --secret, or a mount or a policy does not work there',

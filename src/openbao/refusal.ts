@@ -98,6 +98,7 @@ const REASONS = [
   // It is being disabled or moved.
   ['mount-tainted', /route entry (or namespace )?is tainted/],
   ['unsupported-path', /^unsupported path$/],
+  ['unsupported-operation', /^unsupported operation$/],
 ] as const;
 
 /** The `reason` of a failure that {@link refused} returns. */

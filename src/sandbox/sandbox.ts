@@ -46,7 +46,7 @@ export interface SandboxInput {
    */
   readonly isQuick?: boolean | undefined;
   /** The command that repeats the run in our image, for a machine that cannot run a sandbox. */
-  readonly containerCommand?: () => string;
+  readonly containerCommand?: (() => string) | undefined;
   /** The bytes of the backup. For a seal that needs a network, its beginning is read twice. */
   readonly chunks: () => Promise<AsyncIterable<Buffer>>;
   /** Called when the backup is verified, and when OpenBao has accepted it. */
@@ -62,6 +62,8 @@ export interface Sandbox {
   readonly open?: { readonly token: string; readonly clusterId: string } | undefined;
   /** Names of the backup's external plugins, which the sandbox does not run. */
   readonly plugins: readonly string[];
+  /** Names of the groups that it has found damaged at its start. Only its log shows that it has deleted them. */
+  readonly deletedGroups: readonly string[];
   /**
    * Reads the backup's audit devices, which the sandbox does not use. Call it last: the sandbox cannot be read
    * afterwards.
@@ -164,6 +166,7 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
     node,
     open,
     plugins: setup.plugins,
+    deletedGroups: [...server.log.deletedGroups],
     waitForLeases: () => waitForLeases(server, signal),
     ...auditQuestions(
       open && { ...open, server, input: serverInput },
@@ -181,7 +184,9 @@ function auditQuestions(
   entries: Buffer,
   signal: AbortSignal,
 ): Pick<Sandbox, 'readAuditDevices' | 'tryAuditOptions'> {
-  const unlessAborted = (): undefined => signal.throwIfAborted();
+  const unlessAborted = (): undefined => {
+    signal.throwIfAborted();
+  };
   let reading: Promise<AuditSettings[] | undefined> | undefined;
   const read = async (): Promise<AuditSettings[] | undefined> => {
     if (usedAuditTables(entries).length === 0) return [];

@@ -30,11 +30,13 @@ const GAVE_UP = /^panic:|^fatal error: stack overflow|error restoring leases/;
 
 const SETUP_BEGINS = /\[INFO\] +core: post-unseal setup starting/;
 const LEASES_LOADED = /\[INFO\] +expiration: lease restore complete/;
+const DELETES_GROUP = /\[WARN\] .*deleting corrupt group.* name="?(.*?)"? expected_namespace_id=/;
 
 /** What the log of a temporary server shows. */
 export class ServerLog {
   /** A server is active before it has loaded its leases, and shuts down later if one of them is broken. */
   isLoadingLeases = false;
+  readonly deletedGroups = new Set<string>();
   #failedSetups = 0;
   #hasGivenUp = false;
   readonly #errors: string[] = [];
@@ -65,6 +67,8 @@ export class ServerLog {
   #follow(line: string): void {
     if (SETUP_BEGINS.test(line)) this.isLoadingLeases = true;
     if (LEASES_LOADED.test(line)) this.isLoadingLeases = false;
+    const group = DELETES_GROUP.exec(line)?.[1];
+    if (group !== undefined) this.deletedGroups.add(group);
     if (NOT_OF_THE_DATA.test(line)) return;
     if (SETUP_FAILED.test(line)) this.#failedSetups += 1;
     if (GAVE_UP.test(line)) this.#hasGivenUp = true;

@@ -43,7 +43,7 @@ export interface Server extends AsyncDisposable {
   readonly node: OpenBaoNode;
   /** The last errors in its log. */
   readonly errors: () => string;
-  readonly log: Readonly<Pick<ServerLog, 'cannotLoad' | 'isLoadingLeases'>>;
+  readonly log: Readonly<Pick<ServerLog, 'cannotLoad' | 'isLoadingLeases' | 'deletedGroups'>>;
   readonly hasEnded: () => boolean;
   /** Resolves when it has logged that a snapshot is on its disk, five seconds before it opens that data. */
   readonly restored: Promise<void>;

@@ -15,6 +15,7 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
     archive,
     ...(await serve(snapshot, input)),
     plugins: [],
+    deletedGroups: [],
     quoteLog,
     // The fake has no leases, and one version.
     waitForLeases: () => Promise.resolve(true),

@@ -7,6 +7,7 @@ import { Failure } from '../../base/failure.ts';
 import { flag, words } from '../../base/words.ts';
 import type { EndedRun } from './ended-run.ts';
 import { type CommandMetrics, type Labels, type MetricName, MetricValues } from './metric-values.ts';
+import { isTrialRun } from './options.ts';
 
 const METRICS = { ...CLUSTER_METRICS, ...FILE_METRICS };
 
@@ -21,9 +22,8 @@ export async function saveMetrics(
   run: EndedRun,
 ): Promise<void> {
   const cluster = { namespace: settings.namespace ?? 'default', name: settings.cluster ?? '' };
-  // A dry run has done nothing, and the bucket's past shows nothing about the present backups: neither may end an
-  // alert.
-  if (run.options.dryRun === true || run.data?.asOf !== undefined) return;
+  // The bucket's past shows nothing about the present backups, so it must not end an alert.
+  if (isTrialRun(run.options) || run.data?.asOf !== undefined) return;
   if (metrics.isAboutOthers?.(run, cluster) === true) return;
   const values = readValues(path, cluster, metrics.mayReplaceFile === true);
   metrics.update(values, run, settings);

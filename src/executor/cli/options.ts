@@ -34,7 +34,8 @@ type WithValue =
   | 'preRestoreBackup'
   | 'secretVersion'
   | 'since'
-  | 'to';
+  | 'to'
+  | 'upgradeTo';
 
 /** The options that can be given several times. */
 type Repeatable = 'except' | 'managed' | 'only';
@@ -62,4 +63,9 @@ export interface CommandOption {
   readonly isRepeatable?: true;
   /** The page of the help that shows it, in place of that of its command. */
   readonly topic?: HelpTopic;
+}
+
+/** Whether a run only tries something out, so that it must neither raise an alert nor end one. */
+export function isTrialRun({ dryRun, upgradeTo }: Options): boolean {
+  return dryRun === true || upgradeTo !== undefined;
 }

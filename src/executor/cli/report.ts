@@ -1,5 +1,6 @@
 import { firstLosses } from '../../api/losses.ts';
 import type { ExecutorReport, ReportedFailure, ReportedResult } from '../../api/report.ts';
+import { MAX_NAMED_AFFECTED, type UpgradeRehearsal } from '../../api/upgrade-rehearsal.ts';
 import type { Failure } from '../../base/failure.ts';
 import { KUBERNETES, renderAll, type Unworded } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
@@ -39,6 +40,7 @@ const ESSENTIAL = [
   'keys',
   'verified',
   'rehearsal',
+  'upgradeRehearsal',
   'copy',
   'held',
   'server',
@@ -134,7 +136,7 @@ function withFewerLosses(whole: ExecutorReport): ExecutorReport[] {
 }
 
 function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
-  const { failure, held, rehearsal, inventory } = report;
+  const { failure, held, rehearsal, upgradeRehearsal, inventory } = report;
   const half = Math.max(limit / 2, 80);
   const shortened = (text: string | undefined): string | undefined => text && truncate(text, half);
   return {
@@ -144,6 +146,7 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
     }),
     ...(held && { held: { ...held, message: truncate(held.message, limit) } }),
     ...(inventory?.sealKeys && { inventory: { ...inventory, sealKeys: firstOf(inventory.sealKeys, half) } }),
+    ...(upgradeRehearsal && { upgradeRehearsal: withFirstDifferences(upgradeRehearsal, limit) }),
     ...(rehearsal && {
       rehearsal: {
         ...rehearsal,
@@ -159,6 +162,25 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
         ),
       },
     }),
+  };
+}
+
+/** The operator needs the count and the digest. The log has the rest. */
+function withFirstDifferences(result: UpgradeRehearsal, limit: number): UpgradeRehearsal {
+  const short = (text: string): string => truncate(text, Math.max(limit / 4, 80));
+  const differences = result.differences.map((each) => ({
+    ...each,
+    subject: short(each.subject),
+    before: each.before && short(each.before),
+    after: short(each.after),
+    policies: firstOf(each.policies?.map(short), limit / 4),
+    who: each.who?.slice(0, MAX_NAMED_AFFECTED).map(short),
+  }));
+  return {
+    ...result,
+    differences: firstOf(differences, limit) ?? [],
+    leftOut: firstOf(result.leftOut?.map(short), limit / 4),
+    notAsked: undefined,
   };
 }
 

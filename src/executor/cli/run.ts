@@ -19,6 +19,7 @@ import { flagsOfJob, flagsOfRun } from './command-words.ts';
 import type { EndedRun } from './ended-run.ts';
 import type { NotifiedRun } from './notify/message.ts';
 import type { Options } from './options.ts';
+import { isTrialRun } from './options.ts';
 import { Output } from './output.ts';
 import { fitReport, reportOf } from './report.ts';
 
@@ -168,7 +169,7 @@ async function reportToUrls(
   const { notifies } = command;
   const { options } = input;
   const { env } = input.process;
-  if (notifies === undefined || options.dryRun === true) return;
+  if (notifies === undefined || isTrialRun(options)) return;
   const variables = [...Object.values(NOTIFY_VARIABLES[notifies.variables]), CRON_JOB_VARIABLE];
   if (!variables.some((name) => env[name])) return;
   const scheduled = notifies.isScheduled?.(settings) ?? options.scheduled === true;

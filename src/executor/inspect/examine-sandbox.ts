@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { describeAuditDevice } from '../../api/audit-device.ts';
 import { CANARY_PATH, readCanary } from '../../api/canary.ts';
 import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
-import { programName } from '../../api/product.ts';
+import { isSameProgram, programName } from '../../api/product.ts';
 import type { ReportedRehearsal } from '../../api/report.ts';
 import { type BackupFacts, manifestIn } from '../../archive/facts.ts';
 import type { StateSummary } from '../../archive/state.ts';
@@ -28,6 +28,8 @@ export interface Examination {
   readonly secret: string | undefined;
   /** The user's namespace, in which `secret` is looked for too. */
   readonly namespace: string;
+  /** Further questions for the rehearsal of an upgrade. They come after the checks, since they write. */
+  readonly interview?: ((sandbox: SandboxAccess, parts: readonly CheckedPart[]) => Promise<void>) | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -50,12 +52,20 @@ export async function examineSandbox(sandbox: Sandbox, examination: Examination)
     named('external plugins', sandbox.plugins),
     found.notTried ?? [],
   ].flat();
-  const faults = faultsAmong([found.faults ?? [], refused ?? []].flat());
+  const faults = faultsAmong([found.faults ?? [], refused ?? [], sandbox.deletedGroups.map(deletedGroup)].flat());
   return {
     ...found,
     ...(faults.length > 0 && { faults, level: 2, reason: undefined, why: undefined }),
     auditDevices: devices,
     notTried: notTried.length > 0 ? notTried : undefined,
+  };
+}
+
+function deletedGroup(name: string): CheckedPart {
+  return {
+    kind: 'group',
+    name,
+    problem: 'the server deletes its entry in another namespace, which ends memberships there',
   };
 }
 
@@ -86,6 +96,7 @@ async function examineOpen(
   const faults = faultsAmong(parts);
   // The known secret may be in a mount that does not work.
   const result = faults.length > 0 ? { faults } : await readKnownSecrets(access, examination, mounted);
+  await examination.interview?.(access, parts);
   return { ...archive.contents, notTried, ...result };
 }
 
@@ -125,15 +136,14 @@ async function readKnownSecrets(
 export function checkEngines(
   { engines = [] }: StateSummary,
   { types, closedNamespaces }: Pick<MountedEngines, 'types' | 'closedNamespaces'>,
-  { manifest, program }: Pick<Examination, 'manifest' | 'program'>,
+  { manifest, program, interview }: Pick<Examination, 'manifest' | 'program' | 'interview'>,
 ): string[] {
   const readable = new Set(engines.filter(({ id }) => types.has(id)).map(({ namespace }) => namespace)).add(undefined);
   const missing = engines.filter(
     ({ id, namespace }) => !types.has(id) && (closedNamespaces.length === 0 || readable.has(namespace)),
   );
   const maker = programName(manifest.product, manifest.openbao.version);
-  // Adopted backups do not record the version.
-  const isMaker = `${program} `.startsWith(`${maker} `);
+  const isMaker = isSameProgram(program, maker);
   if (missing.length > 0 && !isMaker && !isLaterVersion(program, maker))
     throw enginesMissing(program, missing.length, engines.length);
   return [
@@ -141,7 +151,9 @@ export function checkEngines(
       'data of engines that are not mounted',
       missing.map(({ id }) => id),
     ),
-    ...(isMaker ? [] : [`whether ${program} answers as ${maker} does, which made the backup`]),
+    ...(isMaker || interview !== undefined
+      ? []
+      : [`whether ${program} answers as ${maker} does, which made the backup`]),
   ];
 }
 

@@ -24,6 +24,7 @@ import { type Command, type CommandInput, LOCATION_SETTINGS, SANDBOX_SETTINGS, S
 import { choseOlder, REHEARSAL_METRICS } from '../rehearsal-metrics.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { withNextOlder } from '../with-backup.ts';
+import { runUpgradeRehearsal } from './rehearse-upgrade.ts';
 
 /** `rehearse`: shows that a backup can be restored, and how long that takes. */
 export const rehearseCommand: Command = {
@@ -47,7 +48,14 @@ export const rehearseCommand: Command = {
     'verifiedLast',
     'metricsFile',
   ],
-  options: [BEFORE, WITHOUT_MANIFEST],
+  options: [
+    BEFORE,
+    WITHOUT_MANIFEST,
+    {
+      flags: '--upgrade-to <program>',
+      description: 'also open the backup with this newer bao or vault, and list the answers that differ',
+    },
+  ],
   examples: [
     {
       comment: 'Does this snapshot open?',
@@ -60,10 +68,11 @@ export const rehearseCommand: Command = {
   ],
   run: async (input) => {
     const { settings, env, now, log, progress, signal } = input;
-    const settingsFor = sandboxSettingsFor(input);
-    if (!mayUnseal(settings)) requireNoSecret(settings, '--seal-file is missing');
     // Free the disk space of killed runs before it is measured.
     await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
+    if (input.options.upgradeTo !== undefined) return runUpgradeRehearsal(input, input.options.upgradeTo);
+    const settingsFor = sandboxSettingsFor(input);
+    if (!mayUnseal(settings)) requireNoSecret(settings, '--seal-file is missing');
     await using source = await openSource(input);
     const selector = { ...source.selector, ignorePredecessor: true };
     const tried = await rehearse({

@@ -5,11 +5,11 @@ import { type BackupFacts, requireFacts } from '../../../archive/facts.ts';
 import { asFailure, describeFailure, Failure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
 import { sentences, type Words, words } from '../../../base/words.ts';
-import type { Sandbox } from '../../../sandbox/sandbox.ts';
+import type { Sandbox, SandboxInput } from '../../../sandbox/sandbox.ts';
 import { PROGRAM_SETTING } from '../../../sandbox/server.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { requireChecksumKey } from '../../inspect/checksum-key.ts';
-import { examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
+import { type Examination, examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import type { SearchedBackup } from '../open-backup.ts';
@@ -19,7 +19,7 @@ import { disabledSealAdvice, type SandboxSettings, type SettingsFor } from '../o
 export type { Rehearsal };
 
 /** What a rehearsal works with. */
-export interface RehearsalInput {
+export interface RehearsalInput extends Pick<Examination, 'interview'>, Pick<SandboxInput, 'isQuick'> {
   readonly reader: SnapshotReader;
   /** The newest backup first: an older one is used only if the one before it is damaged, or does not load. */
   readonly backups: AsyncIterable<SearchedBackup>;
@@ -56,7 +56,8 @@ export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> 
   for await (const { manifest, skipped } of input.backups) {
     unusable.push(...skipped);
     for (const { failure } of skipped) input.log(describeFailure(failure));
-    const result = await tryBackup(input, manifest);
+    input.log(`restoring ${nameOf(manifest.key)} into a sandbox without a network`);
+    const result = await rehearseBackup(input, manifest);
     tried.push(result);
     const { failure } = result;
     if (failure === undefined || !(isDamage(failure) || isUnloadable(failure))) break;
@@ -104,8 +105,12 @@ function offerOlderBackup(failure: Failure, { key, level }: Rehearsal): Failure 
 
 type Level = Rehearsal['level'];
 
-async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<RehearsalResult> {
-  const { reader, secret, namespace, log, progress, signal } = input;
+/** Restores one backup into a sandbox, and checks it. */
+export async function rehearseBackup(
+  input: Omit<RehearsalInput, 'backups'>,
+  manifest: BackupFacts,
+): Promise<RehearsalResult> {
+  const { reader, isQuick, log, progress, signal } = input;
   const { key } = manifest;
   let level: Level = 0;
   let seconds = 0;
@@ -113,12 +118,12 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
   let failure: Failure | undefined;
   let sandbox: Sandbox | undefined;
   try {
-    log(`restoring ${nameOf(key)} into a sandbox without a network`);
     const settings = await input.settingsFor(manifest, reader);
     const began = performance.now();
     const { used, ...opened } = await openWithEitherSeal(settings, {
       chunks: async () => counted(await reader.read(key, signal), (read) => progress(read, manifest.bytes)),
       onStage: (stage) => (level = stage === 'verified' ? 1 : 2),
+      isQuick,
       signal,
     });
     ({ sandbox } = opened);
@@ -133,7 +138,7 @@ async function tryBackup(input: RehearsalInput, manifest: BackupFacts): Promise<
     found = { program, ...(rootKeyId !== sealKeyId && { rootSealKeyId: rootKeyId }) };
     found = {
       ...found,
-      ...(await examineSandbox(sandbox, { manifest, program, secret, namespace, signal }).catch(sandbox.quoteLog)),
+      ...(await examineSandbox(sandbox, { ...input, manifest, program }).catch(sandbox.quoteLog)),
     };
     found = addMigrationGap(found, used);
     if (found.faults !== undefined) throw partsFail(found.faults, program, used.maker);

@@ -1,0 +1,124 @@
+/** The entities of a backup, and what the templates of policies and roles yield for them. */
+import * as z from 'zod';
+import { stringsIn } from './ask.ts';
+import { labelOfItem, type StoredItem } from './stored-items.ts';
+
+const metadataSchema = z.record(z.string(), z.string()).nullish();
+const namedSchema = z.object({
+  id: z.string(),
+  name: z.string(),
+  metadata: metadataSchema,
+  custom_metadata: metadataSchema,
+});
+const aliasesSchema = z.array(namedSchema.extend({ mount_accessor: z.string() })).nullish();
+
+type Named = z.output<typeof namedSchema>;
+
+/** The name of an entity in one auth method. */
+export type EntityAlias = NonNullable<z.output<typeof aliasesSchema>>[number];
+
+/** An entity that is not disabled. */
+export interface ActiveEntity extends Named {
+  readonly label: string;
+  readonly namespace: string;
+  readonly aliases: readonly EntityAlias[];
+  /** Also those that it is in through others. */
+  readonly groups: readonly Named[];
+  /** Its own and those of its groups, each after the path of its namespace. */
+  readonly policies: readonly string[];
+}
+
+/** The entities among the items that a server has read. A disabled one can do nothing. */
+export function activeEntitiesAmong(items: readonly StoredItem[]): ActiveEntity[] {
+  const withNoun = (noun: string): StoredItem[] => items.filter(({ kind }) => kind.noun === noun);
+  const parse = ({ mount, fields }: StoredItem): Named & Pick<ActiveEntity, 'policies'> => ({
+    ...namedSchema.parse(fields),
+    policies: stringsIn(fields.policies).map((name) => mount.namespace + name.toLowerCase()),
+  });
+  const allGroups = new Map(withNoun('group').map((item) => [item.name, parse(item)]));
+  return withNoun('entity')
+    .filter(({ fields }) => fields.disabled !== true)
+    .map((item) => {
+      const own = parse(item);
+      const groups = stringsIn(item.fields.group_ids).flatMap((id) => allGroups.get(id) ?? []);
+      const aliases = aliasesSchema.parse(item.fields.aliases) ?? [];
+      return {
+        ...own,
+        label: labelOfItem(item) + loginNameOf(own, aliases),
+        namespace: item.mount.namespace,
+        aliases,
+        groups,
+        policies: [own, ...groups].flatMap(({ policies }) => policies),
+      };
+    });
+}
+
+/** A login gives a new entity a random name. The name of an AppRole's alias is its role ID, which is not shown. */
+function loginNameOf({ name }: Named, [alias]: readonly EntityAlias[]): string {
+  if (alias === undefined || !name.startsWith('entity_')) return '';
+  const known = alias.metadata?.role_name ?? alias.metadata?.service_account_name;
+  if (known === undefined && alias.mount_accessor.startsWith('auth_approle')) return '';
+  return ` (${known ?? alias.name})`;
+}
+
+/** Matches each placeholder of a template. */
+export const PLACEHOLDERS = /\{\{(.*?)\}\}/gs;
+
+/** Whether a text has a placeholder. */
+export function isTemplate(text: string): boolean {
+  return text.includes('{{');
+}
+
+/** A template with the values of one entity. */
+export interface FilledTemplate {
+  readonly text: string;
+  /**
+   * The kinds of characters in those values, besides small letters, digits and hyphens. Versions differ in which they
+   * accept.
+   */
+  readonly shape: string;
+}
+
+/** Fills a template; undefined if a value is missing, for which a server drops the rule. */
+export function fillTemplate(template: string, entity: ActiveEntity | undefined): FilledTemplate | undefined {
+  const values: (string | undefined)[] = [];
+  const text = template.replace(PLACEHOLDERS, (_whole, selector: string) => {
+    values.push(entity && valueOf(selector.trim(), entity));
+    return values.at(-1) ?? '';
+  });
+  if (values.includes(undefined)) return undefined;
+  const kinds = values.map((value = '') =>
+    value === ''
+      ? '0'
+      : value
+          .replace(/[a-z\d-]/g, '')
+          .replace(/[A-Z]/g, 'A')
+          .replace(/\P{ASCII}/gu, 'u'),
+  );
+  return { text, shape: kinds.map((each) => [...new Set(each)].sort().join('')).join('a') };
+}
+
+const SELECTOR = /^identity\.(?:entity(?:\.aliases\.([^.]+))?|groups\.(id|name)s\.([^.]+))\.(.+)$/s;
+
+function valueOf(selector: string, entity: ActiveEntity): string | undefined {
+  const [, accessor, groupField, group, field = ''] = SELECTOR.exec(selector) ?? [];
+  if (accessor !== undefined)
+    return fieldOf(
+      entity.aliases.find((alias) => alias.mount_accessor === accessor),
+      field,
+    );
+  if (groupField !== undefined)
+    return fieldOf(
+      entity.groups.find((each) => fieldOf(each, groupField) === group),
+      field,
+    );
+  return fieldOf(entity, field);
+}
+
+function fieldOf(named: Named | undefined, field: string): string | undefined {
+  if (named === undefined) return undefined;
+  if (field === 'id' || field === 'name') return named[field];
+  const [map, ...key] = field.split('.');
+  const value = map === 'metadata' || map === 'custom_metadata' ? named[map]?.[key.join('.')] : undefined;
+  return typeof value === 'string' ? value : undefined;
+}

@@ -1,0 +1,46 @@
+/**
+ * The paths of policies, in which `+` is one segment and a last `*` is any rest. These functions only choose the paths
+ * to ask for: what is allowed there is always the server's answer.
+ */
+
+/** Stands where a pattern allows anything. */
+const ANY = 'x0x';
+
+/** The beginning of a pattern up to its first wildcard, without a slash at its end. */
+export function fixedPartOf(pattern: string): string {
+  return pattern.replace(/(^|\/)\+(\/.*)?$|\/?\*?$/s, '');
+}
+
+/** Whether a pattern covers a path. */
+export function coversPath(pattern: string, path: string): boolean {
+  const isGlob = pattern.endsWith('*');
+  const stem = isGlob ? pattern.slice(0, -1) : pattern;
+  if (!stem.includes('+')) return isGlob ? path.startsWith(stem) : path === stem;
+  const [wanted, given] = [stem.split('/'), path.split('/')];
+  if (isGlob ? given.length < wanted.length : given.length !== wanted.length) return false;
+  return wanted.every((segment, at) => {
+    const actual = given[at] ?? '';
+    return segment === '+' || (isGlob && at === wanted.length - 1 ? actual.startsWith(segment) : actual === segment);
+  });
+}
+
+function sampleOf(pattern: string): string {
+  return pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*$/g, ANY);
+}
+
+/** A path that a pattern covers, and for `folder/*` also the folder. None has a slash at its end. */
+export function samplePathsOf(pattern: string): string[] {
+  const patterns = pattern.endsWith('/*') ? [pattern, pattern.slice(0, -1)] : [pattern];
+  return patterns.map((each) => sampleOf(each).replace(/\/$/, '')).filter(Boolean);
+}
+
+/** A path that both patterns cover, where a server has to choose between their rules; undefined if there is none. */
+export function sharedPathOf(one: string, other: string): string | undefined {
+  const [first, second] = [one.split('/'), other.split('/')];
+  const narrowness = (segment = '+'): number =>
+    segment === '+' ? 0 : segment.endsWith('*') ? segment.length : Infinity;
+  const path = Array.from({ length: Math.max(first.length, second.length) }, (_none, at) =>
+    sampleOf((narrowness(first[at]) >= narrowness(second[at]) ? first[at] : second[at]) ?? '+'),
+  ).join('/');
+  return coversPath(one, path) && coversPath(other, path) ? path.replace(/\/$/, '') : undefined;
+}

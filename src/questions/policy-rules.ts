@@ -1,0 +1,58 @@
+/** The rules in the text of an ACL policy. */
+import { isRecord } from '../base/json.ts';
+import { parseConfiguration } from '../sandbox/hcl.ts';
+import { HclError } from '../sandbox/hcl-tokens.ts';
+import { stringsIn } from './ask.ts';
+
+/** One block `path` of a policy. */
+export interface PolicyRule {
+  /** Name of its policy, after the path of the namespace. */
+  readonly policy: string;
+  /** As it is written, after the path of the namespace. */
+  readonly pattern: string;
+  readonly isDeny: boolean;
+  readonly parameters: readonly ParameterRule[];
+}
+
+/** The values that a rule allows or denies for one parameter of a request. */
+export interface ParameterRule {
+  readonly list: (typeof PARAMETER_LISTS)[number];
+  readonly name: string;
+  readonly values: readonly unknown[];
+}
+
+const PARAMETER_LISTS = ['allowed_parameters', 'denied_parameters'] as const;
+
+/** The rules of all policies, by the names of those. */
+export type RulesByPolicy = ReadonlyMap<string, readonly PolicyRule[]>;
+
+/** Reads a policy in HCL or JSON; undefined if that fails. */
+export function rulesOfPolicy(
+  policy: Readonly<Record<'namespace' | 'name' | 'text', string>>,
+): PolicyRule[] | undefined {
+  const { namespace, name, text } = policy;
+  try {
+    const blocks = itemsOf(parseConfiguration(text)).filter(([key]) => key.toLowerCase() === 'path');
+    return blocks
+      .flatMap(([, block]) => itemsOf(block))
+      .map(([path, body]) => {
+        const fields = Object.fromEntries(itemsOf(body));
+        return {
+          policy: namespace + name,
+          pattern: namespace + path.replace(/^\//, ''),
+          isDeny: [fields.policy, ...stringsIn(fields.capabilities)].includes('deny'),
+          parameters: PARAMETER_LISTS.flatMap((list) =>
+            itemsOf(fields[list]).map(([parameter, values]) => ({ list, name: parameter, values: [values].flat() })),
+          ),
+        };
+      });
+  } catch (error) {
+    if (error instanceof HclError) return undefined;
+    throw error;
+  }
+}
+
+/** The items of one block, or of a list of blocks. */
+function itemsOf(blocks: unknown): [string, unknown][] {
+  return [blocks].flat().flatMap((block) => (isRecord(block) ? Object.entries(block) : []));
+}
