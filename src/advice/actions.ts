@@ -1,6 +1,7 @@
 /** What the operator and the plugin advise people to do, as data, and the one place where that becomes a command. */
 import { acceptDisksAnnotation } from '../api/cluster/disk-check.ts';
 import { choiceAnnotation } from '../api/cluster/init-from.ts';
+import { ACCEPTED_DIFFERENCES } from '../api/cluster/upgrade.ts';
 import { sh, shellWords, withOperands } from '../base/shell.ts';
 import { forReader, type Phrase } from '../base/words.ts';
 import { ADMIN_TOKEN, adminTokenSecret } from '../model/administrator.ts';
@@ -205,6 +206,10 @@ function commandsWith(flags: readonly string[]) {
       const patch = JSON.stringify([{ op: 'add', path: '/spec/initFrom/source', value: source }]);
       return `${kubectl`patch openbaocluster ${cluster} --type=json --patch=${patch}`} && ${choose}`;
     },
+
+    // Upgrades
+    acceptDifferences: ({ cluster, digest }: OfCluster & { digest: string }) =>
+      kubectl`annotate openbaocluster ${cluster} --overwrite ${`${ACCEPTED_DIFFERENCES}=${digest}`}`,
 
     // Seal keys
     saveSealKey: ({ cluster, file = 'FILE' }: OfAnyCluster & { file?: string }) =>

@@ -18,6 +18,8 @@ export interface Offer {
 export interface Advice {
   /** Description of the problem. */
   readonly says: string;
+  /** A list below it. */
+  readonly items?: readonly string[];
   /** Comes before the actions. */
   readonly offer?: Offer;
   /** Disks of the cluster that no member runs on. */
@@ -47,7 +49,10 @@ export interface WordedOffer {
 }
 
 /** {@link Advice} as the plugin prints it. The fields are in its JSON output. */
-export interface WordedAdvice extends Pick<Advice, 'says' | 'givenUp' | 'unusedDisks' | 'comesLast' | 'isStale'> {
+export interface WordedAdvice extends Pick<
+  Advice,
+  'says' | 'items' | 'givenUp' | 'unusedDisks' | 'comesLast' | 'isStale'
+> {
   /** Those of `choice` come first. Only one of these is to be run. */
   readonly commands: readonly string[];
   readonly choice?: WordedOffer;
@@ -106,9 +111,10 @@ export function lossItems({ losses = [], moreLosses = 0 }: LossList): string[] {
 }
 
 /** Words advice as the message of a condition, which ends with each command on a line of its own. */
-export function conditionMessage({ says, offer, givenUp, actions }: Advice, namespace: string): string {
+export function conditionMessage({ says, items = [], offer, givenUp, actions }: Advice, namespace: string): string {
   const flags = [`--namespace=${namespace}`];
   const lines = [
+    ...items.map((item) => `- ${oneLine(item)}`),
     ...(offer ? [String(describeOffer(wordOffer(offer, flags)))] : []),
     ...(givenUp ? [GIVES_UP, ...lossItems(givenUp).map((item) => `- ${item}`)] : []),
     ...actions.map((each) => commandOf(each, flags)),

@@ -41,6 +41,7 @@ import {
   unfinishedRotation,
 } from './on-seal-keys.ts';
 import { adviceOnUnusedDisks, hintOnUnusedDisks } from './on-unused-disks.ts';
+import { adviceOnVersion } from './on-upgrades.ts';
 import { conditionOf, GRACE_PERIOD_MS, makesNoBackup, millisecondsSince, type Subject } from './subject.ts';
 
 /** What needs attention, the most urgent first. */
@@ -147,7 +148,7 @@ const DATA_AT_RISK: ReadonlySet<Reason<'Stalled'> | undefined> = new Set([
 
 function adviceOnCluster(subject: Subject, lacksSealKey: boolean): Advice[] {
   const stall = blockingStall(subject.status.conditions);
-  const onStall = adviceOnStall(stall, subject);
+  const onStall = adviceOnVersion(stall, subject) ?? adviceOnStall(stall, subject);
   // Advice on members restarts or deletes them.
   if (lacksSealKey || DATA_AT_RISK.has(stall?.reason)) return onStall;
   const onMembers = adviceOnMembers(subject);

@@ -66,6 +66,7 @@ const FIXES: Fixes<ConditionType> = {
   MemberStuck: [edit],
   NotServing: [showLeaderLog, edit],
   HandOverFailed: [showStandbyLogs, edit],
+  NotRehearsed: [({ names }) => action('describe', { kind: 'job', name: names.upgradeRehearsal }), edit],
   NetworkClosed: [edit],
   SecretNotUsable: [fixSecrets],
   AudienceMismatch: [

@@ -30,6 +30,7 @@ export const EVENTS = {
   TokenIssuerKept: 'After a restore, the operator could not check or change the JWT logins.',
   TokenIssuerUpdated: 'After a restore, a JWT login trusts this Kubernetes cluster instead of the old one.',
   TokenKeysUpdated: 'The operator added signing keys of Kubernetes to a JWT auth method.',
+  UpgradeWithoutBackup: 'An upgrade has begun, and there is no backup from the last 15 minutes.',
 } as const satisfies ReasonTexts;
 
 /** The reason of an event. The operator can record only those that the reference explains. */

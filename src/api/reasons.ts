@@ -196,13 +196,16 @@ export const CLUSTER_CONDITIONS = {
       Snapshot: 'The backup is being made.',
       SnapshotFailed:
         'The backup failed, so no member is replaced. Fix the problem in the message: the upgrade then continues.',
+      Rehearsing: 'The old and the new version open that backup, and get the same questions.',
+      AnswersDiffer: 'The new version [answers otherwise](../run/upgrades.md#if-answers-differ). Also sets `Stalled`.',
+      NotRehearsed: 'The rehearsal has failed, or cannot start. Fix the problem in the message. Also sets `Stalled`.',
       SealKeyRotating:
         'The upgrade waits for the [rotation of the seal key](../run/seal-key.md#rotate-it), for at most 15 minutes.',
       BackupRunning: 'The upgrade waits for another backup.',
       MembersMissing: 'Not all members are ready. Fix the one in the message first.',
       NoLeader:
         'Without a leader no backup can be made. ' +
-        'Fix that, or set `preUpgradeSnapshot: false` if the new version is the fix.',
+        'Fix that, or turn off `preUpgradeSnapshot` and `rehearse` if the new version is the fix.',
       Downgrade:
         'The data was written by a newer version. [Roll back](../run/upgrades.md#roll-back) with a backup. ' +
         'Also sets `Stalled`.',

@@ -90,6 +90,13 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     },
   },
   {
+    name: 'rehearse',
+    only: 'kubectl openbao',
+    success: 'no answer differs',
+    general: [...OPEN, 'answers-differ'],
+    also: { config: 'the new version is older, or its image cannot be pulled' },
+  },
+  {
     name: 'browse',
     success: 'the backup has the path, which may be one secret, an empty engine, or a mount that cannot be listed',
     general: OPEN,

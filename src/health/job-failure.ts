@@ -2,6 +2,7 @@ import { isTruncatedReport } from '../api/report.ts';
 import type { Job, JobCondition, Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/object.ts';
 import { startProblemOf } from '../model/members.ts';
+import { NEXT_PROGRAM_COPIER, PROGRAM_COPIER } from '../model/sandbox-programs.ts';
 
 type Container = NonNullable<Pod['spec']>['containers'][number];
 /** How a container ended. */
@@ -23,8 +24,6 @@ export const EXECUTOR = 'backup';
 export function executorIn({ spec }: Pick<Job, 'spec'>): Container | undefined {
   return spec?.template.spec?.containers.find(({ name }) => name === EXECUTOR);
 }
-/** Name of the init container that copies the server's program out of its image, for a rehearsal. */
-export const PROGRAM_COPIER = 'openbao';
 /** Containers that runs are judged by: others in the pod are sidecars. */
 const PROGRAMS: ReadonlySet<string> = new Set([EXECUTOR, 'verification']);
 
@@ -107,7 +106,11 @@ function initFailure(pod: Stored<Pod> | undefined): Cause | undefined {
   );
   if (failed === undefined) return undefined;
   const message = `init container ${failed.name} failed: ${describeExit(failed.state?.terminated)}`;
-  return { code: 'no-report', message, ...(failed.name === PROGRAM_COPIER && { hint: COPIER_HINT }) };
+  return {
+    code: 'no-report',
+    message,
+    ...([PROGRAM_COPIER, NEXT_PROGRAM_COPIER].includes(failed.name) && { hint: COPIER_HINT }),
+  };
 }
 
 /** Native sidecars are listed among the init containers, and may end in any way. */

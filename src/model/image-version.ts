@@ -8,6 +8,13 @@ export function versionOf(image: string): string | undefined {
   return semver.parse(tag)?.version;
 }
 
+/** The image with another version from the same repository. */
+export function withImageVersion(image: string, version: string): string {
+  if (versionOf(image) === version) return image;
+  const [, repository, prefix = ''] = /^(.*?)(?::(v(?=\d))?[^:/@]+)?(?:@.*)?$/s.exec(image) ?? [];
+  return `${repository}:${prefix}${version}`;
+}
+
 /**
  * Whether two images are the same release, if perhaps from different registries: a mirror may be configured later.
  * Where there is a tag, its digest may be known to one side only.

@@ -24,6 +24,8 @@ export interface ClusterNames {
   readonly backup: string;
   /** The Job that makes the snapshot before an upgrade. */
   readonly preUpgrade: string;
+  /** The Job that opens that snapshot with both versions. */
+  readonly upgradeRehearsal: string;
   /** The Job that runs the user's own check before new members take over. */
   readonly verification: string;
   /** The Job that lists the backups in the target. */
@@ -76,6 +78,7 @@ export function namesOf({ metadata }: Pick<OpenBaoCluster, 'metadata'>, members 
     admin: `${name}-admin`,
     backup: `${name}-backup`,
     preUpgrade: `${name}-pre-upgrade`,
+    upgradeRehearsal: `${name}-upgrade-rehearsal`,
     verification: `${name}-verification`,
     search: `${name}-find`,
     inventory: `${name}-inventory`,
@@ -125,6 +128,7 @@ export type Component =
   | 'restore'
   | 'partial-restore'
   | 'rehearsal'
+  | 'upgrade-rehearsal'
   | 'isolation'
   | 'copy';
 

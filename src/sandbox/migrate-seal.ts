@@ -9,7 +9,7 @@ import { makeRootToken } from '../openbao/root-token.ts';
 import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { initializeWithSeal, sendSnapshot, takeSandboxSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
-import { type Seal, sealStanzas } from './seal-configuration.ts';
+import { SEAL_NOT_INCLUDED, type Seal, sealStanzas } from './seal-configuration.ts';
 import {
   PROGRAM_SETTING,
   quoteLogOf,
@@ -71,7 +71,7 @@ function sealFailure({ type }: Seal, cause: Failure): Failure {
   if (cause.reason === WRONG_KEYS)
     return new Failure('rehearsal-failed', message, { cause, reason: WRONG_KEYS, hint: ANY_KEY_HINT });
   if (LACKS_SEAL.test(cause.message))
-    return new Failure('rehearsal-failed', message, { cause, hint: missingSealHint(type) });
+    return new Failure('rehearsal-failed', message, { cause, reason: SEAL_NOT_INCLUDED, hint: missingSealHint(type) });
   return new Failure('rehearsal-failed', message, {
     cause,
     hint:

@@ -28,6 +28,8 @@ import { keyHint } from './wrong-key.ts';
 export interface SandboxInput {
   /** The OpenBao or Vault binary. */
   readonly program: string;
+  /** Another binary for a seal that needs a network. */
+  readonly sealProgram?: string | undefined;
   /** Product and version that made the backup, for error messages. */
   readonly maker?: string | undefined;
   /** Called with the state of the empty server, before it gets the backup. It throws if the two do not fit. */
@@ -127,7 +129,13 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
   const migrated =
     seal === undefined || isStatic
       ? undefined
-      : await migrateSeal({ ...input, seal, folder: join(folder, 'seal'), confine: withNetwork }).catch(asFailure);
+      : await migrateSeal({
+          ...input,
+          program: input.sealProgram ?? input.program,
+          seal,
+          folder: join(folder, 'seal'),
+          confine: withNetwork,
+        }).catch(asFailure);
   signal.throwIfAborted();
   const serverInput = {
     ...input,

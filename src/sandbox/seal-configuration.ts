@@ -96,3 +96,6 @@ export function unsetVariableHint(seal: Seal | undefined, env: Readonly<Record<s
 export function sealStanzas({ type, options, plugins, pluginSettings }: Seal): object {
   return { seal: [{ [type]: options }], ...(plugins.length > 0 && { plugin: plugins, ...pluginSettings }) };
 }
+
+/** The `reason` of the failure of a program that does not include a type of seal. */
+export const SEAL_NOT_INCLUDED = 'seal-not-included';

@@ -22,8 +22,11 @@ export type DiskAction =
   | 'chooseFirstBackup'
   | 'acceptDisks';
 
-/** The actions of actions.test.ts. drills/passed-over-disks.test.ts types `startFromDisks` as `status` prints it. */
-export type OtherAction = Exclude<Action['action'], DiskAction | 'startFromDisks'>;
+/** The actions that drills/passed-over-disks.test.ts and drills/upgrade.test.ts type as `status` prints them. */
+type DrilledAction = 'startFromDisks' | 'acceptDifferences';
+
+/** The actions of actions.test.ts. */
+export type OtherAction = Exclude<Action['action'], DiskAction | DrilledAction>;
 
 /** How a reader types a command. Without `replies`, the reader confirms what the plugin asks. */
 interface Reader extends Typing {

@@ -76,7 +76,7 @@ const UNSET: Readonly<Record<string, string>> = {
     '!has(self.network.listener) && !has(self.network.allow)',
   unseal: "self.unseal.type == 'static' && !self.unseal.acceptKeyInSecret && !has(self.unseal.config)",
   selfInit: 'size(self.selfInit.requests) == 0',
-  upgrade: "!self.upgrade.preUpgradeSnapshot && self.upgrade.strategy == 'RollingUpdate'",
+  upgrade: "!self.upgrade.preUpgradeSnapshot && !self.upgrade.rehearse && self.upgrade.strategy == 'RollingUpdate'",
   deletionPolicy: "self.deletionPolicy == 'Retain'",
 };
 

@@ -10,7 +10,7 @@ import { rehearsalRule } from './rehearsal.ts';
 import { backupLoginRule, selfInitSchema } from './self-init.ts';
 import { volumeSchema } from './storage.ts';
 import { unsealSchema } from './unseal.ts';
-import { upgradeSchema } from './upgrade.ts';
+import { upgradeRules, upgradeSchema } from './upgrade.ts';
 
 /**
  * Default OpenBao version of new clusters: the newest patch of the newest minor release that has passed all test
@@ -219,10 +219,7 @@ export const clusterSpecSchema = withRules(
       .optional()
       .describe('Pull secrets for all images. By default those that the operator was installed with.'),
   }),
-  {
-    rule: '!self.upgrade.preUpgradeSnapshot || has(self.backup)',
-    message: 'upgrade.preUpgradeSnapshot needs spec.backup, which sets the bucket for the snapshot',
-  },
+  ...upgradeRules,
   ...podRules,
   {
     rule: "!has(self.auditStorage) || !has(self.volumes) || self.volumes.all(volume, volume.name != 'audit')",

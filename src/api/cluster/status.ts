@@ -8,6 +8,7 @@ import { initFromStatusSchema } from './init-from.ts';
 import { pinnedImageSchema } from './pinned-images.ts';
 import { storageClassesSchema } from './storage.ts';
 import { rotationStatusSchema } from './unseal-rotation.ts';
+import { upgradeRehearsalStatusSchema } from './upgrade.ts';
 
 const upgrade = z.object({
   phase: z
@@ -16,6 +17,7 @@ const upgrade = z.object({
   from: z.string().optional().describe('Previous version.'),
   to: z.string().describe('New version, or the image if its tag is not a version.'),
   snapshot: z.string().optional().describe('Object key of the pre-upgrade backup.'),
+  rehearsal: upgradeRehearsalStatusSchema.optional().describe('With spec.upgrade.rehearse: its rehearsal.'),
   started: time.describe('When the upgrade was requested.'),
   finished: time.optional().describe('When all members ran the new version.'),
   failure: z

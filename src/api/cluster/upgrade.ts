@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { duration, nonEmptyText } from '../schema.ts';
+import { type CelRule, duration, nonEmptyText } from '../schema.ts';
+import { DEVICE_SEAL } from './rehearsal.ts';
 
 const hook = z.object({
   image: nonEmptyText('Image of the check.'),
@@ -36,6 +37,10 @@ const blueGreen = z.object({
 /** `spec.upgrade` of an OpenBaoCluster. */
 export const upgradeSchema = z.object({
   preUpgradeSnapshot: z.boolean().default(false).describe('Make a verified backup before any member is replaced.'),
+  rehearse: z
+    .boolean()
+    .default(false)
+    .describe('Make that backup, open it with the old and the new version, and wait if their answers differ.'),
   strategy: z
     .enum(['RollingUpdate', 'BlueGreen'])
     .default('RollingUpdate')
@@ -45,3 +50,36 @@ export const upgradeSchema = z.object({
 
 /** `spec.upgrade` with all defaults filled in. */
 export type UpgradeSpec = z.output<typeof upgradeSchema>;
+
+/** Whether an upgrade begins with a backup. */
+export function backsUpFirst({ preUpgradeSnapshot, rehearse }: UpgradeSpec): boolean {
+  return preUpgradeSnapshot || rehearse;
+}
+
+/** Rules between `upgrade` and the other fields of `spec`. */
+export const upgradeRules: readonly CelRule[] = [
+  {
+    rule: '!self.upgrade.preUpgradeSnapshot || has(self.backup)',
+    message: 'upgrade.preUpgradeSnapshot needs spec.backup, which sets the bucket for the snapshot',
+  },
+  {
+    rule: `!self.upgrade.rehearse || (has(self.backup) && self.unseal.type != '${DEVICE_SEAL}')`,
+    message: `upgrade.rehearse needs spec.backup, and another seal than ${DEVICE_SEAL}, which its pod cannot use`,
+  },
+];
+
+/** Annotation of an OpenBaoCluster: the digest of the differences with which an upgrade may begin. */
+export const ACCEPTED_DIFFERENCES = 'openbao.org/accepted-differences';
+
+/** `status.upgrade.rehearsal` of an OpenBaoCluster. */
+export const upgradeRehearsalStatusSchema = z.object({
+  job: z.string().describe('Its Job, whose log has the whole result.'),
+  backup: z.string().describe('Object key of the backup that both versions open.'),
+  count: z.int().optional().describe('How many answers differ. Absent without a result.'),
+  differences: z.array(z.string()).optional().describe('The first of them, beginning with gained access.'),
+  digest: z.string().optional().describe(`The value of the annotation ${ACCEPTED_DIFFERENCES} that accepts them.`),
+  leftOut: z.array(z.string()).optional().describe('The first of the questions that could not be asked.'),
+});
+
+/** See {@link upgradeRehearsalStatusSchema}. */
+export type UpgradeRehearsalStatus = z.output<typeof upgradeRehearsalStatusSchema>;

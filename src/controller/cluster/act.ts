@@ -28,7 +28,7 @@ import { markSealKeys } from './seal-key/mark.ts';
 import { rotateSealKey, type RotationProgress } from './seal-key/rotate.ts';
 import { continueSetUp } from './set-up.ts';
 import { advanceIncomingSet, removeOutgoingSet } from './upgrade/blue-green.ts';
-import { takeSnapshot } from './upgrade/jobs.ts';
+import { advanceRehearsal, takeSnapshot } from './upgrade/jobs.ts';
 import type { CurrentPhase } from './upgrade/phases.ts';
 import { growVolumes, markVolumes } from './volumes.ts';
 
@@ -209,7 +209,7 @@ async function markData(ctx: ClusterContext, members: readonly Member[], secrets
   await markSealKeys(ctx, members, secrets);
 }
 
-/** Starts the pre-upgrade backup, replaces one outdated member, or advances the incoming members by one step. */
+/** Starts the pre-upgrade backup or its rehearsal, replaces one outdated member, or advances the incoming members. */
 async function changeMembers(
   ctx: ClusterContext,
   { members, leader }: Running,
@@ -218,6 +218,7 @@ async function changeMembers(
   const { image, obstacle, backup, runs } = upgrade;
   const target = ctx.spec.backup;
   if (obstacle?.does === 'snapshot' && target !== undefined) await takeSnapshot(ctx, target, { given: image, runs });
+  await advanceRehearsal(ctx, upgrade);
   if (await renewStatefulSet(ctx, { members, replicas, upgrade })) return {};
   const input = { members: inOrderOfClaims(ctx, members, replicas), replicas, backup, leader };
   if (secondSet !== undefined) {

@@ -1,3 +1,4 @@
+import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { Finding } from '../../api/condition.ts';
 import { criticalAdvisoriesOf } from '../../model/advisories.ts';
@@ -32,6 +33,10 @@ const FOR_SERVERS: readonly Recommendation[] = [
     ({ initFrom }) => initFrom?.ifNone === 'Initialize',
     'initFrom.ifNone: remove it after the first installation, ' +
       'or a mistyped pathPrefix or name starts the cluster empty after a loss',
+  ],
+  [
+    ({ upgrade, backup, unseal }) => backup !== undefined && unseal.type !== DEVICE_SEAL && !upgrade.rehearse,
+    'upgrade.rehearse: set true, so that an upgrade is tried on a fresh backup first',
   ],
   [({ resources }) => resources?.requests === undefined, 'resources.requests: set them, or members are evicted first'],
 ];

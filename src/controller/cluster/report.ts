@@ -1,7 +1,6 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import { findCondition, type Finding, reportsOutage } from '../../api/condition.ts';
-import type { EventDetails } from '../../kube/events.ts';
+import { reportsOutage } from '../../api/condition.ts';
 import type { Member } from '../../model/members.ts';
 import type { ReadContext } from '../model/context.ts';
 import { pinnedImagesOf, pulledFindings } from '../model/pinned-images.ts';
@@ -18,7 +17,8 @@ import type { Plan } from './plan.ts';
 import { reportSelfInit } from './self-init-changes.ts';
 import { servedSpecOf } from './served-spec.ts';
 import type { StatusUpdate } from './status.ts';
-import { describeUpgrade, isWarning, UPGRADED } from './upgrade/phases.ts';
+import { upgradeEvents } from './upgrade/events.ts';
+import { describeUpgrade } from './upgrade/progress.ts';
 import { storageClassesOf } from './volumes.ts';
 
 /** Everything that a reconcile has observed, planned and done. */
@@ -132,25 +132,17 @@ function reportUpgrade(
   { observed, plan, done }: Reconciled,
 ): Required<StatusUpdate> {
   if (plan.members === undefined || done.members === undefined) return { fields: {}, findings: [], events: [] };
-  const { wanted, snapshot, obstacle } = plan.members.upgrade;
+  const { wanted, snapshot, obstacle, rehearsal } = plan.members.upgrade;
   const { wait, phase, isStuck } = done.members;
   const before = cluster.status ?? {};
   const { status, findings } = describeUpgrade({
     ...{ wanted, snapshot, wait, isStuck, before },
     members: observed.members,
     phase: obstacle ?? phase,
+    rehearsal: rehearsal?.status,
     generation: cluster.metadata.generation,
     replicas: spec.replicas,
     now: operator.now(),
   });
-  return { fields: { upgrade: status }, findings, events: upgradeEvents(before, findings) };
-}
-
-/** One event for each new phase of an upgrade. */
-function upgradeEvents({ conditions }: ClusterStatus, findings: readonly Finding[]): EventDetails[] {
-  const finding = findCondition(findings, UPGRADED);
-  const last = findCondition(conditions, UPGRADED);
-  if (finding === undefined || last === undefined || last.reason === finding.reason) return [];
-  const { reason, message: note } = finding;
-  return [{ type: isWarning(reason) ? 'Warning' : 'Normal', reason, action: 'Upgrade', note }];
+  return { fields: { upgrade: status }, findings, events: upgradeEvents(before, { status, findings }, operator.now()) };
 }

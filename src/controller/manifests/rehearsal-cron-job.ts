@@ -1,12 +1,12 @@
 import { rehearsalSchema, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import { SERVER_ENV } from '../../api/sandbox.ts';
 import { SETTINGS } from '../../api/settings.ts';
-import { PROGRAM_COPIER } from '../../health/job-failure.ts';
 import { scheduleProblem } from '../../health/schedule.ts';
 import { TARGET, targetUrl } from '../../health/target.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { type ClusterNames, labelsOf } from '../../model/names.ts';
+import { copyProgramTo, PROGRAM_COPIER, UPGRADE_TO_NEXT, withNextProgram } from '../../model/sandbox-programs.ts';
 import { withDigest } from '../model/job-digest.ts';
 import { NEVER } from './backup-cron-job.ts';
 import { type ExecutorInput, executorJob, type PodExtras } from './executor-pod.ts';
@@ -87,6 +87,26 @@ export function readingJobSpec(
 }
 
 /**
+ * The Job that rehearses an upgrade.
+ * @param backup the argument that names it
+ * @param next image of the new version
+ */
+export function upgradeRehearsalJobSpec(
+  input: Omit<RehearsalJobInput, 'rehearsal'>,
+  backup: string,
+  next: string,
+): NonNullable<Job['spec']> {
+  return withNextProgram(rehearsalJob(withoutNotifications(input), ['rehearse', UPGRADE_TO_NEXT, backup]), () => next);
+}
+
+function withoutNotifications(input: Omit<RehearsalJobInput, 'rehearsal'>): RehearsalJobInput {
+  return {
+    ...input,
+    rehearsal: { ...(input.backup.rehearsal ?? rehearsalSchema.parse({})), notifySecretRef: undefined },
+  };
+}
+
+/**
  * The Job of a partial restore: the pod of rehearsals, with a login and a route to OpenBao.
  * @param unsealKeys the Secret with those of a Shamir seal
  */
@@ -95,8 +115,7 @@ export function mergingJobSpec(
   args: readonly string[],
   unsealKeys: { readonly name: string } | undefined,
 ): NonNullable<Job['spec']> {
-  const rehearsal = { ...(input.backup.rehearsal ?? rehearsalSchema.parse({})), notifySecretRef: undefined };
-  const pod = sandboxPod({ ...input, rehearsal });
+  const pod = sandboxPod(withoutNotifications(input));
   const { volumes = [], volumeMounts = [] } = pod.extras;
   const extras = unsealKeys && {
     ...pod.extras,
@@ -177,7 +196,7 @@ function sandboxExtras(input: RehearsalJobInput): PodExtras {
 
 /** A command that copies the server out of its image, and the plugin of the seal if that is a file. */
 function copyPrograms(plugin: string | undefined): string[] {
-  const server = `cp "$(command -v bao || command -v vault)" ${PROGRAM}`;
+  const server = copyProgramTo(PROGRAM);
   if (plugin === undefined) return ['sh', '-c', server];
   return ['sh', '-c', `${server} && mkdir -p ${PLUGINS} && cp "$0" ${PLUGINS}`, plugin];
 }

@@ -158,6 +158,12 @@ export function isStuck(run: Run, now: Date): boolean {
   return isActive(run) && whyNotStarted(run, now, isLate ? 'late' : undefined) !== undefined;
 }
 
+/** Why a run has not started in the time that this takes, as far as its pod shows that. */
+export function whyStuck(run: Run, now: Date): string | undefined {
+  const isLate = now.getTime() - Date.parse(run.job.metadata.creationTimestamp) > START_MS;
+  return isLate ? whyNotStarted(run, now, undefined) : undefined;
+}
+
 function whyNotStarted({ job, pod }: Run, now: Date, otherwise: string | undefined): string | undefined {
   if (pod !== undefined) return pod.status?.phase === 'Pending' ? (startProblemOf(pod) ?? otherwise) : undefined;
   const { name, namespace = '' } = job.metadata;

@@ -19,7 +19,10 @@ export interface SealSettings extends Pick<SandboxInput, 'seal' | 'unsealKeys' |
 }
 
 /** What a temporary server needs of this machine. */
-export type MachineSettings = Pick<SandboxInput, 'program' | 'maker' | 'requireFit' | 'folder' | 'containerCommand'>;
+export type MachineSettings = Pick<
+  SandboxInput,
+  'program' | 'sealProgram' | 'maker' | 'requireFit' | 'folder' | 'containerCommand'
+>;
 
 /** The part of a sandbox's input that comes from the settings. */
 export type SandboxSettings = SealSettings & MachineSettings;

@@ -8,11 +8,9 @@ import { BAO } from '../../printed/bao.ts';
 import { ACCEPTED } from '../../printed/kubectl.ts';
 
 const STATUS = commandForUser('status', {});
-const REHEARSE = commandForUser('startJob', { cronJob: 'CLUSTER-rehearsal', prefix: 'rehearse' });
 
 /** What to do in Kubernetes in place of a command that only `backup-executor` has. */
 const COMMANDS = new Map<string, Words>([
-  ['rehearse', words`Set spec.backup.rehearsal. To rehearse now: ${REHEARSE}`],
   ['verify', words`Each backup is verified as it is made, and again by spec.backup.rehearsal: see ${STATUS}.`],
   ['copy', words`Add the store to spec.backup.copies. ${STATUS} shows each copy.`],
   [

@@ -9,6 +9,7 @@ import { note } from '../../base/words.ts';
 import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
+import { withNextProgram } from '../../model/sandbox-programs.ts';
 import type { Access } from '../connection/access.ts';
 import type { CuedInput } from '../connection/cued-input.ts';
 import { runKubectl } from '../connection/kubectl.ts';
@@ -34,6 +35,8 @@ export interface ExecOptions extends CommandProgress, CopyFlag {
   readonly unsealKeys: UnsealKeySource;
   /** Whether the executor is to read the backup in a sandbox. */
   readonly sandbox?: boolean | undefined;
+  /** For the rehearsal of an upgrade: gives the new image for the present one. */
+  readonly nextImage?: (image: string) => string;
   /** The user's command with a candidate in place of `latest`. */
   readonly commandFor: ChoiceView['commandFor'];
   /** Takes a snapshot of the live data, for a command that asks for one. */
@@ -54,14 +57,15 @@ export async function execInSandboxPod(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
   [command, ...args]: readonly [string, ...string[]],
-  { log, signal, copy, unsealKeys, sandbox, commandFor, liveSnapshot, takeProgress }: ExecOptions,
+  { log, signal, copy, unsealKeys, sandbox, nextImage, commandFor, liveSnapshot, takeProgress }: ExecOptions,
 ): Promise<ReportedResult> {
   const cronJob = await findRehearsalCronJob(access, cluster);
   // The name of a Job has at most 63 characters.
   const name = `${cluster.metadata.name.slice(0, 44)}-recover-${stampOf(new Date())}`;
   const idle = adHocJob(cronJob, name, DEADLINE_SECONDS, { command: IDLE, args: [] });
   const manifest = sandbox === true ? withSandbox(idle) : idle;
-  const wanted = withCopy(manifest, cluster, { copy });
+  const spec = nextImage && manifest.spec ? withNextProgram(manifest.spec, nextImage) : manifest.spec;
+  const wanted = withCopy({ ...manifest, spec }, cluster, { copy });
   const wait = { log, signal, startTimeout: START_TIMEOUT_MS };
   await untilTurnOf(access, wanted, wait);
   return withJob(access, wanted, signal, async (job) => {
@@ -82,11 +86,16 @@ export async function execInSandboxPod(
     const needed = first.report?.unsealKeysNeeded;
     const given = needed === undefined ? undefined : await unsealKeys(needed);
     const { code, report, errors } = given === undefined ? first : await exec(given.keys);
-    if (code === 0 && report !== undefined) return report;
+    if (hasResult(code, report)) return report;
     const image = executorIn(manifest)?.image;
     const view = { now: new Date(), commandFor };
     throw (report && reportedFailure(report, view)) ?? failureWithoutReport(code, errors, image);
   });
+}
+
+/** The rehearsal of an upgrade has a result to show although it fails. */
+function hasResult(code: number, report: ReportedResult | undefined): report is ReportedResult & { ok: boolean } {
+  return report !== undefined && (code === 0 || report.upgradeRehearsal !== undefined);
 }
 
 /** The standard input of the executor, and the flag that makes it read that; undefined if it needs none. */

@@ -38,7 +38,7 @@ export function describeHints(hints: readonly WordedAdvice[], indent: number, no
 }
 
 function describeAdvice(
-  { says, choice, givenUp, unusedDisks, commands }: WordedAdvice,
+  { says, items = [], choice, givenUp, unusedDisks, commands }: WordedAdvice,
   indent: number,
   label: string,
   now: Date,
@@ -46,6 +46,7 @@ function describeAdvice(
   const others = commands.filter((command) => !choice?.candidates.some((each) => each.command === command));
   return [
     wrap(printable(says), indent, label),
+    ...items.map((item) => wrap(printable(item), indent + 2, `${' '.repeat(indent)}-`)),
     ...(choice ? ['', describeOffer(choice, now)] : []),
     ...(givenUp ? itemList(GIVES_UP, lossItems(givenUp), indent) : []),
     ...describeUnusedDisks(unusedDisks ?? [], indent, now),

@@ -203,7 +203,7 @@ function upgradeIn({ upgrade }: Overview, now: Date): string[] {
   if (phase === 'RolledBack') return [`${versions} was rolled back: ${failure?.message ?? 'new members failed'}`];
   const done = members.filter(({ version, ready }) => ready && version === to).length;
   const state = {
-    Waiting: 'waits',
+    Waiting: upgrade.rehearsal && upgrade.rehearsal.count === undefined ? 'waits for its rehearsal' : 'waits',
     Snapshot: 'backs up first',
     Members: `${done} of ${members.length} members run it`,
   }[phase];

@@ -11,6 +11,7 @@ const SOURCE_OF: Readonly<Record<Component, 'members' | 'backups'>> = {
   'partial-restore': 'backups',
   verification: 'backups',
   rehearsal: 'backups',
+  'upgrade-rehearsal': 'backups',
   isolation: 'backups',
   copy: 'backups',
 };

@@ -1,7 +1,7 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { UpgradeSpec } from '../../../api/cluster/upgrade.ts';
 import { sentence } from '../../../base/failure.ts';
-import type { Job } from '../../../kube/kinds.ts';
+import { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
 import { API_PORT, certificateOf, type ClusterNames, labelsOf, memberHost, memberNames } from '../../../model/names.ts';
 import { placementOf, podMetadata } from '../../manifests/executor-pod.ts';
@@ -10,11 +10,23 @@ import { runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
+import type { UpgradePlan } from './plan.ts';
 import { type Occasion, preUpgradeJob, snapshotRun } from './snapshot.ts';
 
 /** Starts the pre-upgrade backup, replacing an unusable one. */
 export async function takeSnapshot(ctx: ClusterContext, backup: BackupSpec, { given, runs }: Occasion): Promise<void> {
   await replaceJob(ctx, preUpgradeJob(ctx, backup, given), snapshotRun(ctx, runs)?.job);
+}
+
+/** Starts the rehearsal of an upgrade, and ends one that is no longer wanted: other rehearsals wait for its pod. */
+export async function advanceRehearsal(ctx: ClusterContext, { obstacle, rehearsal }: UpgradePlan): Promise<void> {
+  const [run] = runsOf(ctx, 'upgrade-rehearsal');
+  if (rehearsal !== undefined && obstacle?.does === 'rehearse') return replaceJob(ctx, rehearsal.job, run?.job);
+  if (run === undefined) return;
+  const { metadata } = run.job;
+  if (run.outcome !== undefined) await endSidecars(ctx, [run]);
+  else if (rehearsal === undefined || !hasSameDigest(run.job, rehearsal.job))
+    await ctx.operator.client.delete(Job, metadata, { uid: metadata.uid }, ctx.signal);
 }
 
 type Hook = NonNullable<UpgradeSpec['blueGreen']['verification']['prePromotionHook']>;

@@ -1,10 +1,5 @@
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
-import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import { isSameRelease, versionOf } from '../../../model/image-version.ts';
-import type { Member } from '../../../model/members.ts';
-import { STEP_TIMEOUT_MS } from '../../model/rollout.ts';
-import type { Wait } from '../choose-member.ts';
 
 /** `status.upgrade` of a cluster. */
 export type UpgradeStatus = NonNullable<ClusterStatus['upgrade']>;
@@ -18,9 +13,10 @@ export const UPGRADED = 'Upgraded';
  * - `stay`: no member is touched
  * - `pause`: nor does a backup begin, since the pre-upgrade backup comes next
  * - `snapshot`: the same, and that backup is made now
+ * - `rehearse`: no member is touched, and the rehearsal of that backup starts now
  * - `join`: new members join the old ones, and get what they need to take over
  */
-export type PhaseAction = 'replace' | 'stay' | 'pause' | 'snapshot' | 'join';
+export type PhaseAction = 'replace' | 'stay' | 'pause' | 'snapshot' | 'rehearse' | 'join';
 
 /** One row of {@link PHASES}. */
 interface Row {
@@ -86,7 +82,7 @@ const PHASES = {
     ...{ reason: 'NoLeader', phase: 'Waiting', does: 'replace', until: 'Kubernetes', warns: true },
     description: () =>
       'the cluster has no leader, so the pre-upgrade backup cannot be made. Fix that first, or set ' +
-      'spec.upgrade.preUpgradeSnapshot to false',
+      'spec.upgrade.preUpgradeSnapshot to false, and spec.upgrade.rehearse too',
   },
   membersMissing: {
     ...{ reason: 'MembersMissing', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
@@ -143,6 +139,24 @@ const PHASES = {
     ...{ reason: 'SnapshotFailed', phase: 'Snapshot', does: 'snapshot', until: 'Kubernetes', warns: true },
     description: failed,
   },
+  rehearsalDue: {
+    reason: 'Rehearsing',
+    phase: 'Waiting',
+    does: 'rehearse',
+    until: 'Kubernetes',
+    description: rehearsing,
+  },
+  rehearsalRuns: { reason: 'Rehearsing', phase: 'Waiting', does: 'stay', until: 'Kubernetes', description: rehearsing },
+  rehearsalStuck: {
+    ...{ reason: 'NotRehearsed', phase: 'Waiting', does: 'replace', until: 'spec' },
+    description: (job: string, why: string) => `the upgrade waits for the Job ${job}, which cannot start: ${why}`,
+  },
+  rehearsalFailed: {
+    ...{ reason: 'NotRehearsed', phase: 'Waiting', does: 'replace', until: 'spec' },
+    description: (why: string, backUp: string) =>
+      `the upgrade waits, because its rehearsal has failed: ${why}. A backup starts another try: ${backUp}`,
+  },
+  answersDiffer: { reason: 'AnswersDiffer', phase: 'Waiting', does: 'replace', until: 'spec', description: as },
   // Blue/green, while there are two sets of members.
   joining: { reason: 'Joining', phase: 'Members', does: 'join', until: 'OpenBao', description: as },
   verifying: {
@@ -181,6 +195,10 @@ function making(): string {
   return 'making and verifying the pre-upgrade backup. Members are replaced after that';
 }
 
+function rehearsing(): string {
+  return 'opening the pre-upgrade backup with both versions. Members are replaced if their answers agree';
+}
+
 function failed(why: string): string {
   return `the pre-upgrade backup failed, so no member has been replaced: ${why}. Retrying`;
 }
@@ -211,152 +229,4 @@ const WARNINGS: ReadonlySet<Reason<'Upgraded'>> = new Set([
 /** Whether the event of a phase is a warning. */
 export function isWarning(reason: Reason<'Upgraded'>): boolean {
   return WARNINGS.has(reason);
-}
-
-/** What the description of an upgrade is made from. */
-export interface UpgradeFacts {
-  readonly wanted: string;
-  readonly members: readonly Member[];
-  readonly replicas: number;
-  /** Why members do not get the new image yet. */
-  readonly phase: CurrentPhase | undefined;
-  /** What the next member waits for. */
-  readonly wait: Wait | undefined;
-  /** Whether it has waited for longer than any step takes. */
-  readonly isStuck: boolean;
-  /** Key of the snapshot that was made for it. */
-  readonly snapshot: string | undefined;
-  readonly before: Pick<ClusterStatus, 'version' | 'upgrade'>;
-  readonly generation: number;
-  readonly now: Date;
-}
-
-/** The description of an upgrade: conditions, and `status.upgrade`. */
-export interface UpgradeProgress {
-  readonly findings: readonly Finding[];
-  /** Undefined if there never was one, or it was reverted. */
-  readonly status: UpgradeStatus | undefined;
-}
-
-/** Describes how far an upgrade is, and what it waits for. */
-export function describeUpgrade(facts: UpgradeFacts): UpgradeProgress {
-  const { wanted, members, replicas, before } = facts;
-  if (facts.phase !== undefined) return describePhase(facts, facts.phase);
-  const isOn = isUnfinished(before.upgrade);
-  const renewed = members.filter((member) => member.ready && isSameRelease(member.image, wanted)).length;
-  const isBehind = members.some((member) => !isSameRelease(member.image, wanted));
-  if (isBehind || (isOn && renewed < replicas)) {
-    return { findings: replacing(facts, renewed), status: statusOf(facts, 'Members') };
-  }
-  const message = `all members run ${nameOf(wanted)}`;
-  const status = isOn ? finished(statusOf(facts, 'Complete'), facts.now) : before.upgrade;
-  const finding: Finding = { type: UPGRADED, status: 'True', reason: 'UpToDate', message };
-  return {
-    findings: [finding, ...stalledFindings(facts, 'not all members have the current configuration')],
-    status,
-  };
-}
-
-function describePhase(facts: UpgradeFacts, { name, reason, message, until, ...row }: CurrentPhase): UpgradeProgress {
-  const upgraded: Finding<'Upgraded'> = { type: UPGRADED, status: 'False', reason, message };
-  const findings: Finding[] = [
-    upgraded,
-    until === 'spec'
-      ? { ...upgraded, type: 'Stalled', status: 'True' }
-      : { ...upgraded, type: 'Reconciling', status: 'True' },
-  ];
-  if (name === 'givenUp') {
-    const failure = { message, generation: facts.generation };
-    return { findings, status: { ...statusOf(facts, row.phase), failure } };
-  }
-  const status = name === 'rolledBack' ? facts.before.upgrade : statusOf(facts, row.phase);
-  return { findings: [...findings, ...stalledFindings(facts, message)], status };
-}
-
-function replacing(facts: UpgradeFacts, renewed: number): Finding[] {
-  const { wanted, members, replicas, wait, now } = facts;
-  const state = `${renewed} of ${replicas} members run ${nameOf(wanted)}`;
-  const isLate = ({ image, ready, since }: Member): boolean =>
-    isSameRelease(image, wanted) && !ready && now.getTime() - since.getTime() > STEP_TIMEOUT_MS;
-  const late = members.find(isLate);
-  const stuck = late ?? members.find(({ ready, problem }) => !ready && problem !== undefined);
-  if (stuck === undefined) {
-    const [stalled] = stalledFindings(facts, state);
-    if (stalled !== undefined) return [{ ...stalled, type: UPGRADED, status: 'False' }, stalled];
-    const message = wait === undefined ? state : `${state}; ${wait.reason}`;
-    return [{ type: UPGRADED, status: 'False', reason: 'Replacing', message }];
-  }
-  const why = `${stuck.pod} is not becoming ready: ${stuck.problem ?? 'see its log'}`;
-  const message = `${why}. The upgrade is on hold (${state}). Fix the problem${rollback(facts)}`;
-  const finding: Finding = { type: UPGRADED, status: 'False', reason: 'MemberStuck', message };
-  return late === undefined ? [finding] : [finding, { ...finding, type: 'Stalled', status: 'True' }];
-}
-
-/** Reports a wait that does not end by itself, with the fix. */
-function stalledFindings(
-  facts: UpgradeFacts,
-  state: string,
-): (Finding<'Stalled'> & Pick<Finding<'Upgraded'>, 'reason'>)[] {
-  const { wait, isStuck } = facts;
-  if (wait?.stalls !== undefined) {
-    const message = `${wait.reason}. ${wait.fix ?? ''}`;
-    return [{ type: 'Stalled', status: 'True', reason: wait.stalls, message }];
-  }
-  if (wait?.fix === undefined || !isStuck) return [];
-  const message = `${wait.reason}. No other member is replaced until then (${state}). ${wait.fix}${rollback(facts)}`;
-  return [{ type: 'Stalled', status: 'True', reason: 'MemberStuck', message }];
-}
-
-/** A rollback is possible as long as the old version leads. */
-function rollback({ wanted, members, before }: UpgradeFacts): string {
-  const leader = members.find(({ active }) => active);
-  const old = versionOf(leader?.image ?? '') ?? before.version;
-  return old === undefined || old === versionOf(wanted) ? '' : `, or set spec.version back to ${old}`;
-}
-
-/** Whether there is an upgrade that has not ended. */
-export function isUnfinished(upgrade: UpgradeStatus | undefined): upgrade is UpgradeStatus {
-  return upgrade !== undefined && upgrade.finished === undefined;
-}
-
-function statusOf(facts: UpgradeFacts, current: UpgradeStatus['phase']): UpgradeStatus {
-  const { wanted, members, snapshot, before } = facts;
-  const to = nameOf(wanted);
-  const last = isUnfinished(before.upgrade) ? before.upgrade : undefined;
-  const key = snapshot ?? last?.snapshot;
-  return {
-    ...begun(facts, to),
-    ...(last?.to === to && { started: last.started, ...(last.from !== undefined && { from: last.from }) }),
-    phase: current,
-    ...(key !== undefined && { snapshot: key }),
-    members: members.map(({ pod, version, ready }) => ({
-      name: pod,
-      ready,
-      ...(version !== undefined && { version }),
-    })),
-  };
-}
-
-function begun({ members, before, now }: UpgradeFacts, to: string): Pick<UpgradeStatus, 'from' | 'to' | 'started'> {
-  const from = members.find(({ active }) => active)?.version ?? before.version;
-  return { ...(from !== undefined && { from }), to, started: now.toISOString() };
-}
-
-/** An upgrade that was reverted is dropped. */
-function finished(status: UpgradeStatus, now: Date): UpgradeStatus | undefined {
-  const { from, to, phase: last, snapshot, started } = status;
-  if (from === to) return undefined;
-  return {
-    phase: last,
-    to,
-    started,
-    finished: now.toISOString(),
-    ...(from !== undefined && { from }),
-    ...(snapshot !== undefined && { snapshot }),
-  };
-}
-
-/** The version of an image, or its whole name where that has none. */
-function nameOf(image: string): string {
-  return versionOf(image) ?? image;
 }

@@ -1,3 +1,4 @@
+import { backsUpFirst } from '../../../api/cluster/upgrade.ts';
 import { findCondition } from '../../../api/condition.ts';
 import { Failure } from '../../../base/failure.ts';
 import { isOlder } from '../../../base/version.ts';
@@ -12,7 +13,9 @@ import type { ReadContext } from '../../model/context.ts';
 import { wantedImage } from '../../model/settings.ts';
 import { foreignVolume, newerWriter } from '../../model/volumes.ts';
 import { OPERATOR_ACCESS } from '../../openbao/operator-access.ts';
-import { type CurrentPhase, isUnfinished, phase } from './phases.ts';
+import { type CurrentPhase, phase } from './phases.ts';
+import { isUnfinished } from './progress.ts';
+import { findUpgradeRehearsal, type RehearsalOfUpgrade } from './rehearsal.ts';
 import { whySealFails } from './seal-obstacle.ts';
 import { nextSetNames } from './second-set.ts';
 import { findSnapshot, type PreUpgradeBackup, snapshotKey } from './snapshot.ts';
@@ -34,6 +37,7 @@ export interface UpgradePlan {
   readonly runs: readonly Run[];
   /** Key of the pre-upgrade backup. */
   readonly snapshot: string | undefined;
+  readonly rehearsal: RehearsalOfUpgrade | undefined;
 }
 
 /**
@@ -53,15 +57,16 @@ export function planUpgrade(
   const given = (isSetUp ? imageNow(ctx, members, wanted) : undefined) ?? wanted;
   const runs = runsOf(ctx, 'backup');
   const backup = readingJob(ctx);
-  const input = { wanted, given, members, runs, backup, mounts };
+  const rehearsal = findUpgradeRehearsal(ctx, { wanted, given, members, runs });
+  const input = { wanted, given, members, runs, backup, mounts, rehearsal };
   const isBlueGreen = needsNewSet(ctx, input);
   const obstacle = firstObstacle(ctx, input, isBlueGreen);
-  const found = { wanted, obstacle, backup, runs, bringsNewSet: isBlueGreen && obstacle === undefined };
+  const found = { wanted, obstacle, backup, runs, rehearsal, bringsNewSet: isBlueGreen && obstacle === undefined };
   if (obstacle !== undefined) {
     const pausesBackups = obstacle.does === 'pause' || obstacle.does === 'snapshot';
     return { ...found, image: given, pausesBackups, snapshot: undefined };
   }
-  const snapshot = spec.upgrade.preUpgradeSnapshot ? snapshotKey(ctx, runs) : undefined;
+  const snapshot = backsUpFirst(spec.upgrade) ? snapshotKey(ctx, runs) : undefined;
   return isBlueGreen
     ? { ...found, image: given, pausesBackups: spec.upgrade.blueGreen.autoPromote, snapshot }
     : { ...found, image: wanted, pausesBackups: given !== wanted, snapshot };
@@ -94,7 +99,7 @@ function imageNow(
   );
 }
 
-type PlanInput = Pick<UpgradeSituation, 'wanted' | 'given' | 'members' | 'backup' | 'mounts'> & {
+type PlanInput = Pick<UpgradeSituation, 'wanted' | 'given' | 'members' | 'backup' | 'mounts' | 'rehearsal'> & {
   readonly runs: readonly Run[];
 };
 
@@ -174,17 +179,26 @@ function occupied(ctx: ReadContext): CurrentPhase | undefined {
   return volume === undefined ? undefined : phase('foreignVolume', volume);
 }
 
-function findObstacle(ctx: ReadContext, { runs, ...input }: PlanInput): CurrentPhase | undefined {
+function findObstacle(ctx: ReadContext, input: PlanInput): CurrentPhase | undefined {
   const { cluster, spec } = ctx;
   const { version: lastVersion, upgrade: last } = cluster.status ?? {};
-  const target = spec.upgrade.preUpgradeSnapshot ? spec.backup : undefined;
   return obstacleTo({
     ...input,
     lastVersion,
     replicas: spec.replicas,
-    snapshot: target && findSnapshot(ctx, target, { given: input.given, runs }),
-    hasSnapshot: isUnfinished(last) && last.snapshot !== undefined,
+    snapshot: wantedSnapshot(ctx, input),
+    // That snapshot was not rehearsed for this version.
+    hasSnapshot: !spec.upgrade.rehearse && isUnfinished(last) && last.snapshot !== undefined,
   });
+}
+
+/** Where upgrades are rehearsed, a snapshot counts for exactly as long as its rehearsal does. */
+function wantedSnapshot(ctx: ReadContext, input: PlanInput): PreUpgradeBackup | undefined {
+  const { upgrade, backup } = ctx.spec;
+  if (backup === undefined || !backsUpFirst(upgrade)) return undefined;
+  if (input.rehearsal !== undefined) return { state: 'verified' };
+  const found = findSnapshot(ctx, backup, input);
+  return upgrade.rehearse && found.state === 'verified' ? { state: 'due' } : found;
 }
 
 /** What decides whether an upgrade may begin. */
@@ -205,6 +219,7 @@ export interface UpgradeSituation {
   readonly backup: string | undefined;
   /** Why the mounts in OpenBao do not allow the desired image. */
   readonly mounts: CurrentPhase | undefined;
+  readonly rehearsal?: Pick<RehearsalOfUpgrade, 'obstacle'> | undefined;
 }
 
 /** Why new pods cannot get the desired image yet. */
@@ -217,7 +232,10 @@ export function obstacleTo(situation: UpgradeSituation): CurrentPhase | undefine
   if (refused !== undefined) return refused;
   return leader === undefined
     ? (leaderless(situation) ?? situation.mounts)
-    : (unwell(situation) ?? situation.mounts ?? withoutSnapshot(situation.snapshot, situation.backup));
+    : (unwell(situation) ??
+        situation.mounts ??
+        withoutSnapshot(situation.snapshot, situation.backup) ??
+        situation.rehearsal?.obstacle);
 }
 
 /** What shows from which version to which an upgrade leads. */

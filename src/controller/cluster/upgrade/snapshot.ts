@@ -35,15 +35,26 @@ export interface Occasion {
 }
 
 /** The state of the pre-upgrade backup. One that is old, or was made for another upgrade, does not count. */
-export function findSnapshot(ctx: ReadContext, backup: BackupSpec, { given, runs }: Occasion): PreUpgradeBackup {
-  const run = snapshotRun(ctx, runs);
-  if (run === undefined || !hasSameDigest(run.job, preUpgradeJob(ctx, backup, given))) return { state: 'due' };
+export function findSnapshot(ctx: ReadContext, backup: BackupSpec, occasion: Occasion): PreUpgradeBackup {
+  const run = currentSnapshotRun(ctx, backup, occasion);
+  if (run === undefined) return { state: 'due' };
   const { outcome } = run;
   if (outcome === undefined) return { state: 'running' };
   const age = ctx.operator.now().getTime() - outcome.ended.getTime();
-  if (hasBackup(outcome)) return { state: age < FRESH_MS ? 'verified' : 'due' };
+  if (hasBackup(outcome)) return { state: isFreshOutcome(ctx, outcome) ? 'verified' : 'due' };
   const why = outcome.failure === undefined ? 'the reason is not known' : sentence(outcome.failure);
   return { state: 'failed', why, isRetryDue: isCounted(ctx, outcome) && age >= retryDelay(ctx) };
+}
+
+/** The pre-upgrade run, unless it was made for another upgrade or with other settings. */
+export function currentSnapshotRun(ctx: ReadContext, backup: BackupSpec, { given, runs }: Occasion): Run | undefined {
+  const run = snapshotRun(ctx, runs);
+  return hasSameDigest(run?.job, preUpgradeJob(ctx, backup, given)) ? run : undefined;
+}
+
+/** Whether a Job has ended so recently that the next step of an upgrade may rest on it. */
+export function isFreshOutcome({ operator }: ReadContext, { ended }: { readonly ended: Date }): boolean {
+  return operator.now().getTime() - ended.getTime() < FRESH_MS;
 }
 
 function retryDelay({ cluster }: ReadContext): number {

@@ -22,6 +22,7 @@ export function runUpgradeRehearsal(input: CommandInput, program: string): Promi
       reader,
       // The command for a container has only one program.
       settings: { ...(await settingsFor(facts, reader)), containerCommand: undefined },
+      mayLendSeal: settings.jobName !== undefined,
       secret: settings.knownSecret,
       namespace: namespaceIn(env),
     });

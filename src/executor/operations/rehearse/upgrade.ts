@@ -1,4 +1,5 @@
 /** Rehearses an upgrade. The two sandboxes run one after the other, so this needs no more room than a rehearsal. */
+import { SEAL_NOT_INCLUDED } from '../../../sandbox/seal-configuration.ts';
 import { isSameProgram } from '../../../api/product.ts';
 import type { UpgradeRehearsal } from '../../../api/upgrade-rehearsal.ts';
 import { nameOf, withKey } from '../../../archive/backup-names.ts';
@@ -35,6 +36,8 @@ export interface UpgradeInput extends Omit<RehearsalInput, 'backups' | 'settings
   /** The old program, or why there is none. */
   readonly from: NamedProgram | Failure;
   readonly to: NamedProgram;
+  /** Whether the old program may use the seal for a new one that lacks it. A pod has the plugins of the old one. */
+  readonly mayLendSeal: boolean;
 }
 
 /**
@@ -92,10 +95,25 @@ async function openInNew(input: UpgradeInput, interview?: RehearsalInput['interv
   const settingsFor = () => Promise.resolve({ ...settings, program: to.path });
   const { rehearsal, failure } = await rehearseBackup({ ...input, settingsFor, interview, isQuick: true }, facts);
   if (failure === undefined || rehearsal.faults !== undefined) return rehearsal;
-  if (interview === undefined || failure.code !== 'rehearsal-failed') throw failure;
+  if (failure.reason === SEAL_NOT_INCLUDED) return withLentSeal(input, interview, failure);
+  if (interview === undefined || !isUnloadable(failure)) throw failure;
   throw failure.with({
     hint: `The old version has opened this backup. Keep the servers on it until a rehearsal with ${to.name} passes.`,
   });
+}
+
+/** From 2.7 on, the seals of the clouds are plugins. */
+async function withLentSeal(
+  input: UpgradeInput,
+  interview: RehearsalInput['interview'],
+  lack: Failure,
+): Promise<Rehearsal> {
+  const { facts, from, to, mayLendSeal } = input;
+  if (!mayLendSeal || from instanceof Failure) throw lack;
+  const settings = { ...input.settings, sealProgram: from.path };
+  const rehearsal = await openInNew({ ...input, settings, mayLendSeal: false }, interview);
+  const gap = `the ${facts.seal.type} seal, for which ${to.name} needs a plugin`;
+  return { ...rehearsal, notTried: [gap, ...(rehearsal.notTried ?? [])] };
 }
 
 function resultOf(

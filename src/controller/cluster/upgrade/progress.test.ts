@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { member } from '../../testing/member.ts';
-import { describeUpgrade, phase, type UpgradeFacts, type UpgradeStatus } from './phases.ts';
+import { phase, type UpgradeStatus } from './phases.ts';
+import { describeUpgrade, type UpgradeFacts } from './progress.ts';
 
 const WANTED = 'openbao/openbao:2.4.1';
 const now = new Date('2026-12-18T12:00:00Z');
