@@ -194,6 +194,12 @@ test.each<[rule: string, allowed: unknown, refused: unknown, message: string]>([
     'needs spec.backup',
   ],
   [
+    'a rehearsal before upgrades',
+    spec({ upgrade: { rehearse: true } }),
+    spec({ upgrade: { rehearse: true }, backup: undefined }),
+    'upgrade.rehearse needs spec.backup',
+  ],
+  [
     'a user ID with the group of its volumes',
     merge(SMALLEST, { spec: { podSecurityContext: { runAsUser: 7, runAsGroup: 0, fsGroup: 7 } } }),
     merge(SMALLEST, { spec: { podSecurityContext: { runAsUser: 7 } } }),

@@ -7,7 +7,7 @@ import { forReader, type Phrase } from '../base/words.ts';
 import { ADMIN_TOKEN, adminTokenSecret } from '../model/administrator.ts';
 import { auditVolumeOf } from '../model/audit-volume.ts';
 import { SNAPSHOT_POLICY } from '../model/backup-login.ts';
-import { type Disk, SET_ASIDE } from '../model/disks.ts';
+import { type Disk, RETAIN_DISK, SET_ASIDE, SET_DISK_ASIDE } from '../model/disks.ts';
 import { type Component, volumeOf } from '../model/names.ts';
 import { PATHS, SERVER, STEP_DOWNS } from '../model/server-pod.ts';
 import { BAO, baoLine } from '../printed/bao.ts';
@@ -29,8 +29,6 @@ const SECRET_DATA = {
 /** What a Secret that users create is for. */
 export type SecretPurpose = keyof typeof SECRET_DATA;
 
-const RETAIN_DISK = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };
-const SET_DISK_ASIDE = { metadata: { annotations: { [SET_ASIDE]: 'true' } }, ...RETAIN_DISK };
 const FREE_DISK = { metadata: { annotations: { [SET_ASIDE]: null } }, spec: { claimRef: { uid: null } } };
 
 /** Claims that get exactly these disks. The first one also shows the operator which set of members to start. */
@@ -210,6 +208,8 @@ function commandsWith(flags: readonly string[]) {
     // Upgrades
     acceptDifferences: ({ cluster, digest }: OfCluster & { digest: string }) =>
       kubectl`annotate openbaocluster ${cluster} --overwrite ${`${ACCEPTED_DIFFERENCES}=${digest}`}`,
+    rollBack: ({ cluster, backup }: OfCluster & { backup?: string }) =>
+      kubectl`openbao roll-back ${cluster} ${{ backup }}`,
 
     // Seal keys
     saveSealKey: ({ cluster, file = 'FILE' }: OfAnyCluster & { file?: string }) =>

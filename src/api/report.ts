@@ -12,6 +12,7 @@ import { protectionSchema, splitPoliciesSchema } from './protection.ts';
 import { knownName } from './schema.ts';
 import { tokenEndSchema } from './token-end.ts';
 import { upgradeRehearsalSchema } from './upgrade-rehearsal.ts';
+import { versionBackupSchema } from './version-backups.ts';
 import { wouldDeleteSchema } from './would-delete.ts';
 
 const count = z.int().min(0);
@@ -97,6 +98,11 @@ const inventorySchema = z.object({
     .optional(),
   /** How many there are. A termination message may have room for fewer. */
   sealKeyCount: count.optional(),
+  /** The newest backup of each of the last versions, newest first. A `key` that would repeat `newest` is left out. */
+  versions: z
+    .array(versionBackupSchema.partial({ key: true }))
+    .readonly()
+    .optional(),
 });
 
 /** Why retention is held. */
@@ -310,6 +316,8 @@ const resultSchema = z.looseObject({
     .extend({ discarded: z.object({ restored: z.string().optional() }).optional() })
     // For `latest`: why a restore of it is refused. Missing from older executors.
     .extend({ doubt: doubtSchema.optional() })
+    // In a Job: the newest backup of each earlier version in the same folder, newest first.
+    .extend({ earlierVersions: z.array(versionBackupSchema).readonly().optional() })
     .optional()
     .catch(undefined),
   /**

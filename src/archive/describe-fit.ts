@@ -1,6 +1,9 @@
 import { cliOf, type Product, programName } from '../api/product.ts';
 import type { RestoreStep } from '../api/restore.ts';
+import { Failure } from '../base/failure.ts';
+import type { Words } from '../base/words.ts';
 import { BAO } from '../printed/bao.ts';
+import { about } from './backup-names.ts';
 import type { BackupSide, Misfit, ServerSide } from './fit.ts';
 
 /** The two sides of a restore, and how its user writes that it is forced. */
@@ -9,6 +12,17 @@ export interface FitSubject {
   readonly servers: ServerSide;
   /** Such as `--force`. */
   readonly force: string;
+}
+
+/** The refusal of a backup that does not fit some servers. Its `reason` is the {@link Misfit}. */
+export class UnfitBackup extends Failure {
+  readonly servers: ServerSide;
+
+  constructor(key: string, reason: Misfit, subject: FitSubject, hint?: Words) {
+    const described = describeMisfit(reason, subject);
+    super('restore-refused', about(key, described.message), { reason, hint: hint ?? described.hint });
+    this.servers = subject.servers;
+  }
 }
 
 /** Why a backup does not fit, as a continuation of its key, and the fix. */

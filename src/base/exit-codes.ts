@@ -255,6 +255,14 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     note: 'Of several, it takes the highest.',
   },
   {
+    name: 'roll-back',
+    only: 'kubectl openbao',
+    success: 'the cluster runs the earlier version with the data of its backup, and has made a new backup',
+    general: [...SERVER, ...OPEN, ...WRITE, 'yielded', 'backup-unusable'],
+    own: { 'restore-unsettled': 'the cluster was created again, and is not ready with that backup' },
+    also: { config: 'the version is not set back, the backup does not fit it, or you lack a permission' },
+  },
+  {
     name: 'rescue',
     only: 'kubectl openbao',
     success: 'the cluster has a leader, and is Ready',

@@ -237,6 +237,7 @@ function listingFields(before: BackupStatus, { report, target, ended }: JobOutco
       count: report.inventory.count,
       bytes: report.inventory.bytes,
       ...sealKeyFields(report.inventory),
+      versions: versionsIn(report.inventory),
       listedTime: ended.toISOString(),
       verdict: report.verdict,
       keptLosses: report.keptLosses,
@@ -245,6 +246,10 @@ function listingFields(before: BackupStatus, { report, target, ended }: JobOutco
     target,
     targetFailure: undefined,
   };
+}
+
+function versionsIn({ versions, newest = '' }: NonNullable<ReportedResult['inventory']>): BackupStatus['versions'] {
+  return versions?.map(({ version, key = newest }) => ({ version, key }));
 }
 
 /**

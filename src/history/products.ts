@@ -1,17 +1,41 @@
-/** Tells the backups of Vault from those of OpenBao. A cluster that has moved from one to the other has both. */
+/** Tells apart the backups that different programs have made: Vault and OpenBao, and the versions of each. */
+import type { VersionBackup } from '../api/version-backups.ts';
+import { fitOf, type FitSide } from '../archive/fit.ts';
 import type { ListedBackup } from './backup.ts';
 import { latestBackup, type LatestFilter } from './latest.ts';
 
 /** The manifest of an early release has no product. The first release of OpenBao was 2.0. */
-function isOfVault({ product, openbao: { version = '' } }: ListedBackup): boolean {
-  return product === undefined ? version.startsWith('1.') : product === 'vault';
+function makerOf({ product, openbao: { version } }: ListedBackup): Pick<FitSide, 'product' | 'version'> {
+  return { product: product ?? (version?.startsWith('1.') === true ? 'vault' : 'openbao'), version };
 }
 
-/** Returns the backup that `latest` would mean among those that Vault made; undefined if it made none. */
-export function latestOfVault(
+/** Returns the backup that `latest` would mean among those that the program of some servers is known to read. */
+export function latestForProgram(
   backups: readonly ListedBackup[],
+  { product, version }: FitSide,
   now: Date,
   filter: LatestFilter,
 ): ListedBackup | undefined {
-  return latestBackup(backups.filter(isOfVault), now, filter);
+  const fitting = backups.filter((backup) => {
+    const maker = makerOf(backup);
+    const isKnown = maker.version !== undefined || maker.product === 'vault';
+    return isKnown && fitOf(maker, { product, version }, { isForced: false }).fits;
+  });
+  return latestBackup(fitting, now, filter);
+}
+
+/** Versions that a report names at most. */
+const MAX_VERSIONS = 3;
+
+/** Returns the latest backup of each of the last versions that have served the data of a backup, newest first. */
+export function latestOfEachVersion(backups: readonly ListedBackup[], like: ListedBackup, now: Date): VersionBackup[] {
+  const { product } = makerOf(like);
+  const own = backups.filter((backup) => backup.cluster.id === like.cluster.id && makerOf(backup).product === product);
+  return [...Map.groupBy(own, ({ openbao }) => openbao.version)]
+    .flatMap(([version, made]) => {
+      const key = latestBackup(made, now)?.key;
+      return version && key ? { version, key } : [];
+    })
+    .sort((one, other) => (one.key < other.key ? 1 : -1))
+    .slice(0, MAX_VERSIONS);
 }

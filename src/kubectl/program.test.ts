@@ -100,7 +100,6 @@ test.each([
 });
 
 test.each([
-  ['rehearse latest', 'rehearse: is a command of backup-executor', 'kubectl create job'],
   ['-n vault prune --dry-run', 'prune: is a command', 'spec.backup.retention'],
   ['restore latest --wait=5m --force', '--force: is a flag', 'spec.force'],
   ['list --bucket=b', '--bucket: is a flag', 'spec.backup.target.bucket'],
@@ -120,4 +119,15 @@ test.each([
 
 test.each(['status --wait=5m', 'backup --wiat'])('%s has an unknown option', (line) => {
   expect(() => parsed(line)).toThrow('unknown option');
+});
+
+test.each([
+  ['rehearse latest', '--upgrade-to is missing', 'kubectl create job --from=cronjob/CLUSTER-rehearsal'],
+  ['rehearse --upgrade-to=./bao', 'is neither a version nor an image', '2.6.6'],
+])('refuses %s before it connects', async (line, message, hint) => {
+  await expect(newProgram().parseAsync(line.split(' '), { from: 'user' })).rejects.toMatchObject({
+    code: 'config',
+    message: expect.stringContaining(message),
+    hint: expect.stringContaining(hint),
+  });
 });

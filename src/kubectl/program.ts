@@ -22,6 +22,7 @@ import { rehearseUpgradeCommand } from './commands/rehearse.ts';
 import { reportCommand } from './commands/report.ts';
 import { rescueCommand } from './commands/rescue.ts';
 import { restoreCommand } from './commands/restore.ts';
+import { rollBackCommand } from './commands/roll-back/command.ts';
 import { sealKeyCommand } from './commands/seal-key/command.ts';
 import { statusCommand } from './commands/status.ts';
 import { describeTarget, type OpenAccess, openAccess } from './connection/access.ts';
@@ -41,6 +42,7 @@ const COMMANDS = [
   recoverCommand,
   compareCommand,
   rehearseUpgradeCommand,
+  rollBackCommand,
   rescueCommand,
   sealKeyCommand,
   cardCommand,

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { isSameRelease, versionOf } from './image-version.ts';
+import { isSameRelease, versionOf, withImageVersion } from './image-version.ts';
 
 test.each([
   ['openbao/openbao:2.4.0', '2.4.0'],
@@ -19,4 +19,14 @@ test('a mirror has the same release, and another build is another one', () => {
   expect(isSameRelease('openbao/openbao@sha256:01', 'openbao/openbao@sha256:02')).toBe(false);
   expect(isSameRelease('openbao/openbao-hsm:2.4.0', 'openbao/openbao:2.4.0')).toBe(false);
   expect(isSameRelease(undefined, 'openbao/openbao:2.4.0')).toBe(false);
+});
+
+test.each([
+  ['openbao/openbao:2.4.0', 'openbao/openbao:2.6.2'],
+  ['registry:5000/openbao:v2.5.1@sha256:0123', 'registry:5000/openbao:v2.6.2'],
+  ['registry:5000/openbao', 'registry:5000/openbao:2.6.2'],
+  ['openbao@sha256:0123', 'openbao:2.6.2'],
+  ['openbao:2.6.2@sha256:0123', 'openbao:2.6.2@sha256:0123'],
+])('%s with the version 2.6.2 is %s', (image, expected) => {
+  expect(withImageVersion(image, '2.6.2')).toBe(expected);
 });

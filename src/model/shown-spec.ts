@@ -1,9 +1,13 @@
 import type { Ages } from '../api/ages.ts';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
+import { versionOf } from './image-version.ts';
 
 /** The fields of a spec that are shown. */
 export interface ShownSpec {
   readonly replicas: number;
+  readonly version?: string;
+  readonly image?: string;
+  readonly deletionPolicy?: string;
   readonly auditStorage?: object;
   readonly paused?: boolean;
   readonly unseal: { readonly type: string };
@@ -35,4 +39,9 @@ export interface ShownSpec {
  */
 export function shownSpecOf({ spec }: Pick<OpenBaoCluster, 'spec'>): ShownSpec {
   return { replicas: 3, unseal: { type: 'static' }, ...(spec as Partial<ShownSpec> | undefined) };
+}
+
+/** The version that a spec asks for; undefined if it names none. */
+export function shownVersionOf({ image, version }: ShownSpec): string | undefined {
+  return image === undefined ? version : versionOf(image);
 }

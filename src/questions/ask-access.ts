@@ -1,9 +1,8 @@
 /** Asks a sandbox who may do what. This writes aliases, roles and policies, so whatever only reads comes before it. */
 import { forEachConcurrently } from '../base/concurrently.ts';
 import { asFailure } from '../base/failure.ts';
-import { isSameJson } from '../base/json.ts';
 import { isRefusedFor, Refused } from '../openbao/refusal.ts';
-import type { ListedMount } from '../sandbox/engines.ts';
+import type { MountInSandbox } from '../sandbox/engines.ts';
 import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
 import type { AccessAnswer, AccessQuestion, PathQuestion, TrialQuestion } from './access-question.ts';
 import { askSandbox, reasonGiven, stringsIn } from './ask.ts';
@@ -16,10 +15,13 @@ const QUESTIONS_PER_REQUEST = 200;
 /** A server adds a slash to the path of these requests, and to no other. */
 const OF_FOLDERS = ['list', 'scan'];
 
+/** For a list of which only the refusal matters. */
+const SHORT_LIST = { query: { limit: '1' }, maxBytes: 4_096 };
+
 /** The answers of one sandbox. */
 export async function askAccess(
   sandbox: SandboxLogin,
-  mounts: readonly ListedMount[],
+  mounts: readonly MountInSandbox[],
   { paths, trials }: { readonly paths: readonly PathQuestion[]; readonly trials: readonly TrialQuestion[] },
 ): Promise<Map<AccessQuestion, AccessAnswer>> {
   const answers = new Map<AccessQuestion, AccessAnswer>();
@@ -69,15 +71,19 @@ export async function ignoreUnlistable(
   before: ReadonlyMap<AccessQuestion, AccessAnswer>,
   after: Map<AccessQuestion, AccessAnswer>,
 ): Promise<void> {
-  const isOfFolders = (capability: string): boolean => OF_FOLDERS.includes(capability);
   const allowedBy = (answer: AccessAnswer | undefined) => (answer && 'allowed' in answer ? answer.allowed : undefined);
   await forEachConcurrently(paths, async (question) => {
-    const [was, is] = [allowedBy(before.get(question))?.filter(isOfFolders), allowedBy(after.get(question))];
-    if (was === undefined || is === undefined || isSameJson(was, is.filter(isOfFolders))) return;
-    // Any other failure leaves it open, as in a sealed namespace.
-    const error = await requestSandbox(sandbox, 'LIST', `${question.path}/`).catch(asFailure);
-    if (isRefusedFor(error, 'unsupported-path') || isRefusedFor(error, 'unsupported-operation'))
-      after.set(question, { allowed: [...is.filter((each) => !isOfFolders(each)), ...was] });
+    const [was, is] = [allowedBy(before.get(question)), allowedBy(after.get(question))];
+    if (was === undefined || is === undefined) return;
+    const idle = new Set<string>();
+    for (const capability of OF_FOLDERS.filter((each) => was.includes(each) !== is.includes(each))) {
+      // Any other failure leaves it open, as in a sealed namespace.
+      const error = await requestSandbox(sandbox, capability.toUpperCase(), `${question.path}/`, SHORT_LIST).catch(
+        asFailure,
+      );
+      if (isRefusedFor(error, 'unsupported-path') || isRefusedFor(error, 'unsupported-operation')) idle.add(capability);
+    }
+    after.set(question, { allowed: [...new Set(is).symmetricDifference(idle)] });
   });
 }
 
@@ -109,7 +115,10 @@ async function sendTrial(
 }
 
 /** A token belongs to an entity if a role of the token store creates it for an alias of that entity. */
-function tokenMaker(sandbox: SandboxLogin, mounts: readonly ListedMount[]): (recipe: TokenRecipe) => Promise<string> {
+function tokenMaker(
+  sandbox: SandboxLogin,
+  mounts: readonly MountInSandbox[],
+): (recipe: TokenRecipe) => Promise<string> {
   const written = new Map<string, Promise<unknown>>();
   const writeOnce = (path: string, body: object): Promise<unknown> => {
     const key = path + JSON.stringify(body);

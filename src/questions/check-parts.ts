@@ -3,7 +3,7 @@ import type { PartFault, PartKind } from '../api/faults.ts';
 import { forEachConcurrently } from '../base/concurrently.ts';
 import { printable } from '../base/layout.ts';
 import { isRefusedFor } from '../openbao/refusal.ts';
-import type { ListedMount, MountedEngines } from '../sandbox/engines.ts';
+import type { MountedEngines, MountInSandbox } from '../sandbox/engines.ts';
 import { rawFolderOf, requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
 import { type Answer, askSandbox, reasonGiven, stringsIn } from './ask.ts';
 
@@ -16,7 +16,7 @@ export interface CheckedPart extends Omit<PartFault, 'problem'> {
   readonly excuse?: Excuse;
   /** Of an ACL policy. */
   readonly policy?: { readonly namespace: string; readonly name: string; readonly text: string };
-  readonly mount?: ListedMount;
+  readonly mount?: MountInSandbox;
 }
 
 type Outcome = Pick<CheckedPart, 'problem' | 'excuse'>;
@@ -68,7 +68,7 @@ function outcomeOf({ refused }: Answer): Outcome {
  * Every plugin gives help, and changes nothing for it. The help of a whole mount takes it long, so this asks for that
  * of one path. Only a plugin that runs can say that it lacks this path.
  */
-async function askMount(sandbox: SandboxLogin, mount: ListedMount, plugins: readonly string[]): Promise<Outcome> {
+async function askMount(sandbox: SandboxLogin, mount: MountInSandbox, plugins: readonly string[]): Promise<Outcome> {
   const { refused } = await askSandbox(sandbox, 'HELP', `${mount.path}config`);
   if (refused === undefined || isRefusedFor(refused, 'unsupported-path')) return {};
   if (isRefusedFor(refused, 'mount-tainted')) return { excuse: 'BeingRemoved' };
@@ -83,7 +83,7 @@ async function askMount(sandbox: SandboxLogin, mount: ListedMount, plugins: read
 /** A connection can be read without its plugin, so the catalog is asked for that. */
 function checkConnections(
   sandbox: SandboxLogin,
-  { path }: ListedMount,
+  { path }: MountInSandbox,
   plugins: readonly string[],
 ): Promise<CheckedPart[]> {
   return checkFolder(sandbox, 'database connection', `${path}config/`, async (_name, { data }) => {

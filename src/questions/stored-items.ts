@@ -1,6 +1,6 @@
 /** The keys, roles, entities and groups that both servers are asked to read. */
 import { forEachConcurrently } from '../base/concurrently.ts';
-import type { ListedMount } from '../sandbox/engines.ts';
+import type { MountInSandbox } from '../sandbox/engines.ts';
 import type { SandboxLogin } from '../sandbox/login.ts';
 import { askSandbox, reasonGiven, stringsIn } from './ask.ts';
 
@@ -62,16 +62,16 @@ const ITEM_FOLDERS: readonly ItemFolder[] = [
 ];
 
 /** An item that a mount lists. */
-export interface ListedItem {
+export interface ItemToRead {
   readonly kind: ItemFolder;
-  readonly mount: ListedMount;
+  readonly mount: MountInSandbox;
   /** As it is listed. That of an entity or a group is its ID. */
   readonly name: string;
   readonly path: string;
 }
 
 /** An item as one server has read it. */
-export interface StoredItem extends ListedItem {
+export interface StoredItem extends ItemToRead {
   readonly fields: Readonly<Record<string, unknown>>;
   /** Why it has none. */
   readonly problem: string | undefined;
@@ -86,9 +86,9 @@ const MAX_ITEMS = 25_000;
  */
 export async function listStoredItems(
   sandbox: SandboxLogin,
-  mounts: readonly ListedMount[],
-): Promise<{ readonly items: ListedItem[]; readonly leftOut: string[] }> {
-  const items: ListedItem[] = [];
+  mounts: readonly MountInSandbox[],
+): Promise<{ readonly items: ItemToRead[]; readonly leftOut: string[] }> {
+  const items: ItemToRead[] = [];
   const leftOut: string[] = [];
   for (const mount of mounts) {
     const kinds = ITEM_FOLDERS.filter(({ of }) => of.test(`${mount.table}/${mount.type}`));
@@ -104,7 +104,7 @@ export async function listStoredItems(
 
 async function listFolder(
   sandbox: SandboxLogin,
-  mount: ListedMount,
+  mount: MountInSandbox,
   kind: ItemFolder,
 ): ReturnType<typeof listStoredItems> {
   const folder = mount.path + kind.folder;
@@ -120,7 +120,7 @@ async function listFolder(
 }
 
 /** Reads items, and returns them in the same order. */
-export async function readStoredItems(sandbox: SandboxLogin, items: readonly ListedItem[]): Promise<StoredItem[]> {
+export async function readStoredItems(sandbox: SandboxLogin, items: readonly ItemToRead[]): Promise<StoredItem[]> {
   const read: StoredItem[] = [];
   await forEachConcurrently(items.entries(), async ([at, item]) => {
     const { compared, kept = [] } = item.kind;

@@ -15,7 +15,7 @@ export interface SandboxAccess {
 }
 
 /** A secrets engine or an auth method, as a sandbox lists it. That does not show that it runs. */
-export interface ListedMount {
+export interface MountInSandbox {
   readonly namespace: string;
   readonly table: 'mounts' | 'auth';
   /** From the root namespace, such as `team/auth/jwt/`. */
@@ -31,7 +31,7 @@ export interface ListedMount {
 export interface MountedEngines {
   /** The types of the mounts, by the IDs under which they store their entries. */
   readonly types: ReadonlyMap<string, string>;
-  readonly mounts: readonly ListedMount[];
+  readonly mounts: readonly MountInSandbox[];
   /** Paths of the namespaces that can be read. That of the root namespace is empty. */
   readonly namespaces: readonly string[];
   /** Paths of those that cannot, because they are sealed or locked. */
@@ -50,8 +50,8 @@ const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
 async function readTable(
   sandbox: SandboxAccess,
   namespace: string,
-  table: ListedMount['table'],
-): Promise<ListedMount[]> {
+  table: MountInSandbox['table'],
+): Promise<MountInSandbox[]> {
   const { data } = mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`));
   return Object.entries(data).map(([path, { plugin_version: version, ...mount }]) => ({
     ...mount,
@@ -62,7 +62,7 @@ async function readTable(
   }));
 }
 
-async function readTables(sandbox: SandboxAccess, namespace: string): Promise<ListedMount[]> {
+async function readTables(sandbox: SandboxAccess, namespace: string): Promise<MountInSandbox[]> {
   return (await Promise.all([readTable(sandbox, namespace, 'mounts'), readTable(sandbox, namespace, 'auth')])).flat();
 }
 

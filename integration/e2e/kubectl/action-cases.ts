@@ -23,7 +23,7 @@ export type DiskAction =
   | 'acceptDisks';
 
 /** The actions that drills/passed-over-disks.test.ts and drills/upgrade.test.ts type as `status` prints them. */
-type DrilledAction = 'startFromDisks' | 'acceptDifferences';
+type DrilledAction = 'startFromDisks' | 'acceptDifferences' | 'rollBack';
 
 /** The actions of actions.test.ts. */
 export type OtherAction = Exclude<Action['action'], DiskAction | DrilledAction>;

@@ -3,6 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
+import { VERSIONS } from '../../../emulators/versions.ts';
 import { bundlePrograms } from '../../../scripts/bundle.ts';
 import { shortId } from '../../../src/archive/short-id.ts';
 import { examplesInHelp } from '../../help-pages.ts';
@@ -59,6 +60,9 @@ const EFFECTS: Readonly<Record<string, Effect>> = {
   compare: shows('secret/'),
   // The cases of `rescue` in disk-actions.test.ts have a cluster that needs one.
   rescue: shows('the cluster has a quorum'),
+  // So has drills/upgrade.test.ts.
+  'roll-back': shows(/nothing\s+to\s+roll\s+back/),
+  rehearse: shows('no answer differs'),
   card: async () => expect(await type('cat openbao-card.txt')).toContain(made.bucket),
   report: async () => expect(await type('tar -tzf report.tar.gz')).toContain('openbaocluster.json'),
   async backup(screen) {
@@ -102,11 +106,15 @@ test.each(EXAMPLES)(
     const typed = example
       .replace('kqzmtbxw', shortId(made.key))
       .replace('2026-12-18T09:30:00Z', made.time)
+      .replace(/(?<=--upgrade-to )\S+/, VERSIONS.nextOpenbao)
       .replace('-n vault', `-n ${space().name}`)
       .replace('--context east', `--context ${made.context}`);
     const replies = [...CONFIRMATIONS, [/[#$] $/, 'bao status; exit'] as const];
 
-    const screen = await typeAsReader(terminal(), typed, { replies, code: command === 'rescue' ? 2 : 0 });
+    const screen = await typeAsReader(terminal(), typed, {
+      replies,
+      code: ['rescue', 'roll-back'].includes(command) ? 2 : 0,
+    });
 
     expect(Object.keys(EFFECTS)).toContain(command);
     await EFFECTS[command]?.(screen, example);

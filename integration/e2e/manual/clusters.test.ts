@@ -167,7 +167,9 @@ test(
     await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'False', reason: 'Replacing' });
     await type(UPGRADES, 'Upgrade a cluster');
     await type(UPGRADES, 'Upgrade a cluster');
-    expect(await type(UPGRADES, 'Roll back')).toContain('-pre-upgrade-');
+    expect(
+      await space().kubectl('get', 'openbaocluster/bao', '--output=jsonpath={.status.upgrade.snapshot}'),
+    ).toContain('-pre-upgrade-');
     await untilSettled();
   },
   TIMEOUT_MS,

@@ -6,6 +6,7 @@ import type { Reason } from '../reasons.ts';
 import type { DoubtReason, HoldReason } from '../report.ts';
 import { knownName } from '../schema.ts';
 import { tokenEndSchema } from '../token-end.ts';
+import { versionBackupSchema } from '../version-backups.ts';
 
 /** A number of things in a status. */
 export const count = z.int().min(0);
@@ -197,6 +198,7 @@ export const backupStatusSchema = z.object({
     .optional()
     .describe('When the last restore began. Absent with a JWT role that the operator checks itself.'),
   tokenEnd: tokenEndSchema.optional().describe('End of the token in tokenSecretRef, as the last backup found it.'),
+  versions: z.array(versionBackupSchema).optional().describe('The newest backup of each of the last three versions.'),
   listedTime: time.optional().describe('When the bucket was last listed.'),
   executorImage: z
     .string()

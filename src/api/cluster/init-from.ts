@@ -111,7 +111,8 @@ export const INIT_CONDITIONS = {
         'The store cannot be read, or its latest backup is damaged, deleted, ambiguous, ' +
         'or of another product or type of seal. The message has the cause and the fix.',
       NoBackup: 'The location has never had a backup. Correct it, or set `ifNone: Initialize`.',
-      VersionTooOld: 'A newer OpenBao made the backup. Raise `spec.version`.',
+      VersionTooOld:
+        'A newer OpenBao made the backup. Raise `spec.version`, or choose the earlier backup in the message.',
       SourceInUse: 'The old cluster [still makes backups](../outage/rebuild.md#the-same-manifest-in-two-places).',
       Restoring: 'The first member starts, and the OpenBaoRestore `<cluster>-init` gives it the data.',
       AuditDeviceMisfit:

@@ -7,6 +7,7 @@ const target = { bucket: 'b' };
 const whole = {
   profile: 'Hardened',
   initFrom: {},
+  upgrade: { rehearse: true },
   unseal: { type: 'awskms' },
   resources: { requests: { memory: '1Gi' } },
   backup: { schedule: '@daily', jwtAuthRole: 'backup', target },
@@ -76,4 +77,11 @@ test('several advisories come before all else, with the versions that fix them a
     'spec.version: OpenBao 2.6.1 has the critical advisories GHSA-j6wc-jpvg-xfxq, GHSA-rh46-vc3j-w2w3. ' +
       'Upgrade to 2.6.3, 2.7.0 or a later patch',
   );
+});
+
+test('upgrades have to be rehearsed, unless no pod can use the seal', () => {
+  const messageWith = (type: string) =>
+    productionFinding(clusterSpecSchema.parse({ ...whole, upgrade: {}, unseal: { type } }), [healthy]).message;
+  expect(messageWith('awskms')).toMatch(/^spec.upgrade.rehearse: set true/);
+  expect(messageWith('pkcs11')).toBe('all recommendations are met');
 });

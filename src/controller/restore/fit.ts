@@ -1,6 +1,10 @@
+import { commandOf } from '../../advice/actions.ts';
+import { restoreOffer } from '../../advice/choices.ts';
+import { backupForVersion } from '../../api/version-backups.ts';
 import { describeMisfit, describeWaived, type FitSubject } from '../../archive/describe-fit.ts';
 import { type BackupSide, type Fit, fitOf, type Misfit } from '../../archive/fit.ts';
 import { withoutStop } from '../../base/failure.ts';
+import { namedCandidate } from '../../health/candidates.ts';
 import { howToLoad } from '../../seal-keys/keys.ts';
 import type { RestoreObservation } from './observed.ts';
 
@@ -29,7 +33,21 @@ export function whyUnfit(seen: RestoreObservation): string | undefined {
   const fit = fitIn(seen);
   if (fit.fits) return undefined;
   const { message, hint } = describeMisfit(fit.reason, subjectOf(seen));
-  return whyKeyIsMissing(fit.reason, seen) ?? `the backup ${message}. ${hint}`;
+  return (
+    whyKeyIsMissing(fit.reason, seen) ??
+    `the backup ${message}. ${hint}${fit.reason === 'NewerVersion' ? earlierBackup(seen) : ''}`
+  );
+}
+
+/** Names the newest backup that the servers can read, as the continuation of a message. */
+function earlierBackup({ job, servers: { version = '' } = {}, restore }: RestoreObservation): string {
+  const earlier = backupForVersion(job?.outcome?.report?.verified?.earlierVersions, version);
+  if (earlier === undefined) return '';
+  const [offered] = restoreOffer({ candidates: [namedCandidate(earlier.key, '')] }, restore).candidates;
+  const way = offered?.action
+    ? commandOf(offered.action, [`--namespace=${restore.metadata.namespace}`])
+    : 'name it in spec.source.key';
+  return ` Or go back to ${earlier.key}, the newest backup of ${earlier.version}: ${way}`;
 }
 
 /** All that `force` gives up, as the continuation of a message. */

@@ -224,3 +224,14 @@ test('a backup that does not fit fails before anything is sent, and a forced one
   });
   expect(into({ sealType: 'transit' })).toMatchObject({ phase: 'Preparing', steps: ['Restart', 'Migrate'] });
 });
+
+test('the refusal of a newer version names the newest backup of the version of the servers, with its command', () => {
+  const { restore, wanted } = aContext({ status: { phase: 'Preparing' } });
+  const earlierVersions = [{ version: '2.4.0', key: 'old.snap' }];
+  const job = ended({ verified: { key: 'a.snap', openbaoVersion: '2.6.2', earlierVersions } });
+  const servers = { product: 'openbao', version: '2.4.0' } as const;
+  expect(decide({ restore, wanted, elapsed: 0, due: 'check', job, servers }).progress).toMatchObject({
+    phase: 'Failed',
+    message: expect.stringMatching(/the newest backup of 2.4.0: kubectl openbao restore .*--backup=old.snap/),
+  });
+});

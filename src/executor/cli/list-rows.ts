@@ -6,7 +6,7 @@ import { byKey } from '../../base/paths.ts';
 import { sentences, type Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
-import { latestOfVault } from '../../history/products.ts';
+import { latestForProgram } from '../../history/products.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import { reasonLabels } from '../../history/retention-reasons.ts';
 import type { LatestQuery, LatestVerdict } from '../../history/verdict.ts';
@@ -100,7 +100,7 @@ export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: La
 /** No column has the product, and after a move to OpenBao only Vault's backups lead back. */
 function notesOnProducts(backups: readonly ListedBackup[], viewer: LatestQuery): Words[] {
   if (!backups.some(({ product }) => product === 'openbao')) return [];
-  const last = latestOfVault(backups, viewer.now, viewer);
+  const last = latestForProgram(backups, { product: 'vault' }, viewer.now, viewer);
   if (last === undefined) return [];
   return [`${nameOf(last.key)} is the newest backup that Vault made. Those of OpenBao cannot be restored into Vault`];
 }

@@ -122,3 +122,22 @@ describe('a report that is too long', () => {
     }
   });
 });
+
+test('a termination message keeps the count and the digest of any number of differences, and the first ones', () => {
+  const many = (text: string) => Array.from({ length: 500 }, (_none, at) => `${at} ${text.repeat(400)}`);
+  const differences = many('ü').map((subject) => ({
+    kind: 'AccessGained' as const,
+    subject,
+    after: subject,
+    policies: [subject],
+    who: many('e'),
+  }));
+  const known = { key: 'k'.repeat(200), from: 'old', to: 'new', count: 500, digest: 'ab' };
+  const data = { upgradeRehearsal: { ...known, differences, leftOut: many('l') } };
+  const text = fitReport(reportOf('rehearse', { data, text: '' }, new Failure('answers-differ', 'they differ')));
+  expect(Buffer.byteLength(text)).toBeLessThanOrEqual(MAX_REPORT);
+  expect(readReport(text)?.upgradeRehearsal).toMatchObject({
+    ...known,
+    differences: [{ subject: expect.stringMatching(/^0 ü/) }],
+  });
+});

@@ -165,10 +165,13 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
   };
 }
 
+/** More differences never fit. */
+const MAX_DIFFERENCES = 20;
+
 /** The operator needs the count and the digest. The log has the rest. */
 function withFirstDifferences(result: UpgradeRehearsal, limit: number): UpgradeRehearsal {
   const short = (text: string): string => truncate(text, Math.max(limit / 4, 80));
-  const differences = result.differences.map((each) => ({
+  const differences = result.differences.slice(0, MAX_DIFFERENCES).map((each) => ({
     ...each,
     subject: short(each.subject),
     before: each.before && short(each.before),

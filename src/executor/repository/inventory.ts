@@ -1,9 +1,11 @@
 /** Summarizes a catalogue for the executor's report: the inventory, the newest backups, and the hold. */
 import type { Inventory, ReportedBackup } from '../../api/report.ts';
 import type { BackupManifest } from '../../archive/manifest.ts';
+import type { ListedBackup } from '../../history/backup.ts';
 import { findPredecessors } from '../../history/identity-breaks.ts';
 import { newestBackup } from '../../history/latest.ts';
 import { findLineage } from '../../history/lineage.ts';
+import { latestOfEachVersion } from '../../history/products.ts';
 import { type Hold, holdForBreaks, lossOfPredecessors } from '../../history/retention-holds.ts';
 import { evaluateLatest, type LatestQuery, type LatestVerdict } from '../../history/verdict.ts';
 import type { Catalogue } from './catalogue.ts';
@@ -46,13 +48,19 @@ export function summarizeBackups(
   return {
     count: backups.length + others.length,
     bytes: backups.reduce((sum, { bytes }) => sum + bytes, 0),
-    ...(newest === undefined ? {} : { newest: newest.key }),
+    ...(newest === undefined ? {} : { newest: newest.key, versions: reportVersions(backups, newest, now) }),
     ...(oldest === undefined ? {} : { oldest: oldest.key }),
     ...(unusable === undefined ? {} : { unusable }),
     ...(predecessor === undefined ? {} : { predecessor }),
     ...neededSealKeys(backups),
     ...changes,
   };
+}
+
+function reportVersions(backups: readonly ListedBackup[], newest: ListedBackup, now: Date): Inventory['versions'] {
+  return latestOfEachVersion(backups, newest, now).map((each) =>
+    each.key === newest.key ? { version: each.version } : each,
+  );
 }
 
 /** Returns the hold that the breaks of a verdict cause. Breaks that concern only a predecessor cause none. */

@@ -4,17 +4,19 @@ import type { Advice } from '../../advice/advice.ts';
 import { adviceOnHold } from '../../advice/on-backups.ts';
 import { makesNoBackup } from '../../advice/subject.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { RETENTION_SETTINGS } from '../../api/retention-settings.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { HelpText } from '../../base/help.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 import { warning } from '../../base/words.ts';
 import { hasBackup, retentionHeldIn } from '../../health/history.ts';
+import { executorIn } from '../../health/job-failure.ts';
 import type { JobOutcome } from '../../health/job-outcome.ts';
 import { Job } from '../../kube/kinds.ts';
-import type { Stored } from '../../kube/object.ts';
+import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import { type Access } from '../connection/access.ts';
-import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
+import { createStamped, stampOf, templateWith } from '../jobs/ad-hoc-job.ts';
 import { type CommandProgress, jobFailure, untilEnded, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { logAttention } from '../render/attention.ts';
 import { findAppliedCronJob } from '../state/cron-jobs.ts';
@@ -56,15 +58,16 @@ interface BackupResult {
  * Starts the Job that the schedule would start.
  * @throws {Failure} with `wait`: that of the executor
  */
-async function backUpNow(
+export async function backUpNow(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
-  { wait, waitLimit, log, signal }: CommandProgress & WaitFlag,
+  { wait, waitLimit, deletesNothing, log, signal }: CommandProgress & WaitFlag & { readonly deletesNothing?: boolean },
 ): Promise<BackupResult> {
   const cronJob = await findAppliedCronJob(access, cluster);
   for (const line of warningsBefore(cluster, access)) log(warning(line));
   const { name } = cluster.metadata;
-  const job = await createStamped(jobFromCronJob(cronJob, `${name}-manual-${stampOf(new Date())}`), (named) =>
+  const usual = jobFromCronJob(cronJob, `${name}-manual-${stampOf(new Date())}`);
+  const job = await createStamped(deletesNothing === true ? withoutLimits(usual) : usual, (named) =>
     access.client.create(Job, named, signal),
   );
   const { name: jobName } = job.metadata;
@@ -86,6 +89,16 @@ async function backUpNow(
   const failure = jobFailure(outcome);
   if (failure !== undefined) throw failure;
   return { job: jobName, ...(hasBackup(outcome) && backup && { key: backup.key }) };
+}
+
+const LIMITS: readonly string[] = (['maxCount', 'maxAge', 'retention'] as const).map(
+  (name) => RETENTION_SETTINGS[name].env,
+);
+
+/** Retention without limits keeps every backup. */
+function withoutLimits(job: KubeManifest<Job>): KubeManifest<Job> {
+  const env = executorIn(job)?.env?.filter(({ name }) => !LIMITS.includes(name));
+  return { ...job, spec: { ...job.spec, template: templateWith(job, { env }) } };
 }
 
 function warningsBefore(cluster: Stored<OpenBaoCluster>, { typed }: Access): string[] {

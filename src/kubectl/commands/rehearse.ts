@@ -39,7 +39,7 @@ export function rehearseUpgradeCommand({ connect, output, process, log, signal }
     .option('--backup <name>', 'ID or name of the backup; default: the latest')
     .addOption(unsealKeysOption())
     .action(async (name: string | undefined, options: RehearseFlags, command: Command) => {
-      const nextImage = imageChoice(options.upgradeTo, name);
+      const nextImage = imageChoice(options.upgradeTo);
       const unsealKeys = unsealKeySource(options.unsealKeysFile, process, { log, signal });
       const access = await connect('change');
       const cluster = await findAppliedCluster(access, name, { log, signal });
@@ -61,9 +61,9 @@ export function rehearseUpgradeCommand({ connect, output, process, log, signal }
 }
 
 /** A version takes the place of the present one in the image of the sandbox. */
-function imageChoice(given: string | undefined, cluster = 'CLUSTER'): (image: string) => string {
+function imageChoice(given: string | undefined): (image: string) => string {
   if (given === undefined) {
-    const start = commandForUser('startJob', { cronJob: `${cluster}-rehearsal`, prefix: 'rehearse' });
+    const start = commandForUser('startJob', { cronJob: 'CLUSTER-rehearsal', prefix: 'rehearse' });
     throw new Failure('config', '--upgrade-to is missing', {
       hint: words`Name the new version. For restores, set spec.backup.rehearsal. To rehearse one now: ${start}`,
     });

@@ -52,10 +52,6 @@ export function withCommand(
   seconds: number,
   command: Pick<Container, 'command' | 'args' | 'env'>,
 ): KubeManifest<Job> {
-  const { template } = job.spec ?? {};
-  const containers = template?.spec?.containers.map((container) =>
-    container.name === EXECUTOR ? { ...container, ...command } : container,
-  );
   return {
     metadata: {
       ...job.metadata,
@@ -66,9 +62,21 @@ export function withCommand(
       suspend: false,
       activeDeadlineSeconds: seconds,
       ttlSecondsAfterFinished: seconds,
-      template: { ...template, spec: { ...template?.spec, containers: containers ?? [] } },
+      template: templateWith(job, command),
     },
   };
+}
+
+/** The pod of a Job, with other fields for the executor. */
+export function templateWith(
+  job: KubeManifest<Job>,
+  command: Pick<Container, 'command' | 'args' | 'env'>,
+): NonNullable<Job['spec']>['template'] {
+  const { template } = job.spec ?? {};
+  const containers = template?.spec?.containers.map((container) =>
+    container.name === EXECUTOR ? { ...container, ...command } : container,
+  );
+  return { ...template, spec: { ...template?.spec, containers: containers ?? [] } };
 }
 
 /**

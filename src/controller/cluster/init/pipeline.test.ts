@@ -99,6 +99,15 @@ describe('INIT-1: a new cluster waits, and continues by itself', () => {
     expectWaiting(await searched({ verified: { ...BACKUP, ...facts } }), 'SourceUnusable', cause);
   });
 
+  test('with the newest backup of its own version, if a later one has made the latest', async () => {
+    const earlierVersions = ['2.7.0', '2.6.2', '2.5.0'].map((version) => ({ version, key: `of-${version}.snap` }));
+    const kube = await searched(
+      { verified: { ...BACKUP, openbaoVersion: '2.7.1', earlierVersions } },
+      { version: '2.6.2' },
+    );
+    expectWaiting(kube, 'VersionTooOld', 'init-from-cluster-bao=of-2.6.2.snap');
+  });
+
   test('for a version that can read the backup', async () => {
     const newer = { verified: { ...BACKUP, openbaoVersion: '2.7.1' } };
     const kube = await searched(newer, { version: '2.6.2' });

@@ -1,8 +1,10 @@
 import { command } from '../../../advice/actions.ts';
 import { choiceAnnotation, type INIT_CONDITIONS, type InitChoice } from '../../../api/cluster/init-from.ts';
+import { backupForVersion } from '../../../api/version-backups.ts';
 import { describeMisfit } from '../../../archive/describe-fit.ts';
 import { fitOf } from '../../../archive/fit.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
+import { namedCandidate } from '../../../health/candidates.ts';
 import { withStorageHint } from '../../../health/conditions.ts';
 import { describeDoubt, doubtIn } from '../../../health/doubts.ts';
 import { problemOf } from '../../../health/job-outcome.ts';
@@ -284,12 +286,18 @@ function wrongKey(names: ReadContext['names'], backup: FoundBackup, ids: readonl
 
 function versionObstacle(
   { spec }: ReadContext,
-  { key, openbaoVersion: made = '' }: FoundBackup,
+  { key, openbaoVersion: made = '', earlierVersions }: FoundBackup,
   version = '',
 ): InitProgress {
   const field = spec.image === undefined ? 'spec.version' : 'spec.image';
-  const message = `${key} was made by OpenBao ${made}, but ${field} has ${version}. Raise it to ${made} or later`;
-  return { reason: 'VersionTooOld', message };
+  const message = `${key} was made by OpenBao ${made}, but ${field} has ${version}`;
+  const earlier = backupForVersion(earlierVersions, version);
+  if (earlier === undefined) return { reason: 'VersionTooOld', message: `${message}. Raise it to ${made} or later` };
+  const loses = ['all that was written after it; recover gets secrets back from later backups'];
+  const candidates = [namedCandidate(earlier.key, `the newest backup of ${earlier.version}`, { loses })];
+  return offerChoice('VersionTooOld', `${message}. Go back to an earlier backup, or raise it to ${made}`, {
+    candidates,
+  });
 }
 
 /** The wait while the old cluster may still run. */

@@ -301,6 +301,15 @@ describe('a rotation of the seal key', () => {
     expect(kube.rotation?.message).toContain(message);
   });
 
+  test('is Completed if the rehearsal opens the backup, and fails for a mount in it', async () => {
+    const kube = await rotating('RemovingKey');
+    const faults = [{ kind: 'secrets engine', name: 'consul/', problem: 'its plugin does not run' }];
+    const failure = { code: 'rehearsal-failed', exitCode: 44, message: 'cannot use consul/' };
+    kube.changeReport = ({ rehearsal }) => ({ failure, rehearsal: { ...rehearsal, level: 2, faults } });
+    await kube.until('Completed');
+    expect(kube.rotation?.rehearsal?.level).toBe(2);
+  });
+
   test('without backups ends with the new key, and reports that nothing was verified', async () => {
     const kube = await rotating('Completed', { backup: undefined });
     expect(kube.rotation?.message).toContain('No backup has verified that');

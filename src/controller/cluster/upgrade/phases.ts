@@ -51,13 +51,7 @@ const PHASES = {
     until: 'spec',
     description: as,
   },
-  downgrade: {
-    ...{ reason: 'Downgrade', phase: 'Waiting', does: 'replace', until: 'spec' },
-    description: (version: string, next: string) =>
-      `spec.version: the data was written by OpenBao ${version}, and ${next} may not be able to read it. ` +
-      `Set ${version} or later. ` +
-      'To go back, restore the pre-upgrade backup into a new cluster',
-  },
+  downgrade: { reason: 'Downgrade', phase: 'Waiting', does: 'replace', until: 'spec', description: as },
   // Blue/green, before new members come.
   noHeartbeats: {
     ...{ reason: 'BlueGreenImpossible', phase: 'Waiting', does: 'replace', until: 'spec' },

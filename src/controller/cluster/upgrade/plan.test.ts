@@ -11,12 +11,14 @@ import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { missingHeartbeats, obstacleTo, planUpgrade, type UpgradeSituation } from './plan.ts';
 
 const [OLD, NEW, NEWEST] = ['2.4.0', '2.4.1', '2.4.2'].map((version) => `openbao/openbao:${version}`);
+const METADATA = { name: 'bao', namespace: 'team', uid: 'uid', generation: 1 };
 const leader = member(0, { active: true });
 const broken = member(1, { image: NEW ?? '', ready: false, problem: 'ImagePullBackOff' });
 
 /** Three members that run 2.4.0 and are to run 2.4.1. */
 const judge = (more: Partial<UpgradeSituation> = {}) =>
   obstacleTo({
+    cluster: { metadata: METADATA },
     wanted: NEW ?? '',
     given: OLD ?? '',
     members: [leader, member(1), member(2)],
@@ -105,9 +107,12 @@ describe('an upgrade that makes no progress', () => {
 
 test('data that a newer version has written are not given to an older one', () => {
   const members = [member(0), member(1, { active: true, version: '2.4.1' }), member(2, { version: '2.4.1' })];
-  const found = judge({ wanted: OLD ?? '', given: NEW ?? '', members });
+  // As with an executor that reports no versions.
+  const upgrade = { phase: 'Members', from: '2.4.0', to: '2.4.1', started: '', snapshot: 'before.snap' } as const;
+  const cluster = { metadata: METADATA, status: { backup: {}, upgrade } };
+  const found = judge({ wanted: OLD ?? '', given: NEW ?? '', members, cluster });
   expect(found).toMatchObject({ reason: 'Downgrade', does: 'replace' });
-  expect(found?.message).toContain('restore the pre-upgrade backup');
+  expect(found?.message).toContain('roll-back bao --backup=before.snap');
 });
 
 describe('new members whose heartbeats are incompatible with the old ones', () => {

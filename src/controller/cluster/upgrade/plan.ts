@@ -1,3 +1,7 @@
+import { command } from '../../../advice/actions.ts';
+import { conditionMessage } from '../../../advice/advice.ts';
+import { adviceOnDowngrade, wayBackTo } from '../../../advice/on-upgrades.ts';
+import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { backsUpFirst } from '../../../api/cluster/upgrade.ts';
 import { findCondition } from '../../../api/condition.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -77,7 +81,7 @@ export function planUpgrade(
  * @throws {Failure} `config` if only volumes exist, and a newer version has written them
  */
 function imageNow(
-  { operator, names, sets }: ReadContext,
+  { operator, cluster, names, sets }: ReadContext,
   members: readonly Member[],
   wanted: string,
 ): string | undefined {
@@ -85,16 +89,18 @@ function imageNow(
   // Pods that have outlived their StatefulSet get another version only by an upgrade, too.
   const running = members.map(({ image }) => image).filter(Boolean);
   if (running.length > 0) return running.includes(wanted) ? wanted : running[0];
-  const version = versionOf(wanted);
+  const version = versionOf(wanted) ?? '';
   const writer = newerWriter(operator, names, version);
   if (writer === undefined) return undefined;
+  const { key = `the newest backup of ${version}` } = wayBackTo(version, cluster.status ?? {}) ?? {};
   throw new Failure(
     'config',
-    `spec.version: the existing data was written by OpenBao ${writer}, and ${version ?? ''} may not be able to read it`,
+    `spec.version: the existing data was written by OpenBao ${writer}, and ${version} may not be able to read it`,
     {
       hint:
         `Set ${writer} or a later version. ` +
-        'To go back, restore a backup from before the upgrade into a new cluster.',
+        `To go back to ${key}, wait until that runs, set ${version} again, and run: ` +
+        command('rollBack', { cluster: names.cluster }, names.namespace),
     },
   );
 }
@@ -157,7 +163,7 @@ function obstacleToJoin(ctx: ReadContext, input: PlanInput): CurrentPhase | unde
   if (sets.other === undefined)
     return missingHeartbeats({ ...input, lastVersion }) ?? lockedOut(ctx) ?? occupied(ctx) ?? findObstacle(ctx, input);
   // A second set exists, so nothing was in the way. But it may be the old one, which has just stepped down.
-  return isComing(sets.other, input.wanted) ? downgrade({ ...input, lastVersion }) : phase('otherSet');
+  return isComing(sets.other, input.wanted) ? downgrade({ ...input, cluster, lastVersion }) : phase('otherSet');
 }
 
 /** Whether a set is the incoming one. An outgoing one would come back with the data of removed peers. */
@@ -184,6 +190,7 @@ function findObstacle(ctx: ReadContext, input: PlanInput): CurrentPhase | undefi
   const { version: lastVersion, upgrade: last } = cluster.status ?? {};
   return obstacleTo({
     ...input,
+    cluster,
     lastVersion,
     replicas: spec.replicas,
     snapshot: wantedSnapshot(ctx, input),
@@ -203,6 +210,7 @@ function wantedSnapshot(ctx: ReadContext, input: PlanInput): PreUpgradeBackup | 
 
 /** What decides whether an upgrade may begin. */
 export interface UpgradeSituation {
+  readonly cluster: Pick<OpenBaoCluster, 'metadata' | 'status'>;
   /** Image that the spec asks for. */
   readonly wanted: string;
   /** Image that new pods get. */
@@ -246,9 +254,14 @@ function versionsOf({ wanted, members, lastVersion }: Change) {
 }
 
 /** Why a version may not be the next one: an older one may not read what the last one has written. */
-function downgrade(change: Change): CurrentPhase | undefined {
-  const { version, next } = versionsOf(change);
-  return isOlder(next, version) ? phase('downgrade', version ?? '', next ?? '') : undefined;
+function downgrade(change: Change & Pick<UpgradeSituation, 'cluster'>): CurrentPhase | undefined {
+  const { version: writer = '', next: wanted = '' } = versionsOf(change);
+  if (!isOlder(wanted, writer)) return undefined;
+  const { metadata, status = {} } = change.cluster;
+  return phase(
+    'downgrade',
+    conditionMessage(adviceOnDowngrade(metadata.name, status, { writer, wanted }), metadata.namespace),
+  );
 }
 
 /** Why new members could not take over from those that lead: without heartbeats they never get their votes. */

@@ -64,7 +64,10 @@ function describePhase(facts: UpgradeFacts, { name, reason, message, until, ...r
     const failure = { message, generation: facts.generation };
     return { findings, status: { ...statusOf(facts, row.phase), failure } };
   }
-  const status = name === 'rolledBack' ? facts.before.upgrade : statusOf(facts, row.phase);
+  // A refused version is no upgrade, and the last one that has begun names the backup from before it.
+  const hasBegun = ['Members', 'Complete'].includes(facts.before.upgrade?.phase ?? '');
+  const status =
+    name === 'rolledBack' || (name === 'downgrade' && hasBegun) ? facts.before.upgrade : statusOf(facts, row.phase);
   return { findings: [...findings, ...stalledFindings(facts, message)], status };
 }
 

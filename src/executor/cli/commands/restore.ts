@@ -31,12 +31,12 @@ import {
 import { PARTIAL_TOPIC } from '../help-topics.ts';
 import { hasNextSteps, nextSteps, refuseLatest, undoCommand, withNextSteps } from '../restore/advice.ts';
 import { obtainConsent } from '../restore/consent.ts';
+import { offerFittingBackup } from '../restore/fitting-backup.ts';
 import { dryRun, logLines, planText, type Prepared, warningsOf } from '../restore/plan.ts';
 import { backUpCurrentData } from '../restore/pre-restore.ts';
 import { PREVIEW_HINT } from '../restore/preview.ts';
 import { restoredResult } from '../restore/result.ts';
 import { requireSigned, tryKeys } from '../restore/try-keys.ts';
-import { offerVaultBackup } from '../restore/vault-backup.ts';
 import { withBackup } from '../with-backup.ts';
 
 const DEFAULT_WAIT = '5m';
@@ -149,7 +149,7 @@ export const restoreCommand: Command = {
       return await replace(input, { restore, plan, trial }, { ...stated, destination });
     };
     const useOrOffer: typeof use = (backup, repository, source) =>
-      use(backup, repository, source).catch(offerVaultBackup(source, restoreCommand, input));
+      use(backup, repository, source).catch(offerFittingBackup(source, backup, restoreCommand, input));
     return await withBackup(input, useOrOffer, {
       refusal: refuseLatest,
       addresses: cluster.addresses,

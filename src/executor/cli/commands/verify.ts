@@ -1,9 +1,13 @@
+import type { VersionBackup } from '../../../api/version-backups.ts';
 import { toleratedWarning } from '../../../archive/archive.ts';
 import { objectProblem } from '../../../archive/backup-names.ts';
-import { requireDescribed } from '../../../archive/manifest.ts';
+import { parseObjectKey } from '../../../archive/keys.ts';
+import { type BackupManifest, requireDescribed } from '../../../archive/manifest.ts';
 import { Failure } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
+import { isOlder } from '../../../base/version.ts';
 import { joinWords, note, toned, type Words, words } from '../../../base/words.ts';
+import { latestOfEachVersion } from '../../../history/products.ts';
 import { readBackupSide } from '../../inspect/snapshot-facts.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
 import { verifyAll } from '../../operations/verify/all.ts';
@@ -11,7 +15,7 @@ import { isFailed, type VerifyResult, verifyStored } from '../../operations/veri
 import { LATEST } from '../../repository/select.ts';
 import { backupLines } from '../backup-lines.ts';
 import { BACKUP_ARGUMENT, BEFORE, LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
-import { openSource, readBackupFacts } from '../backup-source.ts';
+import { type BackupSource, openSource, readBackupFacts } from '../backup-source.ts';
 import { type Command, type CommandInput, type CommandResult, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { reportingUnused } from '../unused-location.ts';
 import { withBackup } from '../with-backup.ts';
@@ -64,6 +68,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       openbaoVersion: version,
       members: archive.members.length === 0 ? undefined : archive.members.map(({ id }) => id),
       hasAuditDevices,
+      earlierVersions: await findEarlierVersions(source, manifest, input),
       ...side,
       ...(doubts[0] && { doubt: { reason: doubts[0].reason, alternative: doubts[0].alternative } }),
       ...(discarded && { discarded: { restored: discarded.alternative } }),
@@ -84,6 +89,23 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       ),
     };
   });
+}
+
+/** The operator offers these backups if its cluster is too old for the verified one. */
+async function findEarlierVersions(
+  { repository }: BackupSource,
+  manifest: BackupManifest | undefined,
+  { settings, now, signal }: CommandInput,
+): Promise<VersionBackup[] | undefined> {
+  const folder = manifest && parseObjectKey(manifest.key);
+  if (settings.jobName === undefined || manifest === undefined || folder === undefined) return undefined;
+  const { backups = [] } =
+    (await repository
+      ?.at(folder)
+      .list(signal)
+      .catch(() => undefined)) ?? {};
+  const earlier = backups.filter(({ openbao }) => isOlder(openbao.version, manifest.openbao.version));
+  return earlier.length === 0 ? undefined : latestOfEachVersion(earlier, manifest, now());
 }
 
 const LABELS: Readonly<Record<VerifyResult['result'], Words>> = {

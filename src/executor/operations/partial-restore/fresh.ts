@@ -2,7 +2,7 @@
 import { LIVE } from '../../../api/preview.ts';
 import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
 import { about, objectProblem } from '../../../archive/backup-names.ts';
-import { describeMisfit } from '../../../archive/describe-fit.ts';
+import { UnfitBackup } from '../../../archive/describe-fit.ts';
 import type { SnapshotFacts } from '../../../archive/facts.ts';
 import { differ, fitOf } from '../../../archive/fit.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
@@ -61,10 +61,8 @@ function requireSameProgram(
   const backup = { product, version };
   const fit = fitOf(backup, servers, { isForced: false });
   if (fit.fits) return;
-  const { message } = describeMisfit(fit.reason, { backup, servers, force: '' });
-  throw new Failure('restore-refused', about(key, message), {
-    hint: fit.reason === 'NewerVersion' ? 'Upgrade the servers first.' : COPY_VALUES,
-  });
+  const hint = fit.reason === 'NewerVersion' ? 'Upgrade the servers first.' : COPY_VALUES;
+  throw new UnfitBackup(key, fit.reason, { backup, servers, force: '' }, hint);
 }
 
 const COPY_VALUES = 'A partial restore needs a backup of these servers. The command recover copies values from any.';

@@ -1,5 +1,4 @@
 /** Rehearses an upgrade. The two sandboxes run one after the other, so this needs no more room than a rehearsal. */
-import { SEAL_NOT_INCLUDED } from '../../../sandbox/seal-configuration.ts';
 import { isSameProgram } from '../../../api/product.ts';
 import type { UpgradeRehearsal } from '../../../api/upgrade-rehearsal.ts';
 import { nameOf, withKey } from '../../../archive/backup-names.ts';
@@ -7,6 +6,7 @@ import { type BackupFacts, requireFacts } from '../../../archive/facts.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { printable } from '../../../base/layout.ts';
+import { flag, words } from '../../../base/words.ts';
 import { checkParts } from '../../../questions/check-parts.ts';
 import { findAnswerDifferences, unansweredBy } from '../../../questions/differences.ts';
 import {
@@ -17,6 +17,7 @@ import {
   type ServerAnswers,
 } from '../../../questions/interview.ts';
 import { readMountedEngines } from '../../../sandbox/engines.ts';
+import { SEAL_NOT_INCLUDED } from '../../../sandbox/seal-configuration.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { keysMissing } from '../open-backup.ts';
 import { openWithEitherSeal } from '../open-sandbox.ts';
@@ -109,7 +110,10 @@ async function withLentSeal(
   lack: Failure,
 ): Promise<Rehearsal> {
   const { facts, from, to, mayLendSeal } = input;
-  if (!mayLendSeal || from instanceof Failure) throw lack;
+  if (!mayLendSeal || from instanceof Failure) {
+    const fix = words`Add its stanza plugin "kms" to ${flag('seal-file')}, and set ${flag('plugin-dir')}.`;
+    throw lack.with({ hint: words`Servers with ${to.name} need a plugin for this seal. ${fix}` });
+  }
   const settings = { ...input.settings, sealProgram: from.path };
   const rehearsal = await openInNew({ ...input, settings, mayLendSeal: false }, interview);
   const gap = `the ${facts.seal.type} seal, for which ${to.name} needs a plugin`;

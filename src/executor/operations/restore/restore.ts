@@ -1,6 +1,5 @@
 import { stepsForKeys } from '../../../api/key-changes.ts';
-import { about } from '../../../archive/backup-names.ts';
-import { describeMisfit, describeSteps, describeWaived, type FitSubject } from '../../../archive/describe-fit.ts';
+import { describeSteps, describeWaived, type FitSubject, UnfitBackup } from '../../../archive/describe-fit.ts';
 import type { BackupFacts } from '../../../archive/facts.ts';
 import {
   type BackupSide,
@@ -228,8 +227,7 @@ function requireFit(
   const subject = { backup: side, servers, force: '--force' };
   const fit = fitOf(side, servers, { isForced: force });
   if (fit.fits) return { fit, subject };
-  const { message, hint } = describeMisfit(fit.reason, subject);
-  throw new Failure('restore-refused', about(backup.key, message), { hint, reason: fit.reason });
+  throw new UnfitBackup(backup.key, fit.reason, subject);
 }
 
 /** Returns which servers these are, or nothing if they cannot be asked, which the restore itself then reports. */

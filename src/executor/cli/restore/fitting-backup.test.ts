@@ -58,3 +58,12 @@ test('nothing is offered if Vault made no backup', async () => {
   expect(code).toBe(41);
   expect(stderr).not.toContain('backup-executor restore');
 });
+
+test('the refusal of a newer version names the newest backup of the version of the servers', async () => {
+  const newer = { ...VAULT, openbao: { version: '2.1.0' } };
+  const { ids, code, stderr } = await restoreLatest([VAULT, VAULT, newer, newer]);
+  expect(code).toBe(41);
+  expect(stderr).toMatch(
+    new RegExp(`the newest backup that Vault 2.0.1 made.*recover.*executor restore ${ids[1]}`, 's'),
+  );
+});

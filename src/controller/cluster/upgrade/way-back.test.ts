@@ -1,0 +1,33 @@
+import { expect, test } from '@jest/globals';
+import { findCondition } from '../../../api/condition.ts';
+import { shortId } from '../../../archive/short-id.ts';
+import { CronJob, Job } from '../../../kube/kinds.ts';
+import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
+import { RunningCluster } from '../../testing/running-cluster.ts';
+
+async function backUp(kube: RunningCluster, name: string): Promise<string> {
+  kube.api.create(Job, jobFromCronJob(kube.get(CronJob, 'bao-backup') as never, name));
+  await kube.run(3);
+  return kube.cluster.status?.backup?.lastSuccess?.key ?? '';
+}
+
+test.each([0, 6])(
+  'a refused version names its newest backup after %d later ones, and keeps the last upgrade',
+  async (later) => {
+    const kube = await new RunningCluster().start({ version: '2.6.3' });
+    await backUp(kube, 'older');
+    const newest = await backUp(kube, 'newest');
+    kube.change({ version: '2.6.4' });
+    await kube.run(5);
+    for (let count = 0; count < later; count += 1) await backUp(kube, `later-${count}`);
+
+    kube.change({ version: '2.6.3' });
+    await kube.run(1);
+
+    const { conditions, upgrade } = kube.cluster.status ?? {};
+    expect(findCondition(conditions, 'Upgraded')?.message).toContain(
+      `${newest}, the newest backup of 2.6.3:\nkubectl openbao roll-back bao --backup=${shortId(newest)} `,
+    );
+    expect(upgrade).toMatchObject({ phase: 'Complete', from: '2.6.3', to: '2.6.4' });
+  },
+);
