@@ -45,7 +45,7 @@ function earlierBackup({ job, servers: { version = '' } = {}, restore }: Restore
   if (earlier === undefined) return '';
   const [offered] = restoreOffer({ candidates: [namedCandidate(earlier.key, '')] }, restore).candidates;
   const way = offered?.action
-    ? commandOf(offered.action, [`--namespace=${restore.metadata.namespace}`])
+    ? `run \`${commandOf(offered.action, [`--namespace=${restore.metadata.namespace}`])}\``
     : 'name it in spec.source.key';
   return ` Or go back to ${earlier.key}, the newest backup of ${earlier.version}: ${way}`;
 }

@@ -232,6 +232,6 @@ test('the refusal of a newer version names the newest backup of the version of t
   const servers = { product: 'openbao', version: '2.4.0' } as const;
   expect(decide({ restore, wanted, elapsed: 0, due: 'check', job, servers }).progress).toMatchObject({
     phase: 'Failed',
-    message: expect.stringMatching(/the newest backup of 2.4.0: kubectl openbao restore .*--backup=old.snap/),
+    message: expect.stringMatching(/the newest backup of 2.4.0: run `kubectl openbao restore .*--backup=old.snap/),
   });
 });

@@ -4,7 +4,7 @@ import type { Settings } from '../../api/settings.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { isOlder } from '../../base/version.ts';
-import { flag, words } from '../../base/words.ts';
+import { byPlace, flag, words } from '../../base/words.ts';
 import { type ProgramVersion, readProgramVersion } from '../../sandbox/program-version.ts';
 import type { UpgradeInput } from '../operations/rehearse/upgrade.ts';
 import { machineSettings } from './sandbox.ts';
@@ -50,7 +50,10 @@ function requireUpgrade(
   if (!isBack) return;
   const [from, to] = [programName(product, version), programName(next.product, next.version)];
   throw new Failure('config', `${NEW}: ${to} is no upgrade from ${from}, whose data it may not be able to read`, {
-    hint: words`Name the new program in ${NEW}, and the one that the servers run in ${flag('server-binary')}.`,
+    hint: byPlace({
+      kubernetes: 'Name a later version, or an earlier backup.',
+      machine: words`Name the new program in ${NEW}, and the one that the servers run in ${flag('server-binary')}.`,
+    }),
   });
 }
 

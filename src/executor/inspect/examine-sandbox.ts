@@ -95,6 +95,7 @@ async function examineOpen(
   if (!(await waitForLeases())) notTried.push('leases: the sandbox was still loading them');
   const faults = faultsAmong(parts);
   // The known secret may be in a mount that does not work.
+  if (faults.length > 0 && examination.secret !== undefined) notTried.push(`the known secret ${examination.secret}`);
   const result = faults.length > 0 ? { faults } : await readKnownSecrets(access, examination, mounted);
   await examination.interview?.(access, parts);
   return { ...archive.contents, notTried, ...result };

@@ -205,7 +205,9 @@ function wantedSnapshot(ctx: ReadContext, input: PlanInput): PreUpgradeBackup | 
   if (backup === undefined || !backsUpFirst(upgrade)) return undefined;
   if (input.rehearsal !== undefined) return { state: 'verified' };
   const found = findSnapshot(ctx, backup, input);
-  return upgrade.rehearse && found.state === 'verified' ? { state: 'due' } : found;
+  if (!upgrade.rehearse || found.state !== 'verified') return found;
+  if (snapshotKey(ctx, input.runs) !== undefined) return { state: 'due' };
+  return { state: 'failed', why: 'its report is lost, and the rehearsal needs the name in it', isRetryDue: false };
 }
 
 /** What decides whether an upgrade may begin. */

@@ -96,6 +96,16 @@ describe.each(['RollingUpdate', 'BlueGreen'])('a rehearsed %s', (strategy) => {
     },
   );
 
+  test('neither begins nor backs up again at once if the report of its backup is lost', async () => {
+    const kube = await upgrading(0);
+    kube.changeReport = () => ({});
+    await kube.run(1);
+    const { uid } = kube.get(Job, 'bao-pre-upgrade')?.metadata ?? {};
+    await kube.run(3);
+    expect([newestImage(kube), upgraded(kube)?.reason]).toEqual(['openbao:2.6.3', 'SnapshotFailed']);
+    expect(kube.get(Job, 'bao-pre-upgrade')?.metadata.uid).toBe(uid);
+  });
+
   test('ends its rehearsal when the version is set back', async () => {
     const kube = await upgrading(1);
     await kube.reconcile('bao');
