@@ -9,7 +9,7 @@ import { makeRootToken } from '../openbao/root-token.ts';
 import { KEY_ENTRIES, readCoreEntries } from './core-entries.ts';
 import { initializeWithSeal, sendSnapshot, takeSandboxSnapshot } from './requests.ts';
 import { snapshotOf } from './rewrite-backup.ts';
-import { SEAL_NOT_INCLUDED, type Seal, sealStanzas } from './seal-configuration.ts';
+import { type Seal, SEAL_NOT_INCLUDED, sealStanzas } from './seal-configuration.ts';
 import {
   PROGRAM_SETTING,
   quoteLogOf,
