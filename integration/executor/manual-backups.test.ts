@@ -154,7 +154,12 @@ test('one verification marks a damaged backup of a copy', async () => {
   await machine().write('/var/tmp/offsite.yaml', settings);
   await type(PROTECT, 'Without Kubernetes');
   const copied = `/mnt/offsite/openbao/${first[0]}`;
-  await bao.shell(`printf damage | dd of=${copied} bs=1 seek=3000 conv=notrunc`);
+  // By chance, damage in compressed data breaks gzip or tar first. The page shows a wrong checksum.
+  await bao.shell(`for at in $(seq 3000 100 6000); do
+      cp ${copied} /tmp/damaged.snap; printf damage | dd of=/tmp/damaged.snap bs=1 seek=$at conv=notrunc
+      /usr/local/bin/backup-executor verify /tmp/damaged.snap 2>&1 | grep 'checksum of state.bin' && break
+    done
+    cp /tmp/damaged.snap ${copied}`);
   await type(REHEARSALS, 'Verify old backups');
   await type(REHEARSALS, 'Verify old backups', { exitCode: 17 });
   expect(await onScreen('backup-executor list --config offsite.yaml')).toContain('unusable');
