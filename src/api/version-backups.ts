@@ -21,3 +21,6 @@ export function backupForVersion(
 ): VersionBackup | undefined {
   return known?.find((each) => !isOlder(version, each.version));
 }
+
+/** What restoring the backup of an earlier version loses, for people. */
+export const LOST_BY_ROLLING_BACK = 'all that was written after it; recover gets secrets back from later backups';

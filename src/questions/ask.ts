@@ -46,3 +46,9 @@ const MAX_REASON_LENGTH = 200;
 export function reasonGiven({ serverText, httpStatus }: Refused): string {
   return serverText.slice(0, MAX_REASON_LENGTH) || `status ${httpStatus}`;
 }
+
+/** Why a read has returned no data; undefined if it has returned some. */
+export function problemOfRead({ data, refused }: Answer): string | undefined {
+  if (data !== undefined) return undefined;
+  return refused === undefined ? 'it is missing' : reasonGiven(refused);
+}

@@ -1,7 +1,7 @@
 /** Puts the same questions to the old and the new server. They are made from what the old one has read. */
 import type { SandboxLogin } from '../sandbox/login.ts';
 import type { AccessAnswer, AccessQuestion, PathQuestion, TrialQuestion } from './access-question.ts';
-import { askSandbox, reasonGiven } from './ask.ts';
+import { askSandbox, problemOfRead } from './ask.ts';
 import { askAccess, ignoreUnlistable } from './ask-access.ts';
 import { type Caller, findCallers } from './callers.ts';
 import { type CheckedPart, isWorking } from './check-parts.ts';
@@ -105,9 +105,8 @@ function readKeyBackups(sandbox: SandboxLogin): Promise<CheckedPart[]> {
   return Promise.all(
     ['sys/rekey/backup', 'sys/rekey/recovery-key-backup', 'sys/rotate/root/backup', 'sys/rotate/recovery/backup'].map(
       async (name): Promise<CheckedPart> => {
-        const { data, refused } = await askSandbox(sandbox, 'GET', name);
-        const problem = refused === undefined ? 'it is missing' : reasonGiven(refused);
-        return { kind: 'backup of keys', name, ...(data === undefined && { problem }) };
+        const problem = problemOfRead(await askSandbox(sandbox, 'GET', name));
+        return { kind: 'backup of keys', name, ...(problem !== undefined && { problem }) };
       },
     ),
   );

@@ -2,7 +2,7 @@
 import { forEachConcurrently } from '../base/concurrently.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
 import type { SandboxLogin } from '../sandbox/login.ts';
-import { askSandbox, reasonGiven, stringsIn } from './ask.ts';
+import { askSandbox, problemOfRead, reasonGiven, stringsIn } from './ask.ts';
 
 /** A kind of item that mounts of some types have. */
 interface ItemFolder {
@@ -124,10 +124,9 @@ export async function readStoredItems(sandbox: SandboxLogin, items: readonly Ite
   const read: StoredItem[] = [];
   await forEachConcurrently(items.entries(), async ([at, item]) => {
     const { compared, kept = [] } = item.kind;
-    const { data, refused } = await askSandbox(sandbox, 'GET', item.path);
-    const fields = Object.fromEntries([...compared, ...kept].map((field) => [field, data?.[field]]));
-    const problem = refused === undefined ? 'it is missing' : reasonGiven(refused);
-    read[at] = { ...item, fields, problem: data === undefined ? problem : undefined };
+    const answer = await askSandbox(sandbox, 'GET', item.path);
+    const fields = Object.fromEntries([...compared, ...kept].map((field) => [field, answer.data?.[field]]));
+    read[at] = { ...item, fields, problem: problemOfRead(answer) };
   });
   return read;
 }

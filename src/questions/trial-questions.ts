@@ -53,7 +53,7 @@ function parameterQuestions({ policy, pattern, parameters }: PolicyRule, callers
     });
 }
 
-/** A public key of zeros, so that nobody can use a certificate for it. */
+/** The public key that a sandbox is asked to sign: all zeros. */
 const SSH_KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA';
 
 function certificateQuestions(

@@ -216,17 +216,18 @@ export function unloadable(
   { maker }: BackupHints,
 ): Failure {
   const program = programName(product, version);
+  const warning = 'Servers that still have this data may not start again: keep them running.';
   const hint =
     program === maker
       ? sentences(
           `The sandbox ran ${program}, which made the backup, so the data is the likely cause.`,
-          'Servers that still have this data may not start again: keep them running.',
+          warning,
           words`Another version may open it: set ${PROGRAM_SETTING}.`,
         )
       : sentences(
           `The sandbox ran ${program}.`,
           words`Use ${maker ?? 'the version'}, which made the backup: set ${PROGRAM_SETTING}.`,
-          'Servers that still have this data may not start again: keep them running.',
+          warning,
         );
   return serverFailure(server, 'cannot load the data', hint).with({ reason: UNLOADABLE });
 }

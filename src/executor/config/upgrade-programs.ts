@@ -2,6 +2,7 @@
 import { isSameProgram, programName } from '../../api/product.ts';
 import type { Settings } from '../../api/settings.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
+import type { FitSide } from '../../archive/fit.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { isOlder } from '../../base/version.ts';
 import { byPlace, flag, words } from '../../base/words.ts';
@@ -34,18 +35,11 @@ export async function upgradePrograms(
   const to = { path, name: programName(next.product, next.version) };
   const old = await findOld(given, facts, to.name).catch(asFailure);
   given.signal.throwIfAborted();
-  if (old instanceof Failure) return { from: old, to };
-  requireUpgrade(old, next);
+  if (!(old instanceof Failure)) requireUpgrade(old, next);
   return { from: old, to };
 }
 
-function requireUpgrade(
-  {
-    product,
-    version,
-  }: { readonly product: ProgramVersion['product'] | undefined; readonly version: string | undefined },
-  next: ProgramVersion,
-): void {
+function requireUpgrade({ product, version }: FitSide, next: ProgramVersion): void {
   const isBack = (product ?? 'openbao') === next.product ? isOlder(next.version, version) : product === 'openbao';
   if (!isBack) return;
   const [from, to] = [programName(product, version), programName(next.product, next.version)];

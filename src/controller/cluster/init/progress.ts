@@ -1,6 +1,6 @@
 import { command } from '../../../advice/actions.ts';
 import { choiceAnnotation, type INIT_CONDITIONS, type InitChoice } from '../../../api/cluster/init-from.ts';
-import { backupForVersion } from '../../../api/version-backups.ts';
+import { backupForVersion, LOST_BY_ROLLING_BACK } from '../../../api/version-backups.ts';
 import { describeMisfit } from '../../../archive/describe-fit.ts';
 import { fitOf } from '../../../archive/fit.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
@@ -293,7 +293,7 @@ function versionObstacle(
   const message = `${key} was made by OpenBao ${made}, but ${field} has ${version}`;
   const earlier = backupForVersion(earlierVersions, version);
   if (earlier === undefined) return { reason: 'VersionTooOld', message: `${message}. Raise it to ${made} or later` };
-  const loses = ['all that was written after it; recover gets secrets back from later backups'];
+  const loses = [LOST_BY_ROLLING_BACK];
   const candidates = [namedCandidate(earlier.key, `the newest backup of ${earlier.version}`, { loses })];
   return offerChoice('VersionTooOld', `${message}. Go back to an earlier backup, or raise it to ${made}`, {
     candidates,

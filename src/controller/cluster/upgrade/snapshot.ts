@@ -49,7 +49,7 @@ export function findSnapshot(ctx: ReadContext, backup: BackupSpec, occasion: Occ
 /** The pre-upgrade run, unless it was made for another upgrade or with other settings. */
 export function currentSnapshotRun(ctx: ReadContext, backup: BackupSpec, { given, runs }: Occasion): Run | undefined {
   const run = snapshotRun(ctx, runs);
-  return hasSameDigest(run?.job, preUpgradeJob(ctx, backup, given)) ? run : undefined;
+  return run !== undefined && hasSameDigest(run.job, preUpgradeJob(ctx, backup, given)) ? run : undefined;
 }
 
 /** Whether a Job has ended so recently that the next step of an upgrade may rest on it. */

@@ -1,5 +1,6 @@
 /** The way back to an earlier version, or to Vault: neither takes the backups that were made after the move. */
 import { programName } from '../../../api/product.ts';
+import { LOST_BY_ROLLING_BACK } from '../../../api/version-backups.ts';
 import { UnfitBackup } from '../../../archive/describe-fit.ts';
 import type { Misfit } from '../../../archive/fit.ts';
 import { toCandidate } from '../../../history/candidates.ts';
@@ -31,8 +32,7 @@ export function offerFittingBackup(
     const maker =
       error.reason === 'NewerVersion' ? programName(error.servers.product, backup.openbao.version) : 'Vault';
     const about = [`the newest backup that ${maker} made`, ...notesOnOffered(catalogue, backup)];
-    const loses = 'all that was written after it; recover gets secrets back from later backups';
-    const candidate = toCandidate({ key: backup.key, backup, about }, backup, [loses]);
+    const candidate = toCandidate({ key: backup.key, backup, about }, backup, [LOST_BY_ROLLING_BACK]);
     throw withChoice(error, { candidates: [candidate] }, command, { ...input, argument: LATEST });
   };
 }

@@ -91,7 +91,7 @@ async function rollBack(
   log(`replacing ${name}. If this command is cut off, apply your manifest with spec.initFrom.source.key: ${key}`);
   const recreation = { client: access.client, cluster, key, keepsDisks: flags.deleteDisks !== true };
   const keptDisks = await recreateCluster(recreation);
-  const what = 'the cluster goes on starting. Back up once it is ready';
+  const what = 'the cluster is still starting. Back up once it is ready';
   await backUp(await warnIfInterrupted(progress, what, (waiting) => untilRolledBack(recreation, waiting)));
   return { cluster: name, version, restored: key, upgraded: upgraded === key ? undefined : upgraded, keptDisks };
 }
