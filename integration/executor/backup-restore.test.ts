@@ -67,7 +67,7 @@ describe('the command line', () => {
     ];
     expect(runs.map(({ exitCode }) => exitCode)).toEqual([0, 0, 13, 2]);
     expect(paths).toEqual(['/hunter22', '/hunter22/fail', '/hunter22/fail']);
-    expect(runs[1]?.stderr).toMatch(/^debug: GET \S+\/v1\/\S+: 200$/m);
+    expect(runs[1]?.stderr).toMatch(/^debug: \[[\d.]+ s\] GET \S+\/v1\/\S+: 200 after [\d.]+ m?s$/m);
     expect(JSON.stringify(runs)).not.toContain('hunter22');
   });
 

@@ -22,6 +22,16 @@ test('a line on which one part takes longer than --stall carries a backup', asyn
   const run = await harness.run(['backup'], { target: { endpoint: proxy.address }, env });
   expect(run).toMatchObject({ exitCode: 0, stderr: '' });
   expect(run.report?.backup?.leaderSeconds).toBeGreaterThan(6);
+  expect(run.report?.waited?.storeSeconds).toBeGreaterThan(6);
+});
+
+test('a backup says how long it has waited for a slow server, and does not count that for the store', async () => {
+  const harness = await ExecutorHarness.on(openbao(), minio());
+  await using proxy = await FaultProxy.start(openbao().addresses[0] ?? '');
+  proxy.inject({ when: ({ path }) => path.endsWith('/raft/snapshot'), response: throttle(6_000_000) });
+  const { report } = await harness.run(['backup'], { env: { BAO_ADDR: proxy.address } });
+  expect(report?.waited?.serverSeconds).toBeGreaterThan(6);
+  expect(report?.waited?.storeSeconds).toBeLessThan(report?.waited?.serverSeconds ?? 0);
 });
 
 test('a line that is dead ends the run after --stall, although each new try fills the buffers again', async () => {

@@ -60,6 +60,14 @@ const madeSchema = backupSchema.extend({
   openbaoVersion: z.string().optional(),
 });
 
+/** Where the time of a backup went. The rest of it is the executor's own work. */
+const waitedSchema = z.object({
+  /** For the snapshot to begin, and for its bytes to arrive. */
+  serverSeconds: z.number(),
+  /** For the upload to begin, for room to send a further part, and for the object to be complete. */
+  storeSeconds: z.number(),
+});
+
 const inventorySchema = z.object({
   count,
   bytes: count,
@@ -349,6 +357,8 @@ const resultSchema = z.looseObject({
   rehearsal: rehearsalSchema.optional().catch(undefined),
   /** For `rehearse --upgrade-to`, in place of `rehearsal`. */
   upgradeRehearsal: upgradeRehearsalSchema.optional().catch(undefined),
+  /** For `backup`. Missing from older executors. */
+  waited: waitedSchema.optional().catch(undefined),
   /** The destination of `copy` after the run. */
   copy: copySchema.optional().catch(undefined),
 });
@@ -357,6 +367,8 @@ const resultSchema = z.looseObject({
 export type ReportedFailure = Readonly<z.output<typeof failureSchema>>;
 /** A backup in a report. */
 export type ReportedBackup = Readonly<z.output<typeof backupSchema>>;
+/** How long a backup waited for the server and for the store. */
+export type ReportedWaits = Readonly<z.output<typeof waitedSchema>>;
 /** Why retention is held. */
 export type ReportedHold = Readonly<z.output<typeof heldSchema>>;
 /** What `latest` means, in a report. */

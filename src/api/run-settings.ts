@@ -56,7 +56,7 @@ export const RUN_SETTINGS = {
   verbose: {
     flag: 'verbose',
     env: 'BACKUP_VERBOSE',
-    description: 'also log the settings, each request, and the causes of an error',
+    description: 'also log the settings, each request with its time, and the causes of an error',
     parse: trueOrFalse,
   },
 } as const satisfies Record<string, Setting<unknown>>;

@@ -3,7 +3,7 @@ import { Command, CommanderError } from 'commander';
 import { causeOfEnd, Failure, FAILURES, sentence, tonedLabel } from '../base/failure.ts';
 import { addHelp, addTopics, HELP_LAYOUT, type HelpText, IN_TOPIC } from '../base/help.ts';
 import { renderFor } from '../base/terminal.ts';
-import { causesOf, traceRequests } from '../base/verbose.ts';
+import { causesOf, debugLine, traceRequests } from '../base/verbose.ts';
 import { type Audience, isAlarming, KUBERNETES, render, type Words, words } from '../base/words.ts';
 import { backupCommand } from './commands/backup.ts';
 import { browseCommand } from './commands/browse.ts';
@@ -72,7 +72,7 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
     if (!isQuiet || isAlarming(line)) stderr.write(`${renderFor(stderr, line, reader)}\n`);
   };
   const debug = (line: string): void => {
-    if (program.opts().verbose === true) log(`debug: ${line}`);
+    if (program.opts().verbose === true) log(debugLine(line));
   };
   const print = (text: string): void => void stdout.write(`${text}\n`);
   using resources = new DisposableStack();

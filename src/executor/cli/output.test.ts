@@ -49,8 +49,8 @@ test('--quiet hides nothing from a person who is asked to confirm', async () => 
 test('--verbose adds details, and where each setting comes from, without passwords', async () => {
   expect((await run({})).stderr).toBe('working\nwarning: careful\n');
   const { stderr } = await run({}, { verbose: true }, { BACKUP_PROXY: 'http://me:hunter,22@proxy:3128?sig=hunter22' });
-  expect(stderr).toContain('debug: BACKUP_PROXY is http://proxy:3128\n');
-  expect(stderr).toContain('debug: a detail\n');
+  expect(stderr).toMatch(/^debug: \[\d+\.\d{3} s\] BACKUP_PROXY is http:\/\/proxy:3128$/m);
+  expect(stderr).toMatch(/^debug: \[\d+\.\d{3} s\] a detail$/m);
 });
 
 test('messages name flags, but fields in a Job, and values are never reworded', async () => {

@@ -2,7 +2,7 @@ import type { ExecutorReport } from '../../api/report.ts';
 import type { Settings } from '../../api/settings.ts';
 import { type Failure, tonedLabel } from '../../base/failure.ts';
 import { renderFor } from '../../base/terminal.ts';
-import { causesOf } from '../../base/verbose.ts';
+import { causesOf, debugLine } from '../../base/verbose.ts';
 import { type Audience, isAlarming, joinWords, type Words, words } from '../../base/words.ts';
 import type { CommandResult } from './command.ts';
 import { Progress } from './progress.ts';
@@ -43,7 +43,7 @@ export class Output {
 
   /** Shows a line only with `--verbose`. */
   readonly debug = (line: string): void => {
-    if (this.#settings.verbose === true) this.#progress.line(`debug: ${line}`);
+    if (this.#settings.verbose === true) this.#progress.line(debugLine(line));
   };
 
   /** Shows the transferred bytes on a terminal. */

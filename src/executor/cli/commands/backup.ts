@@ -127,7 +127,7 @@ function rootKeyNote({ manifest }: BackupResult): Words | undefined {
 }
 
 function dataOf(
-  { manifest, stored, withoutLeader, tokenEnd }: BackupResult,
+  { manifest, stored, waited, withoutLeader, tokenEnd }: BackupResult,
   done: MaintenanceResult,
 ): CommandResult['data'] {
   return {
@@ -140,6 +140,7 @@ function dataOf(
       clusterId: manifest.cluster.id,
       openbaoVersion: manifest.openbao.version,
     },
+    waited,
     withoutLeader,
     tokenEnd,
     held: done.held,
@@ -153,7 +154,7 @@ function dataOf(
 }
 
 function textOf(
-  { manifest, stored }: BackupResult,
+  { manifest, stored, waited }: BackupResult,
   done: MaintenanceResult,
   remarks: readonly Words[],
   isTerminal = false,
@@ -173,6 +174,8 @@ function textOf(
       `  raft       index ${manifest.raft.index}, term ${manifest.raft.term}`,
       ...(manifest.source === undefined ? [] : [`  read from  ${manifest.source.address} (${manifest.source.role})`]),
       `  verified   ${manifest.provenBy}`,
+      `  waited     ${formatDuration(waited.serverSeconds * 1_000)} for the server, ` +
+        `${formatDuration(waited.storeSeconds * 1_000)} for the store`,
       ...count(done.deleted, 'old backups deleted'),
       ...count(done.adopted, 'manifests written for runs that were killed'),
       ...count(done.swept, 'abandoned uploads aborted'),

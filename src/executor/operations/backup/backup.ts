@@ -1,9 +1,11 @@
+import type { ReportedWaits } from '../../../api/report.ts';
 import type { TokenEnd } from '../../../api/token-end.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { type BackupKind, objectKey } from '../../../archive/keys.ts';
 import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
+import { Stopwatch } from '../../../base/stopwatch.ts';
 import { retry } from '../../../base/time.ts';
 import { joinWords, sentences, warning, type Words, words } from '../../../base/words.ts';
 import { findLeader } from '../../../openbao/leader.ts';
@@ -56,6 +58,7 @@ export interface BackupInput {
 export interface BackupResult {
   readonly manifest: BackupManifest;
   readonly stored: StoredObject;
+  readonly waited: ReportedWaits;
   /** Why a later run may fail. */
   readonly warning?: Words | undefined;
   /** When the token that was given expires. */
@@ -174,7 +177,7 @@ async function storeBackup(input: Attempt, server: OpenBaoNode, openFrom: OpenSn
   const key = objectKey({ ...repository.location, time: started, kind, clusterId });
   const lastDelivery = (): number => repository.lastDelivery;
   const open = (stop: AbortSignal) => openFrom({ clusterId, sealType: seal.type, lastDelivery }, stop);
-  const { archive, stored, leaderBlockedMs, source } = await uploadSnapshot({
+  const { archive, stored, waited, leaderBlockedMs, source } = await uploadSnapshot({
     open,
     store: repository,
     key,
@@ -199,7 +202,7 @@ async function storeBackup(input: Attempt, server: OpenBaoNode, openFrom: OpenSn
     provenBy: stored.provenBy,
   };
   await repository.writeManifest(manifest);
-  return { manifest, stored };
+  return { manifest, stored, waited };
 }
 
 /** Source and destination of a snapshot. */
@@ -217,6 +220,7 @@ export interface SnapshotUpload {
 export interface UploadedSnapshot {
   readonly archive: VerifiedArchive;
   readonly stored: StoredObject;
+  readonly waited: ReportedWaits;
   /** Milliseconds for which it blocked a leader change. */
   readonly leaderBlockedMs: number;
   readonly source: SnapshotSource;
@@ -231,15 +235,20 @@ export interface UploadedSnapshot {
 async function uploadSnapshot(input: SnapshotUpload): Promise<UploadedSnapshot> {
   const broken = new AbortController();
   const signal = AbortSignal.any([input.signal, broken.signal]);
-  const upload = await input.store.begin(input.key, signal);
+  const [forServer, forStore] = [new Stopwatch(), new Stopwatch()];
+  const upload = await forStore.waitFor(input.store.begin(input.key, signal));
   try {
-    const snapshot = await input.open(signal);
+    const snapshot = await forServer.waitFor(input.open(signal));
     snapshot.broken.addEventListener('abort', () => broken.abort(snapshot.broken.reason), { once: true });
-    const archive = await verifyStream(snapshot.chunks, input.progress, upload);
+    const archive = await verifyStream(forServer.waitForEach(snapshot.chunks), input.progress, {
+      write: (chunk) => forStore.waitFor(upload.write(chunk)),
+    });
     snapshot.requireRecent(archive.raft);
+    const stored = await forStore.waitFor(upload.commit());
     return {
       archive,
-      stored: await upload.commit(),
+      stored,
+      waited: { serverSeconds: forServer.seconds, storeSeconds: forStore.seconds },
       leaderBlockedMs: snapshot.leaderBlockedMs(),
       source: snapshot.source,
     };
