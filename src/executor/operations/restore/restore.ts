@@ -60,20 +60,18 @@ export interface RestoreInput extends LiveKeysInput {
  * @throws {Failure} `object-…`, `not-a-backup`, `snapshot-unproven`, `restore-refused`
  */
 export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
-  const { repository, backup, signal, log } = input;
+  const { backup } = input;
   // Verifying a large backup takes minutes, so check the server first.
   const { leader, target, servers } = await findTarget(input);
   const absentees = await readAbsentees(input, leader).finally(() => leader.close());
   const ofBackup = { ...input.side, entries: input.stored };
+  // The server scans all its data before it sends the live keys, so the backup is verified meanwhile.
+  await using verification = beginVerifying(input);
   const { entries, notCompared } = await readLiveKeys(input, { backup: ofBackup, live: servers });
   const live = { ...servers, entries };
   const side = { ...input.side, isFromBeforeRekey: wasRekeyed({ backup: ofBackup, live }) };
   const { fit, subject } = requireFit({ ...input, side }, servers);
-  log(`verifying ${backup.key}`);
-  const began = performance.now();
-  const progress = (read: number): void => input.progress(read, backup.manifest?.bytes);
-  const archive = await repository.verify(backup.key, { progress, signal });
-  const readingTook = performance.now() - began;
+  const { archive, readingTook } = await verification.result;
   if (backup.manifest !== undefined) requireDescribed(backup.manifest, archive);
   const sides = {
     backup: { ...ofBackup, hasSealableNamespaces: hasSealableNamespaces(archive) },
@@ -92,6 +90,32 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
     facts: input.facts,
     archive,
     readingTook,
+  };
+}
+
+/** Starts to verify the backup. Disposing ends that. */
+function beginVerifying({
+  repository,
+  backup,
+  log,
+  progress,
+  signal,
+}: RestoreInput): AsyncDisposable & { readonly result: Promise<Pick<RestorePlan, 'archive' | 'readingTook'>> } {
+  log(`verifying ${backup.key}`);
+  const [began, stop] = [performance.now(), new AbortController()];
+  const result = repository
+    .verify(backup.key, {
+      progress: (read) => progress(read, backup.manifest?.bytes),
+      signal: AbortSignal.any([signal, stop.signal]),
+    })
+    .then((archive) => ({ archive, readingTook: performance.now() - began }));
+  const ended = Promise.allSettled([result]);
+  return {
+    result,
+    [Symbol.asyncDispose]: async () => {
+      stop.abort();
+      await ended;
+    },
   };
 }
 
