@@ -124,14 +124,14 @@ export type ReadScope = (
 };
 
 /**
- * The names and the metadata of the secrets at and below a path in a KV engine, and the policies. It has no value of a
- * secret.
+ * The names and the metadata of the secrets at and directly below a path in a KV engine, and the policies. It has no
+ * value of a secret.
  */
 export interface NamesScope {
   readonly kind: 'names';
   /** Empty for the top of the root namespace. */
   readonly path: string;
-  /** Whether it also has the mounts below a path that is in none, such as those of a namespace. */
+  /** Whether it also has all subfolders, and the mounts below a path that is in none, such as those of a namespace. */
   readonly isRecursive: boolean;
 }
 

@@ -4,7 +4,7 @@ import { ADOPTED } from '../archive/manifest.ts';
 import { joinWords, type Words, words } from '../base/words.ts';
 import type { ListedBackup } from './backup.ts';
 import { type History, isAfter } from './history.ts';
-import { CLOCK_SKEW_MS, countSurpassing, isOriginalUpload } from './order.ts';
+import { byStart, CLOCK_SKEW_MS, countSurpassing, isOriginalUpload, surpasses } from './order.ts';
 import { isOtherLog } from './raft-log.ts';
 
 /** Whether a time is further in the future than clock skew explains. */
@@ -32,12 +32,52 @@ export function latestBackup(
   now: Date,
   { before, origin }: LatestFilter = {},
 ): ListedBackup | undefined {
-  const eligible = backups.filter(
-    ({ kind, started, finished, provenBy }) =>
-      kind !== 'pre-restore' && (before === undefined || (provenBy === ADOPTED ? started : finished) < before),
-  );
+  const eligible = backups.filter((backup) => isEligible(backup, before));
   const own = eligible.filter((backup) => origin !== undefined && backup.origin === origin);
   return newestBackup(own, now) ?? newestBackup(eligible, now);
+}
+
+function isEligible({ kind, started, finished, provenBy }: ListedBackup, before: Date | undefined): boolean {
+  return kind !== 'pre-restore' && (before === undefined || (provenBy === ADOPTED ? started : finished) < before);
+}
+
+/**
+ * Yields the backups of a cluster from before `first`. Each is the {@link latestBackup} from before the start of the
+ * previous one, but the list is sorted only once.
+ */
+export function* earlierBackups(
+  backups: readonly ListedBackup[],
+  first: ListedBackup,
+  { now, origin }: Pick<LatestFilter, 'origin'> & { readonly now: Date },
+): Generator<ListedBackup> {
+  const past = backups.filter(({ cluster, finished }) => cluster.id === first.cluster.id && !isFuture(finished, now));
+  const taken = new Set([first.key]);
+  let before = first.started;
+  const isLeft = (backup: ListedBackup): boolean => !taken.has(backup.key) && isEligible(backup, before);
+  const own = past.filter((backup) => origin !== undefined && backup.origin === origin);
+  const [newestOwn, newestOfAll] = [newestLeft(own, isLeft), newestLeft(past, isLeft)];
+  for (;;) {
+    const next = newestOwn() ?? newestOfAll();
+    if (next === undefined) return;
+    yield next;
+    taken.add(next.key);
+    before = next.started;
+  }
+}
+
+/** Returns a function that finds the {@link newestBackup} of one cluster, while ever fewer backups are left. */
+function newestLeft(
+  backups: readonly ListedBackup[],
+  isLeft: (backup: ListedBackup) => boolean,
+): () => ListedBackup | undefined {
+  const [finished, started] = [backups.toSorted(byFinish), backups.toSorted(byStart)];
+  // Only a backup that has started later can surpass another.
+  const isSurpassed = (backup: ListedBackup): boolean =>
+    started.findLast((other) => other === backup || (isLeft(other) && surpasses(other, backup))) !== backup;
+  return () => {
+    for (const list of [finished, started]) list.length = list.findLastIndex(isLeft) + 1;
+    return finished.findLast((backup) => isLeft(backup) && !isSurpassed(backup));
+  };
 }
 
 /**

@@ -142,7 +142,8 @@ export function surpasses(backup: BackupManifest, other: BackupManifest): boolea
   return byLog(backup.raft, other.raft) >= 0 && byStart(backup, other) > 0;
 }
 
-function byStart(a: BackupManifest, b: BackupManifest): number {
+/** Sorts backups by when they were started, oldest first. */
+export function byStart(a: BackupManifest, b: BackupManifest): number {
   const byKey = Number(a.key > b.key) - Number(a.key < b.key);
   return a.started.getTime() - b.started.getTime() || byLog(a.raft, b.raft) || byKey;
 }

@@ -61,13 +61,15 @@ test(
         kind === 'everything' ? EVERYTHING : { kind, path },
       );
 
-      const listed = await secretsIn(
-        backup,
-        kind === 'everything' ? undefined : [{ ...target, name: `${target.name}/` }],
-      );
+      const folder = { ...target, name: `${target.name}/` };
+      const listed = kind === 'secret' ? [] : await secretsIn(backup, kind === 'everything' ? undefined : [folder]);
       const below = [...secrets.keys()].filter((each) => kind === 'everything' || each.startsWith(`${path}/`));
-      expect(listed.map(pathOf).sort()).toEqual(below.sort());
-      for (const secret of kind === 'secret' ? [target] : [target, ...listed]) {
+      expect(listed.map(pathOf).sort()).toEqual(kind === 'secret' ? [] : below.sort());
+      const level = below
+        .filter((each) => each.startsWith(`${path}/`))
+        .map((each) => each.slice(path.length + 1).replace(/\/.*/s, '/'));
+      expect((await backup.list(folder)).map((each) => each.name).sort()).toEqual([...new Set(level)].sort());
+      for (const secret of [target, ...listed]) {
         const history = secrets.get(pathOf(secret))?.history;
         const expected = history && Object.fromEntries(Object.entries(history).slice(kind === 'folder' ? -1 : 0));
         expect(await historyOf(backup, secret, kind === 'folder' ? 'latest' : 'all')).toEqual(expected);

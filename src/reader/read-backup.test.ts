@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { UnreadableEntry } from '../archive/opened-backup.ts';
+import { Collector, type Engine } from './collector.ts';
 import { readBackup } from './read-backup.ts';
 import { Namespace } from './testing/namespace.ts';
 import { at, EVERYTHING, historyOf, inputOf, opened, secretsIn } from './testing/reading.ts';
@@ -221,6 +222,29 @@ describe.each(['plain/', 'secret/'])('scopes in %s', (mount) => {
       await expect(historyOf(backup, at(mount, name))).rejects.toMatchObject(OUTSIDE_SCOPE);
     await expect(backup.list(at(mount, ''))).rejects.toMatchObject(OUTSIDE_SCOPE);
     await expect(backup.policies('', 'acl')).rejects.toMatchObject(OUTSIDE_SCOPE);
+  });
+
+  test('the names of one level keep one secret of each subfolder, and the others do not pass for missing', async () => {
+    const large = storage.clone();
+    const namespace = new Namespace(large);
+    const [plain, versioned] = [namespace.kv1('plain/'), namespace.kv2('secret/')];
+    for (let number = 0; number < 50; number += 1) {
+      plain.put(`app/deep/${number}/db`, {});
+      versioned.put(`app/deep/${number}/db`, [{ data: {} }]);
+    }
+    const scope = { kind: 'names', path: `${mount}app`, isRecursive: false } as const;
+    const collector = new Collector(scope, { sealKeys: [large.sealKey] });
+    const engines = new Set<Engine | undefined>();
+    for (const key of large.paths()) {
+      collector.add(key, large.entries.get(key) ?? Buffer.alloc(0));
+      engines.add(collector.engineAt(key));
+    }
+    expect([...engines].flatMap((engine) => (engine && 'secrets' in engine ? engine.secrets.size : []))).toEqual([3]);
+
+    const backup = await opened(large, scope);
+    expect(await backup.list(at(mount, 'app/'))).toEqual([{ name: 'db' }, { name: 'deep/' }]);
+    await expect(backup.list(at(mount, 'app/deep/'))).rejects.toMatchObject(OUTSIDE_SCOPE);
+    await expect(backup.has(at(mount, 'app/deep/db'))).rejects.toMatchObject(OUTSIDE_SCOPE);
   });
 
   test('a folder has the latest versions of all below it', async () => {

@@ -12,7 +12,7 @@ import { EXECUTOR_COMMANDS } from '../../printed/executor.ts';
 import { findStillMissing, type RecoveredPart } from '../../recovery/items/still-missing.ts';
 import type { FolderReport } from '../../recovery/kv/recover-folder.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
-import { hasStore, openRepository } from '../config/repository.ts';
+import { hasStore } from '../config/repository.ts';
 import { policyOf } from '../config/retention.ts';
 import { planOfHold } from '../maintenance/plan.ts';
 import { holdIn } from '../repository/inventory.ts';
@@ -71,9 +71,9 @@ interface StoredHold {
   readonly hold?: Hold | undefined;
 }
 
-async function readHold({ settings, now, signal }: CommandInput): Promise<StoredHold> {
-  if (!hasStore(settings)) return {};
-  await using opened = await openRepository(settings);
+async function readHold({ settings, sharedRepository, now, signal }: CommandInput): Promise<StoredHold> {
+  if (sharedRepository === undefined || !hasStore(settings)) return {};
+  const opened = await sharedRepository.open();
   const [repository, query] = [opened.live, { now: now(), origin: settings.origin, accepted: settings.acceptedBackup }];
   const catalogue = await repository.list(signal);
   const verdict = evaluateLatest(catalogue, query);

@@ -45,7 +45,7 @@ export async function openSource(input: CommandInput): Promise<BackupSource> {
   const mayBeFile = argument !== LATEST && settings.jobName === undefined;
   if (mayBeFile && isPath(argument, settings)) return withoutAsOf(file, input);
   await using resources = new AsyncDisposableStack();
-  const repository = resources.use(await openRepository(settings));
+  const repository = (await input.sharedRepository?.open()) ?? resources.use(await openRepository(settings));
   if (mayBeFile && (await isOnlyFile(repository, input))) return withoutAsOf(file, input);
   const kept = resources.move();
   const reader = selector.withoutManifest ? unwrapping(repository) : repository;

@@ -9,6 +9,7 @@ import type { GivenFlags, RunSettings } from '../config/settings.ts';
 import type { EndedRun } from './ended-run.ts';
 import type { CommandMetrics } from './metric-values.ts';
 import type { CommandOption, Options } from './options.ts';
+import type { SharedRepository } from './shared-repository.ts';
 
 /** What a command works with. */
 export interface CommandInput {
@@ -33,6 +34,8 @@ export interface CommandInput {
   readonly debug?: (line: string) => void;
   /** Shows how many bytes were transferred, and a percentage if the total is known. */
   readonly progress: (bytes: number, total?: number) => void;
+  /** Set by a command that reads the store in several steps. */
+  readonly sharedRepository?: SharedRepository;
   readonly signal: AbortSignal;
 }
 

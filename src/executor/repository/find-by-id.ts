@@ -18,11 +18,10 @@ export async function resolveShortId(
 ): Promise<string> {
   if (!isShortId(keyOrId)) return keyOrId;
   const { prefix, url } = repository;
-  const keys: string[] = [];
-  for await (const object of repository.objectsBelow(prefix, signal)) {
-    const key = backupOf(object.key);
-    if (isOwnKey(key, prefix) && parseObjectKey(key) !== undefined) keys.push(key);
-  }
+  const { objects } = await repository.listObjects(signal);
+  const keys = [...objects.keys()]
+    .map((key) => backupOf(key))
+    .filter((key) => isOwnKey(key, prefix) && parseObjectKey(key) !== undefined);
   const found = findById(keyOrId, keys);
   if (found !== undefined) return found;
   throw new Failure('object-missing', `no backup below ${prefix} in ${url} has the ID ${keyOrId}`, {

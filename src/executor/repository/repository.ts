@@ -45,6 +45,8 @@ export class Repository implements AsyncDisposable {
   readonly #pace: StorePace;
   #cache: ManifestIndex | undefined;
   #listing: Listing | undefined;
+  /** Set by {@link keepListing}. */
+  #kept: { listing?: Listing; catalogue?: Catalogue } | undefined;
 
   /**
    * Creates a repository on an open store.
@@ -198,6 +200,23 @@ export class Repository implements AsyncDisposable {
    * @throws {Unlisted} if the listing lacks that backup
    */
   async list(signal: AbortSignal, stored?: string): Promise<Catalogue> {
+    if (this.#kept === undefined || stored !== undefined) return this.#readCatalogue(signal, stored);
+    return (this.#kept.catalogue ??= await this.#readCatalogue(signal));
+  }
+
+  /** Lists our objects in the cluster's folder, and reads none. */
+  async listObjects(signal: AbortSignal): Promise<Listing> {
+    const listing = this.#kept?.listing ?? (await listObjects(this.#store, this.prefix, signal));
+    if (this.#kept !== undefined) this.#kept.listing = listing;
+    return listing;
+  }
+
+  /** Makes all later listings repeat the first. This is only for a run that neither writes nor deletes. */
+  keepListing(): void {
+    this.#kept ??= {};
+  }
+
+  async #readCatalogue(signal: AbortSignal, stored?: string): Promise<Catalogue> {
     const listing = await this.#list(signal, stored);
     const newest = listing.manifests.slice(-1).map(({ key }) => key);
     await this.#index.confirm(newest, signal);
@@ -219,7 +238,7 @@ export class Repository implements AsyncDisposable {
 
   async #list(signal: AbortSignal, stored?: string): Promise<Listing> {
     this.#listing = await (stored === undefined
-      ? listObjects(this.#store, this.prefix, signal)
+      ? this.listObjects(signal)
       : listUntilShown(this.#folder, stored, signal));
     await this.#index.update(this.#listing, signal);
     return this.#listing;
@@ -239,8 +258,10 @@ export class Repository implements AsyncDisposable {
    * again from the store.
    * @returns false if the index was wrong. The index is then discarded, and the caller has to list again.
    */
-  confirm(keys: readonly string[], signal: AbortSignal): Promise<boolean> {
-    return this.#index.confirm(keys.map(manifestKey), signal);
+  async confirm(keys: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const isConfirmed = await this.#index.confirm(keys.map(manifestKey), signal);
+    if (!isConfirmed) this.#kept &&= {};
+    return isConfirmed;
   }
 
   /** Whether {@link saveIndex} is worth its requests. */

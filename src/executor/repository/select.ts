@@ -8,7 +8,7 @@ import { Failure } from '../../base/failure.ts';
 import { byPlace, joinWords, sentences, type Words, words } from '../../base/words.ts';
 import { canBeLatest, type ListedBackup } from '../../history/backup.ts';
 import { type History, isAfter, openRestores } from '../../history/history.ts';
-import { findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
+import { earlierBackups, findMisdated, latestBackup, misdatedMessage } from '../../history/latest.ts';
 import { listKeptLosses } from '../../history/losses.ts';
 import { sharesNoMember } from '../../history/raft-log.ts';
 import {
@@ -29,7 +29,7 @@ import { LatestRefused, toReportedVerdict } from './reported-verdict.ts';
 import type { Repository } from './repository.ts';
 import { hintForEmpty } from './unlisted.ts';
 import { requireWholeListing } from './unlisted-note.ts';
-import { type BackupHistory, futureBackups, mayBeRunning, newerUnusable } from './unusable.ts';
+import { type BackupHistory, futureBackups, mayBeRunning, newerUnusable, unusableOnWayBack } from './unusable.ts';
 
 /** The word that stands for the newest backup of a cluster. */
 export const LATEST = 'latest';
@@ -129,15 +129,13 @@ export async function* backupsToTry(
     return;
   }
   const history = await listForLatest(repository, selector, signal);
-  let next: BackupToTry | undefined = selectLatest(repository, history, selector);
-  // The search never continues with the backups of another cluster.
-  const { id } = next.manifest.cluster;
-  let backups = history.backups.filter(({ cluster }) => cluster.id === id);
-  while (next !== undefined) {
-    yield next;
-    const { key, started }: BackupManifest = next.manifest;
-    backups = backups.filter((backup) => backup.key !== key);
-    next = stepBack({ backups, unusable: history.unusable }, { ...selector, before: started });
+  const latest = selectLatest(repository, history, selector);
+  yield latest;
+  const unusableBetween = unusableOnWayBack(history, latest.manifest, selector);
+  let previous = latest.manifest;
+  for (const manifest of earlierBackups(history.backups, previous, selector)) {
+    yield { manifest, skipped: unusableBetween(manifest, previous) };
+    previous = manifest;
   }
 }
 
@@ -208,7 +206,7 @@ async function withServers({ backups }: History, selector: BackupQuery): Promise
 }
 
 /** Returns the latest usable backup for a query, with the newer unusable backups that it skips. */
-function stepBack(history: BackupHistory, query: LatestQuery): BackupToTry | undefined {
+function latestUsable(history: BackupHistory, query: LatestQuery): BackupToTry | undefined {
   const manifest = latestBackup(history.backups, query.now, query);
   if (manifest === undefined) return undefined;
   const skipped = newerUnusable(history, manifest, query).filter((unusable) => !mayBeRunning(unusable, query.now));
@@ -221,7 +219,7 @@ function selectLatest(
   history: Catalogue,
   selector: BackupQuery,
 ): BackupToTry & Required<Pick<ResolvedBackup, 'doubts' | 'verdict'>> {
-  const found = stepBack(history, selector);
+  const found = latestUsable(history, selector);
   const evaluated = evaluateLatest(history, selector);
   const verdict = toReportedVerdict(history, selector, evaluated);
   if (found === undefined) throw new LatestRefused(noBackupFailure(repository, history, selector), verdict);

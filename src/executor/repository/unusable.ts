@@ -2,6 +2,7 @@
 import { about, nameToRestore } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { Failure } from '../../base/failure.ts';
+import { byKey } from '../../base/paths.ts';
 import { joinWords, words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { finishTime, isFuture, latestBackup, type LatestFilter } from '../../history/latest.ts';
@@ -61,12 +62,40 @@ export function newerUnusable(
       if (parts === undefined || parts.kind === 'pre-restore') return false;
       if (isForeign(parts.clusterId, manifests.get(key))) return false;
       // A date in the future says nothing about the order, so the store's clock and the Raft log decide instead.
-      const isMisdated = reason === 'future' || isFuture(parts.time, now);
+      const isMisdated = hasFutureDate({ key, reason }, now);
       if (before !== undefined && (isMisdated ? stored : parts.time) >= before) return false;
       if (selected === undefined) return true;
       return isMisdated ? mayHaveNewerData(stored, manifests.get(key), selected) : key > selected.key;
     })
     .sort((a, b) => (a.key < b.key ? 1 : -1));
+}
+
+/**
+ * Returns a function that finds the unusable backups between two usable ones, for the steps from `first` to ever older
+ * backups of its cluster. A step looks only at those that it passes, and at those whose dates are wrong.
+ */
+export function unusableOnWayBack(
+  history: BackupHistory,
+  first: ListedBackup,
+  query: LatestQuery,
+): (older: ListedBackup, newer: ListedBackup) => Unusable[] {
+  const { now } = query;
+  const own = history.backups.filter(({ cluster }) => cluster.id === first.cluster.id);
+  const usable = new Set(own.map(({ key }) => key));
+  const inFuture = own.filter(({ finished }) => isFuture(finished, now));
+  const { dated = [], misdated = [] } = Object.groupBy(
+    history.unusable.filter(({ key }) => !usable.has(key)).sort(byKey),
+    (each) => (hasFutureDate(each, now) ? 'misdated' : 'dated'),
+  );
+  return (older, newer) => {
+    const passed = dated.splice(dated.findLastIndex(({ key }) => key <= older.key) + 1);
+    const nearby = { backups: [older, ...inFuture], unusable: [...passed, ...misdated] };
+    return newerUnusable(nearby, older, { ...query, before: newer.started }).filter((each) => !mayBeRunning(each, now));
+  };
+}
+
+function hasFutureDate({ key, reason }: Pick<Unusable, 'key' | 'reason'>, now: Date): boolean {
+  return reason === 'future' || isFuture(parseObjectKey(key)?.time ?? now, now);
 }
 
 function mayHaveNewerData(stored: Date, manifest: ListedBackup | undefined, selected: ListedBackup): boolean {

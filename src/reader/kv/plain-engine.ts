@@ -1,7 +1,6 @@
 import type { Values } from '../../archive/opened-backup.ts';
 import { decodeKeyPart, encodeKeyPart } from '../namespace-storage.ts';
 import { type EngineInput, valuesIn } from './engine.ts';
-import { isBelowAny } from './selection.ts';
 
 /**
  * What a scope needs of a KV engine of version 1. The key of an entry is the name of a secret, and its value is the
@@ -11,19 +10,18 @@ export class PlainEngine {
   readonly input: EngineInput;
   /** The encrypted values by the secrets' names; undefined where only the name is needed. */
   readonly secrets = new Map<string, Buffer | undefined>();
-  /** The roots of the selection, as they stand in keys. */
-  readonly #roots: readonly string[];
+  readonly #isKept: (path: string) => boolean;
 
   constructor(input: EngineInput) {
     this.input = input;
-    this.#roots = input.selection.roots.map(encodeKeyPart);
+    this.#isKept = input.selection.pathFilter(encodeKeyPart);
   }
 
   /** Takes one of its entries. */
   add(key: string, value: Buffer): void {
     const { prefix, selection, hold } = this.input;
     const path = key.slice(prefix.length);
-    if (!isBelowAny(path, this.#roots)) return;
+    if (!this.#isKept(path)) return;
     const name = decodeKeyPart(path);
     this.secrets.set(name, selection.needsValues(name) ? hold(value) : undefined);
   }

@@ -7,9 +7,11 @@ export interface LatestScope {
 
 /** The part of one KV engine that a scope covers. */
 export class KvSelection {
-  /** The secrets or folders that are covered with all below them. The empty name is the whole engine. */
+  /** The secrets or folders that are covered. The empty name is the whole engine. */
   readonly roots: readonly string[];
   readonly kind: (ReadScope | LatestScope)['kind'];
+  /** Whether only the names directly in those folders are covered, and not all below them. */
+  readonly #isOneLevel: boolean;
 
   /**
    * @param mount the path of the engine in its namespace
@@ -18,6 +20,7 @@ export class KvSelection {
    */
   constructor(scope: ReadScope | LatestScope, mount: string, isInChild: boolean) {
     this.kind = scope.kind;
+    this.#isOneLevel = scope.kind === 'secret' || (scope.kind === 'names' && !scope.isRecursive);
     if (!('path' in scope) || mayBeBelow(scope, mount, isInChild)) {
       this.roots = [''];
       return;
@@ -29,13 +32,38 @@ export class KvSelection {
 
   /** Whether a secret or folder is listed. */
   covers(name: string): boolean {
-    return isBelowAny(name, this.roots);
+    return isBelowAny(name, this.roots) && this.#unlistedFolderOf(name, this.roots) === undefined;
+  }
+
+  /**
+   * Returns a test for which secrets to keep. It has to get their paths in sorted order. Of a subfolder whose contents
+   * are not covered, it takes only the first secret, which shows that the subfolder exists.
+   * @param encode gives the path of a name, as it stands in keys
+   */
+  pathFilter(encode: (name: string) => string): (path: string) => boolean {
+    const roots = this.roots.map(encode);
+    let lastFolder: string | undefined;
+    return (path) => {
+      if (!isBelowAny(path, roots)) return false;
+      const folder = this.#unlistedFolderOf(path, roots);
+      if (folder !== undefined && folder === lastFolder) return false;
+      lastFolder = folder;
+      return true;
+    };
   }
 
   /** Whether a secret's values are needed, and not only its name. */
   needsValues(name: string): boolean {
     if (this.kind === 'names') return false;
     return this.kind === 'secret' ? this.roots.includes(name) : this.covers(name);
+  }
+
+  /** The subfolder of the nearest root that a path is in, if the contents of subfolders are not covered. */
+  #unlistedFolderOf(path: string, roots: readonly string[]): string | undefined {
+    if (!this.#isOneLevel) return undefined;
+    const nearest = Math.max(...roots.map((root) => (isBelowAny(path, [root]) ? root.length : 0)));
+    const end = path.indexOf('/', nearest === 0 ? 0 : nearest + 1);
+    return end < 0 ? undefined : path.slice(0, end);
   }
 }
 

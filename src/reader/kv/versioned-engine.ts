@@ -22,6 +22,11 @@ const VERSIONS = 'versions/';
  */
 const UNUSED = ['policy/metadata', 'upgrading'];
 
+interface KnownNames {
+  readonly cipher: EncryptedNames;
+  readonly isKept: (path: string) => boolean;
+}
+
 /** What a scope needs of a KV engine of version 2. */
 export class VersionedEngine {
   readonly input: EngineInput;
@@ -37,7 +42,7 @@ export class VersionedEngine {
   readonly #versions = new Map<string, Buffer | undefined>();
   /** In a comparison: the paths of the other versions of its secrets. */
   readonly #olderVersions = new Set<string>();
-  #names: { readonly cipher: EncryptedNames; readonly roots: readonly string[] } | undefined;
+  #names: KnownNames | undefined;
 
   constructor(input: EngineInput) {
     this.input = input;
@@ -112,11 +117,12 @@ export class VersionedEngine {
 
   #addMetadata(path: string, key: string, value: Buffer): void {
     this.#names ??= this.#learnNames(path);
-    if (!isBelowAny(path, this.#names.roots)) return;
+    if (!this.#names.isKept(path)) return;
     const plaintext = this.input.keyring.decrypt(key, value);
     const name = plaintext === undefined ? this.#names.cipher.decrypt(path) : listedName(plaintext);
     // The metadata repeats the name in its key, which is quicker to read.
-    if (name === undefined || this.secrets.has(name) || !this.input.selection.covers(name)) throw unknownNames();
+    if (name === undefined || this.secrets.has(name) || !isBelowAny(name, this.input.selection.roots))
+      throw unknownNames();
     this.secrets.set(name, plaintext && this.input.hold(plaintext));
   }
 
@@ -124,12 +130,12 @@ export class VersionedEngine {
    * The first name shows that names are encrypted as the reader expects. Otherwise it would look for a secret in the
    * wrong place.
    */
-  #learnNames(first: string): { readonly cipher: EncryptedNames; readonly roots: readonly string[] } {
+  #learnNames(first: string): KnownNames {
     const { mount, selection } = this.input;
     const archive = this.#settings.get(NAME_KEY);
     const cipher = archive && EncryptedNames.from(archive, `${mount.backend_aware_uuid}/metadata`);
     if (cipher?.decrypt(first) === undefined) throw unknownNames();
-    return { cipher, roots: selection.roots.map((root) => cipher.encrypt(root)) };
+    return { cipher, isKept: selection.pathFilter((root) => cipher.encrypt(root)) };
   }
 
   #expectVersions(): void {

@@ -4,11 +4,10 @@ import { locate } from '../../inspect/locate.ts';
 import { followingMoves } from '../../operations/moved-mounts.ts';
 import type { BackupOpener, WithBackup } from '../../operations/open-backup.ts';
 import { backupOfOtherServers, backupsToSearch, findPreRestore } from '../../operations/recover/backups.ts';
-import { rollbackOf } from '../../operations/recover/discarded.ts';
+import { type FindRollback, rollbacksIn } from '../../operations/recover/discarded.ts';
 import { searchFolder, searchSecret } from '../../operations/recover/recover.ts';
 import { requireNoOlderSandbox } from '../../operations/recover/sandbox-fit.ts';
 import type { SearchInput } from '../../operations/recover/search.ts';
-import type { Catalogue } from '../../repository/catalogue.ts';
 import { LATEST } from '../../repository/select.ts';
 import { candidatesOf, openSource } from '../backup-source.ts';
 import type { CommandInput } from '../command.ts';
@@ -41,10 +40,11 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
   const findReplaced: SearchInput['findReplaced'] = async (mayHave) =>
     repository && (await findPreRestore(repository, selector, signal, mayHave));
   const isNamed = selector.wanted !== LATEST;
-  let history: Catalogue | undefined;
+  let rollbackOf: FindRollback | undefined;
   const findRolledBack: SearchInput['findRolledBack'] = async ({ key }) => {
     try {
-      return repository && rollbackOf((history ??= await repository.list(signal)), key);
+      rollbackOf ??= repository && rollbacksIn(await repository.list(signal));
+      return rollbackOf?.(key);
     } catch (error) {
       // A named backup needs no permission to list the bucket.
       if (isNamed && !signal.aborted) return undefined;
@@ -52,9 +52,7 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
     }
   };
   const findOfOtherServers: SearchInput['findOfOtherServers'] = async ({ key }) =>
-    repository && !isNamed
-      ? backupOfOtherServers((history ??= await repository.list(signal)), selector, key)
-      : undefined;
+    repository && !isNamed ? backupOfOtherServers(await repository.list(signal), selector, key) : undefined;
   const search = { backups, withBackup, findReplaced, findRolledBack, findOfOtherServers, isNamed, log };
   const version = typeof secretVersion === 'string' ? Number(secretVersion) : undefined;
   const found: Promise<Found> =

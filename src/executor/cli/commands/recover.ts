@@ -20,6 +20,7 @@ import {
   SERVER_SETTINGS,
   STORE_SETTINGS,
 } from '../command.ts';
+import { SharedRepository } from '../shared-repository.ts';
 import { runRecoverFolder } from './recover-folder.ts';
 import type { RecoverRun } from './recover-run.ts';
 import { type PathSearch, searchOf } from './recover-search.ts';
@@ -84,7 +85,9 @@ export const recoverCommand: Command = {
     },
   ],
   asks: (options, path) => writesToServer(options) || (mayBeItem(path) && options.file === undefined),
-  run: async (input) => {
+  run: async (given) => {
+    await using sharedRepository = new SharedRepository(given.settings);
+    const input = { ...given, sharedRepository };
     requireFlags(input.options, mayBeItem(input.argument));
     const opener = backupOpener(input);
     return withNotesOf(opener, await runRecover(input, searchOf(input, opener), repeated(input)));

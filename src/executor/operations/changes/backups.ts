@@ -9,7 +9,7 @@ import { isFuture } from '../../../history/latest.ts';
 import { inOrder } from '../../../history/order.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { futureBackups, mayBeRunning } from '../../repository/unusable.ts';
-import { rollbackOf } from '../recover/discarded.ts';
+import { rollbacksIn } from '../recover/discarded.ts';
 
 /** A restore between two backups, or after the last. */
 export interface Restored {
@@ -60,9 +60,10 @@ export function routeThrough(catalogue: Catalogue, query: RouteQuery): BackupsIn
   const beginsInTime = (time: Date): boolean => time >= (own[baseline]?.started ?? since ?? time);
 
   const restores = Map.groupBy(catalogue.restores, (each) => chosen.findLast((one) => isAfter(each, one)));
+  const rollbackOf = rollbacksIn(catalogue);
   const stops = chosen.map((manifest) => ({
     manifest,
-    isDiscarded: rollbackOf(catalogue, manifest.key) !== undefined,
+    isDiscarded: rollbackOf(manifest.key) !== undefined,
     restores: (restores.get(manifest) ?? []).flatMap((each) => {
       const [time, restored] = [new Date(timeOfRestore(each)), restoredKey(catalogue.backups, each)];
       return restored === undefined || wasTest(each, manifest) || !endsInTime(time) ? [] : { time, restored };

@@ -2,9 +2,9 @@ import { posix } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { historyWithMarks, type MarkedBackup } from '../../../history/testing/past.ts';
 import { backup } from '../../testing/backups.ts';
-import { rollbackOf } from './discarded.ts';
+import { rollbacksIn } from './discarded.ts';
 
-const rollbackIn = (backups: MarkedBackup[], key: string) => rollbackOf(historyWithMarks(backups), key);
+const rollbackIn = (backups: MarkedBackup[], key: string) => rollbacksIn(historyWithMarks(backups))(key);
 const SERVER = 'https://bao:8200';
 const numbered = (number: number): MarkedBackup => backup((10 - number) * 3_600_000);
 

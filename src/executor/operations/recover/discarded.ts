@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import { backupName } from '../../../history/acceptance.ts';
+import type { ListedBackup } from '../../../history/backup.ts';
 import { wasTest } from '../../../history/earlier-releases.ts';
 import { type History, openRestores, type Restore, restoredKey, timeOfRestore } from '../../../history/history.ts';
 
@@ -15,12 +16,26 @@ export interface Rollback {
   readonly sharedUntil?: Date | undefined;
 }
 
-type Known = Pick<History, 'backups' | 'restores'>;
+interface Known extends Pick<History, 'restores'> {
+  /** The key that the backup of each restore has in this history. */
+  readonly restoredKeys: ReadonlyMap<Restore, string | undefined>;
+}
 
-/** The restore that has discarded the data of a backup, however many backups have followed. */
-export function rollbackOf(history: Known, key: string): Rollback | undefined {
-  const backup = history.backups.find((each) => each.key === key);
-  if (backup === undefined) return undefined;
+/** Finds the restore that has discarded the data of a backup, however many backups have followed. */
+export type FindRollback = (key: string) => Rollback | undefined;
+
+/** Prepares a history for being asked about each of its backups. */
+export function rollbacksIn({ backups, restores }: Pick<History, 'backups' | 'restores'>): FindRollback {
+  const listed = new Map(backups.map((backup) => [backup.key, backup]));
+  const restoredKeys = new Map(restores.map((restore) => [restore, restoredKey(backups, restore)]));
+  return (key) => {
+    const backup = listed.get(key);
+    return backup && rollbackOf({ restores, restoredKeys }, backup);
+  };
+}
+
+function rollbackOf(history: Known, backup: ListedBackup): Rollback | undefined {
+  const { key } = backup;
   const own = {
     ...history,
     restores: history.restores.filter((each) => each.restored !== undefined && !wasTest(each, backup)),
@@ -61,8 +76,8 @@ function since({ restores }: Known, key: string): Restore[] {
  * The key of a restored backup in the location of `key`. The name of any other file or backup says nothing about its
  * data.
  */
-function keyBeside({ backups }: Known, key: string, restore: Restore): string | undefined {
-  const restored = restoredKey(backups, restore) ?? '';
+function keyBeside({ restoredKeys }: Known, key: string, restore: Restore): string | undefined {
+  const restored = restoredKeys.get(restore) ?? '';
   const isHere = posix.dirname(backupName(restored)) === posix.dirname(backupName(key));
   return isHere && parseObjectKey(restored) !== undefined ? restored : undefined;
 }
