@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { manifestKey } from '../../src/archive/keys.ts';
 import { shortId } from '../../src/archive/short-id.ts';
+import { throttle } from '../faults/body-faults.ts';
 import { FaultProxy } from '../faults/proxy.ts';
 import { send } from '../servers/http.ts';
 import { MinioServer } from '../servers/minio.ts';
@@ -189,4 +190,31 @@ test('a restore on a terminal backs up first, and names exactly the standbys tha
   // Its pre-restore backup shows the cluster's own servers.
   expect(stdout).toContain('- Run the scheduled backup now');
   expect(stdout).not.toContain('has not taken over');
+});
+
+describe('SIZE-2: a server whose http_read_timeout is too short for the upload', () => {
+  const hurried = shared(() => OpenBaoServer.start({ listener: { http_read_timeout: '2s' } }));
+
+  test.each([
+    ['by far is refused before the upload', 8, /limits an upload to 2\.0 s\nNothing was sent/],
+    ['by a little ends the upload', 3, /The upload took longer than the listener allows/],
+  ])('%s, and keeps its data', async (_how, seconds, cause) => {
+    const harness = await ExecutorHarness.on(hurried(), minio());
+    await hurried().fill(2_000_000);
+    await hurried().setSecret('greeting', 'backed up');
+    const { bytes = 0 } = (await harness.run(['backup'])).report?.backup ?? {};
+    await hurried().setSecret('greeting', 'later');
+    await using line = await FaultProxy.start(minio().address);
+    line.inject({
+      when: ({ method, path }) => method === 'GET' && path.endsWith('.snap'),
+      response: throttle(bytes / seconds),
+    });
+
+    const token = await hurried().adminToken();
+    const { exitCode, stderr } = await harness.run(['restore'], { token, target: { endpoint: line.address } });
+
+    expect({ exitCode, stderr }).toEqual({ exitCode: 41, stderr: expect.stringMatching(cause) });
+    expect(stderr).toContain('set http_read_timeout = "60m"');
+    expect(await hurried().secret('greeting')).toBe('later');
+  });
 });

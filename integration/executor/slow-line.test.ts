@@ -20,18 +20,19 @@ test('a line on which one part takes longer than --stall carries a backup', asyn
   await using proxy = await FaultProxy.start(minio().address);
   proxy.inject({ when: isPart, request: throttle(900_000), times: 3 });
   const run = await harness.run(['backup'], { target: { endpoint: proxy.address }, env });
-  expect(run).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/^(progress: .*\n)*$/) });
   expect(run.report?.backup?.leaderSeconds).toBeGreaterThan(6);
   expect(run.report?.waited?.storeSeconds).toBeGreaterThan(6);
 });
 
-test('a backup says how long it has waited for a slow server, and does not count that for the store', async () => {
+test('a backup from a slow server shows the time that is left, and says whom it has waited for', async () => {
   const harness = await ExecutorHarness.on(openbao(), minio());
   await using proxy = await FaultProxy.start(openbao().addresses[0] ?? '');
-  proxy.inject({ when: ({ path }) => path.endsWith('/raft/snapshot'), response: throttle(6_000_000) });
-  const { report } = await harness.run(['backup'], { env: { BAO_ADDR: proxy.address } });
+  proxy.inject({ when: ({ path }) => path.endsWith('/raft/snapshot'), response: throttle(4_000_000) });
+  const { report, stderr } = await harness.run(['backup'], { env: { BAO_ADDR: proxy.address } });
   expect(report?.waited?.serverSeconds).toBeGreaterThan(6);
   expect(report?.waited?.storeSeconds).toBeLessThan(report?.waited?.serverSeconds ?? 0);
+  expect(stderr).toMatch(/^progress: \d+% {2}\S+ MB of \d\d\.\d MB .* about \d+ s left$/m);
 });
 
 test('a line that is dead ends the run after --stall, although each new try fills the buffers again', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Failure } from '../../src/base/failure.ts';
-import { postSnapshot, readTimeoutOf } from '../../src/openbao/restore.ts';
+import { postSnapshot, readTimeoutsOf } from '../../src/openbao/restore.ts';
 import { leaveMarker } from '../../src/openbao/restore-marker.ts';
 import { waitUntilRestored } from '../../src/openbao/wait-until-restored.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
@@ -104,7 +104,10 @@ describe('a snapshot', () => {
 
 test('the time that a listener gives an upload is known beforehand', async () => {
   using active = await lead(origin());
-  expect(await readTimeoutOf(active.leader, active.token, testTimeout())).toBe(600_000);
+  expect(await readTimeoutsOf(active.leader, active.token, testTimeout())).toEqual({
+    shortestMs: 600_000,
+    longestMs: 600_000,
+  });
   const jwt = await origin().login('backup', await origin().jwt());
-  expect(await readTimeoutOf(active.leader, jwt, testTimeout())).toBeUndefined();
+  expect(await readTimeoutsOf(active.leader, jwt, testTimeout())).toBeUndefined();
 });

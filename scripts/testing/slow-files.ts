@@ -81,6 +81,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/recover/pki.test.ts': 6,
   'integration/recover/pki-kinds.test.ts': 3,
   'integration/executor/removed-server.test.ts': 2,
+  'integration/sandbox/room.test.ts': 5,
   'integration/sandbox/unloadable.test.ts': 6,
   'integration/openbao/environments.test.ts': 3,
   'integration/servers/servers.test.ts': 8,

@@ -310,6 +310,8 @@ const resultSchema = z.looseObject({
       hasLegacySeal: z.boolean().optional(),
       clusterId: z.string().optional(),
       hasAuditDevices: z.boolean().optional(),
+      /** The least size of the database that a restore makes of it. */
+      databaseBytes: count.optional(),
     })
     // For the comparison with kept disks. `members` are IDs, and missing from older executors.
     .extend({

@@ -274,7 +274,7 @@ export const TARGET_FIELDS = {
       .default(10 * 2 ** 20),
     description:
       'Size of an uploaded part in bytes; the flag also takes units, like 16MiB. ' +
-      'A snapshot can have up to 10,000 parts.',
+      'A very large snapshot gets larger parts.',
     value: 'SIZE',
     parse: parseBytes,
   },

@@ -46,6 +46,7 @@ describe('a valid snapshot', () => {
     expect(await verify(bytes)).toEqual({
       contents: { entries: 30, mounts: 1 },
       lasting: { entries: 6, mounts: 1 },
+      databaseBytes: 25_336,
       hasAuditDevices: false,
       engines: [expect.objectContaining({ id: 'd5d3d25b-9f6f-4fcc-1b01-2f8bc9df0869', entries: 4 })],
       sealableNamespaces: 0,

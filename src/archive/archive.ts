@@ -21,6 +21,12 @@ export interface VerifiedArchive extends VerifiedContents {
   readonly tolerated?: readonly string[];
 }
 
+/** The bytes that a snapshot will have. */
+export interface ExpectedSize {
+  readonly least: number;
+  readonly likely: number;
+}
+
 /** How strictly a snapshot is verified. Its checksums always count. */
 export interface Strictness {
   /** Also take bytes after its end, and what `tar` and `gzip` add when they pack its files again. */
@@ -54,6 +60,16 @@ export class ArchiveVerifier {
     const tolerate = isSavedFile ? (description: string) => void this.#tolerated.add(description) : undefined;
     const tar = new TarReader(listener === undefined ? this.#contents : both(this.#contents, listener), tolerate);
     this.#gzip = new GzipReader((bytes) => tar.write(bytes), { tolerate });
+  }
+
+  /** The size that the whole snapshot will have, by the size of its data; undefined before that begins. */
+  get expectedSize(): ExpectedSize | undefined {
+    const { bytes = 0, read = 0 } = this.#contents.state ?? {};
+    if (read === 0) return undefined;
+    return {
+      least: this.#gzip.isCompressed ? this.#bytes : bytes,
+      likely: this.#bytes + (bytes - read) * Math.min(1, this.#bytes / read),
+    };
   }
 
   /** Takes the next bytes; resolves when the chunk may be reused and the next one can follow. */

@@ -97,6 +97,11 @@ export class ContentsVerifier implements TarListener {
     return this.#proven;
   }
 
+  /** The size of `state.bin`, and how much of it was read; undefined before it begins. */
+  get state(): { readonly bytes: number; readonly read: number } | undefined {
+    return this.#files.get('state.bin');
+  }
+
   /** How much was read, for error messages. */
   get position(): string {
     if (this.#proven) return 'after its last file';

@@ -33,6 +33,11 @@ export class GzipReader {
     if (!inPlace) this.#inflater = new Inflater((bytes) => this.#emit(bytes));
   }
 
+  /** Whether any block so far had to be unpacked. */
+  get isCompressed(): boolean {
+    return this.#inflater !== undefined;
+  }
+
   /** Takes the next bytes; the chunk may be reused when this resolves. */
   async write(chunk: Buffer): Promise<void> {
     let bytes = chunk.subarray(this.#takeHeader(chunk));

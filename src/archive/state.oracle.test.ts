@@ -106,7 +106,10 @@ test(
   async () => {
     await forAll(40, (random) => {
       const { state, expected } = generate(random);
-      expect(read(random.chunks(state))).toEqual(expected);
+      const { databaseBytes, ...counted } = read(random.chunks(state));
+      expect(counted).toEqual(expected);
+      expect(databaseBytes).toBeGreaterThanOrEqual(state.length);
+      expect(databaseBytes).toBeLessThanOrEqual(2 * state.length);
     });
   },
   oracleTimeout(),

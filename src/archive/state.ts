@@ -22,6 +22,7 @@ const VALUE_FIELD = 2;
 export const VALUE_TAG = 0x12;
 /** A longer key means that the format is unknown. Also the limit for the one value that is read. */
 const MAX_FIELD_BYTES = 65_536;
+const PAGE_BYTES = 4_096;
 /** The root key, encrypted by the seal. */
 const ROOT_KEY = Buffer.from('core/hsm/barrier-unseal-keys');
 
@@ -37,6 +38,8 @@ export interface StateSummary {
   /** The seal key that encrypts the stored root key, if the seal names it. */
   readonly rootKeyId?: string;
   readonly hasAuditDevices?: boolean;
+  /** The least size of the database that a restore makes of it. */
+  readonly databaseBytes?: number;
 }
 
 /** Reads the entries of `state.bin`: length-prefixed protobuf messages. Values are encrypted and skipped. */
@@ -47,6 +50,7 @@ export class StateReader {
   #skip = 0;
   #rootKeyId: string | undefined;
   #hasAuditDevices = false;
+  #databaseBytes = 0;
   #isKnown = true;
 
   /** @param onKey is called with each key, which it may change without changing its length */
@@ -60,6 +64,11 @@ export class StateReader {
     return isComplete ? this.#census.contents : undefined;
   }
 
+  /** The bytes that the last entry of the processed ones still lacks; Infinity if the format is unknown. */
+  get restOfEntry(): number {
+    return this.#isKnown ? this.#skip : Infinity;
+  }
+
   /** Everything that was read. */
   get summary(): StateSummary {
     const { contents } = this;
@@ -70,6 +79,7 @@ export class StateReader {
       ...{ contents, lasting, engines, sealableNamespaces },
       ...(rootKeyId !== undefined && { rootKeyId }),
       hasAuditDevices: this.#hasAuditDevices,
+      databaseBytes: this.#databaseBytes,
     };
   }
 
@@ -92,6 +102,7 @@ export class StateReader {
       }
       if (listsAuditDevices(entry.key, entry.end - entry.keyEnd)) this.#hasAuditDevices = true;
       this.#census.add(entry.key, entry.end - entry.keyEnd);
+      this.#databaseBytes += leastStoredSize(entry.end - at);
       this.#onKey(entry.key);
       at = Math.min(entry.end, bytes.length);
       this.#skip = entry.end - at;
@@ -99,6 +110,11 @@ export class StateReader {
     this.#kept = Buffer.from(bytes.subarray(at));
     return bytes.subarray(0, at);
   }
+}
+
+/** A restore fills the pages of its database only by half, unless two entries take more than that. */
+function leastStoredSize(entryBytes: number): number {
+  return entryBytes < PAGE_BYTES / 4 ? 2 * entryBytes : entryBytes;
 }
 
 function isRootKey({ key, keyEnd, end }: Entry): boolean {

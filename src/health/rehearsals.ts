@@ -1,5 +1,5 @@
 import type { BackupSpec } from '../api/cluster/backup.ts';
-import type { RehearsalSpec } from '../api/cluster/rehearsal.ts';
+import { type RehearsalSpec, rehearsalTimeout } from '../api/cluster/rehearsal.ts';
 import type { Finding } from '../api/condition.ts';
 import type { Reason } from '../api/reasons.ts';
 import type { ReportedRehearsal } from '../api/report.ts';
@@ -155,13 +155,13 @@ function changedKeys({ sealKeyIds }: RehearsalStatus, keys: SealKeys): string | 
 
 /** Why a rehearsal is missing. */
 function overdue(
-  { rehearsal: last = {} }: BackupStatus,
+  { rehearsal: last = {}, lastSuccess }: BackupStatus,
   { afterBackups = Infinity, timeout }: RehearsalSpec,
   now: Date,
 ): string | undefined {
   const { backupsSince = 0, dueSince } = last;
   if (backupsSince > afterBackups) return `${backupsSince} backups have been made since the last rehearsal`;
-  return dueSince === undefined || now <= lateFrom(dueSince, timeout)
+  return dueSince === undefined || now <= lateFrom(dueSince, rehearsalTimeout({ timeout }, lastSuccess?.bytes))
     ? undefined
     : `no rehearsal has been successful since the one due at ${dueSince}`;
 }

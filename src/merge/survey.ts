@@ -1,5 +1,5 @@
 /** The first pass over a snapshot, which needs no key. */
-import type { VerifiedArchive } from '../archive/archive.ts';
+import type { ExpectedSize, VerifiedArchive } from '../archive/archive.ts';
 import { entrySize } from '../archive/state.ts';
 import { EntryStream } from '../reader/entry-stream.ts';
 import { UnknownLayout } from '../reader/failures.ts';
@@ -25,9 +25,13 @@ const OF_IDENTITY_STORE = /^logical\/[^/]+\/(?:packer\/(?:[a-z-]+\/)?buckets|oid
 /**
  * Verifies a snapshot, measures its parts, and keeps the entries that a plan reads.
  * @param chunks each is done with before the next is requested
+ * @param onSize is called after each chunk, once the size can be told
  * @throws {Failure} `snapshot-unproven`, or {@link UnknownLayout}
  */
-export async function surveySnapshot(chunks: AsyncIterable<Buffer>): Promise<SnapshotSurvey> {
+export async function surveySnapshot(
+  chunks: AsyncIterable<Buffer>,
+  onSize?: (size: ExpectedSize) => void,
+): Promise<SnapshotSurvey> {
   const parts = new Map<string, { entries: number; bytes: number }>();
   const held = new Map<string, Buffer>();
   let heldBytes = 0;
@@ -46,6 +50,8 @@ export async function surveySnapshot(chunks: AsyncIterable<Buffer>): Promise<Sna
   for (;;) {
     const archive = await stream.advance();
     if (archive !== undefined) return { archive, parts, held };
+    const { expectedSize } = stream;
+    if (expectedSize !== undefined) onSize?.(expectedSize);
   }
 }
 

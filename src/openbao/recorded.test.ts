@@ -3,7 +3,7 @@ import { findLeader } from './leader.ts';
 import { type Credentials, login } from './login.ts';
 import { OpenBaoNode } from './node.ts';
 import { readLagging } from './replication.ts';
-import { postSnapshot, readTimeoutOf } from './restore.ts';
+import { postSnapshot, readTimeoutsOf } from './restore.ts';
 import { leaveMarker, readMarker } from './restore-marker.ts';
 import { STANDBY } from './role.ts';
 import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from './snapshot.ts';
@@ -108,7 +108,8 @@ describe.each(recordings())('OpenBao %s', (version, recording) => {
   });
 
   test('the time that a listener gives an upload is read where the token may', async () => {
-    const read = (node: OpenBaoNode): Promise<unknown> => readTimeoutOf(node, 's.token', signal);
+    const read = (node: OpenBaoNode): Promise<unknown> =>
+      readTimeoutsOf(node, 's.token', signal).then((found) => found?.shortestMs);
     expect(await at(['active'], read)).toBe(600_000);
     expect(await at(['active', 'token without rights'], read)).toBeUndefined();
   });

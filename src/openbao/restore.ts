@@ -40,6 +40,11 @@ export interface PostedSnapshot {
 /** What OpenBao gives a request to arrive, unless its listener sets another timeout. */
 export const DEFAULT_READ_TIMEOUT = 30_000;
 
+/** The fix for an upload that takes longer. */
+export const RAISE_READ_TIMEOUT =
+  'Copy the backup nearer first, or set http_read_timeout = "60m" in the listener of each server, ' +
+  'restart the servers and unseal them.';
+
 const configSchema = z.object({
   data: z.object({
     listeners: z.array(
@@ -54,16 +59,16 @@ const configSchema = z.object({
  * Milliseconds that the server's listeners give a request to arrive, or undefined when the token may not read that
  * (it needs `read` on `sys/config/state/sanitized`). The server's default is 30 s.
  */
-export async function readTimeoutOf(
+export async function readTimeoutsOf(
   node: OpenBaoNode,
   token: string,
   signal: AbortSignal,
-): Promise<number | undefined> {
+): Promise<{ readonly shortestMs: number; readonly longestMs: number } | undefined> {
   try {
     const response = await node.request('GET', 'sys/config/state/sanitized', { token, signal });
     const { listeners } = configSchema.parse(response).data;
-    const timeouts = listeners.map(({ config }) => durationOf(config?.http_read_timeout ?? 0));
-    return Math.min(...timeouts.map((timeout) => timeout || DEFAULT_READ_TIMEOUT));
+    const timeouts = listeners.map(({ config }) => durationOf(config?.http_read_timeout ?? 0) || DEFAULT_READ_TIMEOUT);
+    return timeouts.length === 0 ? undefined : { shortestMs: Math.min(...timeouts), longestMs: Math.max(...timeouts) };
   } catch {
     signal.throwIfAborted();
     return undefined;
@@ -241,12 +246,7 @@ const FIXES: readonly [RegExp, string][] = [
       'Do not use --force without it: that replaces the data, and a server without the key stays sealed. ' +
       'If the servers were migrated from that seal, add --force, and follow the steps that are shown then.',
   ],
-  [
-    /i\/o timeout/i,
-    'The upload took longer than the listener allows: 30 s unless it is set. ' +
-      'Copy the backup nearer first, or set http_read_timeout = "60m" in ' +
-      'the listener of each server, restart the servers and unseal them.',
-  ],
+  [/i\/o timeout/i, `The upload took longer than the listener allows: 30 s unless it is set. ${RAISE_READ_TIMEOUT}`],
   [
     /temp snapshot file|no space left/i,
     'The server needs a writable folder for temporary files (/tmp) with room for the whole database.',

@@ -32,7 +32,7 @@ export interface SnapshotRequest extends Pick<ReadOptions, 'lastDelivery'> {
   readonly limits: SnapshotLimits;
   /** Whether a standby may give it. */
   readonly standbys: boolean;
-  /** Gets a log line when the chosen standby fails to send the snapshot. */
+  /** Gets lines of progress, and one when the chosen standby fails to send the snapshot. */
   readonly log: (line: Words) => void;
 }
 
@@ -57,7 +57,7 @@ export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal
   const before = { ...(await leadershipOf(leader, signal)), clusterId };
   const read = async (server: OpenBaoNode, standby?: StandbyOptions): Promise<SourcedSnapshot> => {
     const budget = Math.max(0, limits.budget - (performance.now() - begun));
-    const options = { ...limits, budget, lastDelivery, ...(standby && { standby }) };
+    const options = { ...limits, budget, lastDelivery, log, ...(standby && { standby }) };
     const snapshot = await readSnapshot(server, token, options, signal);
     const source = { role: standby ? 'standby' : 'leader', address: server.address } as const;
     return { ...snapshot, source, requireRecent: (raft) => requireRecent(source, before, raft) };

@@ -1,4 +1,6 @@
+import { usualDataMs } from '../api/data-time.ts';
 import { Failure, messageOf } from '../base/failure.ts';
+import { withWaitLogged } from '../base/long-step.ts';
 import { formatBytes } from '../base/units.ts';
 import { connectForSnapshot } from './leader.ts';
 import type { SnapshotLimits } from './limits.ts';
@@ -47,6 +49,10 @@ export interface ReadOptions extends SnapshotLimits {
   readonly watchAt?: OpenBaoNode;
   /** When the consumer last passed bytes on, by `performance.now()`. While it does, its pauses are no stall. */
   readonly lastDelivery?: (() => number) | undefined;
+  /** Gets lines of progress while the snapshot is long in coming. */
+  readonly log?: ((line: string) => void) | undefined;
+  /** For an estimate in those lines: the server names the size only afterwards. */
+  readonly likelyBytes?: number | undefined;
 }
 
 /**
@@ -58,7 +64,7 @@ export interface ReadOptions extends SnapshotLimits {
 export async function readSnapshot(
   server: OpenBaoNode,
   token: string,
-  { standby, lastDelivery, watchAt = server, ...limits }: ReadOptions,
+  { standby, lastDelivery, log, likelyBytes = 0, watchAt = server, ...limits }: ReadOptions,
   signal: AbortSignal,
 ): Promise<SnapshotStream> {
   const watchdog = new SnapshotWatchdog(server.address, watchedFor(watchAt, standby), limits, lastDelivery);
@@ -67,7 +73,9 @@ export async function readSnapshot(
   try {
     connection = await connectForSnapshot(server, stop, standby?.role);
     const opened = connection;
-    const response = await withinQuota(() => opened.get(SNAPSHOT_PATH, { 'x-vault-token': token }), stop);
+    const requested = withinQuota(() => opened.get(SNAPSHOT_PATH, { 'x-vault-token': token }), stop);
+    const wait = { step: 'the server prepares a snapshot', usualMs: usualDataMs(likelyBytes), log };
+    const response = await withWaitLogged(requested, wait);
     await requireSnapshot(response, server.address);
     watchdog.begins(connection);
     return {

@@ -1,5 +1,7 @@
+import { usualDataMs } from '../api/data-time.ts';
 import { cliOf } from '../api/product.ts';
 import { Failure } from '../base/failure.ts';
+import { withWaitLogged } from '../base/long-step.ts';
 import { sleep } from '../base/time.ts';
 import { formatDuration } from '../base/units.ts';
 import type { Words } from '../base/words.ts';
@@ -20,6 +22,8 @@ export interface RestoreWait {
   readonly waited?: number;
   /** Gets a log line whenever the state of a server changes. */
   readonly progress?: (line: string) => void;
+  /** The size of the snapshot, for an estimate of the time that is left. */
+  readonly bytes?: number;
   /** What a person has to do before the servers can come back, if that is known. It has a restart. */
   readonly steps?: Words | undefined;
   /** Addresses of servers that are known to be no members. One that reports that itself is left out too. */
@@ -56,7 +60,21 @@ const APPLY_STARTED_MS = 10_000;
  * @throws {Failure} `restore-dropped` when all are well and have the data of before; else `restore-unsettled`, with
  * what each server last reported
  */
-export async function waitUntilRestored(
+export function waitUntilRestored(
+  cluster: ClusterAccess,
+  posted: PostedSnapshot,
+  options: RestoreWait,
+): Promise<RestoredCluster> {
+  const { bytes, steps, progress: log } = options;
+  const restored = pollUntilRestored(cluster, posted, options);
+  // Further lines would push the steps for a person off the screen.
+  if (bytes === undefined || steps !== undefined) return restored;
+  // The standbys get the data only once the leader has stored it.
+  const usualMs = Math.min(2, cluster.addresses.length) * usualDataMs(bytes);
+  return withWaitLogged(restored, { step: 'the servers load the snapshot', usualMs, log });
+}
+
+async function pollUntilRestored(
   cluster: ClusterAccess,
   posted: PostedSnapshot,
   options: RestoreWait,

@@ -1,4 +1,4 @@
-import { ArchiveVerifier, type VerifiedArchive } from '../archive/archive.ts';
+import { ArchiveVerifier, type ExpectedSize, type VerifiedArchive } from '../archive/archive.ts';
 import { borrow } from '../base/borrow.ts';
 import { asFailure, type Failure } from '../base/failure.ts';
 import { EntrySplitter, type OnEntry } from './entry-splitter.ts';
@@ -26,6 +26,11 @@ export class EntryStream implements AsyncDisposable {
       { begin, data: (bytes) => this.#take(bytes), end: () => undefined },
       { isSavedFile: true },
     );
+  }
+
+  /** See {@link ArchiveVerifier.expectedSize}. */
+  get expectedSize(): ExpectedSize | undefined {
+    return this.#verifier.expectedSize;
   }
 
   /**

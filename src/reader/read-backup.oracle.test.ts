@@ -64,7 +64,7 @@ test(
       const folder = { ...target, name: `${target.name}/` };
       const listed = kind === 'secret' ? [] : await secretsIn(backup, kind === 'everything' ? undefined : [folder]);
       const below = [...secrets.keys()].filter((each) => kind === 'everything' || each.startsWith(`${path}/`));
-      expect(listed.map(pathOf).sort()).toEqual(kind === 'secret' ? [] : below.sort());
+      expect(listed.map(pathOf).sort()).toEqual(below.filter(() => kind !== 'secret').sort());
       const level = below
         .filter((each) => each.startsWith(`${path}/`))
         .map((each) => each.slice(path.length + 1).replace(/\/.*/s, '/'));

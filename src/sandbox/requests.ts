@@ -2,12 +2,13 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import * as z from 'zod';
+import { allowedDataMs } from '../api/data-time.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { responseTo } from '../openbao/connection.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import { refused } from '../openbao/refusal.ts';
 import { shortText } from '../openbao/short-text.ts';
-import { DEFAULT_SNAPSHOT_LIMITS, readSnapshot } from '../openbao/snapshot.ts';
+import { DEFAULT_SNAPSHOT_LIMITS, type ReadOptions, readSnapshot } from '../openbao/snapshot.ts';
 import { readCoreEntries } from './core-entries.ts';
 import { type Server, waitUntilActive } from './server.ts';
 
@@ -71,8 +72,10 @@ export async function takeSandboxSnapshot(
   node: OpenBaoNode,
   token: string,
   signal: AbortSignal,
+  { bytes, log }: Pick<ReadOptions, 'log'> & { readonly bytes?: number } = {},
 ): Promise<AsyncIterable<Buffer>> {
-  return (await readSnapshot(node, token, SNAPSHOT_LIMITS, signal)).chunks;
+  const budget = SNAPSHOT_LIMITS.budget + allowedDataMs(bytes);
+  return (await readSnapshot(node, token, { ...SNAPSHOT_LIMITS, budget, log, likelyBytes: bytes }, signal)).chunks;
 }
 
 /**

@@ -6,6 +6,7 @@ import { sumOf, sumsFile } from '../archive/sums.ts';
 import { TAR_BLOCK, tarFile, tarHeader } from '../archive/tar-header.ts';
 import { parseJson } from '../base/json.ts';
 import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
+import { bytesOfBreaks, TransactionBreaks } from './transaction-breaks.ts';
 import type { BackupPiece } from './unpack-backup.ts';
 
 /** Rate limits would throttle the reads of a sandbox. */
@@ -74,6 +75,7 @@ class Rewriter {
     const plugin = PLUGIN.exec(name)?.[1];
     if (plugin !== undefined) this.#plugins.add(plugin);
   });
+  readonly #withBreaks = new TransactionBreaks(this.#state);
   readonly #stateHash = createHash('sha256');
   #written: Buffer[] = [];
   #name = '';
@@ -105,7 +107,7 @@ class Rewriter {
     this.#left = bytes;
     this.#small = Buffer.alloc(0);
     if (name !== 'state.bin') return;
-    this.#bytes = bytes + this.#added.length;
+    this.#bytes = this.#grown(bytes);
     this.#written.push(tarHeader(name, this.#bytes));
   }
 
@@ -117,9 +119,14 @@ class Rewriter {
       this.#written.push(...tarFile(this.#name, this.#smallContent()));
   }
 
+  #grown(stateBytes: number): number {
+    return stateBytes + bytesOfBreaks(stateBytes) + this.#added.length;
+  }
+
   #addState(bytes: Buffer): void {
     this.#core.write(bytes);
-    const done = [this.#state.write(bytes), ...(this.#left === 0 ? [this.#added] : [])];
+    const done = this.#withBreaks.write(bytes);
+    if (this.#left === 0) done.push(...this.#withBreaks.takeDue(), this.#added);
     for (const piece of done) this.#stateHash.update(piece);
     this.#written.push(...done);
     if (this.#left > 0) return;
@@ -130,7 +137,7 @@ class Rewriter {
   #smallContent(): Buffer {
     if (this.#name !== 'meta.json') return this.#small;
     const meta = parseJson(this.#small.toString()) as { readonly Size: number };
-    const content = Buffer.from(JSON.stringify({ ...meta, Size: meta.Size + this.#added.length }));
+    const content = Buffer.from(JSON.stringify({ ...meta, Size: this.#grown(meta.Size) }));
     this.#sums.set('meta.json', sumOf(content));
     return content;
   }

@@ -4,6 +4,7 @@ import type { PartFault } from '../api/faults.ts';
 import type { UnsealKeys } from '../api/unseal-keys.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { asFailure, Failure } from '../base/failure.ts';
+import { type OnBytes } from '../base/long-step.ts';
 import type { OpenBaoNode, ServerHealth } from '../openbao/node.ts';
 import { makeRootToken } from '../openbao/root-token.ts';
 import { requireSignedSums } from '../reader/signed-sums.ts';
@@ -19,6 +20,7 @@ import { type BackupSetup, rewriteBackup } from './rewrite-backup.ts';
 import { type Seal, sealStanzas } from './seal-configuration.ts';
 import { type Server, startServer, waitForLeases, waitUntilActive, waitUntilStored } from './server.ts';
 import { staticKeysOf } from './static-keys.ts';
+import { followStoring } from './storing-progress.ts';
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
 import { requireKnownSeal, unsealWith } from './unseal.ts';
 import { createWorkFolder, sweepWorkFolders } from './work-folder.ts';
@@ -36,6 +38,10 @@ export interface SandboxInput {
   readonly requireFit?: ((server: ServerHealth) => void) | undefined;
   /** An existing folder with room for five times the data. */
   readonly folder: string;
+  /** The size of the backup, with which the time limits grow. */
+  readonly bytes?: number | undefined;
+  /** Is told how much of the backup the server has stored. */
+  readonly progress?: OnBytes | undefined;
   /** Seal of the cluster that was backed up; undefined if it is a Shamir seal, or is not known. */
   readonly seal: Seal | undefined;
   /** For a Shamir seal, which stays sealed without them. */
@@ -155,9 +161,12 @@ async function startSandbox(input: SandboxInput): Promise<Sandbox> {
   input.requireFit?.(health);
   let stage: LoadingStage = 'empty';
   const quoteLog: Sandbox['quoteLog'] = (error) => blameData(running, { stage, health, maker: input.maker }, error);
+  using whileLoading = new DisposableStack();
   const onStage: SandboxInput['onStage'] = (reached) => {
-    if (reached === 'accepted') stage = 'loading';
     input.onStage(reached);
+    if (reached !== 'accepted') return;
+    stage = 'loading';
+    whileLoading.use(followStoring(empty.pid, input.bytes ?? 0, input.progress));
   };
   using backup = unpackBackup(input.chunks());
   const loading = { empty, backup, restart };

@@ -4,6 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
+import { allowedDataMs } from '../api/data-time.ts';
 import { programName } from '../api/product.ts';
 import { WRONG_KEYS } from '../api/unseal-keys.ts';
 import { asFailure, Failure, messageOf } from '../base/failure.ts';
@@ -26,6 +27,8 @@ export interface ServerInput {
   readonly program: string;
   /** Absolute path of a private folder for its data. */
   readonly folder: string;
+  /** The size of its data, with which its time limits grow. */
+  readonly bytes?: number | undefined;
   /** The stanzas of its seal; empty for a Shamir seal. */
   readonly stanzas: object;
   /** Environment variables for its seal. */
@@ -39,7 +42,8 @@ export interface ServerInput {
 }
 
 /** A server that runs as a child process and ends with this one. */
-export interface Server extends AsyncDisposable {
+export interface Server extends AsyncDisposable, Pick<ServerInput, 'bytes'> {
+  readonly pid?: number | undefined;
   readonly node: OpenBaoNode;
   /** The last errors in its log. */
   readonly errors: () => string;
@@ -73,7 +77,8 @@ export async function startServer(input: ServerInput): Promise<Server> {
   const path = isRecovery ? 'sys/generate-recovery-token/attempt' : 'sys/seal-status';
   const responds = () => server.node.request('GET', path, { signal }).catch(() => undefined);
   if ((await poll(server, START_TIMEOUT_MS, signal, responds).catch(() => undefined)) !== undefined) return server;
-  const problem = server.hasEnded() ? 'did not start' : `did not respond within ${formatDuration(START_TIMEOUT_MS)}`;
+  const limit = formatDuration(START_TIMEOUT_MS + allowedDataMs(input.bytes));
+  const problem = server.hasEnded() ? 'did not start' : `did not respond within ${limit}`;
   await server[Symbol.asyncDispose]();
   signal.throwIfAborted();
   throw serverFailure(
@@ -93,6 +98,7 @@ async function spawnServer({
   stanzas,
   isRecovery,
   isQuick,
+  bytes,
 }: ServerInput): Promise<Server> {
   const [data, temporary] = [join(folder, 'data'), join(folder, 'tmp')];
   await Promise.all([data, temporary].map((path) => mkdir(path, { recursive: true })));
@@ -128,6 +134,8 @@ async function spawnServer({
   });
   const kept = resources.move();
   return {
+    pid: child.pid,
+    bytes,
     node,
     // A program that cannot be run, and its launcher, print their error in another form than the log has.
     errors: () => log.errors || (child.exitCode === null ? '' : lastLine.slice(0, MAX_ERROR_LENGTH)),
@@ -138,14 +146,17 @@ async function spawnServer({
   };
 }
 
-/** Calls `find` until it returns something. Undefined if the server ends, or the timeout expires, first. */
+/**
+ * Calls `find` until it returns something. Undefined if the server ends, or the timeout expires, first.
+ * @param milliseconds the timeout for a server with little data
+ */
 export async function poll<T>(
-  { hasEnded }: Server,
+  { hasEnded, bytes }: Server,
   milliseconds: number,
   signal: AbortSignal,
   find: () => Promise<T | undefined>,
 ): Promise<T | undefined> {
-  const deadline = performance.now() + milliseconds;
+  const deadline = performance.now() + milliseconds + allowedDataMs(bytes);
   while (!hasEnded() && performance.now() < deadline) {
     const found = await find();
     if (found !== undefined) return found;

@@ -88,6 +88,12 @@ export interface Upload {
   write(chunk: Uint8Array): Promise<void>;
 
   /**
+   * Prepares for an object of so many bytes. Call it before the first part is full.
+   * @throws {Failure} `store-failed` if the store is known to lack the room
+   */
+  expect?(size: { readonly least: number; readonly likely: number }): Promise<void>;
+
+  /**
    * Makes the object visible and verifies that the store has what was written. If not, the object is deleted again, and
    * this fails with `store-unproven`.
    */

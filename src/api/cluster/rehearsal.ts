@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { allowedDataMs } from '../data-time.ts';
 import { type CelRule, duration, nonEmptyText, resources, secretRef, shaped, withRules } from '../schema.ts';
 import { copyName } from './copies.ts';
 import { notifySecretRef } from './notify.ts';
@@ -49,7 +50,9 @@ export const rehearsalSchema = z.object({
       'it they use that of backups.',
   ),
   notifySecretRef: notifySecretRef('rehearsal'),
-  timeout: duration('Maximum duration of a rehearsal.').default('1h'),
+  timeout: duration(
+    'Maximum duration of a rehearsal. The default is 1h, plus 10m for each GB of the backup.',
+  ).optional(),
   resources: resources(
     'Resource requests and limits of the rehearsal pod. ' +
       'Each replaces one of the defaults, which follow from the resources of a member ' +
@@ -76,3 +79,9 @@ export const rehearsalRule: CelRule = {
     'since the operator knows the seal of its own members',
   fieldPath: '.backup.rehearsal.sealSecretRef',
 };
+
+/** The duration that the rehearsal of a backup of this size may take. */
+export function rehearsalTimeout({ timeout }: Pick<RehearsalSpec, 'timeout'>, bytes: number | undefined): string {
+  const extraMinutes = allowedDataMs(bytes, 'rehearsal') / 60_000;
+  return timeout ?? (extraMinutes === 0 ? '1h' : `${60 + extraMinutes}m`);
+}

@@ -43,6 +43,8 @@ export interface ExecutorInput {
   readonly component?: Component;
   /** Whether the pod replaces or deletes data, and so waits for the operator's {@link PERMIT}. */
   readonly needsPermit?: boolean;
+  /** The time that the Job gets beyond `backup.timeout`, for the size of its data. */
+  readonly extraMs?: number;
   readonly extras?: PodExtras;
 }
 
@@ -82,8 +84,10 @@ const PERMIT_ENV: readonly Env[] = [
 
 /** A Job that runs the executor once, with these arguments. */
 export function executorJob(input: ExecutorInput, ...args: readonly string[]): JobSpec {
-  const { names, backup, component = 'backup' } = input;
-  const seconds = Math.ceil((parseDuration(backup.timeout, 'spec.backup.timeout') + SHUTDOWN_GRACE_MS) / 1_000);
+  const { names, backup, component = 'backup', extraMs = 0 } = input;
+  const seconds = Math.ceil(
+    (parseDuration(backup.timeout, 'spec.backup.timeout') + extraMs + SHUTDOWN_GRACE_MS) / 1_000,
+  );
   return {
     backoffLimit: 0,
     // A pod that no node has room for must not block later runs. It may wait as long as it may run.

@@ -15,10 +15,13 @@ const CPU_REQUEST = '100m';
 const EXECUTOR_MEMORY = 192;
 /** MiB that a sandbox requests if the members set no request. */
 const SERVER_MEMORY = 256;
-/** Bytes of memory that a sandbox needs for each byte of a backup: see docs/reference/performance.md. */
+/** Bytes of memory that a sandbox can use for each byte of a backup: see docs/reference/performance.md. */
 const MEMORY_FACTOR = 4;
-/** MiB of that which are requested at most, so that the pod still finds a node. The limit covers all of it. */
-const MAX_DATA_REQUEST = 2_048;
+/**
+ * MiB of that which are requested at most. The limit covers the rest: the file cache, which only makes it faster, and
+ * the identities and leases that a server loads, for which the request of a member is the better measure.
+ */
+const MAX_DATA_REQUEST = 256;
 /** MiB by which that memory grows, so that not every backup changes the CronJob. */
 const MEMORY_STEP = 64;
 /** Bytes that the program of a server takes at most: OpenBao's has 130 MB, Vault's 500 MB. */

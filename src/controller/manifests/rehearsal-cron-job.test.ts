@@ -199,8 +199,8 @@ test.each([
 );
 
 test.each([
-  [200e6, '1152Mi', '2304Mi', '2Gi'],
-  [3 * 2 ** 30, '2496Mi', '14784Mi', '16Gi'],
+  [200e6, '704Mi', '1408Mi', '2Gi'],
+  [3 * 2 ** 30, '704Mi', '12992Mi', '16Gi'],
 ])('a backup of %d bytes gets %s to %s of memory, and %s of disk', (bytes, request, limit, disk) => {
   expect(rehearsalOf({}, {}, bytes).container?.resources).toMatchObject({
     requests: { memory: request, [DISK]: disk },
@@ -214,4 +214,13 @@ test.each([
   [undefined, {}, { schedule: '0 0 31 2 *', suspend: true }],
 ])('with the schedule %s and %j, rehearsals start as they should', (schedule, spec, expected) => {
   expect(rehearsalOf(spec, { schedule }).cronJob.spec).toMatchObject(expected);
+});
+
+test.each([
+  [{}, 400e6, 61],
+  [{}, 10e9, 161],
+  [{ timeout: '1h' }, 10e9, 61],
+])('with %j, the rehearsal of %d bytes ends after %d minutes', (rehearsal, bytes, minutes) => {
+  const { spec } = rehearsalOf({}, rehearsal, bytes).cronJob;
+  expect(spec.jobTemplate.spec?.template.spec?.activeDeadlineSeconds).toBe(60 * minutes);
 });

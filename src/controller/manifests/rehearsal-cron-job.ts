@@ -1,4 +1,4 @@
-import { rehearsalSchema, type RehearsalSpec } from '../../api/cluster/rehearsal.ts';
+import { rehearsalSchema, type RehearsalSpec, rehearsalTimeout } from '../../api/cluster/rehearsal.ts';
 import { SERVER_ENV } from '../../api/sandbox.ts';
 import { SETTINGS } from '../../api/settings.ts';
 import { scheduleProblem } from '../../health/schedule.ts';
@@ -155,10 +155,10 @@ function rehearsalJob(input: RehearsalJobInput, args: readonly string[] = ['rehe
 }
 
 function sandboxPod(input: RehearsalJobInput): ExecutorInput & { readonly extras: PodExtras } {
-  const { names, backup, rehearsal } = input;
+  const { names, backup, rehearsal, bytes } = input;
   return {
     ...input,
-    backup: { ...backup, timeout: rehearsal.timeout, retention: {} },
+    backup: { ...backup, timeout: rehearsalTimeout(rehearsal, bytes), retention: {} },
     ...(rehearsal.serviceAccountTemplate && { account: names.rehearsalAccount }),
     extras: sandboxExtras(input),
   };

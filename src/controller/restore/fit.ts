@@ -4,6 +4,7 @@ import { backupForVersion } from '../../api/version-backups.ts';
 import { describeMisfit, describeWaived, type FitSubject } from '../../archive/describe-fit.ts';
 import { type BackupSide, type Fit, fitOf, type Misfit } from '../../archive/fit.ts';
 import { withoutStop } from '../../base/failure.ts';
+import { formatBytes, parseBytes } from '../../base/units.ts';
 import { namedCandidate } from '../../health/candidates.ts';
 import { howToLoad } from '../../seal-keys/keys.ts';
 import type { RestoreObservation } from './observed.ts';
@@ -31,11 +32,21 @@ export function whyUnfit(seen: RestoreObservation): string | undefined {
       'Restart no member, and put the key back first'
     );
   const fit = fitIn(seen);
-  if (fit.fits) return undefined;
+  if (fit.fits) return whyTooLarge(seen);
   const { message, hint } = describeMisfit(fit.reason, subjectOf(seen));
   return (
     whyKeyIsMissing(fit.reason, seen) ??
     `the backup ${message}. ${hint}${fit.reason === 'NewerVersion' ? earlierBackup(seen) : ''}`
+  );
+}
+
+/** A leader whose volume fills during a restore seals itself. */
+function whyTooLarge({ job, volumeSize, cluster = '' }: RestoreObservation): string | undefined {
+  const { databaseBytes = 0 } = job?.outcome?.report?.verified ?? {};
+  if (volumeSize === undefined || databaseBytes <= parseBytes(volumeSize, 'spec.storage.size')) return undefined;
+  return (
+    `the backup needs more than ${formatBytes(databaseBytes)} on the volume of each member, beside the present data, ` +
+    `but spec.storage.size of OpenBaoCluster ${cluster} is ${volumeSize}. Raise that first`
   );
 }
 

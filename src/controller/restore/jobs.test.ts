@@ -81,3 +81,11 @@ test('without a pre-restore backup too, the Job gets the store, folder and origi
     ]),
   );
 });
+
+test('the Job of a large backup gets more time', () => {
+  const minutesFor = (bytes: number) => {
+    const ctx = aContext({ status: { bytes } });
+    return (restoreJob(ctx, 'a.snap', loginOf(ctx)).spec?.template.spec?.activeDeadlineSeconds ?? 0) / 60;
+  };
+  expect([400e6, 10e9].map(minutesFor)).toEqual([61, 161]);
+});

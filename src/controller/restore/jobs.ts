@@ -1,4 +1,5 @@
 import type { BackupSpec } from '../../api/cluster/backup.ts';
+import { allowedDataMs } from '../../api/data-time.ts';
 import type { PartialSpec } from '../../api/restore.ts';
 import { TARGET, targetUrl } from '../../health/target.ts';
 import { controllerReference } from '../../kube/apply.ts';
@@ -89,7 +90,12 @@ export function restoreJob(ctx: RestoreContext, key: string, login: Login, skips
   const force = ctx.wanted.force || skipsSignature ? ['--force'] : [];
   const options = serversOf(ctx).restoreOptions(ctx.wanted);
   const spec = executorJob(
-    { ...sourceOf(ctx, login), needsPermit: true, takesOver: true },
+    {
+      ...sourceOf(ctx, login),
+      needsPermit: true,
+      takesOver: true,
+      extraMs: allowedDataMs(ctx.restore.status?.bytes, 'restore'),
+    },
     'restore',
     keyArgument(key),
     ...asOfFlags(ctx.wanted.source),
@@ -110,6 +116,7 @@ export function partialJob(ctx: RestoreContext, partial: PartialSpec): KubeManif
     backup: { ...source.backup, ...loginOf(ctx) },
     server: serverImage(ctx),
     bytes: bytesToProvideFor(ctx),
+    extraMs: allowedDataMs(bytesToProvideFor(ctx), 'restore'),
     needsPermit: partial.dryRun !== true,
   };
   const spec = mergingJobSpec(input, partialArguments(ctx, partial), partial.unsealKeysSecretRef);

@@ -44,6 +44,8 @@ export interface RestoreObservation {
   readonly job?: ObservedJob;
   /** What decides whether the verified backup fits the cluster. */
   readonly servers?: ServerSide;
+  /** `spec.storage.size` of the cluster, if the whole backup has to fit into that. */
+  readonly volumeSize?: string | undefined;
   /** What the Job that was due has shown about the audit devices of the backup. */
   readonly audit?: RestoreAudit | undefined;
   /** Why the members could not lead with those devices yet. */

@@ -235,3 +235,18 @@ test('the refusal of a newer version names the newest backup of the version of t
     message: expect.stringMatching(/the newest backup of 2.4.0: run `kubectl openbao restore .*--backup=old.snap/),
   });
 });
+
+test('a backup whose data cannot fit the volumes is refused, with both sizes', () => {
+  const job = ended({ verified: { key: 'a.snap', bytes: 10e9, databaseBytes: 20e9 } });
+  expect(next('Preparing', { due: 'check', job, volumeSize: '10Gi' })).toMatch(
+    /^Failed: the backup needs more than 20\.0 GB .* spec\.storage\.size of OpenBaoCluster bao is 10Gi/,
+  );
+  expect(next('Preparing', { due: 'check', job, volumeSize: '40Gi' })).toBe('Preparing: a.snap is verified');
+});
+
+test('members get more time to come back with a large backup', () => {
+  const { restore } = aContext({ status: { phase: 'Settling', key: 'a.snap', bytes: 10e9 } });
+  const seen = { restore, job: ended({}), failure: failure('restore-unsettled') };
+  expect(next('Settling', { ...seen, elapsed: 129 * MINUTE })).toMatch(/^Settling/);
+  expect(next('Settling', { ...seen, elapsed: 131 * MINUTE })).toMatch(/^Unknown/);
+});

@@ -1,3 +1,4 @@
+import { allowedDataMs } from '../../api/data-time.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { JobOutcome } from '../../health/job-outcome.ts';
@@ -12,8 +13,8 @@ import { type Row, START_TIMEOUT_MS, type VerifiedBackup } from './row.ts';
 
 /** Milliseconds after which a server that was sent a snapshot has surely begun to apply it. */
 const APPLY_DELAY_MS = 15_000;
-/** Milliseconds to wait for members to come back. */
-export const SETTLE_TIMEOUT_MS = 30 * 60_000;
+/** Milliseconds to wait for members to come back, with a small backup. */
+const SETTLE_TIMEOUT_MS = 30 * 60_000;
 /** Milliseconds that users have to unseal servers, or to restart external ones. Backups are paused until then. */
 const USER_TIMEOUT_MS = 24 * 60 * 60_000;
 
@@ -60,10 +61,11 @@ const blocked = (seen: RestoreObservation): boolean => obstacleIn(seen) !== unde
 const reportOf = ({ job }: RestoreObservation): JobOutcome['report'] => job?.outcome?.report;
 const verifiedBackup = (seen: RestoreObservation): VerifiedBackup => {
   const { key, bytes, sealKeyId, rootSealKeyId, sealType } = reportOf(seen)?.verified ?? {};
-  if (seen.wanted?.partial) return { key, partial: { bytes } };
+  if (seen.wanted?.partial) return { key, bytes, partial: { bytes } };
   const fit = fitIn(seen);
   return {
     key,
+    bytes,
     sealKeyId,
     rootSealKeyId,
     sealType,
@@ -160,6 +162,8 @@ export function isOver(seen: RestoreObservation): boolean {
   return !UNTIL_THE_RUN_ENDS.some(({ when }) => when(seen));
 }
 
+const maySettle = ({ restore, elapsed }: RestoreObservation): boolean =>
+  elapsed <= SETTLE_TIMEOUT_MS + allowedDataMs(restore.status?.bytes, 'restore');
 const backupOf = ({ restore }: RestoreObservation): string => restore.status?.key ?? 'the backup';
 const doubtIn = (seen: RestoreObservation): string | undefined =>
   isLost(seen) ? `Job ${seen.job?.name ?? ''} was deleted` : causeOf(seen);
@@ -271,13 +275,13 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       message: (seen) => doubtIn(seen) ?? seen.failure?.message ?? '',
     },
     {
-      when: ({ failure, elapsed }) => failure !== undefined && elapsed > SETTLE_TIMEOUT_MS,
+      when: (seen) => seen.failure !== undefined && !maySettle(seen),
       next: 'Unknown',
       message: ({ failure, restore }) =>
         [failure && sentence(failure), notCheckedNote(restore.status?.audit)].filter(Boolean).join('; '),
     },
     {
-      when: ({ starting, elapsed }) => starting !== undefined && elapsed <= SETTLE_TIMEOUT_MS,
+      when: (seen) => seen.starting !== undefined && maySettle(seen),
       message: ({ starting = '' }) => `${starting} is restarting`,
     },
     {
@@ -293,7 +297,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     { when: isRestarting, act: 'restart', message: (seen) => restarting(seen) ?? '' },
     // Later the cluster's own reconcile replaces that member. Backups are paused until the restore ends.
     {
-      when: ({ kept, elapsed }) => kept !== undefined && elapsed <= SETTLE_TIMEOUT_MS,
+      when: (seen) => seen.kept !== undefined && maySettle(seen),
       message: ({ kept = '' }) => kept,
     },
     // Nothing restarts that member later, and it may still serve the old data.

@@ -9,7 +9,7 @@ import { type KeyOptions, onMachine, sealSettingsFor } from './sandbox-settings.
  * @throws {Failure} `config` at once for what is wrong whichever backup is opened
  */
 export function backupOpener(input: CommandInput, keys: KeyOptions = {}): BackupOpener {
-  const { settings, env, log, signal } = input;
+  const { settings, env, log, progress, signal } = input;
   const sealFor = sealSettingsFor(input, keys);
   const usesSandbox = settings.sandbox === true;
   if (usesSandbox) machineSettings(settings, env);
@@ -18,6 +18,7 @@ export function backupOpener(input: CommandInput, keys: KeyOptions = {}): Backup
     sandboxFor: (facts, seal) => onMachine(input, machineSettings(settings, env, facts), seal),
     usesSandbox,
     log,
+    progress,
     signal,
   });
 }

@@ -4,6 +4,7 @@ import type { SettingName, Settings } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
 import type { Example } from '../../base/help.ts';
+import { type OnBytes } from '../../base/long-step.ts';
 import type { Unworded, Words } from '../../base/words.ts';
 import type { GivenFlags, RunSettings } from '../config/settings.ts';
 import type { EndedRun } from './ended-run.ts';
@@ -33,7 +34,7 @@ export interface CommandInput {
   /** Shows a line only with `--verbose`. */
   readonly debug?: (line: string) => void;
   /** Shows how many bytes were transferred, and a percentage if the total is known. */
-  readonly progress: (bytes: number, total?: number) => void;
+  readonly progress: OnBytes;
   /** Set by a command that reads the store in several steps. */
   readonly sharedRepository?: SharedRepository;
   readonly signal: AbortSignal;

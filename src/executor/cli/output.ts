@@ -1,6 +1,7 @@
 import type { ExecutorReport } from '../../api/report.ts';
 import type { Settings } from '../../api/settings.ts';
 import { type Failure, tonedLabel } from '../../base/failure.ts';
+import { type OnBytes } from '../../base/long-step.ts';
 import { renderFor } from '../../base/terminal.ts';
 import { causesOf, debugLine } from '../../base/verbose.ts';
 import { type Audience, isAlarming, joinWords, type Words, words } from '../../base/words.ts';
@@ -46,9 +47,9 @@ export class Output {
     if (this.#settings.verbose === true) this.#progress.line(debugLine(line));
   };
 
-  /** Shows the transferred bytes on a terminal. */
-  readonly progress = (bytes: number, total?: number): void => {
-    if (!this.#isQuiet) this.#progress.bytes(bytes, total);
+  /** Shows how far a step is. */
+  readonly progress: OnBytes = (bytes, total, step) => {
+    if (!this.#isQuiet) this.#progress.bytes(bytes, total, step);
   };
 
   /** Prints the result on stdout, and the failure on stderr. */

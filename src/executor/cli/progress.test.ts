@@ -14,7 +14,7 @@ function shown(isTTY: boolean, ...steps: readonly [bytes: number, total?: number
 }
 
 test('a terminal gets a percentage only if the size is known, and never more than 100', () => {
-  const [unknown, known, beyond] = shown(true, [1_000], [2_000, 8_000], [9_000, 8_000]);
+  const [unknown, known, beyond] = shown(true, [0], [1_000], [2_000, 8_000], [9_000, 8_000]);
   expect(unknown).not.toContain('%');
   expect(known).toMatch(/^25% {2}2(\.0+)? kB of 8(\.0+)? kB {2}1(\.0+)? kB\/s/);
   expect(beyond).toMatch(/^100% /);
@@ -24,4 +24,12 @@ test('the rate starts again with the next backup', () => {
   expect(shown(true, [9_000], [9_500], [1], [2_000]).at(-1)).toMatch(/ {2}2(\.0+)? kB\/s/);
 });
 
-test('a pipe gets no progress', () => expect(shown(false, [1, 2], [2, 2])).toEqual([]));
+test('a pipe gets no progress of a short step', () => expect(shown(false, [1, 2], [2, 2])).toEqual([]));
+
+test('a pipe gets a line with the time that is left after ten seconds, and then twice a minute', () => {
+  const steps = Array.from({ length: 60 }, (_, second): [number, number] => [second * 1e6, 130e6]);
+  expect(shown(false, ...steps)).toEqual([
+    'progress: 7%  10.0 MB of 130.0 MB  1.0 MB/s  about 2 min left\n',
+    'progress: 30%  40.0 MB of 130.0 MB  1.0 MB/s  about 90 s left\n',
+  ]);
+});

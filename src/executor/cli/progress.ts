@@ -1,37 +1,49 @@
+import { LONG_STEP_MS, PROGRESS_INTERVAL_MS, PROGRESS_PREFIX, timeLeft } from '../../base/long-step.ts';
 import { formatBytes, formatDuration } from '../../base/units.ts';
 
 /** Redraw interval in milliseconds. */
 const REDRAW_INTERVAL = 200;
 
-/** Progress output: a terminal gets a line that is redrawn, anything else only whole lines. */
+/** Progress output: a terminal gets a line that is redrawn, anything else a whole line now and then. */
 export class Progress {
   readonly #out: NodeJS.WriteStream;
   readonly #clock: () => number;
-  #began: number;
-  #shown = 0;
-  #count = 0;
+  /** The current step: when it began, and at which count. */
+  #start = { time: 0, count: 0 };
+  #nextShown = 0;
+  #count = Infinity;
   #open = false;
 
   constructor(out: NodeJS.WriteStream, clock = () => performance.now()) {
     this.#out = out;
     this.#clock = clock;
-    this.#began = clock();
   }
 
-  /** Shows bytes, rate and time on a terminal, and a percentage if the total is known. */
-  bytes(count: number, total = 0): void {
-    if (!this.#out.isTTY) return;
-    const now = this.#clock();
-    // A restore reads its backup twice.
-    if (count < this.#count) this.#began = now;
+  /** Shows bytes, rate and time, and if the total is known, a percentage and the time that is left. */
+  bytes(count: number, total = 0, step?: string): void {
+    const [now, isTerminal] = [this.#clock(), this.#out.isTTY];
+    if (count < this.#count) {
+      this.#start = { time: now, count };
+      this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL : LONG_STEP_MS);
+    }
     this.#count = count;
-    const took = now - this.#began;
-    if (took < REDRAW_INTERVAL || now - this.#shown < REDRAW_INTERVAL) return;
-    this.#shown = now;
-    this.#open = true;
+    if (now < this.#nextShown) return;
+    this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL : PROGRESS_INTERVAL_MS);
+    const text = `${step === undefined ? '' : `${step}: `}${this.#describe(total, now - this.#start.time)}`;
+    this.#open = isTerminal;
+    // A line that wraps could not be redrawn.
+    this.#out.write(
+      isTerminal ? `\r\x1b[K${text.slice(0, (this.#out.columns || Infinity) - 1)}` : `${PROGRESS_PREFIX}${text}\n`,
+    );
+  }
+
+  #describe(total: number, tookMs: number): string {
+    const count = this.#count;
+    const bytesPerMs = (count - this.#start.count) / tookMs;
     const percent = Math.min(100, Math.floor((100 * count) / total));
     const amount = total > 0 ? `${percent}%  ${formatBytes(count)} of ${formatBytes(total)}` : formatBytes(count);
-    this.#out.write(`\r\x1b[K${amount}  ${formatBytes(count / (took / 1000))}/s  ${formatDuration(took)}`);
+    const time = count < total && bytesPerMs > 0 ? timeLeft((total - count) / bytesPerMs) : formatDuration(tookMs);
+    return `${amount}  ${formatBytes(bytesPerMs * 1_000)}/s  ${time}`;
   }
 
   /** Shows a whole line. */

@@ -56,7 +56,7 @@ export function sandboxSettingsFor(input: CommandInput): SettingsFor<SandboxSett
 
 /** The settings of a sandbox, with the advice for a machine that cannot run any. */
 export function onMachine(input: CommandInput, machine: MachineSettings, seal: SealSettings): SandboxSettings {
-  const sandbox = { ...machine, ...seal };
+  const sandbox = { ...machine, ...seal, progress: input.progress };
   if (input.settings.jobName !== undefined) return sandbox;
   return { ...sandbox, containerCommand: () => containerCommand(input, sandbox, process) };
 }

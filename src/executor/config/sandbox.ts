@@ -1,4 +1,4 @@
-import { existsSync, statfsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { programName } from '../../api/product.ts';
@@ -6,10 +6,10 @@ import { SPACE_FACTOR } from '../../api/sandbox.ts';
 import type { Settings } from '../../api/settings.ts';
 import { type BackupFacts, sideOf } from '../../archive/facts.ts';
 import { fitOf } from '../../archive/fit.ts';
-import { Failure, messageOf } from '../../base/failure.ts';
-import { formatBytes } from '../../base/units.ts';
+import { Failure } from '../../base/failure.ts';
 import { byPlace, flag, joinWords, words } from '../../base/words.ts';
 import type { ServerHealth } from '../../openbao/node.ts';
+import { requireSandboxMemory, requireWorkSpace } from '../../sandbox/room.ts';
 import type { Seal } from '../../sandbox/seal-configuration.ts';
 import type { MachineSettings, SealSettings } from '../operations/open-settings.ts';
 import { sandboxEnvironment } from './sandbox-environment.ts';
@@ -43,12 +43,15 @@ export function machineSettings(
   env: NodeJS.ProcessEnv,
   manifest?: BackupFacts,
 ): MachineSettings {
-  requireSpace(folder, manifest);
+  const { bytes = 0 } = manifest ?? {};
+  requireWorkSpace(folder, SPACE_FACTOR * bytes, 'a sandbox for this backup');
+  requireSandboxMemory(bytes);
   return {
     program: serverBinary ?? findProgram(env.PATH ?? '', manifest),
     maker: manifest && programName(manifest.product, manifest.openbao.version),
     requireFit: manifest && ((server) => requireFit(manifest, server)),
     folder,
+    bytes,
   };
 }
 
@@ -76,35 +79,6 @@ function requireFit(facts: BackupFacts, { product, version }: ServerHealth): voi
         'Use the product and version that made the backup: ',
         words`set ${byPlace({ kubernetes: 'spec.backup.rehearsal.image', machine: flag('server-binary') })}.`,
       ]),
-    },
-  );
-}
-
-/** A sandbox must not fill a disk that it may share with a running OpenBao. */
-function requireSpace(folder: string, manifest: BackupFacts | undefined): void {
-  let free: number;
-  try {
-    const { bavail, bsize } = statfsSync(folder);
-    free = bavail * bsize;
-  } catch (error) {
-    throw new Failure('config', words`${flag('work-dir')}: ${messageOf(error)}`, {
-      cause: error,
-      hint: 'Name a folder that exists.',
-    });
-  }
-  const needed = SPACE_FACTOR * (manifest?.bytes ?? 0);
-  if (needed <= free) return;
-  throw new Failure(
-    'config',
-    joinWords([
-      words`${flag('work-dir')}: a sandbox for this backup needs ${formatBytes(needed)}, `,
-      words`but ${folder} has ${formatBytes(free)} free`,
-    ]),
-    {
-      hint: byPlace({
-        kubernetes: 'Give the node more room: the sandbox uses its disk.',
-        machine: 'Name a folder on a larger volume.',
-      }),
     },
   );
 }

@@ -4,11 +4,13 @@ import { CANARY_PATH, readCanary } from '../../api/canary.ts';
 import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
 import { isSameProgram, programName } from '../../api/product.ts';
 import type { ReportedRehearsal } from '../../api/report.ts';
+import { type VerifiedArchive } from '../../archive/archive.ts';
 import { type BackupFacts, manifestIn } from '../../archive/facts.ts';
 import type { StateSummary } from '../../archive/state.ts';
 import { verifyStream } from '../../archive/verify-stream.ts';
 import { Failure } from '../../base/failure.ts';
 import { firstNames } from '../../base/first-names.ts';
+import { type OnBytes } from '../../base/long-step.ts';
 import { byPlace, field, flag, type Words, words } from '../../base/words.ts';
 import { type CheckedPart, checkParts, type Excuse, faultsAmong } from '../../questions/check-parts.ts';
 import { enginesMissing, type MountedEngines, readMountedEngines, type SandboxAccess } from '../../sandbox/engines.ts';
@@ -30,6 +32,8 @@ export interface Examination {
   readonly namespace: string;
   /** Further questions for the rehearsal of an upgrade. They come after the checks, since they write. */
   readonly interview?: ((sandbox: SandboxAccess, parts: readonly CheckedPart[]) => Promise<void>) | undefined;
+  readonly log?: (line: string) => void;
+  readonly progress?: OnBytes;
   readonly signal: AbortSignal;
 }
 
@@ -91,7 +95,7 @@ async function examineOpen(
     ...checkEngines(archive, mounted, examination),
     ...(expectedId === undefined ? [`whether ${clusterId} is the right cluster: there is no manifest`] : []),
   ];
-  requireSecretsKept(archive, await verifyStream(await takeSandboxSnapshot(node, token, signal)), mounted);
+  requireSecretsKept(archive, await readBack(node, token, examination), mounted);
   if (!(await waitForLeases())) notTried.push('leases: the sandbox was still loading them');
   const faults = faultsAmong(parts);
   // The known secret may be in a mount that does not work.
@@ -99,6 +103,16 @@ async function examineOpen(
   const result = faults.length > 0 ? { faults } : await readKnownSecrets(access, examination, mounted);
   await examination.interview?.(access, parts);
   return { ...archive.contents, notTried, ...result };
+}
+
+/** Counts the data that the sandbox has now. */
+async function readBack(
+  node: Sandbox['node'],
+  token: string,
+  { manifest, log, progress, signal }: Examination,
+): Promise<VerifiedArchive> {
+  const chunks = await takeSandboxSnapshot(node, token, signal, { bytes: manifest.bytes, log });
+  return verifyStream(chunks, (bytes, total) => progress?.(bytes, total, 'reading back'));
 }
 
 const EXCUSES: Readonly<Record<Excuse, string>> = {

@@ -9,6 +9,7 @@ export interface LiveSnapshotInput {
   /** They need `read` on the path of snapshots. */
   readonly credentials: () => Credentials;
   readonly limits: SnapshotLimits;
+  readonly log?: (line: string) => void;
 }
 
 /**
@@ -16,7 +17,7 @@ export interface LiveSnapshotInput {
  * requested. Nothing is stored, and a reader that stops early ends the request.
  */
 export async function* liveSnapshot(
-  { cluster, credentials, limits }: LiveSnapshotInput,
+  { cluster, credentials, limits, log }: LiveSnapshotInput,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   await using resources = new AsyncDisposableStack();
@@ -24,5 +25,5 @@ export async function* liveSnapshot(
   resources.defer(() => leader.close());
   const session = await login(leader, credentials(), signal);
   resources.defer(() => session.end());
-  yield* (await readSnapshot(leader, session.token, limits, signal).catch(session.explain)).chunks;
+  yield* (await readSnapshot(leader, session.token, { ...limits, log }, signal).catch(session.explain)).chunks;
 }

@@ -6,6 +6,7 @@ import { type BackupFacts, requireFacts, sideOf } from '../../archive/facts.ts';
 import type { OpenedBackup, ReadScope } from '../../archive/opened-backup.ts';
 import { borrow } from '../../base/borrow.ts';
 import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
+import { countedChunks, type OnBytes } from '../../base/long-step.ts';
 import { flag, note, warning, type Words, words } from '../../base/words.ts';
 import type { OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout, WrongKey } from '../../reader/failures.ts';
@@ -56,6 +57,7 @@ export interface OpenerInput extends KeyFinderInput {
   /** Whether every backup is opened in a sandbox. */
   readonly usesSandbox: boolean;
   readonly log: (line: Words) => void;
+  readonly progress?: OnBytes;
 }
 
 /** One backup while it is opened. */
@@ -103,7 +105,7 @@ export class BackupOpener {
       [opening],
       async () => {
         const unlocked = await this.#unlock(opening);
-        const result = await readBackup(unlocked, scope).catch(asWrongSeal([unlocked]));
+        const result = await readBackup(this.#counted(unlocked, opening), scope).catch(asWrongSeal([unlocked]));
         this.#accept(opening, result.archive, unlocked.used);
         return read(result.backup);
       },
@@ -121,7 +123,7 @@ export class BackupOpener {
       [first, second],
       async () => {
         const unlocked = [await this.#unlock(first), await this.#unlock(second)] as const;
-        const results = await readPair(...unlocked).catch(asWrongSeal(unlocked));
+        const results = await readPair(this.#counted(unlocked[0], first), unlocked[1]).catch(asWrongSeal(unlocked));
         this.#accept(first, results[0].archive, unlocked[0].used);
         this.#accept(second, results[1].archive, unlocked[1].used);
         return [await read(results[0].backup), await read(results[1].backup)];
@@ -139,7 +141,7 @@ export class BackupOpener {
         const { facts, settings } = opening;
         const { used, keys, keyring, auditDevices } = await this.#keys.prove(opening, settings);
         this.#warnOfDisabledSeal(opening, used);
-        const input = { ...this.#snapshotOf(opening), keys };
+        const input = this.#counted({ ...this.#snapshotOf(opening), keys }, opening);
         return { auditDevices, proven: { facts, input, keyring } };
       },
       (cause) =>
@@ -192,6 +194,14 @@ export class BackupOpener {
     return { key, time, chunks };
   }
 
+  /** Two snapshots are read side by side, so only one of them is counted. */
+  #counted(snapshot: SnapshotToRead, { facts }: BackupToOpen): SnapshotToRead {
+    return {
+      ...snapshot,
+      chunks: async () => countedChunks(await snapshot.chunks(), this.#input.progress, facts.bytes),
+    };
+  }
+
   async #inSandbox<T>(opening: Opening, read: Read<T>, cause: UnknownLayout | undefined): Promise<T> {
     const { signal } = this.#input;
     const { sandboxBackup } = await import('../inspect/sandbox-backup.ts');
@@ -209,10 +219,10 @@ export class BackupOpener {
     use: (sandbox: Sandbox, open: NonNullable<Sandbox['open']>) => Promise<T>,
   ): Promise<T> {
     const { facts, reader, settings } = opening;
-    const { sandboxFor, signal } = this.#input;
+    const { sandboxFor, progress, signal } = this.#input;
     const { sandbox, used } = await Promise.try(() =>
       openWithEitherSeal(sandboxFor(facts, settings), {
-        chunks: () => reader.read(facts.key, signal),
+        chunks: async () => countedChunks(await reader.read(facts.key, signal), progress, facts.bytes),
         isQuick: true,
         onStage: () => undefined,
         signal,

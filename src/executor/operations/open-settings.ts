@@ -21,7 +21,7 @@ export interface SealSettings extends Pick<SandboxInput, 'seal' | 'unsealKeys' |
 /** What a temporary server needs of this machine. */
 export type MachineSettings = Pick<
   SandboxInput,
-  'program' | 'sealProgram' | 'maker' | 'requireFit' | 'folder' | 'containerCommand'
+  'program' | 'sealProgram' | 'maker' | 'requireFit' | 'folder' | 'bytes' | 'progress' | 'containerCommand'
 >;
 
 /** The part of a sandbox's input that comes from the settings. */

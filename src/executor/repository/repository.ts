@@ -7,6 +7,7 @@ import { type BackupManifest, requireDescribed } from '../../archive/manifest.ts
 import { verifyStream } from '../../archive/verify-stream.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
+import { type OnBytes } from '../../base/long-step.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
 import { type Catalogue, readCatalogue } from './catalogue.ts';
@@ -168,7 +169,7 @@ export class Repository implements AsyncDisposable {
   /** Reads a snapshot to its end and verifies it. */
   async verify(
     key: string,
-    options: { readonly progress?: (bytes: number) => void; readonly signal: AbortSignal },
+    options: { readonly progress?: OnBytes; readonly signal: AbortSignal },
   ): Promise<VerifiedArchive> {
     return verifyStream(await this.read(key, options.signal), options.progress);
   }

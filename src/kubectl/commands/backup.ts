@@ -17,6 +17,7 @@ import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import { type Access } from '../connection/access.ts';
 import { createStamped, stampOf, templateWith } from '../jobs/ad-hoc-job.ts';
+import { withProgressOf } from '../jobs/relay-progress.ts';
 import { type CommandProgress, jobFailure, untilEnded, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { logAttention } from '../render/attention.ts';
 import { findAppliedCronJob } from '../state/cron-jobs.ts';
@@ -78,7 +79,7 @@ export async function backUpNow(
   }
   const what = `the backup continues. To cancel it: ${commandOf(action('deleteJob', { job: jobName }), access.typed)}`;
   const outcome = await warnIfInterrupted({ log, signal, waitLimit }, what, (waiting) =>
-    untilEnded(access, job, waiting),
+    withProgressOf(access, () => jobName, log, untilEnded(access, job, waiting)),
   );
   const { backup } = outcome.report ?? {};
   if (backup !== undefined) {

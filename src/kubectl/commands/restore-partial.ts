@@ -131,7 +131,7 @@ function untilPlanned(
   metadata: Stored<OpenBaoRestore>['metadata'],
 ): Promise<OpenBaoRestore> {
   let logged: string | undefined;
-  return pollRestore(access, metadata, signal, (restore) => {
+  return pollRestore(access, metadata, { log, signal }, (restore) => {
     const { phase, partial, message = 'waiting for the operator' } = restore.status ?? {};
     if (phase !== undefined && partial === undefined)
       throw new Failure('config', 'the operator is too old for a partial restore', { hint: UPGRADE });

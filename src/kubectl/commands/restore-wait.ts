@@ -7,6 +7,7 @@ import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import { type Access } from '../connection/access.ts';
+import { withProgressOf } from '../jobs/relay-progress.ts';
 import { type CommandProgress, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { refusal } from '../state/candidates.ts';
 import type { WaitFlag } from './flags.ts';
@@ -16,7 +17,7 @@ import type { WaitFlag } from './flags.ts';
  * @throws {Failure} `restore-refused` or `restore-unsettled` unless it has completed
  */
 export function untilRestored(
-  access: Pick<Access, 'client' | 'typed'>,
+  access: Pick<Access, 'client' | 'typed' | 'flags'>,
   restore: Stored<OpenBaoRestore>,
   { view, ...progress }: CommandProgress & WaitFlag & { readonly view: ChoiceView },
 ): Promise<Stored<OpenBaoRestore>> {
@@ -32,29 +33,42 @@ export function untilRestored(
  * @param onRead gets each state, the last one too, and may end the wait by throwing
  * @throws {Failure} `interrupted` if the restore is deleted
  */
-export async function pollRestore(
-  { client }: Pick<Access, 'client'>,
+export function pollRestore(
+  access: Pick<Access, 'client' | 'flags'>,
   metadata: Stored<OpenBaoRestore>['metadata'],
-  signal: AbortSignal,
+  { log, signal }: CommandProgress,
   onRead: (restore: OpenBaoRestore) => void,
 ): Promise<Stored<OpenBaoRestore>> {
-  for (;;) {
-    const restore = await client.get(OpenBaoRestores, metadata, signal);
-    if (restore === undefined) throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
-    onRead(restore);
-    if (hasEnded(restore)) return restore;
-    await sleep(1_000, signal);
-  }
+  let job: string | undefined;
+  const poll = async (): Promise<Stored<OpenBaoRestore>> => {
+    for (;;) {
+      const restore = await access.client.get(OpenBaoRestores, metadata, signal);
+      if (restore === undefined) throw new Failure('interrupted', `the OpenBaoRestore ${metadata.name} was deleted`);
+      job = longJobOf(restore);
+      onRead(restore);
+      if (hasEnded(restore)) return restore;
+      await sleep(1_000, signal);
+    }
+  };
+  return withProgressOf(access, () => job, log, poll());
+}
+
+/** The Job that reads or writes a whole backup at this point of a restore. */
+function longJobOf({ metadata: { name }, spec, status }: Stored<OpenBaoRestore>): string | undefined {
+  if (status?.phase === 'Restoring') return `${name}-restore`;
+  if (status?.phase !== 'Preparing') return undefined;
+  if (status.key === undefined) return `${name}-check`;
+  return `${name}-${spec?.partial?.dryRun === true ? 'plan' : 'snapshot'}`;
 }
 
 async function followRestore(
-  access: Pick<Access, 'client'>,
+  access: Pick<Access, 'client' | 'flags'>,
   { metadata }: Stored<OpenBaoRestore>,
   { log, signal }: CommandProgress,
   view: ChoiceView,
 ): Promise<Stored<OpenBaoRestore>> {
   let logged: string | undefined;
-  const ended = await pollRestore(access, metadata, signal, (restore) => {
+  const ended = await pollRestore(access, metadata, { log, signal }, (restore) => {
     requireNoChoice(restore, view);
     const { phase, message, waitingForUser } = restore.status ?? {};
     // Within a phase, only instructions for the user are worth another line.

@@ -1,5 +1,6 @@
 import type { ChoiceView } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { allowedDataMs } from '../../api/data-time.ts';
 import { LIVE_INPUT } from '../../api/preview.ts';
 import { readReport, type ReportedResult } from '../../api/report.ts';
 import { SETTINGS } from '../../api/settings.ts';
@@ -16,13 +17,13 @@ import { runKubectl } from '../connection/kubectl.ts';
 import type { TakeLine } from '../connection/taken-lines.ts';
 import { choiceHint } from '../state/candidates.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
-import { adHocJob, stampOf, withCommand, withJob } from './ad-hoc-job.ts';
+import { adHocJob, stampOf, templateWith, withJob } from './ad-hoc-job.ts';
 import { type CopyFlag, withCopy } from './use-copy.ts';
 import { type CommandProgress, failureFrom, untilRuns, untilTurnOf } from './wait-for-job.ts';
 
 /** Milliseconds to wait for the pod to start. */
 const START_TIMEOUT_MS = 120_000;
-/** The pod's deadline. */
+/** The pod's deadline, with a small backup. */
 const DEADLINE_SECONDS = 1_800;
 
 /** The entrypoint of the image. */
@@ -62,7 +63,8 @@ export async function execInSandboxPod(
   const cronJob = await findRehearsalCronJob(access, cluster);
   // The name of a Job has at most 63 characters.
   const name = `${cluster.metadata.name.slice(0, 44)}-recover-${stampOf(new Date())}`;
-  const idle = adHocJob(cronJob, name, DEADLINE_SECONDS, { command: IDLE, args: [] });
+  const seconds = DEADLINE_SECONDS + allowedDataMs(cluster.status?.backup?.lastSuccess?.bytes, 'rehearsal') / 1_000;
+  const idle = adHocJob(cronJob, name, seconds, { command: IDLE, args: [] });
   const manifest = sandbox === true ? withSandbox(idle) : idle;
   const spec = nextImage && manifest.spec ? withNextProgram(manifest.spec, nextImage) : manifest.spec;
   const wanted = withCopy({ ...manifest, spec }, cluster, { copy });
@@ -111,7 +113,7 @@ export function executorStdin(
 /** By its variable: older executors always use a sandbox, and ignore that, but would refuse the flag. */
 export function withSandbox(job: KubeManifest<Job>): KubeManifest<Job> {
   const env = [...(executorIn(job)?.env ?? []), { name: SETTINGS.sandbox.env, value: 'true' }];
-  return withCommand(job, DEADLINE_SECONDS, { env });
+  return { ...job, spec: { ...job.spec, template: templateWith(job, { env }) } };
 }
 
 /** The failure in a report. Its candidates get the reader's commands: the executor does not know the user's flags. */
@@ -136,7 +138,7 @@ const HINTS: Readonly<Record<number, string>> = {
     'upgrade the operator and spec.backup.executorImage, or use the plugin of that version.',
   // SIGKILL
   137:
-    'The executor was killed: its pod was deleted, reached its deadline of 30 minutes, or ran out of memory. ' +
+    'The executor was killed: its pod was deleted, reached its deadline, or ran out of memory. ' +
     'Continue a long search with --before, or raise the limits in spec.backup.rehearsal.resources.',
 };
 

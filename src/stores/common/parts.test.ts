@@ -27,6 +27,20 @@ describe('PartWriter', () => {
     expect(writer.bytes).toBe(10);
   });
 
+  test('enlarges its parts only for an object that would need too many, and keeps what it has', async () => {
+    const partsOf = async (rest: string) => {
+      const sent: Sent[] = [];
+      const writer = new PartWriter({ partSize: 4, concurrency: 1, maxParts: 3, send: keep(sent) });
+      await writer.write(Buffer.from('ab'));
+      writer.growPartsFor(2 + rest.length);
+      await writer.write(Buffer.from(rest));
+      await writer.finish();
+      return sent.map(({ text }) => text);
+    };
+    expect(await partsOf('cde')).toEqual(['abcd', 'e']);
+    expect(await partsOf('cdefghijklm')).toEqual(['abcdefghijklm']);
+  });
+
   test('marks a full part as the last when nothing follows it', async () => {
     const sent: Sent[] = [];
     const writer = new PartWriter({ partSize: 4, concurrency: 1, maxParts: 10, send: keep(sent) });

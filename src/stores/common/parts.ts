@@ -23,6 +23,10 @@ export interface PartWriterOptions {
   readonly send: (part: UploadPart) => Promise<void>;
 }
 
+/** The rest of a snapshot may compress less than its beginning. */
+const SIZE_MARGIN = 1.5;
+const MEBIBYTE = 2 ** 20;
+
 /**
  * Cuts a stream of bytes into parts and sends several at a time, with `concurrency` + 1 buffers in all.
  *
@@ -32,7 +36,7 @@ export interface PartWriterOptions {
  * - The first error of a `send` is kept and thrown by the next call; every promise is handled.
  */
 export class PartWriter {
-  readonly #options: PartWriterOptions;
+  #options: PartWriterOptions;
   readonly #free: Buffer[] = [];
   readonly #sending = new Set<Promise<void>>();
   #filling: Buffer | undefined;
@@ -53,6 +57,18 @@ export class PartWriter {
   /** Parts handed to `send` so far. */
   get parts(): number {
     return this.#sent;
+  }
+
+  /**
+   * Enlarges the parts if an object of about this size would need more than the store takes. Some stores demand equal
+   * parts, so this does nothing once one is sent.
+   */
+  growPartsFor(bytes: number): void {
+    const needed = (SIZE_MARGIN * bytes) / this.#options.maxParts;
+    if (this.#sent > 0 || needed <= this.#options.partSize) return;
+    const partSize = Math.ceil(needed / MEBIBYTE) * MEBIBYTE;
+    this.#options = { ...this.#options, partSize };
+    this.#filling &&= Buffer.concat([this.#filling], partSize);
   }
 
   /** Copies `chunk`; waits while all buffers are being sent. */

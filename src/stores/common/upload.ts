@@ -10,6 +10,8 @@ import { PartWriter, type UploadPart } from './parts.ts';
  * The signals are aborted when the upload is.
  */
 export interface UploadSteps<Made> {
+  /** Fails if the store is known to have no room for so many bytes. */
+  requireRoom?(bytes: number, signal: AbortSignal): Promise<void>;
   /** Sends a part. Called in the order of the parts; several may be on their way. */
   send(part: UploadPart, signal: AbortSignal): Promise<void>;
   /** Makes the object visible, unless there is one with this key (`object-exists`). Called once all parts are sent. */
@@ -56,6 +58,11 @@ export class PartUpload<Made> implements Upload {
   async write(chunk: Uint8Array): Promise<void> {
     this.#signal.throwIfAborted();
     await this.#writer.write(chunk);
+  }
+
+  async expect({ least, likely }: { readonly least: number; readonly likely: number }): Promise<void> {
+    this.#writer.growPartsFor(likely);
+    await this.#steps.requireRoom?.(least, this.#signal);
   }
 
   async commit(): Promise<StoredObject> {

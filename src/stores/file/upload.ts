@@ -1,9 +1,11 @@
 import { constants } from 'node:fs';
-import { type FileHandle, link, lstat, mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import { type FileHandle, link, lstat, mkdir, open, rename, rm, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Failure } from '../../base/failure.ts';
 import { untilAborted } from '../../base/time.ts';
+import { formatBytes } from '../../base/units.ts';
+import { words } from '../../base/words.ts';
 import { MEANINGS } from '../common/failure.ts';
 import type { UploadPart } from '../common/parts.ts';
 import type { UploadSteps } from '../common/upload.ts';
@@ -53,6 +55,17 @@ export class FileUpload implements UploadSteps<unknown> {
     } catch (error) {
       throw fileFailure(error, path, folder.root);
     }
+  }
+
+  async requireRoom(bytes: number, signal: AbortSignal): Promise<void> {
+    const disk = await untilAborted(() => statfs(this.#partial).catch(() => undefined), signal);
+    // Mounts of object stores report no size. Root may also use the reserved blocks.
+    const free = disk?.blocks ? disk.bfree * disk.bsize : Infinity;
+    if (bytes <= free) return;
+    const full = fileFailure(Object.assign(new Error('no room'), { code: 'ENOSPC' }), this.#path);
+    throw full.with({
+      message: words`${full.words}: the backup needs ${formatBytes(bytes)}, and ${formatBytes(free)} are free`,
+    });
   }
 
   send(part: UploadPart, signal: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
 import process from 'node:process';
+import { allowedDataMs } from '../../../api/data-time.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
@@ -91,7 +92,7 @@ export const restoreCommand: Command = {
     WITHOUT_MANIFEST,
     {
       flags: '--wait [duration]',
-      description: `how long to wait for the cluster to recover (default: ${DEFAULT_WAIT}); it always waits`,
+      description: `how long to wait for the cluster (default: ${DEFAULT_WAIT}, plus 10m per GB); it always waits`,
     },
   ],
   examples: [
@@ -116,7 +117,7 @@ export const restoreCommand: Command = {
     const credentials = () => loginCredentials(settings, env);
     // Fail early if credentials are missing.
     const { kind } = credentials();
-    const timeout = timeoutOf(options.wait);
+    const timeoutFor = timeoutOf(options.wait);
     const [force, stated] = [options.force === true, statedBy(settings)];
     const use: Parameters<typeof withBackup>[1] = async (backup, repository, source) => {
       await using resources = new AsyncDisposableStack();
@@ -132,7 +133,7 @@ export const restoreCommand: Command = {
         limits: snapshotLimits(settings),
         logsInOnce: kind === 'approle' && options.dryRun !== true && !process.stdin.isTTY,
         force,
-        timeout,
+        timeoutFor,
         log,
         progress,
         signal,
@@ -171,7 +172,7 @@ async function replace(
   const { log, now } = input;
   const { restore, plan, trial } = prepared;
   const isShown = process.stdin.isTTY;
-  if (isShown) await requirePermission(restore);
+  if (isShown) await requirePermission(restore, plan);
   const summary = isShown ? [words`\n${planText(input, prepared)}`, PREVIEW_HINT] : logLines(input, prepared);
   for (const line of [...summary, ...warningsOf(plan, restore)]) log(line);
   const preRestoreBackup = isShown ? await askAndBackUp(input, restore, destination) : undefined;
@@ -196,9 +197,12 @@ async function replace(
 }
 
 /** The `--wait` of kubectl openbao takes no value, so a backup may follow it by mistake. */
-function timeoutOf(wait: string | boolean | undefined): number {
+function timeoutOf(wait: string | boolean | undefined): RestoreInput['timeoutFor'] {
+  if (typeof wait !== 'string')
+    return (bytes) => parseDuration(DEFAULT_WAIT, '--wait') + allowedDataMs(bytes, 'restore');
   try {
-    return parseDuration(typeof wait === 'string' ? wait : DEFAULT_WAIT, '--wait');
+    const givenMs = parseDuration(wait, '--wait');
+    return () => givenMs;
   } catch (error) {
     const failure = asFailure(error);
     throw failure.with({ hint: sentences(failure.hintWords, 'If it is a backup, name it with --backup.') });

@@ -53,7 +53,10 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
     const isStored = manifest !== undefined && reader === repository;
     const archive = isStored
       ? await verifyStored(repository, manifest, input)
-      : await reader.verify(key, { ...input, progress: (read) => input.progress(read, manifest?.bytes) });
+      : await reader.verify(key, {
+          ...input,
+          progress: (read, total) => input.progress(read, manifest?.bytes ?? total),
+        });
     if (manifest !== undefined) requireDescribed(manifest, archive);
     const { bytes, sha256, raft, sealKeyId, hasAuditDevices } = archive;
     const warnings = [toleratedWarning(archive), rootKeyWarning(archive)].filter((each) => each !== undefined);
@@ -68,6 +71,7 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
       openbaoVersion: version,
       members: archive.members.length === 0 ? undefined : archive.members.map(({ id }) => id),
       hasAuditDevices,
+      databaseBytes: archive.databaseBytes,
       earlierVersions: await findEarlierVersions(source, manifest, input),
       ...side,
       ...(doubts[0] && { doubt: { reason: doubts[0].reason, alternative: doubts[0].alternative } }),

@@ -68,7 +68,7 @@ export async function dryRun(input: CommandInput, restore: RestoreInput): Promis
   const { liveKeys, ...preview } = await tryPreview(restore, trial);
   const plan = await planRestore({ ...restore, liveKeys });
   requireSigned(trial, plan.archive);
-  await requirePermission(restore);
+  await requirePermission(restore, plan);
   const { backup, archive, target, waived, keys } = plan;
   const checked = restore.force
     ? 'The backup is complete, and --force waives the checks that are listed above.'

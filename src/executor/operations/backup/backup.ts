@@ -5,6 +5,7 @@ import { type BackupKind, objectKey } from '../../../archive/keys.ts';
 import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
+import { type OnBytes } from '../../../base/long-step.ts';
 import { Stopwatch } from '../../../base/stopwatch.ts';
 import { retry } from '../../../base/time.ts';
 import { joinWords, sentences, warning, type Words, words } from '../../../base/words.ts';
@@ -50,7 +51,7 @@ export interface BackupInput {
   /** Called with a line for people about each attempt that failed and is not the last. */
   readonly log: (line: Words) => void;
   /** Called with the number of bytes read so far; starts again from 0 with a new attempt. */
-  readonly progress: (bytes: number) => void;
+  readonly progress: OnBytes;
   readonly signal: AbortSignal;
 }
 
@@ -212,7 +213,7 @@ export interface SnapshotUpload {
   readonly store: Pick<ObjectStore, 'begin'>;
   readonly key: string;
   /** Called with the number of bytes read so far. */
-  readonly progress: (bytes: number) => void;
+  readonly progress: OnBytes;
   readonly signal: AbortSignal;
 }
 
@@ -242,6 +243,7 @@ async function uploadSnapshot(input: SnapshotUpload): Promise<UploadedSnapshot> 
     snapshot.broken.addEventListener('abort', () => broken.abort(snapshot.broken.reason), { once: true });
     const archive = await verifyStream(forServer.waitForEach(snapshot.chunks), input.progress, {
       write: (chunk) => forStore.waitFor(upload.write(chunk)),
+      expect: async (size) => upload.expect?.(size),
     });
     snapshot.requireRecent(archive.raft);
     const stored = await forStore.waitFor(upload.commit());

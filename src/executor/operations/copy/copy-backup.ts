@@ -127,6 +127,7 @@ async function stream(transfer: Transfer, backup: ListedBackup, key: string): Pr
   const upload = await destination.begin(key, signal).catch(ignoreExisting);
   if (upload === undefined) return false;
   try {
+    await upload.expect?.({ least: backup.bytes, likely: backup.bytes });
     const chunks = chunksOf(transfer, backup.key);
     requireDescribed(backup, await verifyStream(chunks, (bytes) => progress(bytes, backup.bytes), upload));
     await upload.commit();

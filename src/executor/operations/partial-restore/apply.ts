@@ -101,7 +101,7 @@ async function tryOnce(input: PartialInput, prepared: PreparedPartial): Promise<
   const from = (lostEntries === 0 ? checkedAt : fresh.requestedAt).toISOString();
   // Times have whole milliseconds, and the window must not be rounded down.
   const until = new Date(respondedAt.getTime() + 1).toISOString();
-  const confirmation = await confirmPartial(input, { ...prepared, keys: fresh.keys }, released);
+  const confirmation = await confirmPartial(input, { ...prepared, keys: fresh.keys }, released, snapshot.bytes);
   return { ...confirmation, window: { from, until, lostEntries } };
 }
 

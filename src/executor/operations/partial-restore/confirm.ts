@@ -19,20 +19,23 @@ export type Confirmation =
 /**
  * Waits for the servers, and reads the items back from another snapshot. That needs no further rights, and the mark
  * alone would also vanish with another run's restore, or with its token.
+ * @param bytes the size of the merged snapshot
  * @throws {Failure} only `restore-dropped`
  */
 export async function confirmPartial(
   input: PartialInput,
   prepared: PreparedPartial,
   released: ReleasedSnapshot,
+  bytes: number,
 ): Promise<Confirmation> {
-  const { timeout, log, signal } = input;
+  const { timeoutFor, log, signal } = input;
   try {
     signal.throwIfAborted();
     if (released.failure !== undefined) log(warning(released.failure.words));
     log('waiting for every server to be unsealed and to have the data');
     const { notMembers } = prepared.absentees;
-    const cluster = await waitUntilRestored(input.cluster, released, { timeout, progress: log, notMembers, signal });
+    const wait = { timeout: timeoutFor(bytes), bytes, progress: log, notMembers, signal };
+    const cluster = await waitUntilRestored(input.cluster, released, wait);
     log('the cluster serves; reading back what was restored');
     const shouldRetry = (): boolean => !signal.aborted;
     const missing = await retry(() => notBack(input, prepared), {

@@ -1,5 +1,6 @@
 /** Takes a snapshot of the live data for a merge. */
 import { LIVE } from '../../../api/preview.ts';
+import { SPACE_FACTOR } from '../../../api/sandbox.ts';
 import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
 import { about, objectProblem } from '../../../archive/backup-names.ts';
 import { UnfitBackup } from '../../../archive/describe-fit.ts';
@@ -28,15 +29,19 @@ export interface FreshSnapshot extends SpooledSnapshot, UnlockedLive {
  * @param known the keys of an earlier one
  */
 export async function takeFresh(input: PartialInput, session: LeaderSession, known?: Keys): Promise<FreshSnapshot> {
-  const { limits, now, signal } = input;
+  const { limits, now, log, signal } = input;
   const { leader, token } = session;
   const health = await leader.health(signal);
   requireSameProgram(input, health);
   requireOwnBackup(input, input.side.clusterId, health.clusterId);
   const requestedAt = now();
   await using resources = new AsyncDisposableStack();
-  const read = async () => (await readSnapshot(leader, token, limits, signal)).chunks;
-  const snapshot = resources.use(await spoolSnapshot(read, input).catch(ofLiveData));
+  const read = async () =>
+    (await readSnapshot(leader, token, { ...limits, log, likelyBytes: input.facts.bytes }, signal)).chunks;
+  // Only the first snapshot is followed by the backup and a sandbox.
+  const spaceFor = (bytes: number): number =>
+    bytes + (known === undefined ? input.facts.bytes + SPACE_FACTOR * bytes : 0);
+  const snapshot = resources.use(await spoolSnapshot(read, input, spaceFor).catch(ofLiveData));
   const own = await readSnapshotFacts(LIVE, await snapshot.reader.read(LIVE, signal));
   const facts = { ...own, product: health.product };
   const unlocked = await unlockLive(input, snapshot, facts, known).catch(ofLiveData);

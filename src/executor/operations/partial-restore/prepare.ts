@@ -3,6 +3,7 @@ import type { PartialItem, PartialPlan } from '../../../api/partial-restore.ts';
 import { cliOf } from '../../../api/product.ts';
 import { requireFacts } from '../../../archive/facts.ts';
 import { digestOf } from '../../../base/digest.ts';
+import { countedChunks } from '../../../base/long-step.ts';
 import type { SnapshotInventory } from '../../../merge/inventory.ts';
 import { type MergedSnapshot, mergeSnapshots } from '../../../merge/merged-snapshot.ts';
 import { type MergePlan, planMerge, planMissing } from '../../../merge/plan.ts';
@@ -13,6 +14,7 @@ import { UnknownLayout } from '../../../reader/failures.ts';
 import type { Keys } from '../../../reader/keys.ts';
 import { readAbsentees } from '../restore/absentees.ts';
 import type { RestoreTarget } from '../restore/plan.ts';
+import { type PlannedUpload, requireTimeToUpload } from '../restore/upload-time.ts';
 import { type FreshSnapshot, requireOwnBackup, takeFresh } from './fresh.ts';
 import { openLeaderSession, type PartialInput } from './input.ts';
 import { describeSkipped, refuseObstacles } from './obstacles.ts';
@@ -60,7 +62,10 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const { items } = merge;
   const skipped = merge.skipped.map(describeSkipped);
   const plan = { id, items, stillMissing: missingBesides(input, merge), skipped, allowsLostWrites };
-  if (items.length > 0) await rehearseMerge(input, fresh, snapshot, items);
+  if (items.length > 0) {
+    await requireTimeToUpload(session, uploadOf(snapshot, [backup, fresh]), input);
+    await rehearseMerge(input, fresh, snapshot, items);
+  }
   const engines = restoredEngines(merge, plan.stillMissing);
   const kept = resources.move();
   const target = { address: leader.address, version, clusterId, raftAddress };
@@ -89,7 +94,8 @@ export async function mergeWith(
   const sides = { backup: backup.inventory, live: fresh.inventory };
   const sources = { backup: backup.chunks, live: fresh.chunks };
   requireOwnBackup(input, sides.backup.root.storage.clusterId(), sides.live.root.storage.clusterId());
-  const merge = await planMerge(sides, input.selection, sources, input.now());
+  const counted = () => countedChunks(backup.chunks(), input.progress, backup.survey.archive.bytes);
+  const merge = await planMerge(sides, input.selection, { ...sources, backup: counted }, input.now());
   if (merge.obstacles.length > 0) throw refuseObstacles(merge, cliOf(fresh.facts.product));
   // A write to a mount that is put back is lost even if it comes before the last snapshot.
   const agreed = merge.items.map((item) => (input.allowsLostWrites ? { ...item, putBack: 'putBack' in item } : item));
@@ -100,16 +106,16 @@ export async function mergeWith(
   };
 }
 
+/** The side that was read faster is the measure, since the time of a small side is mostly fixed cost. */
+function uploadOf({ bytes }: MergedSnapshot, sides: readonly SpooledSnapshot[]): PlannedUpload {
+  return {
+    bytes,
+    readingMs: bytes * Math.min(...sides.map(({ readingMs, survey }) => readingMs / survey.archive.bytes)),
+  };
+}
+
 function withProgress({ bytes, chunks }: MergedSnapshot, { progress }: PartialInput): MergedSnapshot {
-  async function* counted(beforeEnd?: () => Promise<void>): AsyncGenerator<Buffer> {
-    let sent = 0;
-    for await (const chunk of chunks(beforeEnd)) {
-      // Nothing may delay the last chunk.
-      yield chunk;
-      progress((sent += chunk.length), bytes);
-    }
-  }
-  return { bytes, chunks: counted };
+  return { bytes, chunks: (beforeEnd) => countedChunks(chunks(beforeEnd), progress, bytes) };
 }
 
 function missingBesides({ selection, now }: PartialInput, { sides, items }: MergePlan): PartialItem[] {

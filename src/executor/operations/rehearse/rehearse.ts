@@ -4,6 +4,7 @@ import { nameOf, nameToRestore, withKey } from '../../../archive/backup-names.ts
 import { type BackupFacts, requireFacts } from '../../../archive/facts.ts';
 import { asFailure, describeFailure, Failure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
+import { countedChunks, type OnBytes } from '../../../base/long-step.ts';
 import { sentences, type Words, words } from '../../../base/words.ts';
 import type { Sandbox, SandboxInput } from '../../../sandbox/sandbox.ts';
 import { PROGRAM_SETTING } from '../../../sandbox/server.ts';
@@ -30,7 +31,7 @@ export interface RehearsalInput extends Pick<Examination, 'interview'>, Pick<San
   readonly namespace: string;
   readonly now: () => Date;
   readonly log: (line: Words) => void;
-  readonly progress: (bytes: number, total?: number) => void;
+  readonly progress: OnBytes;
   readonly signal: AbortSignal;
 }
 
@@ -121,7 +122,7 @@ export async function rehearseBackup(
     const settings = await input.settingsFor(manifest, reader);
     const began = performance.now();
     const { used, ...opened } = await openWithEitherSeal(settings, {
-      chunks: async () => counted(await reader.read(key, signal), (read) => progress(read, manifest.bytes)),
+      chunks: async () => countedChunks(await reader.read(key, signal), progress, manifest.bytes),
       onStage: (stage) => (level = stage === 'verified' ? 1 : 2),
       isQuick,
       signal,
@@ -181,13 +182,4 @@ function addMigrationGap(found: Partial<Rehearsal>, used: SandboxSettings): Part
   if (advice === undefined) return found;
   const gap = `the servers' ${used.seal?.replacedBy ?? ''} seal: ${advice}`;
   return { ...found, notTried: [gap, ...(found.notTried ?? [])] };
-}
-
-async function* counted(chunks: AsyncIterable<Buffer>, progress: (bytes: number) => void): AsyncGenerator<Buffer> {
-  let bytes = 0;
-  for await (const chunk of chunks) {
-    bytes += chunk.length;
-    progress(bytes);
-    yield chunk;
-  }
 }

@@ -1,6 +1,8 @@
 /** Holds the keys of a backup against those of the live data, before a restore. */
+import { usualDataMs } from '../../../api/data-time.ts';
 import type { KeyChanges } from '../../../api/key-changes.ts';
 import { LIVE } from '../../../api/preview.ts';
+import { type BackupFacts } from '../../../archive/facts.ts';
 import { asFailure, withoutStop } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { areOfDifferentClusters, type KeySides } from '../../inspect/key-changes.ts';
@@ -19,6 +21,8 @@ export interface LiveKeysInput extends LiveSnapshotInput {
    * Whether the restore's own login has to be the only one. The secret ID of an AppRole may be good for a single login.
    */
   readonly logsInOnce: boolean;
+  /** Of the backup. The live data is probably of that size too. */
+  readonly facts: Pick<BackupFacts, 'bytes'>;
   /** Those that a preview has already read. */
   readonly liveKeys?: CoreEntries | undefined;
   readonly signal: AbortSignal;
@@ -35,13 +39,14 @@ export async function readLiveKeys(
   if (areOfDifferentClusters(sides)) return {};
   if (input.liveKeys !== undefined) return { entries: input.liveKeys };
   if (input.logsInOnce) return { notCompared: 'that takes a second login, which an AppRole may not allow' };
-  const deadline = AbortSignal.timeout(TIMEOUT_MS);
+  const timeoutMs = TIMEOUT_MS + Math.floor(usualDataMs(input.facts.bytes));
+  const deadline = AbortSignal.timeout(timeoutMs);
   try {
     const chunks = liveSnapshot(input, AbortSignal.any([input.signal, deadline]));
     return { entries: (await readFactsAndKeys(LIVE, chunks)).stored };
   } catch (error) {
     input.signal.throwIfAborted();
-    if (deadline.aborted) return { notCompared: `the server sent no snapshot within ${formatDuration(TIMEOUT_MS)}` };
+    if (deadline.aborted) return { notCompared: `the server sent no snapshot within ${formatDuration(timeoutMs)}` };
     const { code, message } = asFailure(error);
     return {
       notCompared: code === 'server-forbidden' ? 'the login may not read a snapshot' : withoutStop(message),

@@ -34,7 +34,7 @@ async function restoreInto(
     stored: new Map(),
     limits: DEFAULT_SNAPSHOT_LIMITS,
     logsInOnce: false,
-    timeout: 0,
+    timeoutFor: () => 0,
     log: () => undefined,
     progress: () => undefined,
     signal: AbortSignal.timeout(60_000),

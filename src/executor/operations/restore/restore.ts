@@ -12,19 +12,14 @@ import {
 import { requireDescribed } from '../../../archive/manifest.ts';
 import { verifiedBytes } from '../../../archive/verify-stream.ts';
 import { Failure } from '../../../base/failure.ts';
+import { countedChunks, type OnBytes } from '../../../base/long-step.ts';
 import { retry } from '../../../base/time.ts';
-import { formatBytes, formatDuration } from '../../../base/units.ts';
+import { formatBytes } from '../../../base/units.ts';
 import { warning, type Words, words } from '../../../base/words.ts';
 import { findLeader, withLeader } from '../../../openbao/leader.ts';
 import { login } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
-import {
-  checkRestorePolicy,
-  DEFAULT_READ_TIMEOUT,
-  type PostedSnapshot,
-  postSnapshot,
-  readTimeoutOf,
-} from '../../../openbao/restore.ts';
+import { checkRestorePolicy, type PostedSnapshot, postSnapshot } from '../../../openbao/restore.ts';
 import { type RestoredCluster, waitUntilRestored } from '../../../openbao/wait-until-restored.ts';
 import { hasSealableNamespaces, keyChangesOf, wasRekeyed } from '../../inspect/key-changes.ts';
 import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
@@ -33,6 +28,7 @@ import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import { ADDRESSES, readAbsentees } from './absentees.ts';
 import { type LiveKeysInput, readLiveKeys } from './live-keys.ts';
 import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
+import { type PlannedUpload, requireTimeToUpload } from './upload-time.ts';
 
 /** What a restore works with. */
 export interface RestoreInput extends LiveKeysInput {
@@ -46,11 +42,11 @@ export interface RestoreInput extends LiveKeysInput {
   readonly stored: CoreEntries;
   /** Restore even if it does not fit, as far as that can be waived. */
   readonly force: boolean;
-  /** Milliseconds to wait for the cluster to come back. */
-  readonly timeout: number;
+  /** Milliseconds to wait for the cluster to come back with a snapshot of this size. */
+  readonly timeoutFor: (bytes: number) => number;
   /** Called with a line for people at every step. */
   readonly log: (line: Words) => void;
-  readonly progress: (bytes: number, total?: number) => void;
+  readonly progress: OnBytes;
   /** Called as soon as the server has accepted the snapshot. It has to call `wait`, which waits for the cluster. */
   readonly onAccepted?: (wait: () => Promise<RestoredCluster>) => Promise<RestoredCluster>;
 }
@@ -105,7 +101,7 @@ function beginVerifying({
   const [began, stop] = [performance.now(), new AbortController()];
   const result = repository
     .verify(backup.key, {
-      progress: (read) => progress(read, backup.manifest?.bytes),
+      progress: (read, total) => progress(read, backup.manifest?.bytes ?? total),
       signal: AbortSignal.any([signal, stop.signal]),
     })
     .then((archive) => ({ archive, readingTook: performance.now() - began }));
@@ -130,18 +126,20 @@ export async function requireTarget(input: RestoreInput): Promise<RestoreTarget>
 }
 
 /**
- * Checks that the login works and may restore, without sending anything.
- * @throws {Failure} `login-refused`, `server-forbidden`
+ * Checks that the login works and may restore, and that the server allows time for it, without sending anything.
+ * @throws {Failure} `login-refused`, `server-forbidden`, `restore-refused`
  */
-export async function requirePermission(input: RestoreInput): Promise<void> {
-  const leader = await findLeaderWithRetries(input);
-  try {
-    const session = await login(leader, input.credentials(), input.signal);
-    const isChecked = await checkRestorePolicy(leader, session.token, input).finally(() => session.end());
-    if (!isChecked) input.log(warning('the login may not read its own capabilities, so its policy was not checked'));
-  } finally {
-    leader.close();
-  }
+export async function requirePermission(input: RestoreInput, plan: RestorePlan): Promise<void> {
+  await using resources = new AsyncDisposableStack();
+  const leader = resources.adopt(await findLeaderWithRetries(input), (node) => node.close());
+  const { token } = resources.adopt(await login(leader, input.credentials(), input.signal), (session) => session.end());
+  const isChecked = await checkRestorePolicy(leader, token, input);
+  if (!isChecked) input.log(warning('the login may not read its own capabilities, so its policy was not checked'));
+  await requireTimeToUpload({ leader, token }, uploadOf(plan), input);
+}
+
+function uploadOf({ archive, readingTook }: RestorePlan): PlannedUpload {
+  return { bytes: archive.bytes, readingMs: readingTook };
 }
 
 /**
@@ -168,17 +166,21 @@ export function restoreBackup(input: RestoreInput, plan: RestorePlan): Promise<R
 
 async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<RestoredCluster> {
   const { repository, backup, signal, log } = input;
-  const { archive, readingTook } = plan;
+  const { archive } = plan;
   const { leader, target } = await findTarget(input);
   let posted: PostedSnapshot;
   try {
     requireSameCluster(plan.target, target);
     const session = await login(leader, input.credentials(), signal);
     try {
-      await warnOfTimeout(leader, session.token, { bytes: archive.bytes, readingTook }, input);
+      await requireTimeToUpload({ leader, token: session.token }, uploadOf(plan), input);
       log(`sending ${formatBytes(archive.bytes)} to ${leader.address}`);
       const chunks = await repository.read(backup.key, signal, { borrowed: true });
-      const snapshot = { bytes: archive.bytes, chunks: verifiedBytes(chunks, archive, backup.key) };
+      const { bytes } = archive;
+      const snapshot = {
+        bytes,
+        chunks: countedChunks(verifiedBytes(chunks, archive, backup.key), input.progress, bytes),
+      };
       const { sealType } = input.side;
       posted = await postSnapshot(leader, session.token, snapshot, { force: input.force, sealType, signal }).catch(
         session.explain,
@@ -198,7 +200,8 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
     log('waiting for every server to be unsealed and to have the data');
     const { notMembers } = plan.absentees;
     return waitUntilRestored(input.cluster, posted, {
-      timeout: input.timeout,
+      timeout: input.timeoutFor(archive.bytes),
+      bytes: archive.bytes,
       progress: log,
       steps,
       notMembers,
@@ -276,24 +279,4 @@ export function findLeaderWithRetries({
     shouldRetry: (error) => error instanceof Failure && ['server-unreachable', 'no-leader'].includes(error.code),
     signal,
   });
-}
-
-/** Warns if the upload is likely to exceed the server's timeout. */
-async function warnOfTimeout(
-  leader: OpenBaoNode,
-  token: string,
-  upload: { readonly bytes: number; readonly readingTook: number },
-  input: Pick<RestoreInput, 'signal' | 'log'>,
-): Promise<void> {
-  const known = await readTimeoutOf(leader, token, input.signal);
-  const limit = known ?? DEFAULT_READ_TIMEOUT;
-  if (upload.readingTook < limit * 0.8) return;
-  input.log(
-    warning(
-      `reading ${formatBytes(upload.bytes)} from the store took ${formatDuration(upload.readingTook)}, and ` +
-        'OpenBao limits an upload to ' +
-        `${formatDuration(limit)}${known === undefined ? ' unless configured otherwise' : ''}. ` +
-        'If it fails with a timeout, raise http_read_timeout of the listener, or copy the backup closer first.',
-    ),
-  );
 }

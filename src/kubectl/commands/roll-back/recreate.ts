@@ -3,6 +3,7 @@ import { commandForUser } from '../../../advice/actions.ts';
 import { conditionOf } from '../../../advice/subject.ts';
 import { choiceAnnotation, isInitProgressing } from '../../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { allowedDataMs } from '../../../api/data-time.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
 import { words } from '../../../base/words.ts';
@@ -133,7 +134,8 @@ export async function untilRolledBack(
   const { name } = before.metadata;
   const hint = words`${commandForUser('status', { cluster: name })} shows what to do. Back up once it is ready.`;
   let [cluster, state] = [before, ''];
-  const isDone = await waitUntil({ now: () => new Date(), sleep, signal }, START_TIMEOUT_MS, async () => {
+  const timeoutMs = START_TIMEOUT_MS + allowedDataMs(before.status?.backup?.lastSuccess?.bytes, 'restore');
+  const isDone = await waitUntil({ now: () => new Date(), sleep, signal }, timeoutMs, async () => {
     cluster = (await client.get(OpenBaoClusters, before.metadata, signal)) ?? cluster;
     const open = (['Initialized', 'Ready', 'BackupReady'] as const).find(
       (type) => !conditionOf({ cluster }, type, 'True'),

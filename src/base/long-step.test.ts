@@ -1,0 +1,19 @@
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { withWaitLogged } from './long-step.ts';
+
+afterEach(() => void jest.useRealTimers());
+
+test('a wait is logged from ten seconds on, with an estimate as long as that holds, and not after its end', async () => {
+  jest.useFakeTimers();
+  const lines: string[] = [];
+  const work = new Promise((resolve) => setTimeout(resolve, 45_000, 'done'));
+  const waited = withWaitLogged(work, { step: 'loading', usualMs: 30_000, log: (line) => lines.push(line) });
+
+  await jest.advanceTimersByTimeAsync(120_000);
+
+  expect(await waited).toBe('done');
+  expect(lines).toEqual([
+    'progress: loading: 10.0 s so far, about 20 s left by its size',
+    'progress: loading: 40.0 s so far',
+  ]);
+});
