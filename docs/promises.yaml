@@ -94,6 +94,7 @@ COPY-4: A second store that is down blocks no backup and no upgrade; it has its 
 COPY-5: When the first store is gone for good, a new cluster is restored from the copy at another provider, and only if the restore names it.
 SIZE-1: The memory of a sandbox does not grow with the size of the secrets in its backup.
 SIZE-2: Too little disk, memory or time for an upload is named with its cure, and leaves nothing behind.
+UNIT-1: On servers, rehearsals and copies run from the shipped units as the service's user, and only rehearsals can read the seal.
 NOT-1: With notifySecretRef, or its variables under systemd, a scheduled run reports success to one URL, and any run its failure to another.
 NOT-2: A URL that hangs, redirects or fails changes no exit code, and is never shown.
 KEY-1: --as-of and source.asOf read a versioned S3 bucket as it was then, whatever was deleted, overwritten or added since.

@@ -1,5 +1,6 @@
-/** A machine for the commands of docs/servers, with `backup-executor` and a stand-in for its systemd service. */
-import { readFile, writeFile } from 'node:fs/promises';
+/** A machine for the commands of docs/servers, with `backup-executor` and a stand-in for its systemd services. */
+import { ENVIRONMENT_FILE, SYSTEMCTL } from './systemctl.ts';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readServerCommands } from '../../scripts/docs/disasters.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
@@ -14,21 +15,6 @@ import { KEYS } from '../servers/s3-server.ts';
 export const PAGE = await readServerCommands();
 /** The page's first block, which prepares the shell for all others. */
 export const [[PREPARATION = ''] = []] = PAGE.values();
-
-const UNIT = await readFile(join(import.meta.dirname, '../../docs/systemd/backup-executor.service'), 'utf8');
-const inUnit = (name: string): string => new RegExp(`^${name}=(.+)$`, 'm').exec(UNIT)?.[1] ?? '';
-
-/** Runs a command as the user of the service, or as root on a machine without that user. */
-const AS_SERVICE_USER = `setpriv --reuid=$(id -u ${inUnit('User')} 2>/dev/null || echo 0)`;
-
-/**
- * Runs the service as systemd would: with nothing of the caller's environment, and with its output in the file
- * `journal`.
- */
-const SYSTEMCTL = `#!/bin/sh
-[ "$*" = 'start backup-executor.service' ] &&
-  env -i sh -ac '. ${inUnit('EnvironmentFile')}; ${AS_SERVICE_USER} ${inUnit('ExecStart')}' \
-    </dev/null >/var/tmp/journal 2>&1 || exit 1`;
 
 const STORE_PORT = 9000;
 /** The address of the store on the machine, after {@link PageMachine.forwardStore}. */
@@ -82,7 +68,7 @@ export class PageMachine implements AsyncDisposable {
   /** Gives the service its secrets. The last line has no end, as some editors leave it. */
   setServiceToken(token: string): Promise<void> {
     const lines = Object.entries({ BAO_TOKEN: token, ...STORE_KEYS }).map((entry) => entry.join('='));
-    return this.write(inUnit('EnvironmentFile'), lines.join('\n'));
+    return this.write(ENVIRONMENT_FILE, lines.join('\n'));
   }
 
   /** Runs a script in the shell that {@link PREPARATION} sets up. */

@@ -21,6 +21,8 @@ const ROOT = join(import.meta.dirname, '../..');
 const ROOT_PATH = '/usr/local/bin:/usr/sbin:/usr/bin:/openbao';
 /** The leader's address in the page's output. */
 const SHOWN_ADDRESS = 'https://openbao-0:8200';
+/** The edit of a sample configuration for the test's store. */
+const WITH_MINIO = `s|^#endpoint:.*|endpoint: ${STORE_ENDPOINT}|; s|^#use-path-style|use-path-style|`;
 
 const examples = examplesFor(import.meta.filename);
 const take = (section: string) => examples.take('docs/servers/set-up.md', section);
@@ -75,6 +77,8 @@ beforeAll(async () => {
   const seal = 'seal "static" { current_key_id = "one", current_key = "file:///etc/openbao/seal.key" }';
   bao = await OwnServer.start(machine().container, folder().address, { port: 8200, seal });
   await bao.shell(`cp ${bao.file} /etc/openbao/openbao.hcl
+    /usr/sbin/groupadd openbao; chmod -R go= /etc/openbao
+    ln -s /openbao/bao /usr/local/bin; mkdir -p /etc/systemd/system
     bao kv put secret/app/db password=first
     rm /usr/local/bin/backup-executor
     touch /root/variables`);
@@ -102,7 +106,7 @@ test('the sample files and the token lead to a backup that restores, without a w
   await edit(
     '/etc/backup-executor.yaml',
     `s|${SHOWN_ADDRESS}|${bao.address}|; /openbao-[12]:/d; /^ca-file/d`,
-    `s|^#endpoint:.*|endpoint: ${STORE_ENDPOINT}|; s|^#use-path-style|use-path-style|`,
+    WITH_MINIO,
     '$a health-silence: 30s',
   );
   await type('Back up');
@@ -118,6 +122,36 @@ test('the service backs up as its own user, and replaces the metrics that root h
   expect(journal).toMatch(/^Backed up and verified: \S+-scheduled-/);
   expect(journal).not.toContain('warning');
   expect(await bao.shell('stat -c %U /var/lib/backup-executor/openbao.prom')).toBe('backup-executor\n');
+});
+
+test('UNIT-1: the service rehearses as that user, who cannot read the seal outside of it', async () => {
+  await expect(bao.shell('/usr/local/bin/systemctl start backup-executor-rehearse.service')).rejects.toThrow();
+  expect(await bao.shell('cat /var/tmp/journal')).toMatch(/--seal-file: cannot read .*EACCES/);
+  await edit('/etc/backup-executor.yaml', '$a secret: secret/app/db');
+
+  await type('Rehearse every week');
+  await type('Rehearse every week');
+
+  const journal = await bao.shell('cat /var/tmp/journal');
+  expect(journal).toContain('level 4 of 4');
+  expect(journal).not.toContain('warning');
+  const asUser = 'setpriv --reuid=backup-executor --regid=backup-executor --init-groups';
+  expect(await bao.shell(`${asUser} cat /etc/openbao/seal.key 2>&1 || true`)).toContain('Permission denied');
+});
+
+test('UNIT-1: the service copies as that user, and a secret comes back from the copy', async () => {
+  const file = '/etc/backup-executor/offsite.yaml';
+  await minio().newBucket('openbao-offsite');
+  await type('Copy every night');
+  await edit(file, WITH_MINIO);
+  for (const [name, value] of Object.entries(KEYS))
+    await bao.shell(`echo ${value} >/etc/backup-executor/offsite/${name}`);
+
+  await type('Copy every night');
+
+  expect(await bao.shell('cat /var/tmp/journal')).toMatch(/^(?!.*warning).*openbao-offsite.* has 2 backup/s);
+  const recover = `/usr/local/bin/backup-executor recover secret/app/db --seal-file=/etc/openbao/openbao.hcl`;
+  expect(await bao.shell(`${recover} --config=${file} --file=/root/db; cat /root/db`)).toContain('"first"');
 });
 
 test('a monitor gets the made-up failure, and the success of the service', async () => {
