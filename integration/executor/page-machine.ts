@@ -1,5 +1,4 @@
 /** A machine for the commands of docs/servers, with `backup-executor` and a stand-in for its systemd services. */
-import { ENVIRONMENT_FILE, SYSTEMCTL } from './systemctl.ts';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readServerCommands } from '../../scripts/docs/disasters.ts';
@@ -10,6 +9,7 @@ import { type CommandResult, ExecutorContainer } from '../sandbox/executor-conta
 import type { MinioServer } from '../servers/minio.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { KEYS } from '../servers/s3-server.ts';
+import { ENVIRONMENT_FILE, SYSTEMCTL } from './systemctl.ts';
 
 /** The `sh` blocks of the page, by the title of their section. */
 export const PAGE = await readServerCommands();

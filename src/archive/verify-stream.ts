@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { borrow } from '../base/borrow.ts';
 import { Failure } from '../base/failure.ts';
-import { type OnBytes } from '../base/long-step.ts';
+import type { OnBytes } from '../base/long-step.ts';
 import { ArchiveVerifier, type ExpectedSize, type Strictness, type VerifiedArchive } from './archive.ts';
 import { about } from './backup-names.ts';
 

@@ -4,7 +4,7 @@ import type { PartFault } from '../api/faults.ts';
 import type { UnsealKeys } from '../api/unseal-keys.ts';
 import type { VerifiedArchive } from '../archive/archive.ts';
 import { asFailure, Failure } from '../base/failure.ts';
-import { type OnBytes } from '../base/long-step.ts';
+import type { OnBytes } from '../base/long-step.ts';
 import type { OpenBaoNode, ServerHealth } from '../openbao/node.ts';
 import { makeRootToken } from '../openbao/root-token.ts';
 import { requireSignedSums } from '../reader/signed-sums.ts';

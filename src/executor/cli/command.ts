@@ -4,7 +4,7 @@ import type { SettingName, Settings } from '../../api/settings.ts';
 import { TARGET_SETTINGS } from '../../api/target-settings.ts';
 import type { Failure } from '../../base/failure.ts';
 import type { Example } from '../../base/help.ts';
-import { type OnBytes } from '../../base/long-step.ts';
+import type { OnBytes } from '../../base/long-step.ts';
 import type { Unworded, Words } from '../../base/words.ts';
 import type { GivenFlags, RunSettings } from '../config/settings.ts';
 import type { EndedRun } from './ended-run.ts';

@@ -1,7 +1,7 @@
 import type { ExecutorReport } from '../../api/report.ts';
 import type { Settings } from '../../api/settings.ts';
 import { type Failure, tonedLabel } from '../../base/failure.ts';
-import { type OnBytes } from '../../base/long-step.ts';
+import type { OnBytes } from '../../base/long-step.ts';
 import { renderFor } from '../../base/terminal.ts';
 import { causesOf, debugLine } from '../../base/verbose.ts';
 import { type Audience, isAlarming, joinWords, type Words, words } from '../../base/words.ts';

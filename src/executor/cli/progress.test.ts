@@ -33,3 +33,9 @@ test('a pipe gets a line with the time that is left after ten seconds, and then 
     'progress: 30%  40.0 MB of 130.0 MB  1.0 MB/s  about 90 s left\n',
   ]);
 });
+
+test('many short steps are not taken for a long one, whether their sizes are equal or grow', () => {
+  const seconds = Array.from({ length: 20 }, (_, second) => second + 1);
+  expect(shown(false, ...seconds.map((size): [number, number] => [size, size]))).toEqual([]);
+  expect(shown(false, ...seconds.map((): [number, number] => [7, 9]))).toEqual([]);
+});

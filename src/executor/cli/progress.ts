@@ -11,7 +11,8 @@ export class Progress {
   /** The current step: when it began, and at which count. */
   #start = { time: 0, count: 0 };
   #nextShown = 0;
-  #count = Infinity;
+  #count = 0;
+  #isComplete = true;
   #open = false;
 
   constructor(out: NodeJS.WriteStream, clock = () => performance.now()) {
@@ -22,19 +23,23 @@ export class Progress {
   /** Shows bytes, rate and time, and if the total is known, a percentage and the time that is left. */
   bytes(count: number, total = 0, step?: string): void {
     const [now, isTerminal] = [this.#clock(), this.#out.isTTY];
-    if (count < this.#count) {
+    if (this.#isComplete || count <= this.#start.count || count < this.#count) {
       this.#start = { time: now, count };
       this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL : LONG_STEP_MS);
     }
     this.#count = count;
+    this.#isComplete = total > 0 && count === total;
     if (now < this.#nextShown) return;
     this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL : PROGRESS_INTERVAL_MS);
-    const text = `${step === undefined ? '' : `${step}: `}${this.#describe(total, now - this.#start.time)}`;
-    this.#open = isTerminal;
+    const text = this.#describe(total, now - this.#start.time);
+    this.#show(step === undefined ? text : `${step}: ${text}`);
+  }
+
+  #show(text: string): void {
+    const { isTTY, columns } = this.#out;
+    this.#open = isTTY;
     // A line that wraps could not be redrawn.
-    this.#out.write(
-      isTerminal ? `\r\x1b[K${text.slice(0, (this.#out.columns || Infinity) - 1)}` : `${PROGRESS_PREFIX}${text}\n`,
-    );
+    this.#out.write(isTTY ? `\r\x1b[K${text.slice(0, (columns || Infinity) - 1)}` : `${PROGRESS_PREFIX}${text}\n`);
   }
 
   #describe(total: number, tookMs: number): string {

@@ -7,7 +7,7 @@ import { type BackupManifest, requireDescribed } from '../../archive/manifest.ts
 import { verifyStream } from '../../archive/verify-stream.ts';
 import { asFailure, type Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
-import { type OnBytes } from '../../base/long-step.ts';
+import type { OnBytes } from '../../base/long-step.ts';
 import { openStore } from '../../stores/open.ts';
 import type { ObjectStore, StaleUploads, StoreAccess, Upload } from '../../stores/store.ts';
 import { type Catalogue, readCatalogue } from './catalogue.ts';

@@ -5,7 +5,7 @@ import { type BackupKind, objectKey } from '../../../archive/keys.ts';
 import { type BackupManifest, describeArchive } from '../../../archive/manifest.ts';
 import { verifyStream } from '../../../archive/verify-stream.ts';
 import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
-import { type OnBytes } from '../../../base/long-step.ts';
+import type { OnBytes } from '../../../base/long-step.ts';
 import { Stopwatch } from '../../../base/stopwatch.ts';
 import { retry } from '../../../base/time.ts';
 import { joinWords, sentences, warning, type Words, words } from '../../../base/words.ts';

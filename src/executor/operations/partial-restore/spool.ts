@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ExpectedSize } from '../../../archive/archive.ts';
+import type { ExpectedSize } from '../../../archive/archive.ts';
 import { borrow } from '../../../base/borrow.ts';
 import { Failure, messageOf } from '../../../base/failure.ts';
 import { Stopwatch } from '../../../base/stopwatch.ts';

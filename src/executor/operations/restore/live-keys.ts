@@ -2,7 +2,7 @@
 import { usualDataMs } from '../../../api/data-time.ts';
 import type { KeyChanges } from '../../../api/key-changes.ts';
 import { LIVE } from '../../../api/preview.ts';
-import { type BackupFacts } from '../../../archive/facts.ts';
+import type { BackupFacts } from '../../../archive/facts.ts';
 import { asFailure, withoutStop } from '../../../base/failure.ts';
 import { formatDuration } from '../../../base/units.ts';
 import { areOfDifferentClusters, type KeySides } from '../../inspect/key-changes.ts';
