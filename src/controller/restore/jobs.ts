@@ -111,12 +111,13 @@ export function restoreJob(ctx: RestoreContext, key: string, login: Login, skips
  */
 export function partialJob(ctx: RestoreContext, partial: PartialSpec): KubeManifest<Job> {
   const source = sourceInput(ctx, namedSource(ctx));
+  const bytes = bytesToProvideFor(ctx);
   const input = {
     ...source,
     backup: { ...source.backup, ...loginOf(ctx) },
     server: serverImage(ctx),
-    bytes: bytesToProvideFor(ctx),
-    extraMs: allowedDataMs(bytesToProvideFor(ctx), 'restore'),
+    bytes,
+    extraMs: allowedDataMs(bytes, 'restore'),
     needsPermit: partial.dryRun !== true,
   };
   const spec = mergingJobSpec(input, partialArguments(ctx, partial), partial.unsealKeysSecretRef);

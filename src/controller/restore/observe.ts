@@ -81,8 +81,7 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Rest
   const restores = ctx.operator.restores.list(ctx.names.namespace);
   if (ctx.wanted.partial !== undefined) return { due: 'check', job, restores };
   const servers = await serversOf(ctx).describe(ctx);
-  // A partial restore may take only a little of its backup.
-  const volumeSize = (ctx.spec.external ?? ctx.wanted.partial) === undefined ? ctx.spec.storage.size : undefined;
+  const volumeSize = ctx.spec.external === undefined ? ctx.spec.storage.size : undefined;
   return { due: 'check', job, restores, servers, volumeSize, audit: auditAfterCheck(ctx, job) };
 }
 

@@ -61,7 +61,7 @@ export class KvSelection {
   /** The subfolder of the nearest root that a path is in, if the contents of subfolders are not covered. */
   #unlistedFolderOf(path: string, roots: readonly string[]): string | undefined {
     if (!this.#isOneLevel) return undefined;
-    const nearest = Math.max(...roots.map((root) => (isBelowAny(path, [root]) ? root.length : 0)));
+    const nearest = roots.reduce((most, root) => (isAtOrBelow(path, root) ? Math.max(most, root.length) : most), 0);
     const end = path.indexOf('/', nearest === 0 ? 0 : nearest + 1);
     return end < 0 ? undefined : path.slice(0, end);
   }
@@ -74,7 +74,9 @@ function mayBeBelow(scope: ReadScope, mount: string, isInChild: boolean): boolea
 
 /** Whether a path is one of some others, or below one. All are below the empty path. */
 export function isBelowAny(path: string, roots: readonly string[]): boolean {
-  return roots.some(
-    (root) => root === '' || (path.startsWith(root) && (path.length === root.length || path[root.length] === '/')),
-  );
+  return roots.some((root) => isAtOrBelow(path, root));
+}
+
+function isAtOrBelow(path: string, root: string): boolean {
+  return root === '' || (path.startsWith(root) && (path.length === root.length || path[root.length] === '/'));
 }

@@ -8,9 +8,10 @@ import { postGuarded } from '../../../openbao/guarded-restore.ts';
 import { readSnapshot } from '../../../openbao/snapshot.ts';
 import { countWithNoun } from '../../../recovery/common/names.ts';
 import { readBeginning } from '../../../sandbox/core-entries.ts';
+import { type LeaderSession, openLeaderSession } from '../restore/leader-session.ts';
 import { type Confirmation, confirmPartial } from './confirm.ts';
 import { type FreshSnapshot, takeFresh } from './fresh.ts';
-import { type LeaderSession, openLeaderSession, type PartialInput } from './input.ts';
+import type { PartialInput } from './input.ts';
 import { mergeWith, type PreparedPartial } from './prepare.ts';
 import { recordPartial } from './record.ts';
 

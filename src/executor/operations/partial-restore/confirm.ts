@@ -7,8 +7,9 @@ import { planMerge, planMissing } from '../../../merge/plan.ts';
 import type { ReleasedSnapshot } from '../../../openbao/guarded-restore.ts';
 import { type RestoredCluster, waitUntilRestored } from '../../../openbao/wait-until-restored.ts';
 import { summarizePartial } from '../../../recovery/views/describe-partial.ts';
+import { openLeaderSession } from '../restore/leader-session.ts';
 import { takeFresh } from './fresh.ts';
-import { openLeaderSession, type PartialInput } from './input.ts';
+import type { PartialInput } from './input.ts';
 import type { PreparedPartial } from './prepare.ts';
 
 /** The cluster is as planned, or that could not be confirmed. */

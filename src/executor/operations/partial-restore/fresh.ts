@@ -13,7 +13,8 @@ import { readSnapshot } from '../../../openbao/snapshot.ts';
 import type { Keys } from '../../../reader/keys.ts';
 import { readSnapshotFacts } from '../../inspect/snapshot-facts.ts';
 import { isDamage } from '../../repository/object-faults.ts';
-import type { LeaderSession, PartialInput } from './input.ts';
+import type { LeaderSession } from '../restore/leader-session.ts';
+import type { PartialInput } from './input.ts';
 import { type SpooledSnapshot, spoolSnapshot } from './spool.ts';
 import { type UnlockedLive, unlockLive } from './unlock.ts';
 

@@ -16,7 +16,7 @@ import { countedChunks, type OnBytes } from '../../../base/long-step.ts';
 import { retry } from '../../../base/time.ts';
 import { formatBytes } from '../../../base/units.ts';
 import { warning, type Words, words } from '../../../base/words.ts';
-import { findLeader, withLeader } from '../../../openbao/leader.ts';
+import { withLeader } from '../../../openbao/leader.ts';
 import { login } from '../../../openbao/login.ts';
 import type { ClusterAccess, OpenBaoNode } from '../../../openbao/node.ts';
 import { checkRestorePolicy, type PostedSnapshot, postSnapshot } from '../../../openbao/restore.ts';
@@ -26,6 +26,7 @@ import type { CoreEntries } from '../../inspect/snapshot-facts.ts';
 import type { ResolvedBackup } from '../../repository/select.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import { ADDRESSES, readAbsentees } from './absentees.ts';
+import { findLeaderWithRetries, openLeaderSession } from './leader-session.ts';
 import { type LiveKeysInput, readLiveKeys } from './live-keys.ts';
 import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
 import { type PlannedUpload, requireTimeToUpload } from './upload-time.ts';
@@ -130,12 +131,10 @@ export async function requireTarget(input: RestoreInput): Promise<RestoreTarget>
  * @throws {Failure} `login-refused`, `server-forbidden`, `restore-refused`
  */
 export async function requirePermission(input: RestoreInput, plan: RestorePlan): Promise<void> {
-  await using resources = new AsyncDisposableStack();
-  const leader = resources.adopt(await findLeaderWithRetries(input), (node) => node.close());
-  const { token } = resources.adopt(await login(leader, input.credentials(), input.signal), (session) => session.end());
-  const isChecked = await checkRestorePolicy(leader, token, input);
+  await using session = await openLeaderSession(input);
+  const isChecked = await checkRestorePolicy(session.leader, session.token, input);
   if (!isChecked) input.log(warning('the login may not read its own capabilities, so its policy was not checked'));
-  await requireTimeToUpload({ leader, token }, uploadOf(plan), input);
+  await requireTimeToUpload(session, uploadOf(plan), input);
 }
 
 function uploadOf({ archive, readingTook }: RestorePlan): PlannedUpload {
@@ -266,17 +265,4 @@ export function identifyLeader(
     raftAddress: (await leader.leadership(signal)).raftAddress,
     clusterId: (await leader.health(signal)).clusterId,
   })).catch(() => ({}));
-}
-
-/** Nothing was changed yet, so DNS failures, elections and restarts are waited out. */
-export function findLeaderWithRetries({
-  cluster,
-  signal,
-}: Pick<RestoreInput, 'cluster' | 'signal'>): Promise<OpenBaoNode> {
-  return retry(() => findLeader(cluster, { signal, mustBeOnly: true }), {
-    attempts: 4,
-    firstDelay: 2_000,
-    shouldRetry: (error) => error instanceof Failure && ['server-unreachable', 'no-leader'].includes(error.code),
-    signal,
-  });
 }
