@@ -1,4 +1,3 @@
-import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import * as z from 'zod';
@@ -91,14 +90,18 @@ export async function sendSnapshot(
 ): Promise<void> {
   const path = 'sys/storage/raft/snapshot-force';
   const request = node.begin({ method: 'POST', path, headers: { 'x-vault-token': token }, signal });
-  const pending = responseTo(request);
+  const pending = responseTo(request).then(async (response) => ({
+    status: response.statusCode ?? 0,
+    body: await shortText(response),
+  }));
   // A damaged backup aborts the request, and the pipeline throws the real failure.
   pending.catch(() => undefined);
   // OpenBao accepts only gzip. Compression would not pay off on the same machine.
-  await pipeline(Readable.from(tar), createGzip({ level: 0, chunkSize: GZIP_CHUNK_BYTES }), request);
-  const response = await pending;
-  const { statusCode: status = 0 } = response;
-  const body = await shortText(response);
+  await pipeline(tar, createGzip({ level: 0, chunkSize: GZIP_CHUNK_BYTES }), request).catch((error: unknown) => {
+    // A server that cannot take the rest, as with a full disk, responds early and closes. Its response has the cause.
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
+  });
+  const { status, body } = await pending;
   if (status < 300) return;
   throw new Failure('restore-refused', refused({ server: 'the sandbox', method: 'POST', path, status, body }).words);
 }
