@@ -44,7 +44,12 @@ async function afterUpgrade(changes: object = {}): Promise<OperatorFixture> {
 /** Reconciles a StatefulSet that lacks what only this release writes. */
 async function asEarlierRelease(kube: OperatorFixture): Promise<void> {
   const annotations = { 'openbao.org/pod-defaults': null, 'openbao.org/applied': 'cluster:0' };
-  kube.api.patch(StatefulSet, { namespace: kube.namespace, name: 'bao' }, { metadata: { annotations } });
+  const containers = templateIn(kube)?.spec?.containers.map((each) => ({
+    ...each,
+    startupProbe: { ...each.startupProbe, failureThreshold: 300 },
+  }));
+  const spec = { template: { spec: { containers } } };
+  kube.api.patch(StatefulSet, { namespace: kube.namespace, name: 'bao' }, { metadata: { annotations }, spec });
   await kube.reconcile('bao');
 }
 
@@ -77,6 +82,20 @@ test.each([
   ['version', { version: '2.4.4' }],
 ])('members that restart for another %s get their configuration as one file', async (_what, changes) => {
   expect(commandIn(await afterUpgrade(changes))).toEqual(ONE_FILE);
+});
+
+test('new members, and those that restart anyway, get an hour to read a large database', async () => {
+  const fresh = new OperatorFixture();
+  fresh.putCluster('bao', {});
+  await fresh.reconcile('bao');
+  const restarted = [await afterUpgrade({ version: '2.4.4' }), await afterUpgrade({ podAnnotations: { a: 'b' } })];
+  for (const kube of [fresh, ...restarted]) {
+    await kube.reconcile('bao');
+    expect(templateIn(kube)?.spec?.containers[0]?.startupProbe).toMatchObject({
+      periodSeconds: 1,
+      failureThreshold: 3_600,
+    });
+  }
 });
 
 test('members of a spec without newer fields are made byte for byte as before there were any', async () => {

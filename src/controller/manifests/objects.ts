@@ -28,7 +28,7 @@ import type { ClusterSecrets } from '../model/secrets.ts';
 import { clientServices, disruptionBudget, internalService, memberAccount } from './access.ts';
 import { CONFIGURATION_FILE, memberConfiguration, reloadsCertificate } from './configuration.ts';
 import { type ContainerVariable, isProxy } from './proxy.ts';
-import { type MembersInput, memberVariables, readsFolders, statefulSet } from './stateful-set.ts';
+import { memberAnnotations, type MembersInput, memberVariables, readsFolders, statefulSet } from './stateful-set.ts';
 
 /** The desired state of a set of members in this step, which may still differ from the spec. */
 export interface MembersNow {
@@ -70,6 +70,7 @@ export function memberObjects(
 ): Desired[] {
   const { operator, spec } = ctx;
   const there = operator.statefulSets.get(`${names.namespace}/${names.members}`);
+  const pod = operator.pods.get(`${names.namespace}/${names.members}-0`);
   const before = startOf(ctx, names, { secrets, current, readsFolders: true });
   const start = keepsFolders(ctx, there, { image: current.image, restartOn: before.restartOn })
     ? before
@@ -87,7 +88,8 @@ export function memberObjects(
         spec,
         ...current,
         ...start,
-        predatesDefaults: predatesDefaults(there, operator.pods.get(`${names.namespace}/${names.members}-0`)),
+        predatesDefaults: predatesDefaults(there, pod),
+        startSeconds: keptStartSeconds(there?.spec?.template ?? pod, { spec, image: current.image, ...start }),
         proxy: proxyOf(there, { names, spec, image: current.image, ...start }, secrets),
         keySecret: secrets.keySecret,
         dataClaim: claimTemplateIn(there, 'data'),
@@ -155,6 +157,18 @@ function startsAlike(
   { image, restartOn }: Pick<MembersInput, 'image' | 'restartOn'>,
 ): boolean {
   return imageIn(set) === image && restartOnIn(set) === restartOn;
+}
+
+/**
+ * The time limit for a start that members have, unless they restart anyway: for a new annotation, or as in
+ * {@link keepsFolders}. That of an earlier release is shorter.
+ */
+function keptStartSeconds(
+  pod: NonNullable<StatefulSet['spec']>['template'] | undefined,
+  input: Pick<MembersInput, 'spec' | 'image' | 'restartOn'>,
+): number | undefined {
+  if (!matches(pod?.metadata?.annotations, memberAnnotations(input))) return undefined;
+  return pod?.spec?.containers.find(({ name }) => name === SERVER)?.startupProbe?.failureThreshold;
 }
 
 /**

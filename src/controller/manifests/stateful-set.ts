@@ -71,7 +71,15 @@ export interface MembersInput {
   readonly predatesDefaults?: boolean;
   /** See {@link PROXY}. */
   readonly proxy?: ProxyState | undefined;
+  /** The limit that running members have in place of {@link START_SECONDS}. */
+  readonly startSeconds?: number | undefined;
 }
+
+/**
+ * How long a member may take until its first response. OpenBao first reads its whole database, and a member that is
+ * killed meanwhile has to begin again.
+ */
+const START_SECONDS = 3_600;
 
 /** While a snapshot blocks a cluster, reads and writes hang for seconds: no reason to kill a member. */
 const HEALTH = '/v1/sys/health?standbyok=true';
@@ -80,17 +88,7 @@ const ALIVE = `${HEALTH}&uninitcode=200&sealedcode=200`;
 
 /** The StatefulSet of a cluster's members. The operator decides which member is replaced when, hence OnDelete. */
 export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
-  const {
-    names,
-    spec,
-    replicas,
-    image,
-    dataClaim = spec.storage,
-    restartOn,
-    turn = 0,
-    certificate,
-    auditClaim,
-  } = input;
+  const { names, spec, replicas, image, dataClaim = spec.storage, turn = 0, certificate, auditClaim } = input;
   const labels = selectorOf(names.cluster, 'server');
   return {
     metadata: {
@@ -116,7 +114,7 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
       template: {
         metadata: {
           labels: { ...spec.podLabels, ...labelsOf(names.cluster, 'server') },
-          annotations: { ...spec.podAnnotations, [RESTART_ON]: restartOn, [IMAGE]: image },
+          annotations: memberAnnotations(input),
         },
         spec: podSpec(input),
       },
@@ -133,6 +131,11 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
       ],
     },
   };
+}
+
+/** The annotations of a member's pod. */
+export function memberAnnotations(input: Pick<MembersInput, 'spec' | 'image' | 'restartOn'>): Record<string, string> {
+  return { ...input.spec.podAnnotations, [RESTART_ON]: input.restartOn, [IMAGE]: input.image };
 }
 
 function claimTemplate(
@@ -192,6 +195,7 @@ function podSpec({
   predatesDefaults = false,
   keySecret = names.unsealKey,
   proxy,
+  startSeconds,
   auditClaim,
 }: MembersInput): PodSpec {
   const { resources, affinity } = memberPlacement(names, spec, predatesDefaults);
@@ -205,7 +209,7 @@ function podSpec({
     shareProcessNamespace: spec.shareProcessNamespace,
     initContainers: spec.initContainers?.map(sidecarOf),
     containers: [
-      server(names, { ...spec, resources }, { image, readsFolders, proxy }),
+      server(names, { ...spec, resources }, { image, readsFolders, proxy, startSeconds }),
       ...(spec.sidecars ?? []).map(sidecarOf),
     ],
     volumes: [
@@ -256,7 +260,12 @@ export function memberVariables(names: ClusterNames, spec: ClusterSpec, image: s
 function server(
   names: ClusterNames,
   spec: ClusterSpec,
-  { image, readsFolders = false, proxy }: Pick<MembersInput, 'image' | 'readsFolders' | 'proxy'>,
+  {
+    image,
+    readsFolders = false,
+    proxy,
+    startSeconds,
+  }: Pick<MembersInput, 'image' | 'readsFolders' | 'proxy' | 'startSeconds'>,
 ): Container {
   const variables = memberVariables(names, spec, image);
   const { credentialsSecretRef: credentials } = spec.unseal;
@@ -271,11 +280,10 @@ function server(
       { name: 'api', containerPort: API_PORT },
       { name: 'raft', containerPort: RAFT_PORT },
     ],
-    // Self-initialization ends before the first response and may wait for leadership.
     startupProbe: {
       httpGet: { ...probe, path: ALIVE },
       periodSeconds: 1,
-      failureThreshold: 300,
+      failureThreshold: startSeconds ?? START_SECONDS,
     },
     readinessProbe: { httpGet: { ...probe, path: HEALTH }, periodSeconds: 3, timeoutSeconds: 3 },
     // While a restore writes the data of a large backup, the leader does not respond for many minutes, and must not be
