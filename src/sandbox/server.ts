@@ -67,6 +67,9 @@ const UNSEAL_TIMEOUT_MS = 5 * 60_000;
  */
 const WITHOUT_AUTOPILOT = { VAULT_RAFT_AUTOPILOT_DISABLE: 'true' };
 
+/** Without a stored list of free pages, a server that restarts reads its whole database, page by page, to find them. */
+const WITH_FREE_LIST = { VAULT_RAFT_FREELIST_SYNC: 'true' };
+
 /** What Raft logs when a snapshot has replaced the database. */
 const RESTORED = /\[INFO\] +storage\.raft: restored user snapshot/;
 
@@ -110,7 +113,7 @@ async function spawnServer({
   // It runs in our working directory, so that relative paths mean what they do for the user.
   const child = spawn(command, args, {
     // Not the variables of this program: they have the credentials of the store.
-    env: { PATH: process.env.PATH, HOME: folder, TMPDIR: temporary, ...WITHOUT_AUTOPILOT, ...env },
+    env: { PATH: process.env.PATH, HOME: folder, TMPDIR: temporary, ...WITHOUT_AUTOPILOT, ...WITH_FREE_LIST, ...env },
     stdio: ['ignore', 'pipe', 'pipe', file.fd],
     // A process group of its own, so that its plugins end with it.
     detached: true,
