@@ -9,6 +9,8 @@ const USUAL_MS_PER_GIGABYTE = 60_000;
 const PASSES = {
   /** One step of one server, such as to store a snapshot. */
   step: 1,
+  /** The server measures the data, and then sends it. */
+  backup: 2,
   /** The leader stores the data, and then its standbys do. */
   restore: 2,
   /** That of an upgrade starts two sandboxes. */
@@ -21,6 +23,12 @@ const PASSES = {
  */
 export function allowedDataMs(bytes = 0, task: keyof typeof PASSES = 'step'): number {
   return Math.floor(bytes / GIGABYTE) * ALLOWED_MS_PER_GIGABYTE * PASSES[task];
+}
+
+/** The default of a field `timeout`, for a backup of this size. */
+export function defaultTimeout(bytes: number | undefined, task: keyof typeof PASSES): string {
+  const extraMinutes = allowedDataMs(bytes, task) / 60_000;
+  return extraMinutes === 0 ? '1h' : `${60 + extraMinutes}m`;
 }
 
 /** The milliseconds that a server usually takes to store or prepare a snapshot. It reports no progress of either. */

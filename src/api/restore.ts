@@ -168,7 +168,7 @@ export const restoreStatusSchema = z.object({
   failureCode: z.string().optional().describe('Failure code of a restore that is Failed, if the cause has one.'),
   refusal: refusalSchema.optional().describe('Set if the restore has failed because a backup has to be named.'),
   key: z.string().optional().describe('Object key of the backup that is restored.'),
-  bytes: z.int().min(0).optional().describe('Size of that backup. The time limits of the restore grow with it.'),
+  bytes: z.int().min(0).optional().describe('Size of that backup. Time limits and resources grow with it.'),
   sealKeyId: z.string().optional().describe('ID of the seal key that this backup needs, if it is known.'),
   rootSealKeyId: z
     .string()
@@ -195,7 +195,6 @@ export const restoreStatusSchema = z.object({
     .describe('Object key of the backup of the previous data. Restore it to undo this restore.'),
   partial: z
     .object({
-      bytes: z.int().min(0).optional().describe('Size of the backup, which the resources of the Job follow.'),
       summary: z.string().optional().describe('The numbers of what comes back.'),
       window: writeWindowSchema.optional().describe('The time in which writes may have been lost.'),
     })

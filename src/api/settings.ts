@@ -114,7 +114,7 @@ export const SETTINGS = {
     flag: 'time-budget',
     value: 'DURATION',
     env: 'BACKUP_TIME_BUDGET',
-    description: 'how long reading the snapshot may take at most',
+    description: 'how long reading the snapshot may take at most; the default grows by 10m for each GB',
     default: '1h',
     parse: parseDuration,
   },

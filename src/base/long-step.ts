@@ -5,7 +5,9 @@ import { formatDuration } from './units.ts';
 export const LONG_STEP_MS = 10_000;
 /** The time between its further lines. */
 export const PROGRESS_INTERVAL_MS = 30_000;
-/** Begins each such line, so that the plugin finds it in the log of a Job. */
+/** The time in which an estimate has to be found to be in the first line. */
+const ESTIMATE_LEAD_MS = 2_000;
+/** Begins each line of progress, so that the plugin finds it in the log of a Job. */
 export const PROGRESS_PREFIX = 'progress: ';
 
 /**
@@ -36,17 +38,24 @@ export function timeLeft(milliseconds: number): string {
 
 /**
  * Waits for work whose progress cannot be seen, and logs how long it has taken.
- * @param wait `usualMs` is an estimate from the size of the data, if that is known
+ * @param wait `usualMs` is an estimate from the size of the data, if that is known. As a function, it is called
+ * shortly before the first line, and neither its delay nor its failure disturbs the wait.
  */
 export async function withWaitLogged<T>(
   work: Promise<T>,
   wait: {
     readonly step: string;
-    readonly usualMs?: number | undefined;
+    readonly usualMs?: number | ((ended: AbortSignal) => Promise<number>) | undefined;
     readonly log: ((line: string) => void) | undefined;
   },
 ): Promise<T> {
-  const { step, usualMs = 0, log } = wait;
+  const { step, usualMs: usual = 0, log } = wait;
+  const ended = new AbortController();
+  let usualMs = 0;
+  const findUsualMs = async (): Promise<void> => {
+    usualMs = typeof usual === 'number' ? usual : await usual(ended.signal).catch(() => 0);
+  };
+  const finding = setTimeout(() => void findUsualMs(), LONG_STEP_MS - ESTIMATE_LEAD_MS);
   const began = performance.now();
   const report = (): void => {
     const tookMs = performance.now() - began;
@@ -55,5 +64,9 @@ export async function withWaitLogged<T>(
     timer = setTimeout(report, PROGRESS_INTERVAL_MS);
   };
   let timer = setTimeout(report, LONG_STEP_MS);
-  return work.finally(() => clearTimeout(timer));
+  return work.finally(() => {
+    clearTimeout(timer);
+    clearTimeout(finding);
+    ended.abort();
+  });
 }

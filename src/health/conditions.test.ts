@@ -65,6 +65,8 @@ describe('backups are healthy', () => {
     ['False', 'LastRunFailed', { lastSuccess, lastFailure, lastAttemptTime: lastFailure.time }, undefined],
     ['False', 'Late', { lastSuccess, dueSince: '2026-01-02T03:00:00Z' }, undefined],
     ['True', 'Proven', { lastSuccess, dueSince: '2026-01-02T11:00:00Z' }, undefined],
+    ['False', 'Late', { lastSuccess, dueSince: '2026-01-02T10:00:00Z' }, undefined],
+    ['True', 'Proven', { lastSuccess: { ...lastSuccess, bytes: 10e9 }, dueSince: '2026-01-02T10:00:00Z' }, undefined],
     ['False', 'PodStuck', { lastSuccess }, 'no image'],
   ])('%s: %s, for %j', (status, reason, history, stuck) => {
     expect(healthFinding(backup, history, { ...seen, stuck })).toMatchObject({

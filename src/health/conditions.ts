@@ -1,4 +1,4 @@
-import type { BackupSpec } from '../api/cluster/backup.ts';
+import { type BackupSpec, backupTimeout } from '../api/cluster/backup.ts';
 import type { Condition, Finding } from '../api/condition.ts';
 import type { Reason } from '../api/reasons.ts';
 import { controlCharacterProblem } from '../api/target-rules.ts';
@@ -9,7 +9,7 @@ import type { ClusterNames } from '../model/names.ts';
 import { sharedKubectlCommands } from '../printed/kubectl.ts';
 import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 import { type BackupHealth, backupHealth, type HealthProblem } from './backup-health.ts';
-import { type BackupStatus, failedRuns, isInherited } from './history.ts';
+import { type BackupStatus, failedRuns, isInherited, latestBackupBytes } from './history.ts';
 import type { Cause } from './job-failure.ts';
 import { REPORT_LOST } from './job-outcome.ts';
 import { unusableBackup } from './losses.ts';
@@ -146,10 +146,12 @@ function tooOldMessage(
 }
 
 function lateMessage(
-  { timeout }: BackupSpec,
-  { dueSince }: BackupStatus,
+  spec: BackupSpec,
+  status: BackupStatus,
   { names: { namespace, backup }, now }: BackupHealthFacts,
 ): string | undefined {
+  const { dueSince } = status;
+  const timeout = backupTimeout(spec, latestBackupBytes(status));
   if (dueSince === undefined || now <= lateFrom(dueSince, timeout)) return undefined;
   return (
     `no backup since the one due at ${dueSince}. ` +

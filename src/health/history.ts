@@ -316,3 +316,8 @@ export function omittedBackups<T extends { readonly key: string }>(
   const older = known.filter(({ key }) => key >= oldest && recent.every((listed) => key < listed.key));
   return older.slice(0, Math.max(0, count - recent.length));
 }
+
+/** The size of a cluster's latest backup, which time limits and resources follow. */
+export function latestBackupBytes(status: BackupStatus | undefined): number | undefined {
+  return (status?.lastSuccess ?? status?.recent?.[0])?.bytes;
+}

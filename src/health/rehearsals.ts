@@ -9,7 +9,7 @@ import type { AuditSetUp } from '../model/audit-fit.ts';
 import type { ClusterPlace } from '../model/names.ts';
 import { missingSealKey, type SealKeys } from '../seal-keys/keys.ts';
 import { latestAuditMisfit } from './backup-audit.ts';
-import type { BackupStatus } from './history.ts';
+import { type BackupStatus, latestBackupBytes } from './history.ts';
 import { type JobOutcome, problemOf } from './job-outcome.ts';
 import { unusableBackup } from './losses.ts';
 import { lateFrom, scheduleProblem } from './schedule.ts';
@@ -155,13 +155,13 @@ function changedKeys({ sealKeyIds }: RehearsalStatus, keys: SealKeys): string | 
 
 /** Why a rehearsal is missing. */
 function overdue(
-  { rehearsal: last = {}, lastSuccess }: BackupStatus,
+  status: BackupStatus,
   { afterBackups = Infinity, timeout }: RehearsalSpec,
   now: Date,
 ): string | undefined {
-  const { backupsSince = 0, dueSince } = last;
+  const { backupsSince = 0, dueSince } = status.rehearsal ?? {};
   if (backupsSince > afterBackups) return `${backupsSince} backups have been made since the last rehearsal`;
-  return dueSince === undefined || now <= lateFrom(dueSince, rehearsalTimeout({ timeout }, lastSuccess?.bytes))
+  return dueSince === undefined || now <= lateFrom(dueSince, rehearsalTimeout({ timeout }, latestBackupBytes(status)))
     ? undefined
     : `no rehearsal has been successful since the one due at ${dueSince}`;
 }

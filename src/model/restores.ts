@@ -138,3 +138,11 @@ export function restoreAfter(
 export function isBeingRestored(operator: RestoreSource, names: ClusterPlace): boolean {
   return restoresOf(operator, names).some(({ status }) => ACTIVE.has(status?.phase ?? 'Pending'));
 }
+
+/** What a Job of a restore is for; also the suffix of its name. */
+export type JobPurpose = 'check' | 'audit' | 'isolation' | 'plan' | 'snapshot' | 'restore';
+
+/** Name of one of the Jobs of a restore. */
+export function restoreJobName(restore: Stored<OpenBaoRestore>, purpose: JobPurpose): string {
+  return `${restore.metadata.name}-${purpose}`;
+}

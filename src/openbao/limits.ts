@@ -1,3 +1,4 @@
+import { allowedDataMs } from '../api/data-time.ts';
 import { Failure } from '../base/failure.ts';
 import { formatBytes, formatDuration } from '../base/units.ts';
 import { byPlace, flag, joinWords, type Words, words } from '../base/words.ts';
@@ -19,6 +20,8 @@ export interface SnapshotLimits {
   readonly grace: number;
   /** Milliseconds that reading may take in all, the server's preparation included. */
   readonly budget: number;
+  /** Whether each gigabyte that arrives adds to `budget`. */
+  readonly budgetGrows?: boolean;
 }
 
 /** Limits that fit most clusters. */
@@ -28,6 +31,7 @@ export const DEFAULT_SNAPSHOT_LIMITS: SnapshotLimits = {
   floorRate: 100_000,
   grace: 30_000,
   budget: 60 * 60_000,
+  budgetGrows: true,
 };
 
 /** Progress of a snapshot. Times are milliseconds of one clock. */
@@ -66,11 +70,11 @@ export function exceededLimit(
       ]),
     );
   }
-  if (now - begun > limits.budget) {
+  const budget = budgetAt(bytes, limits);
+  if (now - begun > budget) {
     return abortedRead(
       'yielded',
-      `${server}: reading its snapshot took longer than ${formatDuration(limits.budget)} ` +
-        `(${formatBytes(bytes)} so far)`,
+      `${server}: reading its snapshot took longer than ${formatDuration(budget)} ` + `(${formatBytes(bytes)} so far)`,
       joinWords([
         words`Raise ${flag('time-budget')}${byPlace({ kubernetes: ' (spec.backup.timeout)' })} if the cluster can go `,
         'without a leader change for that long.',
@@ -96,6 +100,10 @@ export function exceededLimit(
     );
   }
   return undefined;
+}
+
+function budgetAt(bytes: number, { budget, budgetGrows }: SnapshotLimits): number {
+  return budgetGrows === true ? budget + allowedDataMs(bytes, 'backup') : budget;
 }
 
 /** The reason of an {@link abortedRead}. */

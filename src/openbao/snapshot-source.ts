@@ -21,7 +21,7 @@ export interface SnapshotSource {
 }
 
 /** What a snapshot is to be read from. */
-export interface SnapshotRequest extends Pick<ReadOptions, 'lastDelivery'> {
+export interface SnapshotRequest extends Pick<ReadOptions, 'lastDelivery' | 'likelyBytes'> {
   readonly cluster: ClusterAccess;
   /** The active server, which gave the token. */
   readonly leader: OpenBaoNode;
@@ -52,12 +52,12 @@ export interface SourcedSnapshot extends SnapshotStream {
  * @throws {Failure} as {@link readSnapshot}
  */
 export async function openSnapshot(request: SnapshotRequest, signal: AbortSignal): Promise<SourcedSnapshot> {
-  const { leader, clusterId, sealType, token, limits, lastDelivery, standbys, log } = request;
+  const { leader, clusterId, sealType, token, limits, lastDelivery, likelyBytes, standbys, log } = request;
   const begun = performance.now();
   const before = { ...(await leadershipOf(leader, signal)), clusterId };
   const read = async (server: OpenBaoNode, standby?: StandbyOptions): Promise<SourcedSnapshot> => {
     const budget = Math.max(0, limits.budget - (performance.now() - begun));
-    const options = { ...limits, budget, lastDelivery, log, ...(standby && { standby }) };
+    const options = { ...limits, budget, lastDelivery, likelyBytes, log, ...(standby && { standby }) };
     const snapshot = await readSnapshot(server, token, options, signal);
     const source = { role: standby ? 'standby' : 'leader', address: server.address } as const;
     return { ...snapshot, source, requireRecent: (raft) => requireRecent(source, before, raft) };

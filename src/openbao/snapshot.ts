@@ -51,8 +51,8 @@ export interface ReadOptions extends SnapshotLimits {
   readonly lastDelivery?: (() => number) | undefined;
   /** Gets lines of progress while the snapshot is long in coming. */
   readonly log?: ((line: string) => void) | undefined;
-  /** For an estimate in those lines: the server names the size only afterwards. */
-  readonly likelyBytes?: number | undefined;
+  /** For an estimate in those lines: the server names the size only afterwards. It is called only in a long wait. */
+  readonly likelyBytes?: ((signal: AbortSignal) => Promise<number> | number) | undefined;
 }
 
 /**
@@ -64,7 +64,7 @@ export interface ReadOptions extends SnapshotLimits {
 export async function readSnapshot(
   server: OpenBaoNode,
   token: string,
-  { standby, lastDelivery, log, likelyBytes = 0, watchAt = server, ...limits }: ReadOptions,
+  { standby, lastDelivery, log, likelyBytes = () => 0, watchAt = server, ...limits }: ReadOptions,
   signal: AbortSignal,
 ): Promise<SnapshotStream> {
   const watchdog = new SnapshotWatchdog(server.address, watchedFor(watchAt, standby), limits, lastDelivery);
@@ -74,8 +74,8 @@ export async function readSnapshot(
     connection = await connectForSnapshot(server, stop, standby?.role);
     const opened = connection;
     const requested = withinQuota(() => opened.get(SNAPSHOT_PATH, { 'x-vault-token': token }), stop);
-    const wait = { step: 'the server prepares a snapshot', usualMs: usualDataMs(likelyBytes), log };
-    const response = await withWaitLogged(requested, wait);
+    const usualMs = async (ended: AbortSignal): Promise<number> => usualDataMs(await likelyBytes(ended));
+    const response = await withWaitLogged(requested, { step: 'the server prepares a snapshot', usualMs, log });
     await requireSnapshot(response, server.address);
     watchdog.begins(connection);
     return {

@@ -1,7 +1,6 @@
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import * as z from 'zod';
-import { allowedDataMs } from '../api/data-time.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { responseTo } from '../openbao/connection.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
@@ -73,8 +72,7 @@ export async function takeSandboxSnapshot(
   signal: AbortSignal,
   { bytes, log }: Pick<ReadOptions, 'log'> & { readonly bytes?: number } = {},
 ): Promise<AsyncIterable<Buffer>> {
-  const budget = SNAPSHOT_LIMITS.budget + allowedDataMs(bytes);
-  return (await readSnapshot(node, token, { ...SNAPSHOT_LIMITS, budget, log, likelyBytes: bytes }, signal)).chunks;
+  return (await readSnapshot(node, token, { ...SNAPSHOT_LIMITS, log, likelyBytes: () => bytes ?? 0 }, signal)).chunks;
 }
 
 /**

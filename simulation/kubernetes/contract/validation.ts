@@ -64,7 +64,7 @@ export const VALIDATION: Scenarios = {
   ) {
     const { client } = stage;
     const more = { deletionPolicy: 'Delete', backup: { target: { bucket: 'backups' } } };
-    expect(await client.apply(OpenBaoClusters, clusterOf(stage, more))).toHaveProperty('spec.backup.timeout');
+    expect(await client.apply(OpenBaoClusters, clusterOf(stage, more))).toHaveProperty('spec.backup.timeZone');
     const cluster = await client.apply(OpenBaoClusters, clusterOf(stage));
     expect(cluster).toMatchObject({ metadata: { generation: 2 }, spec: { deletionPolicy: 'Retain' } });
     expect(cluster).not.toHaveProperty('spec.backup');

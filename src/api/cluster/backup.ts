@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defaultTimeout } from '../data-time.ts';
 import { retentionSchema } from '../retention.ts';
 import { duration, nonEmptyText, resources, secretRef, shaped, textMap, withRules } from '../schema.ts';
 import { bucketSchema } from './bucket.ts';
@@ -78,7 +79,9 @@ export const backupSchema = withRules(
     retention: retentionSchema.default({}).describe('When to delete old backups. Without it, all are kept.'),
     notifySecretRef: notifySecretRef('backup'),
     copies: copiesSchema.optional().describe('Other stores that each backup is copied to afterwards.'),
-    timeout: duration('Maximum duration of a backup run.').default('1h'),
+    timeout: duration(
+      'Maximum duration of a backup run. The default is 1h, plus 10m for each GB of the latest backup.',
+    ).optional(),
     resources: resources('Resource requests and limits of the backup pod.'),
     serviceAccountAnnotations: textMap('Annotations of the ServiceAccount, for workload identity.'),
     podLabels: textMap('Labels of the backup pod, for workload identity.'),
@@ -116,3 +119,8 @@ export const backupSchema = withRules(
 
 /** `spec.backup` with all defaults filled in. */
 export type BackupSpec = z.output<typeof backupSchema>;
+
+/** The duration that a run may take, after a backup of this size. */
+export function backupTimeout({ timeout }: Pick<BackupSpec, 'timeout'>, bytes: number | undefined): string {
+  return timeout ?? defaultTimeout(bytes, 'backup');
+}

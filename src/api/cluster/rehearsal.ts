@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { allowedDataMs } from '../data-time.ts';
+import { defaultTimeout } from '../data-time.ts';
 import { type CelRule, duration, nonEmptyText, resources, secretRef, shaped, withRules } from '../schema.ts';
 import { copyName } from './copies.ts';
 import { notifySecretRef } from './notify.ts';
@@ -82,6 +82,5 @@ export const rehearsalRule: CelRule = {
 
 /** The duration that the rehearsal of a backup of this size may take. */
 export function rehearsalTimeout({ timeout }: Pick<RehearsalSpec, 'timeout'>, bytes: number | undefined): string {
-  const extraMinutes = allowedDataMs(bytes, 'rehearsal') / 60_000;
-  return timeout ?? (extraMinutes === 0 ? '1h' : `${60 + extraMinutes}m`);
+  return timeout ?? defaultTimeout(bytes, 'rehearsal');
 }

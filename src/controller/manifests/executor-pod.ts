@@ -1,4 +1,4 @@
-import type { BackupSpec } from '../../api/cluster/backup.ts';
+import { type BackupSpec, backupTimeout } from '../../api/cluster/backup.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { AWS_TOKEN_FILE, type GivenSetting } from '../../api/cluster/variables.ts';
 import { PERMIT, PERMIT_VARIABLES } from '../../api/permit.ts';
@@ -26,6 +26,8 @@ export interface ExecutorInput {
   readonly image: string;
   /** Audience of the projected token: OPENBAO_JWT_AUDIENCE of the operator. */
   readonly audience: string;
+  /** Size of the latest backup, as far as it is known. */
+  readonly bytes?: number | undefined;
   /** UID of the OpenBaoCluster. */
   readonly origin?: string;
   /** Key of a backup that the user has accepted despite a suspected data loss. */
@@ -86,7 +88,7 @@ const PERMIT_ENV: readonly Env[] = [
 export function executorJob(input: ExecutorInput, ...args: readonly string[]): JobSpec {
   const { names, backup, component = 'backup', extraMs = 0 } = input;
   const seconds = Math.ceil(
-    (parseDuration(backup.timeout, 'spec.backup.timeout') + extraMs + SHUTDOWN_GRACE_MS) / 1_000,
+    (parseDuration(backupTimeout(backup, input.bytes), 'spec.backup.timeout') + extraMs + SHUTDOWN_GRACE_MS) / 1_000,
   );
   return {
     backoffLimit: 0,
@@ -255,7 +257,7 @@ function environment(input: ExecutorInput): Env[] {
     ...retentionSettings(retention, backup.executorImage),
     acceptedBackup: accepted,
     takeOver: input.takesOver,
-    timeBudget: withoutDays(backup.timeout),
+    timeBudget: withoutDays(backupTimeout(backup, input.bytes)),
     reportFile: '/dev/termination-log',
   };
   const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== '');

@@ -22,8 +22,6 @@ type Mount = NonNullable<Container['volumeMounts']>[number];
 
 /** The input for a rehearsal. */
 export interface RehearsalJobInput extends ExecutorInput, SealInput {
-  /** Size of the latest backup, as far as it is known. */
-  readonly bytes?: number | undefined;
   /** Key of the older backup that the last rehearsal has read. */
   readonly verifiedLast?: string | undefined;
 }

@@ -4,9 +4,8 @@ import { isRefusal } from '../../kube/failure.ts';
 import { Job } from '../../kube/kinds.ts';
 import { isOwnedBy, keyOf, type Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { CLUSTER_UID, clusterNameIn, isLiveClusterOf, OpenBaoRestores } from '../../model/restores.ts';
+import { CLUSTER_UID, clusterNameIn, isLiveClusterOf, OpenBaoRestores, restoreJobName } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
-import { jobName } from './jobs.ts';
 
 type Restore = Stored<OpenBaoRestore>;
 
@@ -59,7 +58,7 @@ export async function hasLostCluster(
  * Deletes the Job that would replace the data. If the permissions have gone with the cluster, the next cluster does it.
  */
 export async function abandonJob({ client }: Operator, restore: Restore, signal: AbortSignal): Promise<void> {
-  const ref = { namespace: restore.metadata.namespace, name: jobName({ restore }, 'restore') };
+  const ref = { namespace: restore.metadata.namespace, name: restoreJobName(restore, 'restore') };
   try {
     const job = await client.get(Job, ref, signal);
     if (job !== undefined && isOwnedBy(restore, job)) await client.delete(Job, ref, { uid: job.metadata.uid }, signal);

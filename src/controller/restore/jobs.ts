@@ -6,6 +6,7 @@ import { controllerReference } from '../../kube/apply.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { labelsOf } from '../../model/names.ts';
+import { type JobPurpose, restoreJobName } from '../../model/restores.ts';
 import { executorInput, serverImage } from '../cluster/backup/objects.ts';
 import {
   asOfFlags,
@@ -21,18 +22,12 @@ import { mergingJobSpec, readingJobSpec } from '../manifests/rehearsal-cron-job.
 import { READ_MINUTES } from './audit.ts';
 import type { RestoreContext } from './context.ts';
 import { asksForLatest } from './doubts.ts';
-import type { JobPurpose } from './observed.ts';
 import { bytesToProvideFor, partialArguments } from './partial.ts';
 import { serversOf } from './servers.ts';
 import { tokenRef } from './token.ts';
 
 /** How pods log in to OpenBao. */
 type Login = Partial<Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretRef' | 'appRoleSecretRef'>>;
-
-/** Name of one of the Jobs of a restore. */
-export function jobName({ restore }: Pick<RestoreContext, 'restore'>, purpose: JobPurpose): string {
-  return `${restore.metadata.name}-${purpose}`;
-}
 
 /** The Job that finds the backup, and verifies it again. It has no access to OpenBao. */
 export function verifyBackupJob(ctx: RestoreContext): KubeManifest<Job> {
@@ -140,7 +135,7 @@ function jobOf(
   const { spec, component = 'restore', annotations } = job;
   return {
     metadata: {
-      name: jobName({ restore }, purpose),
+      name: restoreJobName(restore, purpose),
       namespace: names.namespace,
       labels: labelsOf(names.cluster, component),
       annotations,

@@ -4,16 +4,15 @@ import { mayRun, outcomeOf, podOf } from '../../health/job-outcome.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
 import { startProblemOf } from '../../model/members.ts';
 import { awaitsPermit } from '../../model/permit.ts';
-import { isInitRestore, isPlanOnly, restoresOf } from '../../model/restores.ts';
+import { isInitRestore, isPlanOnly, type JobPurpose, restoreJobName, restoresOf } from '../../model/restores.ts';
 import { storageHint } from '../manifests/network-policies.ts';
 import { readingJob } from '../model/backup-runs.ts';
 import { readUncachedPods } from '../model/uncached-pods.ts';
 import { auditAfterCheck, auditAfterReading, auditWaitOf } from './audit.ts';
 import { requireOriginal } from './binding.ts';
 import { requireOwned, type RestoreReadContext, timeInPhase } from './context.ts';
-import { jobName } from './jobs.ts';
 import type { Marked } from './members.ts';
-import type { JobPurpose, ObservedJob, RestoreObservation } from './observed.ts';
+import type { ObservedJob, RestoreObservation } from './observed.ts';
 import { requirePartialPossible } from './partial.ts';
 import { isOver, phaseOf } from './phases.ts';
 import { retiredKeyObstacle, rotationObstacle } from './seal-key.ts';
@@ -122,7 +121,7 @@ async function activeBackup(ctx: RestoreReadContext): Promise<string | undefined
   const { namespace, backup: name } = names;
   const cron = await operator.client.get(CronJob, { namespace, name }, signal);
   if (cron?.spec.jobTemplate.spec?.suspend === false) return whyNotPaused(ctx);
-  const backup = readingJob(ctx, jobName(ctx, 'snapshot'));
+  const backup = readingJob(ctx, restoreJobName(ctx.restore, 'snapshot'));
   return backup && `waiting for backup Job ${backup} to end`;
 }
 
@@ -139,7 +138,7 @@ function whyNotPaused({ cluster, names }: RestoreReadContext): string {
 /** One of the Jobs that do not change data. */
 async function observeJob(ctx: RestoreReadContext, purpose: JobPurpose): Promise<ObservedJob> {
   const { operator, names, restore, spec, signal } = ctx;
-  const name = jobName(ctx, purpose);
+  const name = restoreJobName(ctx.restore, purpose);
   const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
   if (job === undefined) return { name, isActive: false };
   requireOwned(restore, 'Job', job);
@@ -152,7 +151,7 @@ async function observeJob(ctx: RestoreReadContext, purpose: JobPurpose): Promise
 /** The one Job that may replace the data. Another one of its name does not count. */
 async function observeRun(ctx: RestoreReadContext): Promise<ObservedJob> {
   const { operator, names, restore, signal } = ctx;
-  const name = jobName(ctx, 'restore');
+  const name = restoreJobName(ctx.restore, 'restore');
   const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
   if (job !== undefined && job.metadata.uid === restore.status?.job?.uid) return describeJob(ctx, job);
   const isActive = operator.pods

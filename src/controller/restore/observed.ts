@@ -5,9 +5,7 @@ import type { JobOutcome } from '../../health/job-outcome.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Member } from '../../model/members.ts';
-
-/** What a Job of a restore is for; also the suffix of its name. */
-export type JobPurpose = 'check' | 'audit' | 'isolation' | 'plan' | 'snapshot' | 'restore';
+import { type JobPurpose } from '../../model/restores.ts';
 
 /** The current state of a Job of a restore. */
 export interface ObservedJob {

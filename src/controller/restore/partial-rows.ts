@@ -24,7 +24,7 @@ function whyFailed(seen: RestoreObservation): string {
 /** What the status keeps of the report; nothing for a whole restore. */
 export function partialStatus(seen: RestoreObservation): Pick<RestoreStatus, 'partial'> {
   const { summary, window } = resultIn(seen) ?? {};
-  return isPartial(seen) ? { partial: { ...seen.restore.status?.partial, summary, window } } : {};
+  return isPartial(seen) ? { partial: { summary, window } } : {};
 }
 
 const NOTHING_TO_RESTORE: Row = {

@@ -2,6 +2,7 @@
 import type { PartialSpec } from '../../api/restore.ts';
 import { SPACE_FACTOR } from '../../api/sandbox.ts';
 import { Failure } from '../../base/failure.ts';
+import { latestBackupBytes } from '../../health/history.ts';
 import { OWN_AUTH_PATH } from '../../model/backup-login.ts';
 import { asOfFlags, keyArgument, literalArgument } from '../cluster/backup/source-job.ts';
 import { OPERATOR_MOUNT, RECOVERY_MOUNT } from '../openbao/operator-login.ts';
@@ -50,6 +51,6 @@ export function partialArguments({ restore, wanted, spec }: RestoreReadContext, 
 
 /** The size of a backup whose rehearsal has room for a sandbox on the larger side, and for both snapshots. */
 export function bytesToProvideFor({ restore, cluster }: RestoreReadContext): number {
-  const [backup = 0, live = 0] = [restore.status?.partial?.bytes, cluster.status?.backup?.lastSuccess?.bytes];
+  const [backup = 0, live = 0] = [restore.status?.bytes, latestBackupBytes(cluster.status?.backup)];
   return Math.max(backup, live) + (backup + live) / SPACE_FACTOR;
 }

@@ -2,12 +2,12 @@ import { allowedDataMs } from '../../api/data-time.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { sentence, withoutStop } from '../../base/failure.ts';
 import type { JobOutcome } from '../../health/job-outcome.ts';
-import { clusterNameIn, type RestorePhase } from '../../model/restores.ts';
+import { clusterNameIn, type JobPurpose, type RestorePhase } from '../../model/restores.ts';
 import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notCheckedNote } from './audit-rows.ts';
 import { completedMessage } from './completed-message.ts';
 import { whyRefused } from './doubts.ts';
 import { fitIn, waivedIn, whyUnfit } from './fit.ts';
-import type { JobPurpose, RestoreObservation } from './observed.ts';
+import type { RestoreObservation } from './observed.ts';
 import { PARTIAL_ENDS, PARTIAL_PLANNED, PARTIAL_UNCHANGED, partialStatus } from './partial-rows.ts';
 import { type Row, START_TIMEOUT_MS, type VerifiedBackup } from './row.ts';
 
@@ -61,7 +61,7 @@ const blocked = (seen: RestoreObservation): boolean => obstacleIn(seen) !== unde
 const reportOf = ({ job }: RestoreObservation): JobOutcome['report'] => job?.outcome?.report;
 const verifiedBackup = (seen: RestoreObservation): VerifiedBackup => {
   const { key, bytes, sealKeyId, rootSealKeyId, sealType } = reportOf(seen)?.verified ?? {};
-  if (seen.wanted?.partial) return { key, bytes, partial: { bytes } };
+  if (seen.wanted?.partial) return { key, bytes };
   const fit = fitIn(seen);
   return {
     key,

@@ -1,9 +1,10 @@
 import { Gauge, type Registry } from 'prom-client';
+import { backupTimeout } from '../../api/cluster/backup.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { clusterSpecSchema } from '../../api/cluster/spec.ts';
 import { CLUSTER_METRICS, type MetricText } from '../../api/metrics.ts';
 import { isFailing } from '../../health/copies.ts';
-import { type BackupStatus, failedRuns } from '../../health/history.ts';
+import { type BackupStatus, failedRuns, latestBackupBytes } from '../../health/history.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
 import { lateFrom, timesOf } from '../../health/schedule.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -107,5 +108,6 @@ function overdue(cluster: Cluster, now: Date): number | undefined {
   // The status is not updated while every reconcile of the cluster fails.
   const { dueSince } = timesOf(backup, status, now);
   if (dueSince === undefined) return 0;
-  return Math.max(0, (now.getTime() - lateFrom(dueSince, backup.timeout).getTime()) / 1_000);
+  const timeout = backupTimeout(backup, latestBackupBytes(status));
+  return Math.max(0, (now.getTime() - lateFrom(dueSince, timeout).getTime()) / 1_000);
 }

@@ -7,6 +7,7 @@ export function snapshotLimits(settings: Settings): SnapshotLimits {
   return {
     ...standard,
     budget: settings.timeBudget ?? standard.budget,
+    budgetGrows: settings.timeBudget === undefined,
     healthSilence: settings.healthSilence ?? standard.healthSilence,
     stall: settings.stall ?? standard.stall,
     floorRate: settings.minRate ?? standard.floorRate,

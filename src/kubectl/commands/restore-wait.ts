@@ -5,7 +5,7 @@ import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
-import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { hasEnded, OpenBaoRestores, restoreJobName } from '../../model/restores.ts';
 import { type Access } from '../connection/access.ts';
 import { withProgressOf } from '../jobs/relay-progress.ts';
 import { type CommandProgress, warnIfInterrupted } from '../jobs/wait-for-job.ts';
@@ -54,11 +54,12 @@ export function pollRestore(
 }
 
 /** The Job that reads or writes a whole backup at this point of a restore. */
-function longJobOf({ metadata: { name }, spec, status }: Stored<OpenBaoRestore>): string | undefined {
-  if (status?.phase === 'Restoring') return `${name}-restore`;
+function longJobOf(restore: Stored<OpenBaoRestore>): string | undefined {
+  const { spec, status } = restore;
+  if (status?.phase === 'Restoring') return restoreJobName(restore, 'restore');
   if (status?.phase !== 'Preparing') return undefined;
-  if (status.key === undefined) return `${name}-check`;
-  return `${name}-${spec?.partial?.dryRun === true ? 'plan' : 'snapshot'}`;
+  if (status.key === undefined) return restoreJobName(restore, 'check');
+  return restoreJobName(restore, spec?.partial?.dryRun === true ? 'plan' : 'snapshot');
 }
 
 async function followRestore(

@@ -7,6 +7,7 @@ import { SETTINGS } from '../../api/settings.ts';
 import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import { note } from '../../base/words.ts';
+import { latestBackupBytes } from '../../health/history.ts';
 import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest, Stored } from '../../kube/object.ts';
@@ -63,7 +64,7 @@ export async function execInSandboxPod(
   const cronJob = await findRehearsalCronJob(access, cluster);
   // The name of a Job has at most 63 characters.
   const name = `${cluster.metadata.name.slice(0, 44)}-recover-${stampOf(new Date())}`;
-  const seconds = DEADLINE_SECONDS + allowedDataMs(cluster.status?.backup?.lastSuccess?.bytes, 'rehearsal') / 1_000;
+  const seconds = DEADLINE_SECONDS + allowedDataMs(latestBackupBytes(cluster.status?.backup), 'rehearsal') / 1_000;
   const idle = adHocJob(cronJob, name, seconds, { command: IDLE, args: [] });
   const manifest = sandbox === true ? withSandbox(idle) : idle;
   const spec = nextImage && manifest.spec ? withNextProgram(manifest.spec, nextImage) : manifest.spec;

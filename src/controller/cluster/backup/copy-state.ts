@@ -1,6 +1,6 @@
 import { acceptanceOffer, remarkOnKeepLostFor } from '../../../advice/acceptance.ts';
 import { type Advice, conditionMessage } from '../../../advice/advice.ts';
-import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import { type BackupSpec, backupTimeout } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
 import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
@@ -8,7 +8,7 @@ import { isSameLocation } from '../../../api/target-location.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import { withStorageHint } from '../../../health/conditions.ts';
 import { BACKUP_COPIED, type CopyStatus, isFailing } from '../../../health/copies.ts';
-import type { BackupStatus } from '../../../health/history.ts';
+import { type BackupStatus, latestBackupBytes } from '../../../health/history.ts';
 import { lateFrom } from '../../../health/schedule.ts';
 import { storageBlocked, storageHint } from '../../manifests/network-policies.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -62,7 +62,8 @@ export function copyState(
   if (problem !== undefined) return problem;
   const { dueSince, copiedUpTo, latest } = history;
   const has = latest === undefined ? 'it has no backup' : `its latest backup is ${latest.key}`;
-  if (dueSince !== undefined && lateFrom(dueSince, observed.spec.timeout) < ctx.operator.now())
+  const timeout = backupTimeout(observed.spec, latestBackupBytes(ctx.cluster.status?.backup));
+  if (dueSince !== undefined && lateFrom(dueSince, timeout) < ctx.operator.now())
     return {
       reason: 'CopyBehind',
       message: `a backup has been waiting to be copied since ${dueSince}; ${has}`,

@@ -1,5 +1,6 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { usingCopy } from '../../../health/copies.ts';
+import { latestBackupBytes } from '../../../health/history.ts';
 import { scheduleProblem } from '../../../health/schedule.ts';
 import { type Desired, desired } from '../../../kube/apply.ts';
 import { CronJob, ServiceAccount } from '../../../kube/kinds.ts';
@@ -21,6 +22,7 @@ export function executorInput({ operator, cluster, names, spec }: ReadContext, b
     backup,
     image: backup.executorImage ?? executorImage,
     audience,
+    bytes: latestBackupBytes(cluster.status?.backup),
     origin: cluster.metadata.uid,
     accepted: cluster.metadata.annotations?.[ACCEPTED],
   };
@@ -69,8 +71,6 @@ export function backupObjects(ctx: ReadContext, backupsSuspended: boolean): Back
 function rehearsalObjects(ctx: ReadContext, executor: ExecutorInput): Desired[] {
   const { rehearsal } = executor.backup;
   if (rehearsal === undefined) return [];
-  const { lastSuccess, recent = [], rehearsal: last } = ctx.cluster.status?.backup ?? {};
-  const { bytes } = lastSuccess ?? recent[0] ?? {};
   const { schedule, timeZone } = scheduleInForce(ctx, 'rehearsal', {
     ...executor.backup,
     schedule: rehearsal.schedule,
@@ -80,8 +80,7 @@ function rehearsalObjects(ctx: ReadContext, executor: ExecutorInput): Desired[] 
     backup: { ...usingCopy(executor.backup, rehearsal.copy, 'spec.backup.rehearsal.copy'), timeZone },
     rehearsal: { ...rehearsal, schedule },
     server: serverImage(ctx),
-    bytes,
-    verifiedLast: last?.older?.backup,
+    verifiedLast: ctx.cluster.status?.backup?.rehearsal?.older?.backup,
   };
   const account = rehearsalAccount(ctx.names, rehearsal);
   return [...(account ? [desired(ServiceAccount, account)] : []), desired(CronJob, rehearsalCronJob(input))];

@@ -163,7 +163,7 @@ async function tryBackup(input: Attempt): Promise<BackupResult> {
 
 /** Begins to read a snapshot of the cluster that a server has named. */
 type OpenSnapshot = (
-  known: Pick<SnapshotRequest, 'clusterId' | 'sealType' | 'lastDelivery'>,
+  known: Pick<SnapshotRequest, 'clusterId' | 'sealType' | 'lastDelivery' | 'likelyBytes'>,
   signal: AbortSignal,
 ) => Promise<SourcedSnapshot>;
 
@@ -177,7 +177,8 @@ async function storeBackup(input: Attempt, server: OpenBaoNode, openFrom: OpenSn
   const started = input.now();
   const key = objectKey({ ...repository.location, time: started, kind, clusterId });
   const lastDelivery = (): number => repository.lastDelivery;
-  const open = (stop: AbortSignal) => openFrom({ clusterId, sealType: seal.type, lastDelivery }, stop);
+  const likelyBytes = async (stop: AbortSignal) => (await repository.listObjects(stop)).snapshots.at(-1)?.bytes ?? 0;
+  const open = (stop: AbortSignal) => openFrom({ clusterId, sealType: seal.type, lastDelivery, likelyBytes }, stop);
   const { archive, stored, waited, leaderBlockedMs, source } = await uploadSnapshot({
     open,
     store: repository,

@@ -38,7 +38,7 @@ export async function takeFresh(input: PartialInput, session: LeaderSession, kno
   const requestedAt = now();
   await using resources = new AsyncDisposableStack();
   const read = async () =>
-    (await readSnapshot(leader, token, { ...limits, log, likelyBytes: input.facts.bytes }, signal)).chunks;
+    (await readSnapshot(leader, token, { ...limits, log, likelyBytes: () => input.facts.bytes }, signal)).chunks;
   // Only the first snapshot is followed by the backup and a sandbox.
   const spaceFor = (bytes: number): number =>
     bytes + (known === undefined ? input.facts.bytes + SPACE_FACTOR * bytes : 0);

@@ -7,6 +7,7 @@ import { allowedDataMs } from '../../../api/data-time.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
 import { words } from '../../../base/words.ts';
+import { latestBackupBytes } from '../../../health/history.ts';
 import { PersistentVolume, PersistentVolumeClaim, Pod, Service } from '../../../kube/kinds.ts';
 import { isOwnedBy, type Kind, type KubeObject, type Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
@@ -134,7 +135,7 @@ export async function untilRolledBack(
   const { name } = before.metadata;
   const hint = words`${commandForUser('status', { cluster: name })} shows what to do. Back up once it is ready.`;
   let [cluster, state] = [before, ''];
-  const timeoutMs = START_TIMEOUT_MS + allowedDataMs(before.status?.backup?.lastSuccess?.bytes, 'restore');
+  const timeoutMs = START_TIMEOUT_MS + allowedDataMs(latestBackupBytes(before.status?.backup), 'restore');
   const isDone = await waitUntil({ now: () => new Date(), sleep, signal }, timeoutMs, async () => {
     cluster = (await client.get(OpenBaoClusters, before.metadata, signal)) ?? cluster;
     const open = (['Initialized', 'Ready', 'BackupReady'] as const).find(
