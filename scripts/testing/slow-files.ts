@@ -34,6 +34,7 @@ export const SLOW_FILES: SlowFiles = {
   'simulation/tests/determinism.test.ts': 5,
 
   'integration/release/release.test.ts': 'gate',
+  'integration/partial/idle-server.test.ts': 4,
   'integration/sandbox/rehearse.test.ts': 1,
   'integration/executor/alarms.test.ts': 6,
   'integration/executor/machine.test.ts': 2,

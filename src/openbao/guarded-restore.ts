@@ -8,7 +8,7 @@ import { sleep } from '../base/time.ts';
 import { pinConnection } from './leader.ts';
 import type { OpenBaoNode } from './node.ts';
 import { mayBeApplied, type PostedSnapshot, type PostOptions, postUnmarked, withoutMarker } from './restore.ts';
-import { eraseMarker, leaveMarker } from './restore-marker.ts';
+import { eraseMarker, leaveMarker, type RestoreMarker } from './restore-marker.ts';
 
 /** A snapshot whose end can be held back. */
 export interface GuardedSnapshot {
@@ -19,12 +19,22 @@ export interface GuardedSnapshot {
   readonly index: number;
 }
 
-/** How it is sent. */
+/** Each of its checks gets the number of later entries, and throws to abort. */
+export interface WriteGuard {
+  /** Runs before the upload. */
+  readonly checkEarly: (laterEntries: number) => void;
+  /**
+   * A slow check, for the time in which the end is held back. It runs only if there are later entries.
+   * @returns the index up to which they have changed no data, if it has found one
+   */
+  readonly examine: (laterEntries: number, marker: RestoreMarker | undefined) => Promise<number | undefined>;
+  /** Runs as the last thing before the end. */
+  readonly checkLast: (laterEntries: number) => void;
+}
+
+/** How a snapshot is sent. */
 export interface GuardOptions extends PostOptions {
-  /** Gets the number of later entries, before the upload and as the last thing before its end. It throws to abort. */
-  readonly check: (laterEntries: number) => void;
-  /** A slower check, for the time in which the end is held back. It runs only if there are later entries. */
-  readonly checkLater: () => Promise<void>;
+  readonly guard: WriteGuard;
   readonly now: () => Date;
 }
 
@@ -42,6 +52,8 @@ export interface ReleasedSnapshot extends PostedSnapshot {
 const DRAIN_MS = 100;
 /** Another restore or a step-down waits for our upload, and all requests wait for that. So we give way soon. */
 const CHECK_TIMEOUT_MS = 3_000;
+/** The server's own write that follows our mark may come only during the first examination. */
+const EXAMINATIONS = 2;
 
 /** Despite its name, this index is the last of the log, with entries that are not committed yet. */
 const lastIndexSchema = z.object({ is_self: z.literal(true), raft_committed_index: z.int().positive() });
@@ -56,21 +68,24 @@ export async function postGuarded(
   snapshot: GuardedSnapshot,
   options: GuardOptions,
 ): Promise<ReleasedSnapshot> {
-  const { check, now, signal } = options;
-  check((await readLastIndex(leader, signal)) - snapshot.index);
+  const { guard, now, signal } = options;
+  guard.checkEarly((await readLastIndex(leader, signal)) - snapshot.index);
   // The mark is one entry of the log. So of two runs at once, at least one sees the other.
   const marker = await leaveMarker(leader, token, signal).catch(withoutMarker);
-  const expected = snapshot.index + (marker === undefined ? 0 : 1);
+  let expected = snapshot.index + (marker === undefined ? 0 : 1);
   let released: Pick<ReleasedSnapshot, 'checkedAt' | 'laterEntries'> | undefined;
   const beforeEnd = async (): Promise<void> => {
     await sleep(DRAIN_MS, signal);
-    const early = (await readLastIndex(leader, signal)) - expected;
-    check(early);
-    if (early !== 0) await options.checkLater();
+    for (let round = 0; round < EXAMINATIONS; round += 1) {
+      const later = (await readLastIndex(leader, signal)) - expected;
+      const unchangedUpTo = later === 0 ? undefined : await guard.examine(later, marker);
+      if (unchangedUpTo === undefined) break;
+      expected = unchangedUpTo;
+    }
     await withPinned(leader, signal, async (read) => {
       const checkedAt = now();
       const laterEntries = (await read()) - expected;
-      check(laterEntries);
+      guard.checkLast(laterEntries);
       released = { checkedAt, laterEntries };
     });
   };

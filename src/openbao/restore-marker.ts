@@ -56,6 +56,11 @@ export async function readMarker(
   }
 }
 
+/** Whether this is the key under which a snapshot has the mark. */
+export function isMarkerEntry({ mark }: RestoreMarker, key: string): boolean {
+  return key.endsWith(mark);
+}
+
 /** Removes a mark from data that was not replaced. */
 export async function eraseMarker(
   { token, mark }: RestoreMarker,

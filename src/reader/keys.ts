@@ -2,7 +2,7 @@
  * From the seal to an entry: the seal key decrypts the root key, that decrypts the keyring, and its keys decrypt all
  * other entries.
  */
-import { createSecretKey, type KeyObject } from 'node:crypto';
+import { createHash, createSecretKey, type KeyObject } from 'node:crypto';
 import * as z from 'zod';
 import { bytesField, dropFields, encodeField } from '../archive/protobuf.ts';
 import { parseJson } from '../base/json.ts';
@@ -35,6 +35,7 @@ const keySchema = z.base64().transform((text) => Buffer.from(text, 'base64'));
 export const aesKeySchema = keySchema.refine(({ length }) => length === KEY_BYTES);
 const rootKeyCopySchema = z.object({ Value: aesKeySchema });
 const keyringSchema = z.object({ Keys: z.array(z.object({ Term: z.int(), Value: aesKeySchema })) });
+const wholeKeyringSchema = z.looseObject({ Keys: z.array(z.looseObject({ Term: z.int() })) });
 
 /** Decrypts what a static or Shamir seal has encrypted; undefined if it was another key. */
 export function unseal(blob: Buffer, sealKey: Buffer): Buffer | undefined {
@@ -142,6 +143,20 @@ export class Keyring {
     const header = Buffer.alloc(HEADER_BYTES, BOUND);
     header.writeUInt32BE(term);
     return Buffer.concat([header, encryptGcm(secret, plaintext, Buffer.from(key, 'latin1'))]);
+  }
+
+  /**
+   * A digest of a value of {@link KEYRING} that stays the same when a server saves its counts of encryptions.
+   * @returns undefined if it is under another root key
+   */
+  digestWithoutCounts(value: Buffer): Buffer | undefined {
+    const stored = jsonIn(decryptEntry(this.#rootKey, KEYRING, value), wholeKeyringSchema);
+    if (stored === undefined) return undefined;
+    // A server writes the keys in any order.
+    const keys = stored.Keys.toSorted((one, other) => one.Term - other.Term).map((key) => ({ ...key, encryptions: 0 }));
+    return createHash('sha256')
+      .update(JSON.stringify({ ...stored, Keys: keys }))
+      .digest();
   }
 
   /** Whether it has all keys of another keyring. After a restore, two can have different keys under one term. */

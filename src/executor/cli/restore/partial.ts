@@ -15,13 +15,9 @@ import {
 } from '../../../recovery/views/describe-partial.ts';
 import { machineSettings } from '../../config/sandbox.ts';
 import { missingSetting } from '../../config/settings.ts';
-import {
-  type AppliedPartial,
-  applyPartial,
-  ClientsWrite,
-  planChanged,
-} from '../../operations/partial-restore/apply.ts';
+import { type AppliedPartial, applyPartial, planChanged } from '../../operations/partial-restore/apply.ts';
 import type { PartialInput } from '../../operations/partial-restore/input.ts';
+import { ClientsWrite } from '../../operations/partial-restore/later-writes.ts';
 import { type PreparedPartial, preparePartial } from '../../operations/partial-restore/prepare.ts';
 import { absenteeWarnings } from '../../operations/restore/absentees.ts';
 import { describeSides } from '../../operations/restore/plan.ts';
