@@ -310,7 +310,10 @@
 
 - id: last-copy/lost-write
   says: A partial restore takes no notice of a few later writes.
-  plant: { file: executor/operations/partial-restore/apply.ts, replace: 'entries > 0 &&', with: 'entries > 9 &&' }
+  plant:
+    file: executor/operations/partial-restore/later-writes.ts
+    replace: 'return { checkEarly, examine, checkLast };'
+    with: 'return { checkEarly() {}, async examine() {}, checkLast: (entries) => entries > 9 && checkLast(entries) };'
   history:
     site: servers
     seed: 1
