@@ -7,9 +7,11 @@ interface Surveyed {
   readonly survey: SnapshotSurvey;
 }
 
-const UNENCRYPTED: Pick<Keyring, 'decrypt' | 'encrypt' | 'includes'> = {
+const UNENCRYPTED: Pick<Keyring, 'decrypt' | 'encrypt' | 'digestWithoutCounts' | 'includes'> = {
   decrypt: (_key, value) => value,
   encrypt: (_key, plaintext) => plaintext,
+  // The fake's keyring has no counts of encryptions.
+  digestWithoutCounts: (value) => value,
   includes: () => true,
 };
 
