@@ -118,7 +118,7 @@ test('an upgrade with --reuse-values from a chart without a default version gets
   expect(await render('openbao.defaultVersion=null')).toBe(await render());
 });
 
-test('an upgrade with --reuse-values from any release keeps its default version, and otherwise gets the same as one without', () =>
+test('an upgrade with --reuse-values from any release keeps its default version and CPU request, and otherwise gets the same as one without', () =>
   inFolder(async (folder) => {
     const chart = await copyChart(folder);
     for (const release of RELEASES) {
@@ -126,11 +126,16 @@ test('an upgrade with --reuse-values from any release keeps its default version,
       // What Helm does then: the defaults of the new chart are not read.
       await cp(join(source.folder, 'chart/values.yaml'), join(chart, 'values.yaml'));
       const inCluster = '--api-versions=apps/v1/Deployment';
-      const { openbao } = parse(await readFile(join(chart, 'values.yaml'), 'utf8')) as {
+      const { openbao, controller } = parse(await readFile(join(chart, 'values.yaml'), 'utf8')) as {
         openbao?: { defaultVersion?: string };
+        controller: { resources: { requests: { cpu: string } } };
       };
-      const reused = `openbao.defaultVersion=${openbao?.defaultVersion ?? 'null'}`;
-      expect(await renderAs('bao', chart, inCluster)).toBe(await render(inCluster, reused));
+      // A template cannot distinguish an earlier default from the same value set by a user, so it must keep both.
+      const reused = [
+        `openbao.defaultVersion=${openbao?.defaultVersion ?? 'null'}`,
+        `controller.resources.requests.cpu=${controller.resources.requests.cpu}`,
+      ];
+      expect(await renderAs('bao', chart, inCluster)).toBe(await render(inCluster, ...reused));
     }
   }));
 
