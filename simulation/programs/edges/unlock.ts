@@ -7,12 +7,14 @@ interface Surveyed {
   readonly survey: SnapshotSurvey;
 }
 
-const UNENCRYPTED: Pick<Keyring, 'decrypt' | 'encrypt' | 'digestWithoutCounts' | 'includes'> = {
+/** It has every public method, so the type checker notices a new one although the private fields need a cast. */
+const UNENCRYPTED: Pick<Keyring, keyof Keyring> = {
   decrypt: (_key, value) => value,
   encrypt: (_key, plaintext) => plaintext,
   // The fake's keyring has no counts of encryptions.
   digestWithoutCounts: (value) => value,
   includes: () => true,
+  rootKeysWith: () => [],
 };
 
 /** Opens a backup. */
