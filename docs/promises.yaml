@@ -101,7 +101,7 @@ KEY-1: --as-of and source.asOf read a versioned S3 bucket as it was then, whatev
 KEY-2: Backups that vanish or are overwritten raise the condition BackupsIntact and an alert, unless retention or prune did it.
 KEY-3: check reports what protects the bucket, and prints policies with which backups cannot delete and stay green.
 KEY-4: The policies that check prints grant only the folder of their cluster, and all commands work with them.
-DRILL-1: A secret that was deleted before the latest backup comes back with the one command of docs/outage/disasters.md.
+DRILL-1: A secret that was deleted before the latest backup comes back with the one command that docs/outage/disasters.md leads to.
 DRILL-2: A deleted folder comes back with one command, and what was written since stays.
 DRILL-3: A disabled KV engine comes back with one command, with its secrets and its configuration.
 DRILL-4: A member whose volume is lost gets a new one, and all the data, with the command that status prints.

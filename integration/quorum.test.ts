@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { Network, type StartedTestContainer } from 'testcontainers';
 import { IMAGES } from '../emulators/images.ts';
-import { QUORUM_SECTION, readServerCommands } from '../scripts/docs/disasters.ts';
+import { examplesIn } from '../scripts/docs/examples.ts';
 import { describeArchive } from '../src/archive/manifest.ts';
 import { verifyStream } from '../src/archive/verify-stream.ts';
 import { authority } from '../src/base/testing/certificates.ts';
@@ -74,9 +74,9 @@ async function shell(name: string, script: string): Promise<string> {
   return output;
 }
 
-/** The `sh` blocks of the section for servers without the operator. */
-async function readManual() {
-  const blocks = (await readServerCommands()).get(QUORUM_SECTION) ?? [];
+/** The `sh` blocks of the page for servers without the operator. */
+function readManual() {
+  const blocks = examplesIn('docs/servers/quorum.md').map(({ script }) => script);
   expect(blocks).toHaveLength(5);
   const [status = '', survivor = '', other = '', peers = '', undo = ''] = blocks;
   return { status, survivor, other, peers, undo };
@@ -107,7 +107,7 @@ async function loseQuorum(secret: string) {
 async function expectRefusal(name: string, message: string, setUp = ''): Promise<void> {
   const look = () => shell(name, 'cat /tmp/pid; ls "$data" "$data/raft"');
   const before = await look();
-  await expect(shell(name, `${setUp}\n${(await readManual()).survivor}`)).rejects.toThrow(message);
+  await expect(shell(name, `${setUp}\n${readManual().survivor}`)).rejects.toThrow(message);
   expect(await look()).toBe(before);
 }
 
@@ -129,7 +129,7 @@ test('RESCUE-5: the manual refuses a blank list of servers', async () => {
 });
 
 test('RESCUE-5: the commands of the manual recover servers without the operator, with their last write', async () => {
-  const manual = await readManual();
+  const manual = readManual();
   const { index } = await loseQuorum('in no backup');
   expect(await shell(SURVIVOR, manual.status)).toMatch(new RegExp(`Raft Committed Index +${index}\n`));
 
@@ -152,14 +152,14 @@ test('RESCUE-5: the commands of the manual recover servers without the operator,
 
 test('the manual undoes that recovery', async () => {
   await onEach(NAMES, 'kill -9 "$(cat /tmp/pid)"');
-  await onEach(NAMES, `${(await readManual()).undo.trim()} && systemctl start openbao`);
+  await onEach(NAMES, `${readManual().undo.trim()} && systemctl start openbao`);
   await untilWhole();
   expect(await cluster().bao.secret('newest')).toBe('in no backup');
   expect(await cluster().bao.secret('later')).toBeUndefined();
 });
 
 test('the manual does not undo a recovery with a copy that a full disk has cut short', async () => {
-  const { survivor, undo } = await readManual();
+  const { survivor, undo } = readManual();
   const other = 'systemctl() { :; }; data=/tmp/full others=https://127.0.0.1:1';
   const sums = 'sha256sum "$data/vault.db" "$data/raft/raft.db"';
   const fill = 'mkdir -p "$data/raft"; echo log >"$data/raft/raft.db"; seq 100000 >"$data/vault.db"';
@@ -170,7 +170,7 @@ test('the manual does not undo a recovery with a copy that a full disk has cut s
 });
 
 test('the undo of the manual keeps the current data, and continues after an interruption', async () => {
-  const { undo } = await readManual();
+  const { undo } = readManual();
   const other = 'systemctl() { :; }; data=/tmp/undo';
   const fill = (folder: string, text: string) =>
     `mkdir -p "${folder}/raft"; echo ${text} | tee "${folder}/vault.db" >"${folder}/raft/raft.db"`;
@@ -182,7 +182,7 @@ test('the undo of the manual keeps the current data, and continues after an inte
 });
 
 test('the undo of the manual brings back no peers.json, which would split the cluster', async () => {
-  const { undo } = await readManual();
+  const { undo } = readManual();
   const setUp = 'systemctl() { :; }; data=/tmp/peers; mkdir -p "$data/before-rescue/raft"';
   const fill = 'cd "$data/before-rescue"; touch vault.db raft/raft.db raft/peers.json';
   await shell(SURVIVOR, `${setUp}; ${fill}; ${undo}`);
@@ -190,7 +190,7 @@ test('the undo of the manual brings back no peers.json, which would split the cl
 });
 
 test('the manual stops a server before it moves its data', async () => {
-  const { other, undo } = await readManual();
+  const { other, undo } = readManual();
   const setUp = 'data=/tmp/running; systemctl() { echo "$1" $(ls "$data" | grep vault.db) >&3; }';
   const fill = 'mkdir -p "$data/raft"; touch "$data/vault.db" "$data/raft/raft.db"';
   const calls = (block: string) => shell(SURVIVOR, `${setUp}; ${fill}; { ${block} } 3>&1 >/dev/null`);

@@ -1,11 +1,8 @@
-/**
- * Runs the commands of docs/servers/disasters.md as they stand there, on a terminal of a machine with its own server.
- */
+/** Runs the commands that docs/servers/disasters.md leads to, on a terminal of a machine with its own server. */
 import { randomBytes } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { LOGINS_SECTION, NO_LOGIN_SECTION, QUORUM_SECTION, readServerSections } from '../../scripts/docs/disasters.ts';
-import { examplesIn, linesNotPrinted } from '../../scripts/docs/examples.ts';
+import { type Example, linesNotPrinted, readPage } from '../../scripts/docs/examples.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import type { CommandResult } from '../sandbox/executor-container.ts';
@@ -15,10 +12,16 @@ import { MinioServer } from '../servers/minio.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { neverAborted, openFor } from '../stores/backups.ts';
-import { PAGE, PageMachine, PREPARATION, STORE_ENDPOINT, type Values } from './page-machine.ts';
+import {
+  LOGIN_PROOFS,
+  LOGINS_SECTION,
+  OUTAGE_EXAMPLES,
+  PageMachine,
+  PREPARATION_SECTION,
+  STORE_ENDPOINT,
+  type Values,
+} from './page-machine.ts';
 
-const SECTIONS = await readServerSections();
-const EXAMPLES = examplesIn('docs/servers/disasters.md');
 const SEAL_KEY = randomBytes(32).toString('hex');
 
 const folder = shared(() => Folder.start());
@@ -56,45 +59,42 @@ const onTerminal =
 
 /** Ends a restore as the page does. */
 async function proveLogins(): Promise<void> {
-  for (const block of PAGE.get(LOGINS_SECTION)?.slice(0, 2) ?? []) await onTerminal(block)();
+  for (const block of LOGIN_PROOFS) await onTerminal(block)();
   expect(await shell('cat journal; rm journal')).toContain('Backed up and verified');
 }
 
-/** Expects that a run of a block prints what the page shows below it, whether it succeeds or fails. */
-async function expectShownOutput(title: string, block: string, run: Promise<string>): Promise<void> {
-  const words = (script: string): string => script.replaceAll(/\s+/g, ' ').trim();
-  const fromTitle = EXAMPLES.slice(EXAMPLES.findIndex(({ section }) => section === title));
-  const example = fromTitle.find(({ script }) => words(script) === words(block));
-  if (example === undefined) throw new Error(`the page has no example with ${block}`);
-  const screen = stripVTControlCharacters(await run.catch(String));
-  expect(linesNotPrinted(example, screen)).toEqual([]);
-}
+const drilled = [PREPARATION_SECTION];
 
-const drilled: string[] = [];
+/** The text from a heading to the next one. */
+const textUnder = ({ page, section }: Example): string =>
+  readPage(page)
+    .split(/^#+ /m)
+    .find((text) => text.startsWith(`${section}\n`)) ?? '';
 
 /**
- * Declares the test of a section. It gets a function for each block, in the page's order, and fails unless it calls
+ * Declares the test of some sections. It gets a function for each of their blocks, in order, and fails unless it calls
  * all. The first run of each block has to print what the page shows. A section that restores has to end with both
  * logins.
  */
-function drill(title: string, outcome: string, play: (...blocks: RunBlock[]) => Promise<void>): void {
-  drilled.push(title);
-  const blocks = PAGE.get(title) ?? [];
-  const restores = blocks.some((block) => /backup-executor restore (?!.*--dry-run)/.test(block));
-  test(`${restores || title === LOGINS_SECTION ? 'LOGIN-1: ' : ''}${title}: ${outcome}`, async () => {
-    const left = new Set(blocks);
+function drill(titles: readonly string[], outcome: string, play: (...blocks: RunBlock[]) => Promise<void>): void {
+  drilled.push(...titles);
+  const examples = titles.flatMap((title) => OUTAGE_EXAMPLES.filter(({ section }) => section === title));
+  const restores = examples.filter(({ script }) => /backup-executor restore (?!.*--dry-run)/.test(script));
+  const provesLogins = restores.length > 0 || titles.includes(LOGINS_SECTION);
+  test(`${provesLogins ? 'LOGIN-1: ' : ''}${titles[0]}: ${outcome}`, async () => {
+    const left = new Set(examples);
     const tracked =
-      (block: string): RunBlock =>
+      (example: Example): RunBlock =>
       async (variables) => {
-        const run = onTerminal(block)(variables);
-        if (left.delete(block)) await expectShownOutput(title, block, run);
+        const run = onTerminal(example.script)(variables);
+        if (left.delete(example))
+          expect(linesNotPrinted(example, stripVTControlCharacters(await run.catch(String)))).toEqual([]);
         return run;
       };
-    await play(...blocks.map(tracked));
+    await play(...examples.map(tracked));
     expect([...left]).toEqual([]);
-    if (!restores) return;
-    expect(SECTIONS.get(title)).toContain('(#prove-both-logins)');
-    await proveLogins();
+    for (const example of restores) expect(textUnder(example)).toContain('#prove-both-logins)');
+    if (restores.length > 0) await proveLogins();
   });
 }
 
@@ -152,41 +152,45 @@ beforeEach(async () => {
   await put('secret/app/db', 'good');
 });
 
-drill('A secret is deleted', 'it comes back from an older backup, and nothing else changes', async (recover) => {
+drill(['A secret is deleted'], 'it comes back from an older backup, and nothing else changes', async (recover) => {
   await backUp();
   await bao.shell('bao kv metadata delete secret/app/db');
   await put('secret/app/other', 'newer');
   await backUp();
-  expect(await recover()).toMatch(/does not have this secret[^]*Type yes/);
+  expect(await recover()).toMatch(/does not have this secret[^]*Type yes[^]*version \d+ is back as version 1/);
   expect([await get('secret/app/db'), await get('secret/app/other')]).toEqual(['good', 'newer']);
 });
 
-drill('A folder or an engine is gone', 'the engine is enabled again, with its secrets', async (recover) => {
+drill(['A secrets engine is disabled'], 'the engine is enabled again, with its secrets', async (recover) => {
   await put('secret/mail/smtp', 'also-good');
   await backUp();
   await bao.shell('bao secrets disable secret');
-  await recover();
+  expect(await recover()).toMatch(/is gone, to be enabled[^]*--only=secret\/[^]*3 of 3 secrets written[^]*new UUID/);
   expect([await get('secret/app/db'), await get('secret/mail/smtp')]).toEqual(['good', 'also-good']);
 });
 
-drill('A bad change', 'a restore takes it back, and can be undone', async (list, restore, dryRun, undo) => {
-  await backUp();
-  const time = new Date().toISOString();
-  await put('secret/app/db', 'bad');
-  await backUp();
-  await put('secret/app/db', 'in-no-backup');
+drill(
+  ['Restore on servers', 'With a dry run', 'Undo a restore'],
+  'a restore takes it back, and can be undone',
+  async (list, restore, dryRun, undo) => {
+    await backUp();
+    const time = new Date().toISOString();
+    await put('secret/app/db', 'bad');
+    await backUp();
+    await put('secret/app/db', 'in-no-backup');
 
-  await list();
-  expect(await dryRun({ time })).toContain('secret/app/db');
-  expect(await get('secret/app/db')).toBe('in-no-backup');
+    expect(await list()).toContain('latest');
+    expect(await dryRun({ time })).toContain('secret/app/db');
+    expect(await get('secret/app/db')).toBe('in-no-backup');
 
-  const screen = await restore({ time });
-  expect(await get('secret/app/db')).toBe('good');
-  await undo({ backup: /to undo:\s+backup-executor restore (\S+)/.exec(screen)?.[1] ?? '' });
-  expect(await get('secret/app/db')).toBe('in-no-backup');
-});
+    const screen = await restore({ time });
+    expect(await get('secret/app/db')).toBe('good');
+    await undo({ backup: /to undo:\s+backup-executor restore (\S+)/.exec(screen)?.[1] ?? '' });
+    expect(await get('secret/app/db')).toBe('in-no-backup');
+  },
+);
 
-drill('Restore from a script', 'the current data is backed up, and then replaced', async (restore) => {
+drill(['Restore from a script'], 'the current data is backed up, and then replaced', async (restore) => {
   await backUp();
   const time = new Date().toISOString();
   await put('secret/app/db', 'bad');
@@ -195,7 +199,7 @@ drill('Restore from a script', 'the current data is backed up, and then replaced
 });
 
 drill(
-  '`latest` is refused',
+  ['`latest` is refused'],
   'the comparison names the secret in which the candidates differ',
   async (showCandidates, compare) => {
     const { key: backup } = await backUp();
@@ -214,7 +218,7 @@ drill(
   },
 );
 
-drill('Retention is held', 'accepting the newest backup ends the hold for good', async (list, accept) => {
+drill(['Retention is held on servers'], 'accepting the newest backup ends the hold for good', async (list, accept) => {
   await bao.shell('bao secrets enable -path=old kv');
   for (const name of ['a', 'b', 'c']) await put(`old/${name}`, 'obsolete');
   await backUp();
@@ -226,16 +230,16 @@ drill('Retention is held', 'accepting the newest backup ends the hold for good',
   expect((await backUp()).held).toBeUndefined();
 });
 
-drill('Backups have stopped', 'the commands fail until the cause is fixed, and then back up', async (retry) => {
+drill(['Backups have stopped'], 'the commands fail until the cause is fixed, and then back up', async (retry) => {
   await configure('/etc/backup-executor.yaml', 'mistyped');
-  await expect(retry()).rejects.toThrow('ended with 23');
+  await expect(retry()).rejects.toThrow(/ended with 23[^]*FAILED.*store: write: s3:\/\/mistyped/);
   await configure('/etc/backup-executor.yaml', bucket);
   await retry();
   await shell('backup-executor recover secret/app/db --seal-file=/etc/openbao/openbao.hcl --file=found.json');
   expect(JSON.parse(await shell('cat found.json'))).toEqual({ value: 'good' });
 });
 
-drill('The bucket is emptied', 'the data comes back from its versions', async (restore) => {
+drill(['The bucket is emptied'], 'the data comes back from its versions', async (restore) => {
   await backUp();
   const time = new Date().toISOString();
   await put('secret/app/db', 'bad');
@@ -244,7 +248,7 @@ drill('The bucket is emptied', 'the data comes back from its versions', async (r
   expect(await get('secret/app/db')).toBe('good');
 });
 
-drill('The store is gone', 'the data comes back from the copy', async (restore) => {
+drill(['The store is gone'], 'the data comes back from the copy', async (restore) => {
   const offsite = { provider: 'file', bucket: '/var/tmp/offsite' };
   const cluster = {
     address: bao.address,
@@ -263,7 +267,7 @@ drill('The store is gone', 'the data comes back from the copy', async (restore) 
 });
 
 drill(
-  LOGINS_SECTION,
+  [LOGINS_SECTION, 'Replace the token for backups'],
   'a token for backups that is expired or missing in the restored data is found, and replaced',
   async (asAdministrator, runService, replaceToken) => {
     const period = 20;
@@ -279,7 +283,7 @@ drill(
     const restoreAndRepair = async (): Promise<void> => {
       const printed = await shell(`backup-executor restore ${key}`);
       expect(printed).toContain('The token that restored is still valid');
-      expect(printed).toContain(PAGE.get(LOGINS_SECTION)?.[1]?.trim());
+      expect(printed).toContain(LOGIN_PROOFS[1]?.trim());
       await asAdministrator();
       await backUp();
       await expect(runService()).rejects.toThrow('ended with 1');
@@ -293,15 +297,13 @@ drill(
   },
 );
 
-test('each section with commands has a drill, here, in no-login.test.ts or in integration/quorum.test.ts', () => {
-  const [introduction, ...sections] = [...PAGE].filter(([, blocks]) => blocks.length > 0);
-  expect(introduction?.[1]).toEqual([PREPARATION]);
-  expect(sections.map(([title]) => title).sort()).toEqual([...drilled, NO_LOGIN_SECTION, QUORUM_SECTION].sort());
+test('each section with commands has a drill', () => {
+  expect(new Set(OUTAGE_EXAMPLES.map(({ section }) => section))).toEqual(new Set(drilled));
 });
 
 // The last one, since it ends the server of the others.
 drill(
-  'All servers are lost',
+  ['All servers are lost', 'The backups are from the operator'],
   'bucket and seal key bring secrets and logins to a new server, whose backups continue',
   async (list, restore, extractKey) => {
     await backUp();

@@ -15,7 +15,6 @@ import { until } from '../servers/until.ts';
 import { neverAborted, openFor } from '../stores/backups.ts';
 import { PageMachine, type Values } from './page-machine.ts';
 
-const BACKUPS = 'docs/back-up/backups.md';
 const CHOOSING = 'docs/reference/choosing-a-backup.md';
 const OPENING = 'docs/reference/opening-a-backup.md';
 const PROTECT = 'docs/back-up/protect-backups.md';
@@ -70,10 +69,16 @@ async function type(page: string, section: string, typing: Typing = {}): Promise
   return screen;
 }
 
+/** Runs a command that the manual does not show, and expects its exit code. */
+async function execute(line: string, exitCode = 0): Promise<string> {
+  const screen = await onScreen(`backup-executor ${line} --config bao.yaml`);
+  expect(screen).toMatch(new RegExp(`exit code ${exitCode}$`));
+  return screen;
+}
+
 const backupIn = (screen: string): string => /Backed up and verified: (\S+)/.exec(screen)?.[1] ?? '';
 
-const backUp = async (): Promise<string> =>
-  backupIn(await onScreen('backup-executor backup --config bao.yaml --kind=scheduled'));
+const backUp = async (): Promise<string> => backupIn(await execute('backup --kind=scheduled'));
 
 /** Waits for the next whole second, and returns it as the manual writes times. */
 async function nextSecond(): Promise<string> {
@@ -106,12 +111,12 @@ beforeAll(async () => {
 });
 
 test('backups are checked, made and listed', async () => {
-  await type(BACKUPS, 'Without Kubernetes');
-  first.push(backupIn(await type(BACKUPS, 'Without Kubernetes')), await backUp(), await backUp());
+  expect(await execute('check')).toMatch(/a delete marker hides the object[^]*versions, but no lock/);
+  first.push(backupIn(await execute('backup')), await backUp(), await backUp());
   times.push(await nextSecond());
   first.push(await backUp(), await backUp());
   times.push(await nextSecond());
-  await type(BACKUPS, 'Without Kubernetes');
+  expect(await execute('list')).toMatch(new RegExp(`${first.map(shortId).join('[^]*')}.*latest`));
   expect(await type(STORES, 'Test the bucket')).toContain(`arn:aws:s3:::${BUCKET}/default/bao/*`);
   await type('docs/reference/failure-codes.md', 'Failure codes', { exitCode: 23 });
 });
@@ -166,19 +171,29 @@ test('one verification marks a damaged backup of a copy', async () => {
 });
 
 test('a disabled engine opens a break, which one acceptance ends', async () => {
-  const lacking = backupIn(await type(CHOOSING, 'An example', { env: { BAO_ADDR: bao.address } }));
-  await type(CHOOSING, 'An example', { args: [first[4] ?? '', lacking].map(shortId) });
-  await type(CHOOSING, 'Candidates', { exitCode: 2 });
-  expect(await type(CHOOSING, 'Accept a backup', { args: [lacking] })).not.toContain('held');
-  expect(await onScreen('backup-executor list --config bao.yaml')).not.toContain('held');
+  await bao.shell('bao secrets disable payments');
+  const held = await execute('backup');
+  expect(held).toMatch(/Retention is held[^]*KV 2 engine with 3 secrets[^]*--only-missing[^]*accepted-backup/);
+  const lacking = backupIn(held);
+  const [older, newer] = [first[4] ?? '', lacking].map(shortId);
+  expect(await execute(`compare ${older} ${newer} --seal-file=/etc/openbao/openbao.hcl`)).toMatch(
+    /- payments\/ \(UUID[^]*- payments\/bank[^]*- payments\/cards[^]*- payments\/invoices/,
+  );
+  expect(await execute('restore --dry-run', 2)).toMatch(
+    new RegExp(`latest is refused[^]*restore ${newer} --dry-run[^]*the last backup with[^]*restore ${older} --dry-run`),
+  );
+  expect(await execute(`backup --accepted-backup=${lacking}`)).not.toContain('held');
+  expect(await execute('list')).not.toContain('held');
 });
 
 test('latest is refused after the restore of an older backup', async () => {
   const monday = await backUp();
   await bao.shell('bao kv put secret/team/db password=wrong');
   await backUp();
-  expect(await onScreen(`backup-executor restore ${monday} --config bao.yaml --yes`)).toMatch(/exit code 0$/);
-  await type(CHOOSING, 'Restores', { exitCode: 2 });
+  await execute(`restore ${monday} --yes`);
+  expect(await execute('restore --dry-run', 2)).toMatch(
+    new RegExp(`has since been restored[^]*Choose one of these 2 backups[^]*restore ${shortId(monday)} --dry-run`),
+  );
 });
 
 test('an emptied bucket is listed as it was', async () => {

@@ -1,7 +1,7 @@
-/** Runs the section of docs/servers/disasters.md for a user who has only recovery or unseal keys. */
+/** Runs docs/servers/login.md as a user who has only recovery or unseal keys. */
 import { randomBytes } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { LOGINS_SECTION, NO_LOGIN_SECTION, readServerSections } from '../../scripts/docs/disasters.ts';
+import { codeBlocksIn, examplesIn } from '../../scripts/docs/examples.ts';
 import { shellWord } from '../../src/base/shell.ts';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import { OwnServer } from '../sandbox/own-servers.ts';
@@ -9,11 +9,11 @@ import { Folder } from '../servers/folder.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
-import { PAGE, PageMachine } from './page-machine.ts';
+import { LOGIN_PROOFS, PageMachine } from './page-machine.ts';
 
-const SECTION = (await readServerSections()).get(NO_LOGIN_SECTION) ?? '';
+const PAGE = 'docs/servers/login.md';
 /** The page's line for the configuration of each program. */
-const [LISTENER_LINE = '', VAULT_LINE = ''] = [...SECTION.matchAll(/```hcl\n\s*(.+?)\s*```/gs)].map(([, line]) => line);
+const [LISTENER_LINE = '', VAULT_LINE = ''] = codeBlocksIn(PAGE, 'hcl').map((block) => block.trim());
 
 const STATIC_SEAL = `seal "static" { current_key_id = "one", current_key = "${randomBytes(32).toString('hex')}" }`;
 const TRANSIT_PORT = 8400;
@@ -47,8 +47,8 @@ describe.each<ServerProgram>(['bao', 'vault'])('%s', (program) => {
     return started;
   });
   const line = program === 'vault' ? VAULT_LINE : LISTENER_LINE;
-  const blocksOf = (title: string): string[] =>
-    (PAGE.get(title) ?? []).map((block) =>
+  const forProgram = (blocks: readonly string[]): string[] =>
+    blocks.map((block) =>
       program === 'bao' ? block : block.replace(/\bbao\b/g, 'vault').replaceAll('BAO_TOKEN', 'VAULT_TOKEN'),
     );
 
@@ -91,8 +91,8 @@ describe.each<ServerProgram>(['bao', 'vault'])('%s', (program) => {
   ])('LOGIN-2: %s keys lead to both logins, and leave no root token and no setting', async (kind, label, port) => {
     const seal = kind === 'unseal' ? '' : await autoSeal(machine(), program);
     await using server = await lockedOut(port, seal);
-    const [generate = '', ...repairAndRevoke] = blocksOf(NO_LOGIN_SECTION);
-    const proofs = blocksOf(LOGINS_SECTION).slice(0, 2);
+    const [generate = '', ...repairAndRevoke] = forProgram(examplesIn(PAGE).map(({ script }) => script));
+    const proofs = forProgram(LOGIN_PROOFS);
     const variables = { server: server.address, user: 'admin' };
     const run = (blocks: readonly string[], keys: readonly string[] = []): Promise<string> =>
       // A list that fails halfway ends no shell by itself.

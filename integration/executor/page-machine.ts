@@ -1,7 +1,7 @@
 /** A machine for the commands of docs/servers, with `backup-executor` and a stand-in for its systemd services. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readServerCommands } from '../../scripts/docs/disasters.ts';
+import { examplesIn, USER_PAGES } from '../../scripts/docs/examples.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { shellWord } from '../../src/base/shell.ts';
 import { EXECUTOR } from '../bundles.ts';
@@ -11,10 +11,22 @@ import type { ServerProgram } from '../servers/openbao.ts';
 import { KEYS } from '../servers/s3-server.ts';
 import { ENVIRONMENT_FILE, SYSTEMCTL } from './systemctl.ts';
 
-/** The `sh` blocks of the page, by the title of their section. */
-export const PAGE = await readServerCommands();
-/** The page's first block, which prepares the shell for all others. */
-export const [[PREPARATION = ''] = []] = PAGE.values();
+/** The examples of the manual for an outage of servers, in the order of each page. */
+export const OUTAGE_EXAMPLES = USER_PAGES.flatMap(examplesIn).filter(
+  ({ typedBy }) => typedBy === 'integration/executor/disasters.test.ts',
+);
+
+const scriptsUnder = (heading: string): string[] =>
+  OUTAGE_EXAMPLES.filter(({ section }) => section === heading).map(({ script }) => script);
+
+/** The heading of the block that prepares the shell for all others. */
+export const PREPARATION_SECTION = 'Disasters without Kubernetes';
+const [PREPARATION = ''] = scriptsUnder(PREPARATION_SECTION);
+
+/** The heading of the blocks that end each restore. */
+export const LOGINS_SECTION = 'Prove both logins';
+/** Those blocks: the login of an administrator, and a run of the service. */
+export const LOGIN_PROOFS = scriptsUnder(LOGINS_SECTION);
 
 const STORE_PORT = 9000;
 /** The address of the store on the machine, after {@link PageMachine.forwardStore}. */

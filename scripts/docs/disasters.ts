@@ -1,55 +1,41 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { type Example, examplesIn, parseExamples } from './examples.ts';
+/** Follows the tables of docs/outage/disasters.md to the commands, as a reader in an outage does. */
+import { dirname, join } from 'node:path';
+import { anchorOf, type Example, examplesIn, readPage } from './examples.ts';
 
-const SERVERS_PAGE = 'docs/servers/disasters.md';
+const TABLES = 'docs/outage/disasters.md';
 
 /** The folder whose tests type the disasters in Kubernetes, as the pages name it. */
 const DRILLS = 'integration/e2e/drills';
 
-/** A disaster in Kubernetes: an example that the manual assigns to the drills, one for each section. */
+/** A row of the tables: its title is the text of its link. */
+const ROW = /^\|[^|]+\| \[(?<title>.+?)\]\((?<path>[^#)]*)#?(?<anchor>[^)]*)\)/gm;
+
+/** A disaster in Kubernetes, with the example that its row leads to. */
 export interface Disaster extends Example {
+  readonly title: string;
   /** The number of its commands. */
   readonly commands: number;
 }
 
-/** Reads the disasters, in the order of the tables in docs/outage/disasters.md. */
-export function readDisasters(): Disaster[] {
-  return ['docs/outage/disasters.md', 'docs/outage/rebuild.md']
-    .flatMap(examplesIn)
-    .filter(({ typedBy }) => typedBy === DRILLS)
-    .map((example) => ({
-      ...example,
-      commands: example.script.replaceAll('\\\n', '').trim().split('\n').length,
-    }));
+/** Whether the manual assigns an example to the drills. */
+export const isForDrills = ({ typedBy }: Example): boolean => typedBy === DRILLS;
+
+/** The titles of all rows, also of those that lead to no commands. */
+export function disasterTitles(): string[] {
+  return [...readPage(TABLES).matchAll(ROW)].map(({ groups }) => groups?.title ?? '');
 }
 
 /**
- * The section of docs/servers/disasters.md whose commands need three machines: integration/quorum.test.ts runs them.
+ * Reads the example in the section that a row links to: the one for the drills, or else the first.
+ * @throws if there is no such row, or its section has no commands
  */
-export const QUORUM_SECTION = 'The quorum is lost';
-
-/** The section of that page which ends each restore. */
-export const LOGINS_SECTION = 'Prove both logins';
-
-/** The section of that page which integration/executor/no-login.test.ts runs. */
-export const NO_LOGIN_SECTION = 'No login works';
-
-/** Reads the text of docs/servers/disasters.md, by the title of the page or of each main section. */
-export async function readServerSections(): Promise<Map<string, string>> {
-  const page = await readFile(join(import.meta.dirname, '../..', SERVERS_PAGE), 'utf8');
-  const sections = page.split(/^##? /m).slice(1);
-  return new Map(sections.map((section) => [section.slice(0, section.indexOf('\n')), section]));
-}
-
-/** Reads the commands of each of {@link readServerSections}, except those that the page marks as not typed. */
-export async function readServerCommands(): Promise<Map<string, string[]>> {
-  return new Map(
-    [...(await readServerSections())].map(([title, section]) => [
-      title,
-      parseExamples(SERVERS_PAGE, section)
-        .filter(({ notTyped }) => notTyped === undefined)
-        .map(({ script }) => script),
-    ]),
-  );
+export function readDisaster(title: string): Disaster {
+  const row = [...readPage(TABLES).matchAll(ROW)].find(({ groups }) => groups?.title === title)?.groups;
+  if (row === undefined) throw new Error(`${TABLES} has no row "${title}"`);
+  const onPage = examplesIn(row.path ? join(dirname(TABLES), row.path) : TABLES);
+  const anchor = row.anchor === '' ? anchorOf(onPage[0]?.section ?? '') : row.anchor;
+  const inSection = onPage.filter(({ section }) => anchorOf(section) === anchor);
+  const example = inSection.find(isForDrills) ?? inSection[0];
+  if (example === undefined) throw new Error(`the row "${title}" of ${TABLES} leads to no commands`);
+  return { ...example, title, commands: example.script.replaceAll('\\\n', '').trim().split('\n').length };
 }

@@ -89,7 +89,16 @@ function addOutput(examples: Example[], section: string, shown: readonly string[
   if (last?.section === section && last.shown.length === 0) examples.splice(-1, 1, { ...last, shown });
 }
 
-const readPage = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
+/** The text of a page, given by its path in the project. */
+export const readPage = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
+
+/** What a link to a heading has after its `#`, as GitHub names it. */
+export function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-');
+}
 
 /** The examples of a page, given by its path in the project. */
 export function examplesIn(page: string): Example[] {

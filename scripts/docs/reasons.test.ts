@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { FAILURES } from '../../src/base/failure.ts';
 import { REPORT_LOST } from '../../src/health/job-outcome.ts';
+import { anchorOf } from './examples.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -14,14 +15,9 @@ const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 /** The pages that people read, by their paths. */
 const pages = globSync('{*,docs/**/*}.md', { cwd: ROOT });
 
-/** What a link to a page may lead to: its headings, as GitHub names them. */
+/** What a link to a page may lead to: its headings. */
 const headings = (page: string): string[] =>
-  [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, text = '']) =>
-    text
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-'),
-  );
+  [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, text = '']) => anchorOf(text));
 
 test('every link to a heading resolves', () => {
   const links = pages.flatMap((page) =>

@@ -62,7 +62,7 @@ export const CLUSTER_CONDITIONS = {
         'initialization starts over with an empty volume.',
       DataMissing:
         'The volumes of all members were lost. Recover them, or ' +
-        '[rebuild the cluster from a backup](../outage/disasters.md#all-volumes-are-lost).',
+        '[rebuild the cluster from a backup](../outage/rebuild.md#all-volumes-are-lost).',
       QuorumLost:
         'Most members have lost their data, so no leader can be elected. ' +
         'The message names the member that still has it. Delete no ' +

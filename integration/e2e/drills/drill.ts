@@ -2,7 +2,7 @@ import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { expect } from '@jest/globals';
 import { VERSIONS } from '../../../emulators/versions.ts';
-import { readDisasters } from '../../../scripts/docs/disasters.ts';
+import { readDisaster } from '../../../scripts/docs/disasters.ts';
 import { type Example, linesNotPrinted } from '../../../scripts/docs/examples.ts';
 import { shellWord } from '../../../src/base/shell.ts';
 import { type Differences, typeExample } from '../harness/manual.ts';
@@ -32,9 +32,8 @@ export const CONFIRMATIONS = [
 ] as const;
 
 /**
- * Runs the commands of a section of docs/outage/disasters.md as they stand there, verifies the result, and records the
- * time.
- * @param title the heading of the section
+ * Runs the commands that a row of docs/outage/disasters.md leads to, verifies the result, and records the time.
+ * @param title the text of the row's link
  * @returns what the commands have printed
  */
 export async function drill(terminal: Terminal, title: string, options: DrillOptions): Promise<string> {
@@ -57,8 +56,7 @@ export async function runSection(
   title: string,
   options: Omit<DrillOptions, 'verify'>,
 ): Promise<{ readonly commands: number; readonly output: string }> {
-  const disaster = readDisasters().find(({ section }) => section === title);
-  if (disaster === undefined) throw new Error(`docs/outage/disasters.md has no section "${title}" with commands`);
+  const disaster = readDisaster(title);
   const { script, diagnosis } = await diagnose(terminal, disaster.script, options.repair);
   const { code, output } = await terminal.type(script, { replies: CONFIRMATIONS, ...options });
   if (code !== 0) throw new Error(`the commands of "${title}" ended with ${code}:\n${output}`);

@@ -79,7 +79,7 @@ beforeAll(async () => {
 
 test('the plugin shows a healthy cluster, and writes a report and a recovery card', async () => {
   await plugin('kubectl plugin');
-  await plugin('Commands');
+  expect(await terminal().type('kubectl openbao --help')).toEqual(succeeds('show members, seal, backups'));
   await plugin('Status and reports');
   await plugin('Bug reports');
   await plugin('Recovery card');

@@ -18,7 +18,6 @@ import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
 
 const BACKUPS = 'docs/back-up/backups.md';
-const CHOOSING = 'docs/reference/choosing-a-backup.md';
 const FAILURE_CODES = 'docs/reference/failure-codes.md';
 const PROTECT = 'docs/back-up/protect-backups.md';
 const REHEARSALS = 'docs/back-up/rehearsals.md';
@@ -111,8 +110,13 @@ test('a disabled engine holds retention until the backup is accepted', async () 
   await asAdmin('bao secrets disable payments');
   await backUp();
   const { backup } = await untilStatus('is held', (status) => status.backup?.retentionHeld !== undefined);
-  await type(CHOOSING, 'In Kubernetes');
-  await type(CHOOSING, 'Accept a backup', { replace: { NAME: backup?.retentionHeld?.backup ?? '' } });
+  const annotation = `openbao.org/accepted-backup=${backup?.retentionHeld?.backup ?? ''}`;
+  const status = await terminal().type('kubectl openbao status');
+  expect(status.output).toMatch(
+    /needs attention[^]*Retention is held[^]*gives up:[^]*openbao compare[^]*--only-missing/,
+  );
+  expect(status).toEqual(succeeds(annotation));
+  await space().kubectl('annotate', '--overwrite', 'openbaocluster/bao', annotation);
   await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'False' });
 }, 300_000);
 
