@@ -20,9 +20,12 @@ export interface Disaster extends Example {
 /** Whether the manual assigns an example to the drills. */
 export const isForDrills = ({ typedBy }: Example): boolean => typedBy === DRILLS;
 
+const readRows = (): Partial<Record<string, string>>[] =>
+  [...readPage(TABLES).matchAll(ROW)].map(({ groups = {} }) => groups);
+
 /** The titles of all rows, also of those that lead to no commands. */
 export function disasterTitles(): string[] {
-  return [...readPage(TABLES).matchAll(ROW)].map(({ groups }) => groups?.title ?? '');
+  return readRows().map(({ title = '' }) => title);
 }
 
 /**
@@ -30,7 +33,7 @@ export function disasterTitles(): string[] {
  * @throws if there is no such row, or its section has no commands
  */
 export function readDisaster(title: string): Disaster {
-  const row = [...readPage(TABLES).matchAll(ROW)].find(({ groups }) => groups?.title === title)?.groups;
+  const row = readRows().find((other) => other.title === title);
   if (row === undefined) throw new Error(`${TABLES} has no row "${title}"`);
   const onPage = examplesIn(row.path ? join(dirname(TABLES), row.path) : TABLES);
   const anchor = row.anchor === '' ? anchorOf(onPage[0]?.section ?? '') : row.anchor;

@@ -1,10 +1,10 @@
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { appImages } from '../app-images.ts';
+import { readPage } from './examples.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
 /**
  * The names of local builds, without a registry before them. On Docker Hub, where Docker would look for them, they are
@@ -16,7 +16,7 @@ const LOCAL_NAME = new RegExp(
 
 /** The lines in the code blocks of the manual. */
 const COMMANDS = globSync(['*.md', 'chart/README.md', 'docs/**/*.md'], { cwd: ROOT })
-  .flatMap((file) => read(file).match(/```[^]*?```/g) ?? [])
+  .flatMap((file) => readPage(file).match(/```[^]*?```/g) ?? [])
   .flatMap((block) => block.replaceAll('\\\n', '').split('\n'));
 
 test('no program, template or sample has the name of a local build', () => {
@@ -28,8 +28,8 @@ test('no program, template or sample has the name of a local build', () => {
     },
   );
   expect(files).toContain('chart/templates/NOTES.txt');
-  expect(files.filter((file) => LOCAL_NAME.test(read(file)))).toEqual([]);
-  expect(read('chart/values.yaml')).toMatch(LOCAL_NAME);
+  expect(files.filter((file) => LOCAL_NAME.test(readPage(file)))).toEqual([]);
+  expect(readPage('chart/values.yaml')).toMatch(LOCAL_NAME);
 });
 
 test('no command of the manual has such a name, or pulls the images of a list that has them', () => {

@@ -1,27 +1,25 @@
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { FAILURES } from '../../src/base/failure.ts';
 import { REPORT_LOST } from '../../src/health/job-outcome.ts';
-import { anchorOf } from './examples.ts';
+import { anchorOf, readPage } from './examples.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
 /** Failure codes that the controller assigns to a run without a report. */
 const CODE = /code(?:: | = )'([a-z-]+)'/g;
 
-const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
-
 /** The pages that people read, by their paths. */
 const pages = globSync('{*,docs/**/*}.md', { cwd: ROOT });
 
 /** What a link to a page may lead to: its headings. */
 const headings = (page: string): string[] =>
-  [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, text = '']) => anchorOf(text));
+  [...readPage(page).matchAll(/^#+ (.*)$/gm)].map(([, text = '']) => anchorOf(text));
 
 test('every link to a heading resolves', () => {
   const links = pages.flatMap((page) =>
-    [...read(page).matchAll(/\]\(([^):]*)#([^)]+)\)/g)].map(([link, path = '', heading = '']) => ({
+    [...readPage(page).matchAll(/\]\(([^):]*)#([^)]+)\)/g)].map(([link, path = '', heading = '']) => ({
       ...{ link: `${page}: ${link}`, heading },
       target: path === '' ? page : join(dirname(page), path),
     })),
@@ -31,16 +29,18 @@ test('every link to a heading resolves', () => {
 });
 
 test('every section of the manual that a message names exists', () => {
-  const code = globSync('src/**/*.ts', { cwd: ROOT }).map(read).join('\n');
+  const code = globSync('src/**/*.ts', { cwd: ROOT }).map(readPage).join('\n');
   const named = [...code.matchAll(/manual[^"\n]* under \\?"(.*?)\\?"/g)];
   expect(named).not.toHaveLength(0);
-  const manual = globSync('docs/**/*.md', { cwd: ROOT }).map(read).join('\n');
+  const manual = globSync('docs/**/*.md', { cwd: ROOT }).map(readPage).join('\n');
   for (const [, section = ''] of named) expect(manual).toContain(`# ${section}\n`);
 });
 
 test('the page of failure codes has every cause of failure, and no other', () => {
-  const unreported = [...read('src/health/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
-  const rows = [...read('docs/reference/failure-codes.md').matchAll(/^- \*\*`([a-z-]+)`/gm)].map(([, code]) => code);
+  const unreported = [...readPage('src/health/job-failure.ts').matchAll(CODE)].map(([, code = '']) => code);
+  const rows = [...readPage('docs/reference/failure-codes.md').matchAll(/^- \*\*`([a-z-]+)`/gm)].map(
+    ([, code]) => code,
+  );
   expect(rows.sort()).toEqual([...new Set([...Object.keys(FAILURES), ...unreported, REPORT_LOST])].sort());
 });
 
@@ -56,7 +56,7 @@ const RELEASED_LINKS = [
 
 test('every page that a message prints exists, also those of released versions', () => {
   const files = globSync(['src/**/*.ts', 'chart/{templates,files}/*.*'], { cwd: ROOT });
-  const code = files.filter((file) => !file.endsWith('.test.ts')).map(read);
+  const code = files.filter((file) => !file.endsWith('.test.ts')).map(readPage);
   const printed = code.flatMap((text) => text.match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
   expect(printed.length).toBeGreaterThan(RELEASED_LINKS.length);
   for (const link of [...printed, ...RELEASED_LINKS]) {
