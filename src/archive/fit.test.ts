@@ -137,4 +137,8 @@ test('a backup from before a rekey needs force, and one with the seal of an old 
   const legacy = { ...own, product: 'vault', hasLegacySeal: true } as const;
   expect(answer(legacy, { ...own, product: 'openbao' })).toBe('LegacySeal');
   expect(answer(legacy, { ...own, product: 'vault' })).toBe(OWN);
+  expect(describeMisfit('LegacySeal', { backup: legacy, servers: own, force: '--force' })).toEqual({
+    message: 'has the Shamir seal of Vault before 1.3, which OpenBao cannot unseal',
+    hint: expect.stringContaining('Restore it into Vault, and rekey it there'),
+  });
 });

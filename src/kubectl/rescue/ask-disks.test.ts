@@ -37,7 +37,11 @@ test.each<[string, MemberState]>([
 ])('RESCUE-8: it stops if a new volume has the old data, with which the member %s', async (_how, state) => {
   const scene = new Scene([DEAD, {}, DEAD]);
   scene.startsAs = (name) => (name === 'bao-2' ? state : EMPTY);
-  await expect(scene.rescue(BOTH)).rejects.toThrow('bao-2: started with data');
+  const rescuing = scene.rescue(BOTH);
+  await expect(rescuing).rejects.toThrow('bao-2: started with data');
+  await expect(rescuing).rejects.toMatchObject({
+    hint: expect.stringContaining('Otherwise rename the folder on the storage, delete the pod'),
+  });
   expectNoRescue(scene);
 });
 
@@ -49,7 +53,7 @@ test.each([
   scene.startsAs = () => state;
   await expect(scene.rescue(BOTH)).rejects.toMatchObject({
     message: expect.stringMatching(`^${message}.*elect a leader of their own`),
-    hint: expect.stringMatching(/\n {2}rescue assumeEmpty$/),
+    hint: expect.stringMatching(/nodes and volumes, or rename their folders.*\n {2}rescue assumeEmpty$/),
   });
   expectNoRescue(scene);
 });

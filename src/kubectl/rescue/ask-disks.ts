@@ -69,6 +69,7 @@ function returnedFailure(members: readonly SurveyedMember[]): Failure {
       'The survivors were not restarted.',
       'Delete no claim and no PersistentVolume: the old and the new one may be the same folder.',
       words`If that data is intact, the cluster may recover by itself: see ${commandForUser('status', {})}.`,
+      'Otherwise rename the folder on the storage, delete the pod, and run this command again.',
       MANUAL,
     ),
   });
@@ -80,7 +81,8 @@ function unseenFailure(members: readonly SurveyedMember[], commands: Commands): 
     `${statesOf(members)}: these members may still start with their old data, and elect a leader of their own`,
     {
       hint:
-        'The survivors were not restarted. Let the members start, and run this command again. ' +
+        'The survivors were not restarted. Give the members nodes and volumes, ' +
+        'or rename their folders on the storage if they crash, and run this command again. ' +
         `${MANUAL} Only if your storage class ` +
         `gives every new claim an empty volume:\n  ${commands.rescueWith('assumeEmpty')}`,
     },

@@ -111,7 +111,7 @@ function adviceOnPeersFiles(members: readonly SurveyedMember[]): string {
   const names = blocked.map(({ name }) => name).join(' and ');
   return (
     `An invalid peers.json keeps a member sealed: first remove ${PATHS.data}/raft/peers.json from ${names}, ` +
-    'and see the manual under "When it refuses". '
+    `and delete the pod${blocked.length === 1 ? '' : 's'}. `
   );
 }
 

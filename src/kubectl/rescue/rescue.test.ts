@@ -120,7 +120,7 @@ describe('RESCUE-1: it changes nothing', () => {
       'with the remedy for a peers.json, before that of --lost',
       [DEAD, {}, { role: 'sealed', unreadyFor: 90, hasPeersFile: true }],
       {},
-      /first remove .openbao.data.raft.peers.json from bao-2, .*--lost=/,
+      /first remove .openbao.data.raft.peers.json from bao-2, and delete the pod\. .*--lost=/,
     ],
     [
       'after a single crash',

@@ -14,6 +14,12 @@ test.each([
   await expect(probeWith(result)).rejects.toThrow(message);
 });
 
+test('an image without a shell is refused with the way to one that has it', async () => {
+  await expect(probeWith({ output: 'lacks sh\n\n' })).rejects.toMatchObject({
+    hint: expect.stringContaining('Set spec.image to the default image of the same version, delete the pod'),
+  });
+});
+
 test('a member on a dead node is unreachable', async () => {
   const probe = await probeWith({ code: 1, errors: 'error: error dialing backend: no route to host\n' });
   expect(probe).toMatchObject({ role: 'unreachable', error: 'error dialing backend: no route to host' });

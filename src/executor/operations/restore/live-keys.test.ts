@@ -1,0 +1,36 @@
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { describeKeyChanges } from '../../../api/key-changes.ts';
+import { DEFAULT_SNAPSHOT_LIMITS } from '../../../openbao/limits.ts';
+import { ReplayServer } from '../../../openbao/testing/replay-server.ts';
+import { type LiveKeysInput, readLiveKeys } from './live-keys.ts';
+
+afterEach(() => void jest.restoreAllMocks());
+
+/** What the plan of a restore says about live keys that were not read. */
+async function planAbout({ logsInOnce }: Pick<LiveKeysInput, 'logsInOnce'>): Promise<string[]> {
+  await using server = await ReplayServer.start(() => ({ body: {} }));
+  const input: LiveKeysInput = {
+    cluster: { addresses: [server.address], timeout: 5_000 },
+    credentials: () => ({ kind: 'token', token: 's.token' }),
+    limits: DEFAULT_SNAPSHOT_LIMITS,
+    logsInOnce,
+    facts: { bytes: 0 },
+    signal: new AbortController().signal,
+  };
+  const sides = { backup: { clusterId: 'a', entries: new Map() }, live: { clusterId: 'a' } };
+  const { notCompared } = await readLiveKeys(input, sides);
+  return describeKeyChanges({ changes: [], notCompared });
+}
+
+test('a restore that may log in only once says why it has not compared the keys', async () => {
+  expect(await planAbout({ logsInOnce: true })).toEqual([
+    'The live keys were not compared: that takes a second login, which an AppRole may not allow.',
+  ]);
+});
+
+test('a restore continues without the live keys if no snapshot comes in time', async () => {
+  jest.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort());
+  expect(await planAbout({ logsInOnce: false })).toEqual([
+    expect.stringMatching(/^The live keys were not compared: the server sent no snapshot within /),
+  ]);
+});
