@@ -112,6 +112,7 @@ describe.each([
 
       expect(run).toEqual({ exitCode: 0, output: expect.stringMatching(/ 8 .*written/) });
       expect(run.output.includes('leads to a standby')).toBe(isStandby);
+      expect(run.output.includes("The leader's address is faster")).toBe(isStandby);
       expect(await look()).toEqual(NAMES);
     }
   });

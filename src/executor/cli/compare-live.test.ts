@@ -206,7 +206,7 @@ test('a snapshot that is refused, aborted or cut short shows no preview', async 
   const most = later(own).snapshot().subarray(0, -1_000);
   for (const [parts, code, message] of [
     [[new Failure('server-forbidden', 'denied')], 14, /live data cannot be read: denied\n.*\["read"\]/],
-    [[most, abortedRead('yielded', 'slow', 'Raise --stall.')], 16, /live: slow.*\nTry again/],
+    [[most, abortedRead('yielded', 'slow', 'Raise --stall.')], 16, /live: slow.*\nTry again.*compare the two backups/],
     [[most], 17, /live: /],
   ] as const)
     expect(await compare(own, parts, sealOf(own))).toMatchObject(fails(code, message));

@@ -5,6 +5,9 @@
 import type { RecoveredVersion } from '../../api/recovered.ts';
 import { UNPRINTABLE } from './paths.ts';
 
+/** Why a secret of KV version 2 that has no keys cannot go into version 1. */
+export const WITHOUT_KEYS = 'KV version 1 refuses a secret without keys';
+
 /** Why no request can have a relative name; undefined for an ordinary one. A folder's name ends in a slash. */
 export function whyUnaddressable(name: string): string | undefined {
   if (UNPRINTABLE.test(name)) return "OpenBao's API refuses a name with a tab or another unprintable character";
@@ -20,7 +23,7 @@ export function whyFileOnly(engine: 1 | 2, name: string, data: RecoveredVersion[
 }
 
 function whyNotInVersion1(keys: readonly string[]): string | undefined {
-  if (keys.length === 0) return 'KV version 1 refuses a secret without keys';
+  if (keys.length === 0) return WITHOUT_KEYS;
   const isError = keys.length === 1 && keys[0] === 'error';
   return isError ? 'KV version 1 fails every read of a secret whose only key is "error"' : undefined;
 }

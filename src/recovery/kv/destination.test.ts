@@ -3,6 +3,7 @@ import type { FolderSecret, RecoveredFolder } from '../../api/recovered-folder.t
 import { requireRecoverFlags } from '../common/flags.ts';
 import type { LivePath } from '../live/mounts.ts';
 import { destinationAt, findCollisions, fitTo } from './destination.ts';
+import { unreadableFailure } from './not-back.ts';
 
 const IN_KV = { namespace: 'team/', mount: 'kv/', engine: 2, mountId: 'own' } as const;
 const SECRET = { ...IN_KV, name: 'app/db', path: 'team/kv/app/db' };
@@ -96,4 +97,12 @@ test('the version of the destination decides which secrets can be written', () =
   const of1 = fitTo(of2, 1);
   expect(of1).toMatchObject({ secrets: [plain], unreadable: ['damaged', 'b', 'c', '\t'] });
   expect(fitTo({ ...of1, engine: 1 }, 2)).toEqual({ ...of2, engine: 1 });
+});
+
+test.each([
+  [{}, 'For secrets without keys, give --to an engine of version 2.'],
+  [{ error: 1 }, 'To get their values, add --file.'],
+])('a secret with the values %j is passed over in KV version 1, and the hint has a way to get it', (data, hint) => {
+  const folder = fitTo(folderWith({ secrets: [secret('a', data)] }), 1);
+  expect(unreadableFailure(folder, false, () => true)).toMatchObject({ exitCode: 15, hint });
 });

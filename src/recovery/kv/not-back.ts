@@ -3,7 +3,7 @@ import { Failure, Notice } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import { ANY_SECRET, BAO } from '../../printed/bao.ts';
 import { countSecrets, leadingNames, type MaySee } from '../common/names.ts';
-import { whyUnaddressable } from '../common/odd-names.ts';
+import { whyUnaddressable, WITHOUT_KEYS } from '../common/odd-names.ts';
 import { backupFlags, folderWarnings, unreadableByReason } from './describe-folder.ts';
 import type { UnrecoverableSecrets } from './folder-plan.ts';
 import type { ReplacedSecrets } from './replaced.ts';
@@ -39,7 +39,8 @@ export function unreadableFailure(folder: RecoveredFolder, isFile: boolean, mayS
   const reasons = groups.map(
     ({ reason, names }) => `${countSecrets(names.length)}${leadingNames(names, maySee)} (${reason})`,
   );
-  const hints = groups.map(({ isInFile, names }) => {
+  const hints = groups.map(({ reason, isInFile, names }) => {
+    if (reason === WITHOUT_KEYS) return 'For secrets without keys, give --to an engine of version 2.';
     if (isInFile) return 'To get their values, add --file.';
     return names.some(whyUnaddressable)
       ? 'A sandbox cannot read such names: use --file without --sandbox, with the latest executor.'

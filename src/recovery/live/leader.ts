@@ -104,7 +104,11 @@ export class LeaderNode implements LiveNode, Disposable {
     }
     // A server without high availability never calls itself the leader, and knows no other.
     if ((await this.#node.leadership(signal).catch(() => undefined))?.leaderAddress)
-      this.#surroundings.log(note(`${this.address} leads to a standby: each write waits until the standby shows it`));
+      this.#surroundings.log(
+        note(
+          `${this.address} leads to a standby: each write waits until it shows there. The leader's address is faster`,
+        ),
+      );
     return false;
   }
 
