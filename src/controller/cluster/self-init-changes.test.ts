@@ -21,6 +21,7 @@ test('requests that are added or changed after the initialization are named, wit
   const { fields, findings, events } = report(requests, initialized);
   expect(fields).toEqual(initialized);
   expect(findings).toMatchObject([{ status: 'False', message: expect.stringContaining('requests, b, c: no effect') }]);
+  expect(findings[0]?.message).toMatch(/Make the change with bao.* under "Locked out"$/);
   expect(events).toHaveLength(1);
   expect(report(requests, { ...fields, conditions: findings }).events).toEqual([]);
   expect(report([request('a')], { ...fields, conditions: findings }).findings).toMatchObject([{ status: 'True' }]);

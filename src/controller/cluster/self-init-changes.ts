@@ -34,7 +34,7 @@ export function reportSelfInit(
   const message =
     `spec.selfInit.requests, ${late.map(({ name }) => name).join(', ')}: no effect, ` +
     'because OpenBao was initialized before. Make the ' +
-    'change with bao, and remove them. If no person can log in, do as the manual shows under "Log in"';
+    'change with bao, and remove them. If no person can log in, do as the manual shows under "Locked out"';
   const event: EventDetails = {
     type: 'Warning',
     reason: 'SelfInitIgnored',

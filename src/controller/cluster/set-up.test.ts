@@ -85,7 +85,7 @@ test.each([
   const stalled = kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'Stalled');
   if (expected === undefined)
     expect(stalled?.message).toMatch(
-      /^spec.selfInit.requests, log-requests: .*sys\/audit\/stdout.*spec.configuration.audit/,
+      /^spec.selfInit.requests, log-requests: .*sys\/audit\/stdout.*spec.configuration.audit.*"Audit log"/,
     );
   else expect(stalled?.status).toBe('False');
 });

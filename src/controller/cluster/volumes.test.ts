@@ -75,7 +75,9 @@ test('a storage class that does not let volumes grow is reported with the volume
   const { kube, ctx } = growing();
   const refusal = KubeFailure.refused('patch', { code: 403, message: 'only dynamically provisioned' });
   Object.assign(kube.operator.client, { patch: () => Promise.reject(refusal) });
-  const message = expect.stringMatching(/^spec.storage.size: cannot expand data-bao-0 from 10Gi to 20Gi: /);
+  const message = expect.stringMatching(
+    /^spec.storage.size: cannot expand data-bao-0 from 10Gi to 20Gi: .*provisioned\. If .*, set the size back$/,
+  );
   expect(await growVolumes(ctx)).toEqual([{ type: 'Stalled', status: 'True', reason: 'StorageCannotGrow', message }]);
 });
 

@@ -1,6 +1,7 @@
 import { type ClusterStatus } from '../../api/cluster/status.ts';
 import { type VolumeField } from '../../api/cluster/storage.ts';
 import type { Finding } from '../../api/condition.ts';
+import { withoutStop } from '../../base/failure.ts';
 import { parseBytes } from '../../base/units.ts';
 import { matches } from '../../kube/apply.ts';
 import { KubeFailure } from '../../kube/failure.ts';
@@ -75,7 +76,9 @@ export async function growVolumes(ctx: ClusterContext): Promise<Finding[]> {
     } catch (error) {
       if (!(error instanceof KubeFailure) || error.retryable) throw error;
       const message =
-        `${field}: cannot expand ${claim.metadata.name} from ${sizeOf(claim) ?? ''} to ${size}: ` + error.message;
+        `${field}: cannot expand ${claim.metadata.name} from ${sizeOf(claim) ?? ''} to ${size}: ` +
+        `${withoutStop(error.message)}. ` +
+        'If its storage class cannot expand volumes, set the size back';
       return [{ type: 'Stalled', status: 'True', reason: 'StorageCannotGrow', message }];
     }
   }

@@ -135,7 +135,7 @@ function refuseAuditDevices({ selfInit, configuration }: ClusterSpec): void {
   throw new Failure(
     'config',
     `spec.selfInit.requests, ${request.name}: OpenBao does not accept audit devices by a request to ${request.path}`,
-    { hint: 'Declare the device in spec.configuration.audit, as the manual shows under "Change it".' },
+    { hint: 'Declare the device in spec.configuration.audit, as the manual shows under "Audit log".' },
   );
 }
 

@@ -89,6 +89,7 @@ test('new members that are abandoned are reported, with the generation of the sp
   const members = [0, 1, 2].map((ordinal) => member(ordinal, { current: true }));
   const { findings, status: after } = progressOf(members, { phase: phase('givenUp', 'no node fits') });
   expect(findings).toMatchObject([{ reason: 'RolledBack' }, { type: 'Stalled', status: 'True' }]);
+  expect(findings[0]?.message).toMatch(/no node fits.*still serving.*change the spec to retry/);
   expect(after).toMatchObject({ phase: 'RolledBack', failure: { generation: 7 } });
   const again = phase('rolledBack', after?.failure?.message ?? '');
   expect(progressOf(members, { phase: again, before: { upgrade: after } }).status).toBe(after);

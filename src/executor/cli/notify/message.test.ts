@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { ReportedResult } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { describeRun, isScheduled, type NotifiedRun, wasCancelled } from './message.ts';
+import { urlFailure } from './notify.ts';
 import { notificationRequest } from './request.ts';
 
 function runOf(result: object, settings: Settings = {}, more: Partial<NotifiedRun> = {}): NotifiedRun {
@@ -122,6 +123,17 @@ describe('the request', () => {
       expect(notificationRequest(`${url}/fail`, failure, url).url.href).toBe(`${url}/fail`);
     },
   );
+});
+
+test('one URL for success and failure of an unknown receiver is doubtful, until #status is added', () => {
+  const url = 'https://receiver.example.com/hook';
+  const problemOf = (failureUrl: string) =>
+    urlFailure('backup', 'failure', { BACKUP_SUCCESS_URL: url, BACKUP_FAILURE_URL: failureUrl });
+  const { isDoubt, failure } = problemOf(url) ?? {};
+  expect(isDoubt).toBe(true);
+  expect(failure?.message).toContain('a monitor that ignores the body records a failure as a success');
+  expect(failure?.hint).toMatch(/^Give another URL.* add #status/);
+  expect(problemOf(`${url}#status`)).toBeUndefined();
 });
 
 test('a command is in a message whole, or not at all', () => {
