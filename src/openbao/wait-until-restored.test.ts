@@ -39,3 +39,26 @@ test.each([
   );
   await expect(waiting).rejects.toThrow(`: ${program} operator unseal -address=${sealed.address}`);
 });
+
+test.each([
+  ['no leader', 1, /A common cause: the audit devices/],
+  ['a server that is stuck', 2, /restart it if it is stuck.*may have kept its old data/],
+])('a cluster that does not come back gets the next step for %s', async (_what, count, hint) => {
+  const body = {
+    initialized: true,
+    sealed: false,
+    version: '2.6.2',
+    cluster_id: 'one',
+    raft_applied_index: 7,
+    ha_enabled: true,
+    is_self: false,
+  };
+  await using replay = await ReplayServer.start(() => ({ body }));
+  await using broken = await ReplayServer.start(() => ({ status: 500, body: {} }));
+  const cluster = { addresses: [replay.address, broken.address].slice(0, count), timeout: 5_000 };
+  const options = { timeout: 0, signal: AbortSignal.timeout(60_000) };
+  await expect(waitUntilRestored(cluster, { marker: undefined }, options)).rejects.toMatchObject({
+    code: 'restore-unsettled',
+    hint: expect.stringMatching(hint),
+  });
+});

@@ -43,7 +43,7 @@ test('stops waiting for a sandbox whose setup keeps failing, quotes each error o
 
 test('the data is named as the cause only if the sandbox ran the program that made the backup', async () => {
   expect(await wait(await serverWith(attempt().repeat(3)), 'OpenBao 2.4.0')).toMatchObject({
-    hint: expect.stringContaining('the data is the likely cause'),
+    hint: expect.stringMatching(/the data is the likely cause.*keep them running/),
   });
 });
 

@@ -1,6 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { describeProtection } from '../../../api/describe-protection.ts';
 import { ObjectProtected } from '../../../stores/failures.ts';
+import { LISTING_LIMIT } from '../../../stores/s3/seaweedfs.ts';
 import { requireReadableClass, requireUsable } from '../../maintenance/maintenance.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../../testing/backups.ts';
 import { checkStore, latestFindings } from './store.ts';
@@ -34,4 +35,14 @@ test('an archived backup fails the run that made it, and is a warning of check',
 test("the limits of Azure's protection are named", () => {
   expect(describeProtection({ kind: 'soft-delete', blobsOnly: true }).join()).toContain('not cover the container');
   expect(describeProtection({ kind: 'lock' }).join()).toContain('can lift it');
+});
+
+test('a store that ends long listings early passes, and is named with the version that does not', async () => {
+  const store = Object.assign(storeWith(), { listingLimit: LISTING_LIMIT });
+  const viewer = { now: NOW, policy: { abandonedAfter: 1 } };
+  const { findings } = await checkStore(() => Promise.resolve(repositoryIn(store)), viewer, signal);
+  expect(findings.find(({ check }) => check === 'list')).toMatchObject({
+    ok: true,
+    description: expect.stringMatching(/Before 4\.39, SeaweedFS .* three years of hourly backups\. Upgrade it/),
+  });
 });
