@@ -13,8 +13,10 @@ export const backupRowSchema = z.object({
   raftIndex: z.number().optional(),
   /** ID of the seal key that signed its checksums. */
   sealKeyId: z.string().optional(),
-  /** For people, such as `latest`. */
+  /** Remarks for people, such as `latest`, with all reasons for which retention keeps the backup. */
   marks: z.array(z.string()).readonly(),
+  /** The remarks that the table shows in place of `marks`, with one such reason. Absent if retention has no rules. */
+  notes: z.array(z.string()).readonly().optional(),
 });
 
 /** A row of `list`. */
@@ -25,14 +27,14 @@ export type BackupRow = Readonly<z.output<typeof backupRowSchema>>;
  * to act.
  */
 export function backupListing(rows: readonly BackupRow[], isTerminal = false): Words {
-  const cells = rows.map(({ id, key, finished, kind, bytes, raftIndex, marks }) => [
+  const cells = rows.map(({ id, key, finished, kind, bytes, raftIndex, marks, notes = marks }) => [
     id,
     finished.slice(0, 19).replace('T', ' '),
     kind,
     (bytes === undefined ? '-' : formatBytes(bytes)).padStart(9),
     ...(isTerminal
-      ? [marks.join(', ')]
-      : [String(raftIndex ?? '-'), [key, ...marks.map((mark) => `(${mark})`)].join('  ')]),
+      ? [notes.join(', ')]
+      : [String(raftIndex ?? '-'), [key, ...notes.map((note) => `(${note})`)].join('  ')]),
   ]);
   const header = ['ID', 'FINISHED (UTC)', 'KIND', 'SIZE'.padStart(9), ...(isTerminal ? ['NOTES'] : ['INDEX', 'KEY'])];
   return listing([header, ...cells.map((row) => row.map(printable))], isTerminal);

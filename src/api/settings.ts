@@ -96,8 +96,8 @@ export const SETTINGS = {
     value: 'BACKUP',
     env: 'BACKUP_ACCEPTED',
     description:
-      'full name of a backup that is right although it is of another cluster, or has less data, ' +
-      'than those before it; its ID works until it is deleted',
+      "declare this backup's data correct, which ends the alarm about lost data or another cluster; " +
+      'give its full name, since its ID works only until it is deleted',
     parse: text,
   },
   abandonedAfter: {

@@ -83,18 +83,65 @@ export function periodNames({ details = {} }: AssessedBackup): string[] {
   return [...OF_PERIODS].reverse().flatMap((reason) => details[reason]?.trim() ?? []);
 }
 
-/** Returns short labels for all reasons of a kept backup, for a table: `within limits`, `first of 2026 and 2026-01`. */
-export function reasonLabels(kept: {
+/** What {@link plainReason} and {@link reasonLabels} need of a backup that a plan keeps. */
+interface KeptBackup {
   readonly key: string;
   readonly reasons: readonly KeepReason[];
+  /** The periods whose first backup this is, longest first. */
   readonly periods?: readonly string[];
-}): string[] {
-  const { key, reasons, periods = [] } = kept;
+}
+
+/** Each reason in a few words that need no manual, to follow "kept:" in a table. */
+const PLAIN_REASONS: Readonly<Record<KeepReason, string>> = {
+  NoneVerified: 'no backup is verified',
+  OtherCluster: 'of another cluster',
+  OtherOrigin: 'of another origin',
+  FailedCheck: 'failed its check',
+  AfterVerified: 'dated after the latest',
+  Archived: 'archived',
+  SnapshotPending: 'snapshot may still arrive',
+  SnapshotMissing: 'shows a missing snapshot',
+  NoLimit: 'no limit',
+  Newest: 'newest',
+  WithinLimits: 'within limits',
+  ReplacedData: 'can undo a restore',
+  Pinned: 'pinned',
+  Yearly: 'first of',
+  Monthly: 'first of',
+  Weekly: 'first of',
+  Daily: 'first of',
+  Hourly: 'first of',
+  MinAge: 'too young to delete',
+  PinMissing: 'a pin names no backup',
+  AgeInMonths: 'the age limit is unclear',
+  Held: 'retention is held',
+  Verified: 'newest',
+  LostData: 'needed to get data back',
+  ShowsLoss: 'shows when data was lost',
+  OtherServer: 'last of another server',
+  OtherMembers: 'of other servers',
+  NewServers: 'the servers have changed',
+  Restored: 'was restored',
+  MayBeRestored: 'may have been restored',
+  ShowsRestore: 'shows a restore',
+  ShowsOrigin: 'older than another origin',
+};
+
+const newestLabel = (key: string): string => (/Z-pre-[^/]*$/.test(key) ? 'newest of its kind' : 'newest');
+
+/** Returns one reason to keep a backup, for a table. A pin comes first, so that its owner sees that it applies. */
+export function plainReason({ key, reasons, periods = [] }: KeptBackup): string {
+  const reason = reasons.includes('Pinned') ? 'Pinned' : (reasons[0] ?? 'Newest');
+  if (reason === 'Newest' || reason === 'Verified') return newestLabel(key);
+  return [PLAIN_REASONS[reason], ...(OF_PERIODS.has(reason) ? periods.slice(0, 1) : [])].join(' ');
+}
+
+/** Returns short labels for all reasons of a kept backup, for JSON: `within limits`, `first of 2026 and 2026-01`. */
+export function reasonLabels({ key, reasons, periods = [] }: KeptBackup): string[] {
   // A listing verifies nothing, so `Verified` is left out, or shown as "newest" if it is the only reason.
   const others = reasons.filter((reason) => !OF_PERIODS.has(reason) && (reason !== 'Verified' || reasons.length === 1));
-  const newest = /Z-pre-[^/]*$/.test(key) ? 'newest of its kind' : 'newest';
   const words = others.map((reason) =>
-    reason === 'Verified' || reason === 'Newest' ? newest : reason.replace(/\B[A-Z]/g, ' $&').toLowerCase(),
+    reason === 'Verified' || reason === 'Newest' ? newestLabel(key) : reason.replace(/\B[A-Z]/g, ' $&').toLowerCase(),
   );
   return [...words, ...(periods.length === 0 ? [] : [`first of ${periods.join(' and ')}`])];
 }

@@ -3,6 +3,7 @@ import type { MemoryStore } from '../../../simulation/store/memory-store.ts';
 import { backupListing } from '../../api/backup-rows.ts';
 import { shortId } from '../../archive/short-id.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
+import { previewPlan } from '../maintenance/plan.ts';
 import { holdIn } from '../repository/inventory.ts';
 import { ago, backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { listNotes, listRows } from './list-rows.ts';
@@ -55,4 +56,34 @@ test('the newest backup that Vault made is named if OpenBao made others', async 
   expect(await list(storeWith(...ofVault, earlier, ofOpenBao))).toContain(named(2 * HOUR));
   for (const ofOne of [[...ofVault, earlier], [ofOpenBao]])
     expect(await list(storeWith(...ofOne))).not.toContain('Vault');
+});
+
+test('the table gives one reason for keeping a backup, and JSON gives all', async () => {
+  const [first, young, pinned, latest] = [backup(5 * HOUR), backup(3 * HOUR), backup(2 * HOUR), backup(HOUR)];
+  const repository = repositoryIn(storeWith(first, young, pinned, latest));
+  const { signal } = new AbortController();
+  const catalogue = await repository.list(signal);
+  const viewer = { now: NOW };
+  const policy = {
+    maxCount: 2,
+    minAge: 4 * HOUR,
+    keep: { yearly: 1, monthly: 1 },
+    pinned: [shortId(pinned.key)],
+    abandonedAfter: HOUR,
+  };
+  const plan = await previewPlan({ ...viewer, repository, catalogue, policy, signal });
+  const rows = listRows(catalogue, viewer, evaluateLatest(catalogue, viewer), plan);
+  const [year, month] = [NOW.toISOString().slice(0, 4), NOW.toISOString().slice(0, 7)];
+  expect(String(backupListing(rows)).match(/\(kept: .*\)/g)).toEqual([
+    `(kept: first of ${year})`,
+    '(kept: too young to delete)',
+    '(kept: pinned)',
+    '(kept: newest)',
+  ]);
+  expect(rows.map(({ marks }) => marks.at(-1))).toEqual([
+    `kept: first of ${year} and ${month}`,
+    'kept: min age',
+    'kept: within limits + pinned + min age',
+    'kept: newest + min age',
+  ]);
 });

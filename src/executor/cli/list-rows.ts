@@ -7,8 +7,8 @@ import { sentences, type Words } from '../../base/words.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { findMisdated, isFuture, misdatedMessage } from '../../history/latest.ts';
 import { latestForProgram } from '../../history/products.ts';
-import type { RetentionPlan } from '../../history/retention.ts';
-import { reasonLabels } from '../../history/retention-reasons.ts';
+import type { Kept, RetentionPlan } from '../../history/retention.ts';
+import { plainReason, reasonLabels } from '../../history/retention-reasons.ts';
 import type { LatestQuery, LatestVerdict } from '../../history/verdict.ts';
 import type { Catalogue, Unusable } from '../repository/catalogue.ts';
 import { offerToAccept, unusablePredecessorNote } from '../repository/predecessor.ts';
@@ -31,7 +31,8 @@ export function listRows(
   plan?: RetentionPlan,
 ): BackupRow[] {
   const marksOf = marker(catalogue, viewer, verdict);
-  const fates = retentionMarks(plan);
+  const allReasons = retentionMarks(plan, (kept) => reasonLabels(kept).join(' + '));
+  const oneReason = retentionMarks(plan, plainReason);
   const usable = catalogue.backups.map((backup) => {
     const { key, finished, kind, bytes, raft, seal } = backup;
     return {
@@ -53,14 +54,18 @@ export function listRows(
     id: shortId(row.key),
     ...row,
     finished: row.finished.toISOString(),
-    marks: [...row.marks, ...(fates.get(row.key) ?? [])],
+    marks: [...row.marks, ...(allReasons.get(row.key) ?? [])],
+    ...(plan && { notes: [...row.marks, ...(oneReason.get(row.key) ?? [])] }),
   }));
 }
 
-/** Why each backup is kept, or that the next run deletes it. */
-function retentionMarks(plan: RetentionPlan | undefined): ReadonlyMap<string, readonly string[]> {
+/** Says for each key why its backup is kept, or that the next run deletes it. */
+function retentionMarks(
+  plan: RetentionPlan | undefined,
+  why: (kept: Kept) => string,
+): ReadonlyMap<string, readonly string[]> {
   return new Map<string, readonly string[]>([
-    ...(plan?.keep ?? []).map((kept) => [kept.key, [`kept: ${reasonLabels(kept).join(' + ')}`]] as const),
+    ...(plan?.keep ?? []).map((kept) => [kept.key, [`kept: ${why(kept)}`]] as const),
     ...(plan?.delete ?? []).map(({ key, because }) => [key, [`to be deleted: ${because}`]] as const),
   ]);
 }

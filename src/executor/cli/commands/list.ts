@@ -34,7 +34,7 @@ export const listCommand: Command = {
   details:
     'Every command takes a backup by its ID or by its full name. In a pipe the table has the names too. ' +
     'With --quiet it prints only the names, and JSON with only the latest manifest. ' +
-    'With the retention settings of backup, it shows why each backup is kept.',
+    'With the retention settings of backup, it gives one reason why each backup is kept, and JSON gives all.',
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...RETENTION_SETTING_NAMES, 'address'],
   examples: [
     {
