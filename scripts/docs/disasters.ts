@@ -4,7 +4,7 @@ import { anchorOf, type Example, examplesIn, readPage } from './examples.ts';
 
 const TABLES = 'docs/outage/disasters.md';
 
-/** The folder whose tests type the disasters in Kubernetes, as the pages name it. */
+/** The folder whose tests type the disasters in Kubernetes. */
 const DRILLS = 'integration/e2e/drills';
 
 /** A row of the tables: its title is the text of its link. */
@@ -17,7 +17,7 @@ export interface Disaster extends Example {
   readonly commands: number;
 }
 
-/** Whether the manual assigns an example to the drills. */
+/** Whether an example is assigned to the drills. */
 export const isForDrills = ({ typedBy }: Example): boolean => typedBy === DRILLS;
 
 const readRows = (): Partial<Record<string, string>>[] =>

@@ -27,18 +27,21 @@ describe('reading a page', () => {
     expect(parse('1. Run:', '   ```sh', '   one', '     two', '   ```')).toMatchObject([{ script: 'one\n  two\n' }]);
   });
 
-  test('"Typed by" lasts, and "Not typed" excuses one block', () => {
+  test('one assignment covers all blocks under its heading, and a list has one for each block', () => {
     const sh = block('sh', 'one');
-    const page = [sh, '<!-- Typed by a.test.ts -->', sh, '<!-- Not typed: it needs AWS. -->', sh, '# Next', sh];
-    expect(parse(...page).map(({ typedBy, notTyped }) => [typedBy, notTyped])).toEqual([
+    const page = ['# None', sh, '# All', sh, sh, '# Each', sh, sh, sh].join('\n');
+    const examples = parseExamples('page.md', page, { All: 'a.test.ts', Each: [{ notTyped: 'it needs AWS' }, 'b'] });
+    expect(examples.map(({ typedBy, notTyped }) => [typedBy, notTyped])).toEqual([
       [undefined, undefined],
-      ['a.test.ts', undefined],
-      [undefined, 'it needs AWS.'],
-      ['a.test.ts', undefined],
+      ['integration/a.test.ts', undefined],
+      ['integration/a.test.ts', undefined],
+      [undefined, 'it needs AWS'],
+      ['integration/b', undefined],
+      [undefined, undefined],
     ]);
   });
 
-  test('a test cannot take a block that the manual does not assign to it', () => {
+  test('a test cannot take a block that is not assigned to it', () => {
     expect(() => examplesFor(import.meta.filename).take('README.md', 'openbao-operator')).toThrow(
       'README.md has no further block under "openbao-operator" for scripts/docs/examples.test.ts',
     );

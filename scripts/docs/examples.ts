@@ -1,14 +1,29 @@
 /** Reads the commands of the manual with the output that it shows, so that tests can type them. */
 import { globSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { parse } from 'yaml';
 
 const ROOT = join(import.meta.dirname, '../..');
 
 /** The pages that users read. Those for contributors are left out. */
-export const USER_PAGES: readonly string[] = globSync(['README.md', 'docs/**/*.md'], {
+export const USER_PAGES: readonly string[] = globSync(['README.md', 'CHANGELOG.md', 'docs/**/*.md'], {
   cwd: ROOT,
   exclude: ['docs/contributing/**', 'docs/decisions/**'],
 }).sort();
+
+/** The test that types a block, as a path in `integration/`, or the reason why none does. */
+type Assignment = string | { readonly notTyped: string };
+
+/** The assignments of one page, by heading: one for all blocks under that heading, or a list with one for each. */
+export type PageAssignments = Readonly<Record<string, Assignment | Assignment[]>>;
+
+/** The list of which test types which block, by its path in the project. */
+export const ASSIGNMENTS_FILE = 'integration/manual-blocks.yaml';
+
+/** The content of {@link ASSIGNMENTS_FILE}, by page. */
+export const ASSIGNMENTS = parse(readFileSync(join(ROOT, ASSIGNMENTS_FILE), 'utf8')) as Readonly<
+  Record<string, PageAssignments>
+>;
 
 /** A block of commands: a `console` block, or an `sh` block together with the next `text` block of its section. */
 export interface Example {
@@ -20,20 +35,15 @@ export interface Example {
   readonly script: string;
   /** The lines that the page shows as their output. */
   readonly shown: readonly string[];
-  /** The test file or folder that types it, from the last `<!-- Typed by PATH -->` above it. */
+  /** The test file or folder that types it, by its path in the project. */
   readonly typedBy: string | undefined;
-  /** Why no test types it, from a `<!-- Not typed: REASON -->` since the block before it. */
+  /** Why no test types it. */
   readonly notTyped: string | undefined;
 }
 
 /** The parts of a page that matter here. A code block is matched as a whole, so that its comments are no headings. */
 const PARTS = new RegExp(
-  [
-    /^(?<indent> *)```(?<language>\w*)\n(?<body>[^]*?)^\k<indent>```$/,
-    /^#+ (?<heading>.+)$/,
-    /<!-- Typed by (?<typedBy>\S+) -->/,
-    /<!-- Not typed: (?<notTyped>[^]+?)\s+-->/,
-  ]
+  [/^(?<indent> *)```(?<language>\w*)\n(?<body>[^]*?)^\k<indent>```$/, /^#+ (?<heading>.+)$/]
     .map(({ source }) => source)
     .join('|'),
   'gm',
@@ -65,22 +75,29 @@ const linesOf = ({ body = '', indent = '' }: Partial<Record<string, string>>): s
     .map((line) => line.slice(indent.length));
 
 /** The examples in the Markdown of a page, in their order. */
-export function parseExamples(page: string, markdown: string): Example[] {
+export function parseExamples(page: string, markdown: string, assignments: PageAssignments = {}): Example[] {
   const examples: Example[] = [];
   let section = '';
-  let typedBy: string | undefined;
-  let notTyped: string | undefined;
   for (const { groups: part = {} } of markdown.matchAll(PARTS)) {
     section = part.heading ?? section;
-    typedBy = part.typedBy ?? typedBy;
-    notTyped = part.notTyped ?? notTyped;
     const commands = commandsOf(part.language, linesOf(part));
     if (commands !== undefined) {
-      examples.push({ page, section, ...commands, typedBy: notTyped ? undefined : typedBy, notTyped });
-      notTyped = undefined;
+      const position = examples.filter((other) => other.section === section).length;
+      examples.push({ page, section, ...commands, ...assignmentAt(assignments[section], position) });
     } else if (part.language === 'text') addOutput(examples, section, linesOf(part));
   }
   return examples;
+}
+
+/** Returns the test of the block at a position under its heading, or its excuse, if the list has either. */
+function assignmentAt(
+  ofSection: Assignment | Assignment[] | undefined,
+  position: number,
+): Pick<Example, 'typedBy' | 'notTyped'> {
+  const assignment = Array.isArray(ofSection) ? ofSection[position] : ofSection;
+  return typeof assignment === 'string'
+    ? { typedBy: `integration/${assignment}`, notTyped: undefined }
+    : { typedBy: undefined, notTyped: assignment?.notTyped };
 }
 
 /** Gives the last example its output, unless it has one or is in another section. */
@@ -102,7 +119,7 @@ export function anchorOf(heading: string): string {
 
 /** The examples of a page, given by its path in the project. */
 export function examplesIn(page: string): Example[] {
-  return parseExamples(page, readPage(page));
+  return parseExamples(page, readPage(page), ASSIGNMENTS[page]);
 }
 
 /** The text of each code block of a page in one language, such as `yaml`, without the indentation of a list. */
@@ -112,7 +129,7 @@ export function codeBlocksIn(page: string, language: string): string[] {
   );
 }
 
-/** The examples that the manual assigns to one test file. */
+/** The examples that {@link ASSIGNMENTS_FILE} assigns to one test file. */
 export interface AssignedExamples {
   /** Returns the next example under a heading that was not taken yet, and throws if there is none. */
   take(page: string, section: string): Example;

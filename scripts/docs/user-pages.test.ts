@@ -2,17 +2,32 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { surfaceOfCommands } from '../release/surface-commands.ts';
-import { examplesIn, USER_PAGES } from './examples.ts';
+import { ASSIGNMENTS, ASSIGNMENTS_FILE, examplesIn, readPage, USER_PAGES } from './examples.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const examples = USER_PAGES.flatMap(examplesIn);
 
-test('each block of commands names the test that types it, or says why none does', () => {
+test(`${ASSIGNMENTS_FILE} names the test that types each block of commands, or says why none does`, () => {
   const unassigned = examples.filter(
     ({ typedBy, notTyped }) => notTyped === undefined && (typedBy === undefined || !existsSync(join(ROOT, typedBy))),
   );
   expect(examples.length).toBeGreaterThan(100);
   expect(unassigned.map(({ page, section }) => `${page}: ${section}`)).toEqual([]);
+});
+
+test('that list has no entry without a block', () => {
+  const surplus = Object.entries(ASSIGNMENTS).flatMap(([page, sections]) =>
+    Object.entries(sections).flatMap(([heading, entries]) => {
+      const blocks = examples.filter((example) => example.page === page && example.section === heading);
+      return blocks.length < [entries].flat().length ? `${page}: ${heading}` : [];
+    }),
+  );
+  expect(surplus).toEqual([]);
+});
+
+test('no page names a file of the tests, or has a comment except to say that it is generated', () => {
+  const furniture = /<!--(?! Made by )|\.test\.ts/;
+  expect(USER_PAGES.filter((page) => furniture.test(readPage(page)))).toEqual([]);
 });
 
 /** A call of one of our programs, up to the end of the command or to a `--` that starts another. */

@@ -1,4 +1,4 @@
-/** How waits follow the size of a backup. The figures behind both rates are in docs/reference/performance.md. */
+/** How waits follow the size of a backup. The figures behind both rates are in docs/contributing/benchmarks.md. */
 
 const GIGABYTE = 1e9;
 /** About five times what two slow cores take, so that a smaller machine is not given up on. */

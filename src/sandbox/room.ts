@@ -30,7 +30,7 @@ export function requireWorkSpace(folder: string, neededBytes: number, user: stri
   });
 }
 
-/** With less, no rehearsal of a large backup has passed: see docs/reference/performance.md. */
+/** With less, no rehearsal of a large backup has passed: see docs/contributing/benchmarks.md. */
 const LEAST_MEMORY_MIB = 192;
 const LARGE_BACKUP_BYTES = 100e6;
 

@@ -9,7 +9,7 @@ import { type Differences, typeExample } from '../harness/manual.ts';
 import type { Terminal, Typing } from '../harness/terminal.ts';
 
 /**
- * One line of JSON for each drill that has passed. The times of disasters in docs/reference/performance.md come from
+ * One line of JSON for each drill that has passed. The times of disasters in docs/contributing/benchmarks.md come from
  * here.
  */
 const RESULTS = 'test-results/drills.jsonl';

@@ -16,7 +16,7 @@ import { Terminal } from '../harness/terminal.ts';
 import { Workers } from './workers.ts';
 import { type Experience, Writer } from './writer.ts';
 
-/** One line of JSON for each measured fault. The times of docs/reference/performance.md come from here. */
+/** One line of JSON for each measured fault. The times of docs/contributing/benchmarks.md come from here. */
 const RESULTS = 'test-results/nodes.jsonl';
 
 /** Milliseconds for one test: Kubernetes alone takes six minutes to give up a node. */

@@ -15,7 +15,7 @@ const CPU_REQUEST = '100m';
 const EXECUTOR_MEMORY = 192;
 /** MiB that a sandbox requests if the members set no request. */
 const SERVER_MEMORY = 256;
-/** Bytes of memory that a sandbox can use for each byte of a backup: see docs/reference/performance.md. */
+/** Bytes of memory that a sandbox can use for each byte of a backup: see docs/contributing/benchmarks.md. */
 const MEMORY_FACTOR = 4;
 /**
  * MiB of that which are requested at most. The limit covers the rest: the file cache, which only makes it faster, and
