@@ -196,6 +196,16 @@ export default tseslint.config(
       'max-lines': ['error', { max: 300, skipBlankLines: true, skipComments: true }],
       'no-console': 'error',
       eqeqeq: 'error',
+      'no-restricted-syntax': [
+        'error',
+        { selector: 'ObjectExpression > SpreadElement > ObjectExpression', message: 'Write one field to a line.' },
+        {
+          selector:
+            'VariableDeclarator[id.name=/(^|_)(TIMEOUT|INTERVAL|DELAY|PAUSE|TTL|SKEW)$/]' +
+            ':matches([init.value=type(number)], [init.operator="*"])',
+          message: 'End the name of a duration in its unit, such as _MS or _SECONDS.',
+        },
+      ],
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/explicit-module-boundary-types': 'error',
       '@typescript-eslint/switch-exhaustiveness-check': 'error',

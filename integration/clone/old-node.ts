@@ -15,6 +15,9 @@ export async function withOldNode(): Promise<Record<string, string>> {
   const others = (process.env.PATH ?? '').split(delimiter).filter((each) => !each.includes('node_modules'));
   return {
     PATH: [join(folder, 'node_modules/.bin'), ...others].join(delimiter),
-    ...{ NODE_OPTIONS: '', MAKEFLAGS: '', MAKELEVEL: '', npm_config_prefer_offline: 'true' },
+    NODE_OPTIONS: '',
+    MAKEFLAGS: '',
+    MAKELEVEL: '',
+    npm_config_prefer_offline: 'true',
   };
 }

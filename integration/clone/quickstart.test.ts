@@ -71,7 +71,10 @@ test("CLONE-1: a Vault on the PATH gets the secret back, and the user's server, 
   const addresses = ['BAO_ADDR', 'VAULT_ADDR', 'VAULT_AGENT_ADDR', 'VAULT_PROXY_ADDR', 'HTTP_PROXY'];
   const { exitCode, output } = await machine.start({
     ...Object.fromEntries(addresses.map((name) => [name, own.address])),
-    ...{ BAO_TOKEN: 'mine', VAULT_TOKEN: 'mine', BAO_NAMESPACE: 'team', BACKUP_CONFIG: '/nonexistent' },
+    BAO_TOKEN: 'mine',
+    VAULT_TOKEN: 'mine',
+    BAO_NAMESPACE: 'team',
+    BACKUP_CONFIG: '/nonexistent',
   }).ended;
   expect(output).toMatch(/Using Vault v[\d.]+ from the PATH[^]*level 4 of 4[^]*No value found/);
   expect([exitCode, output]).toEqual([0, expect.stringMatching(LAST_LINE)]);

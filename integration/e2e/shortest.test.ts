@@ -34,8 +34,12 @@ const tools = shared(async () => {
 function plugin(args: readonly string[], script = ''): Promise<{ code: number; stdout: string; stderr: string }> {
   const { path } = tools();
   const env = {
-    ...{ KUBECONFIG: process.env.KUBECONFIG, PATH: `${path}${delimiter}${process.env.PATH ?? ''}` },
-    ...{ HOME: path, SHELL: 'sh', VAULT_ADDR: 'https://localhost:1', BAO_NAMESPACE: 'other' },
+    KUBECONFIG: process.env.KUBECONFIG,
+    PATH: `${path}${delimiter}${process.env.PATH ?? ''}`,
+    HOME: path,
+    SHELL: 'sh',
+    VAULT_ADDR: 'https://localhost:1',
+    BAO_NAMESPACE: 'other',
   };
   const [command = '', ...rest] = args;
   return new Promise((resolve) => {

@@ -58,7 +58,9 @@ describe.each<ServerProgram>(['bao', 'vault'])('%s', (program) => {
    */
   async function lockedOut(port: number, seal: string): Promise<OwnServer> {
     const server = await OwnServer.start(machine().container, folder().address, {
-      ...{ port, program, seal },
+      port,
+      program,
+      seal,
       shares: [2, 3],
     });
     const store = { provider: 'file', bucket: '/var/tmp', cluster: `at-${port}`, 'health-silence': '30s' };

@@ -58,7 +58,9 @@ async function ruin(harness: ExecutorHarness, credentials: Record<string, string
   const snapshot = await bodyOf(store, old);
   const manifest = parseManifest((await bodyOf(store, manifestKey(old))).toString());
   const client = new S3Client({
-    ...{ endpoint: minio().address, region: 'us-east-1', forcePathStyle: true },
+    endpoint: minio().address,
+    region: 'us-east-1',
+    forcePathStyle: true,
     credentials: { ...KEYS, ...credentials },
   });
   for (const Key of await harness.keys()) {

@@ -140,7 +140,9 @@ export class Workstation implements AsyncDisposable {
     const path = dirname(await this.write(`${program}-data/.keep`, ''));
     await this.#run(program, 'server', {
       storage: { raft: { path, node_id: program, performance_multiplier: 1 } },
-      ...{ listener, api_addr: address, cluster_addr: `https://127.0.0.1:${await freePort()}` },
+      listener,
+      api_addr: address,
+      cluster_addr: `https://127.0.0.1:${await freePort()}`,
       ...(program === 'vault' && { disable_mlock: true }),
     });
     await until(`${program} listens`, async () => (await stateOf(address, undefined)) === 'uninitialized');

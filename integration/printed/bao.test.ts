@@ -17,8 +17,13 @@ const server = onMachine(() => OwnServer.start(machine().container, folder().add
 const second = onMachine(() => OwnServer.startEmpty(machine().container, folder().address, { port: 8300 }));
 
 const { type, succeed, provoke } = shellOn(machine, () => ({
-  ...{ BAO_ADDR: server().address, BAO_TOKEN: server().token, REHEARSAL_SEAL_FILE: server().file },
-  ...{ BACKUP_PROVIDER: 'file', BACKUP_BUCKET: '/var/tmp', BACKUP_CLUSTER: 'bao', BACKUP_HEALTH_SILENCE: '30s' },
+  BAO_ADDR: server().address,
+  BAO_TOKEN: server().token,
+  REHEARSAL_SEAL_FILE: server().file,
+  BACKUP_PROVIDER: 'file',
+  BACKUP_BUCKET: '/var/tmp',
+  BACKUP_CLUSTER: 'bao',
+  BACKUP_HEALTH_SILENCE: '30s',
 }));
 const onSecond = () => ({ BAO_ADDR: second().address, BAO_TOKEN: second().token });
 

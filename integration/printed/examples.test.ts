@@ -40,9 +40,12 @@ beforeAll(async () => {
     JSON.stringify({ provider: 'file', bucket, cluster, ...more });
   const own = inFolder('/srv/backups', 'production', { address: server().address });
   const files = {
-    ...{ 'bao.yaml': own, 'backup.yaml': own, 'offsite.yaml': inFolder('/srv/offsite', 'production') },
+    'bao.yaml': own,
+    'backup.yaml': own,
+    'offsite.yaml': inFolder('/srv/offsite', 'production'),
     'shamir.yaml': inFolder('/srv/backups', 'shamir', { address: shamir().address }),
-    ...{ 'admin.token': server().token, 'old-keys.txt': shamir().keys.join('\n') },
+    'admin.token': server().token,
+    'old-keys.txt': shamir().keys.join('\n'),
   };
   for (const [name, text] of Object.entries(files)) await machine().write(`/var/tmp/${name}`, text);
   await machine().write('/etc/openbao/openbao.hcl', SEAL);

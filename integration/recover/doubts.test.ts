@@ -111,8 +111,16 @@ test('RECOVER-7: a destroyed latest version comes from the backup before, and wi
 test('RECOVER-7: the plugin does not write what an older executor has only warned of', async () => {
   await begin('older');
   const secret: RecoveredSecret = {
-    ...{ path: 'older/db', namespace: '', mount: 'older/', engine: 2, name: 'db', metadata: {} },
-    ...{ backup: 'a.snap', made: '2026-12-18T03:00:00.000Z', damaged: [], destroyedVersion: 2 },
+    path: 'older/db',
+    namespace: '',
+    mount: 'older/',
+    engine: 2,
+    name: 'db',
+    metadata: {},
+    backup: 'a.snap',
+    made: '2026-12-18T03:00:00.000Z',
+    damaged: [],
+    destroyedVersion: 2,
     versions: [{ version: 1, deleted: false, data: { v: 'retired' } }],
   };
   const source: ClusterBackups = {

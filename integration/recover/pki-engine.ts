@@ -22,29 +22,56 @@ type Fields = Record<string, unknown>;
 
 /** A value that is not the default for each field of a role. A server ignores those that it does not know. */
 const ROLE = {
-  ...{ ttl: '1h', max_ttl: '90m', not_before_duration: '45s', not_after: '2099-01-01T00:00:00Z' },
-  ...{ not_before: '2020-01-01T00:00:00Z', not_before_bound: 'forbid', not_after_bound: 'ttl-limited' },
-  ...{
-    allow_localhost: false,
-    allow_wildcard_certificates: false,
-    enforce_hostnames: false,
-    allow_ip_sans: false,
-  },
-  ...{ allow_bare_domains: true, allow_subdomains: true, allow_glob_domains: true, allow_any_name: true },
-  ...{ allowed_domains: ['a.example', 'b.example'], allowed_domains_template: true, allowed_user_ids: ['u'] },
-  ...{ allowed_uri_sans: ['spiffe://*'], allowed_uri_sans_template: true, allowed_serial_numbers: ['1*'] },
-  ...{ allowed_other_sans: ['1.3.6.1.4.1.311.20.2.3;utf8:*'], allowed_ip_sans_cidr: ['10.0.0.0/8'] },
-  ...{ server_flag: false, client_flag: false, code_signing_flag: true, email_protection_flag: true },
-  ...{ key_type: 'rsa', key_bits: 3072, signature_bits: 384, use_pss: true, key_usage: [] },
-  ...{ ext_key_usage: ['TimeStamping'], ext_key_usage_oids: ['1.2.3.4'], serial_number_source: 'json' },
-  ...{ use_csr_common_name: false, use_csr_sans: false, require_cn: false, cn_validations: ['disabled'] },
-  ...{ ou: ['x'], organization: ['Example, Inc.'], country: ['DE'], locality: ['l'], province: ['p'] },
-  ...{
-    street_address: ['s'],
-    postal_code: ['1'],
-    generate_lease: true,
-    basic_constraints_valid_for_non_ca: true,
-  },
+  ttl: '1h',
+  max_ttl: '90m',
+  not_before_duration: '45s',
+  not_after: '2099-01-01T00:00:00Z',
+  not_before: '2020-01-01T00:00:00Z',
+  not_before_bound: 'forbid',
+  not_after_bound: 'ttl-limited',
+
+  allow_localhost: false,
+  allow_wildcard_certificates: false,
+  enforce_hostnames: false,
+  allow_ip_sans: false,
+  allow_bare_domains: true,
+  allow_subdomains: true,
+  allow_glob_domains: true,
+  allow_any_name: true,
+  allowed_domains: ['a.example', 'b.example'],
+  allowed_domains_template: true,
+  allowed_user_ids: ['u'],
+  allowed_uri_sans: ['spiffe://*'],
+  allowed_uri_sans_template: true,
+  allowed_serial_numbers: ['1*'],
+  allowed_other_sans: ['1.3.6.1.4.1.311.20.2.3;utf8:*'],
+  allowed_ip_sans_cidr: ['10.0.0.0/8'],
+  server_flag: false,
+  client_flag: false,
+  code_signing_flag: true,
+  email_protection_flag: true,
+  key_type: 'rsa',
+  key_bits: 3072,
+  signature_bits: 384,
+  use_pss: true,
+  key_usage: [],
+  ext_key_usage: ['TimeStamping'],
+  ext_key_usage_oids: ['1.2.3.4'],
+  serial_number_source: 'json',
+  use_csr_common_name: false,
+  use_csr_sans: false,
+  require_cn: false,
+  cn_validations: ['disabled'],
+  ou: ['x'],
+  organization: ['Example, Inc.'],
+  country: ['DE'],
+  locality: ['l'],
+  province: ['p'],
+
+  street_address: ['s'],
+  postal_code: ['1'],
+  generate_lease: true,
+  basic_constraints_valid_for_non_ca: true,
   policy_identifiers: '[{"oid":"1.2.3","cps":"https://example.com/cps","notice":"a, b"}]',
 };
 
@@ -114,15 +141,14 @@ export class PkiEngine {
     const expired = sleep(5_000);
     const unnamed = await this.write('root/generate/internal', { common_name: 'Unnamed', key_type: 'rsa' });
     await this.write(`issuer/${unnamed.issuer_id}`, {
-      ...{ leaf_not_after_behavior: 'truncate', revocation_signature_algorithm: 'SHA384WithRSAPSS' },
+      leaf_not_after_behavior: 'truncate',
+      revocation_signature_algorithm: 'SHA384WithRSAPSS',
       usage: 'issuing-certificates,crl-signing',
     });
     const inter = await this.intermediate('inter', 'internal', {
-      ...{
-        manual_chain: ['self', 'root'],
-        leaf_not_after_behavior: 'permit',
-        enable_aia_url_templating: true,
-      },
+      manual_chain: ['self', 'root'],
+      leaf_not_after_behavior: 'permit',
+      enable_aia_url_templating: true,
       crl_distribution_points: ['{{cluster_path}}/issuer/inter/crl/der'],
     });
     const [bad, outside] = [await this.intermediate('bad', 'internal'), await this.intermediate('outside', 'exported')];
@@ -184,11 +210,9 @@ export class PkiEngine {
     return openssl(
       `verify -crl_check_all -CAfile root ${chain.length > 0 ? '-untrusted chain ' : ''}-CRLfile crls leaf`,
       {
-        ...{
-          leaf: certificate,
-          root: root?.certificate ?? '',
-          chain: chain.map((each) => each.certificate).join('\n'),
-        },
+        leaf: certificate,
+        root: root?.certificate ?? '',
+        chain: chain.map((each) => each.certificate).join('\n'),
         crls: (await Promise.all(crls.map((issuer) => this.crl(issuer)))).join('\n'),
       },
     );
@@ -226,7 +250,10 @@ export class PkiEngine {
     });
     await this.write('config/crl', { expiry: '10h', ocsp_disable: true });
     await this.write('config/acme', {
-      ...{ enabled: true, allowed_issuers: [root.issuer_id], eab_policy: 'always-required', max_ttl: '24h' },
+      enabled: true,
+      allowed_issuers: [root.issuer_id],
+      eab_policy: 'always-required',
+      max_ttl: '24h',
       default_directory_policy: 'role:any',
     });
     await this.write('config/auto-tidy', {

@@ -279,7 +279,8 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
         let seen = 0;
         await into(engine, items, { killAt: (each) => each.endsWith(path) && ++seen > 15 });
         expect(await engine.request('GET', 'config/crl')).toMatchObject({
-          ...{ disable: false, auto_rebuild: true },
+          disable: false,
+          auto_rebuild: true,
           auto_rebuild_grace_period: expect.stringMatching(/^3599\./),
         });
 

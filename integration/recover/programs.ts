@@ -78,8 +78,12 @@ export function helpersFor(server: () => OracleServer): Helpers {
 export async function backUp(server: OracleServer, folder: Folder): Promise<Programs> {
   const { container, token: root, keys } = server.access;
   const env = {
-    ...{ BACKUP_PROVIDER: 'file', BACKUP_BUCKET: await folder.newBucket(), BACKUP_CLUSTER: 'bao' },
-    ...{ BAO_ADDR: container.address, BAO_TOKEN: root, BACKUP_HEALTH_SILENCE: '30s' },
+    BACKUP_PROVIDER: 'file',
+    BACKUP_BUCKET: await folder.newBucket(),
+    BACKUP_CLUSTER: 'bao',
+    BAO_ADDR: container.address,
+    BAO_TOKEN: root,
+    BACKUP_HEALTH_SILENCE: '30s',
     REHEARSAL_UNSEAL_KEYS_FILE: '{keys}',
   };
   const run = (args: readonly string[], more = {}) =>

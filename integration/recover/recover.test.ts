@@ -420,7 +420,9 @@ test('RECOVER-2: the executor enables a disabled engine again, and finds more in
   ];
   const env = {
     ...targetEnv(folder().target(harness.bucket)),
-    ...{ BACKUP_CLUSTER: CLUSTER, BAO_NAMESPACE: 'team', BAO_TOKEN: admin },
+    BACKUP_CLUSTER: CLUSTER,
+    BAO_NAMESPACE: 'team',
+    BAO_TOKEN: admin,
     BAO_ADDR: live.nodes[0]?.addressForContainers() ?? '',
   };
   expect(await sandbox.execute([...args, '--yes'], env)).toMatchObject({

@@ -63,12 +63,18 @@ const ROLES: Readonly<Record<string, object>> = {
   },
   'kubernetes/role/bare': ACCOUNT,
   'jwt/role/web': {
-    ...{ ...TOKEN, ...JWT, user_claim: '/sub', user_claim_json_pointer: true, groups_claim: 'aud' },
+    ...TOKEN,
+    ...JWT,
+    user_claim: '/sub',
+    user_claim_json_pointer: true,
+    groups_claim: 'aud',
     bound_subject: 'system:serviceaccount:shop:web',
     bound_claims_type: 'glob',
     bound_claims: { '/kubernetes.io/namespace': ['sh*', 'a,b'] },
     claim_mappings: { iss: 'issuer' },
-    ...{ expiration_leeway: -1, not_before_leeway: '5m', clock_skew_leeway: 30 },
+    expiration_leeway: -1,
+    not_before_leeway: '5m',
+    clock_skew_leeway: 30,
   },
   'jwt/role/old': {
     ...DEPRECATED,
@@ -77,13 +83,15 @@ const ROLES: Readonly<Record<string, object>> = {
   },
   'jwt/role/bare': JWT,
   'oidc/role/people': {
-    ...{
-      user_claim: 'email',
-      allowed_redirect_uris: 'http://localhost:8250/oidc/callback',
-      oidc_scopes: 'email',
-    },
-    ...{ max_age: '1h', verbose_oidc_logging: true, callback_mode: 'device', poll_interval: 7 },
-    ...{ oauth2_metadata: 'id_token', token_policies_template_claims: true },
+    user_claim: 'email',
+    allowed_redirect_uris: 'http://localhost:8250/oidc/callback',
+    oidc_scopes: 'email',
+    max_age: '1h',
+    verbose_oidc_logging: true,
+    callback_mode: 'device',
+    poll_interval: 7,
+    oauth2_metadata: 'id_token',
+    token_policies_template_claims: true,
   },
 };
 const METHODS = ['approle', 'kubernetes', 'jwt', 'oidc'];

@@ -51,9 +51,13 @@ async function backedUp(server: OracleServer) {
       const file = join(folder().address, 'keys');
       await writeFile(file, keys.join('\n'));
       const { exitCode, output } = await machine().execute([...line.split(' '), '--sandbox'], {
-        ...{ BACKUP_PROVIDER: 'file', BACKUP_BUCKET: programs.bucket, BACKUP_CLUSTER: 'bao' },
-        ...{ BAO_ADDR: container.addressForContainers(), BAO_TOKEN: token },
-        ...{ PATH: '/openbao:/usr/bin', REHEARSAL_UNSEAL_KEYS_FILE: file },
+        BACKUP_PROVIDER: 'file',
+        BACKUP_BUCKET: programs.bucket,
+        BACKUP_CLUSTER: 'bao',
+        BAO_ADDR: container.addressForContainers(),
+        BAO_TOKEN: token,
+        PATH: '/openbao:/usr/bin',
+        REHEARSAL_UNSEAL_KEYS_FILE: file,
       });
       return checked({ exit: exitCode, output });
     },
@@ -113,7 +117,8 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       );
       const states = (state: string) => Object.fromEntries(names.map((name) => [name, state]));
       expect(await backups.recoverAll('transit/keys/')).toEqual({
-        ...{ exit: 0, ...states('missing') },
+        exit: 0,
+        ...states('missing'),
         'aes256-gcm96': 'same',
       });
       expect(await backups.recoverAll('transit/keys/')).toEqual({ exit: 0, ...states('same') });
@@ -345,8 +350,10 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
     const copy = await backups.plugin('some/keys/theirs', { token, to: 'some/keys/mine-too' });
     expect(copy).toMatchObject(ends(14, /lacks update on some\/restore\/theirs/));
     expect(await backups.recoverAll('some/', { BAO_TOKEN: token })).toEqual({
-      ...{ exit: 14, mine: 'missing' },
-      ...{ theirs: matching(/^forbidden/), there: 'forbidden' },
+      exit: 14,
+      mine: 'missing',
+      theirs: matching(/^forbidden/),
+      there: 'forbidden',
     });
     const unproven = await backups.plugin('some/keys/there', { token });
     expect(unproven).toMatchObject(ends(14, /lacks update on some\/verify\/there/));
@@ -372,7 +379,10 @@ test('TRANSIT-1: a key in a namespace comes back, and a soft deletion is left to
 
   const undo = 'bao write -f -namespace=team transit/keys/soft/soft-delete-restore';
   expect(await backups.recoverAll('transit/', { BAO_NAMESPACE: 'team' })).toEqual({
-    ...{ exit: 24, app: 'missing', purged: 'missing', retired: matching(/^kept /) },
+    exit: 24,
+    app: 'missing',
+    purged: 'missing',
+    retired: matching(/^kept /),
     soft: matching(new RegExp(`^taken The live key is soft-deleted.*${undo}$`)),
   });
   expect(await backups.run('recover transit/keys/soft', { BAO_NAMESPACE: 'team' })).toMatchObject({

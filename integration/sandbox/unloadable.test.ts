@@ -14,7 +14,7 @@ const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'
 const at = (name: string): string => join(folder().address, name);
 
 /** Far below the five minutes for which a sandbox may load large data. */
-const AT_ONCE = 90_000;
+const AT_ONCE_MS = 90_000;
 const OTHER_UUID = '00000000-0000-0000-0000-000000000000';
 
 /** Stores the engine `secret/` a second time. The running server does not notice. */
@@ -63,7 +63,7 @@ test.concurrent.each([
         output: expect.stringMatching(`${bad}: the sandbox cannot load the data: .*mount.*secret/`),
       });
       expect(output).toMatch(new RegExp(`the data is the likely cause.* ${offer} ${shortId(good)}`));
-      expect(performance.now() - began).toBeLessThan(AT_ONCE);
+      expect(performance.now() - began).toBeLessThan(AT_ONCE_MS);
     };
     const report = `/tmp/${program}.report`;
     await fails('The newest backup that opens is', 'rehearse', `--report-file=${report}`);

@@ -251,7 +251,7 @@ export function dashboard(): object {
 
 function variable(name: string, label: string, query: string): object {
   const all = { includeAll: true, allValue: '.*', multi: true, current: { text: 'All', value: '$__all' } };
-  return { ...{ name, label, type: 'query', datasource: DATASOURCE, query, refresh: 2, sort: 1 }, ...all };
+  return { name, label, type: 'query', datasource: DATASOURCE, query, refresh: 2, sort: 1, ...all };
 }
 
 function panelOf({ title, description, query, legend, unit, kind, bad }: Panel): object {

@@ -20,7 +20,8 @@ const headings = (page: string): string[] =>
 test('every link to a heading resolves', () => {
   const links = pages.flatMap((page) =>
     [...readPage(page).matchAll(/\]\(([^):]*)#([^)]+)\)/g)].map(([link, path = '', heading = '']) => ({
-      ...{ link: `${page}: ${link}`, heading },
+      link: `${page}: ${link}`,
+      heading,
       target: path === '' ? page : join(dirname(page), path),
     })),
   );

@@ -24,7 +24,9 @@ function annotate(chart: string, annotations: Readonly<Record<string, string>>):
 /** Chart.yaml with what follows from the code: the version, the kinds and the images. */
 export function describeChart(chart: string, version: string): string {
   const crds = KINDS.map(({ kind, plural, description }) => ({
-    ...{ kind, version: API_VERSION.replace(`${GROUP}/`, ''), name: `${plural}.${GROUP}` },
+    kind,
+    version: API_VERSION.replace(`${GROUP}/`, ''),
+    name: `${plural}.${GROUP}`,
     displayName: kind,
     description,
   }));

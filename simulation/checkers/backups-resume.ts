@@ -3,7 +3,7 @@ import { HOUR } from '../world/world.ts';
 import type { Checker } from './checker.ts';
 
 /** Well before the next nightly run, and twice the longest pause between two tries of a copy. */
-const RETRY_DELAY = 2 * HOUR;
+const RETRY_DELAY_MS = 2 * HOUR;
 
 /** A scheduled backup that has failed by an outage of the store is made soon after the outage, without a person. */
 export const backupsResume: Checker = {
@@ -28,7 +28,7 @@ export const backupsResume: Checker = {
         if (owedSince === undefined) return;
         const isPossible = !site.bucket.isDown && site.operator && site.serves;
         if (!isPossible) owedSince = world.clock.now();
-        else if (world.clock.now() - owedSince > RETRY_DELAY)
+        else if (world.clock.now() - owedSince > RETRY_DELAY_MS)
           violated(
             'not-retried',
             'the nightly backup has failed, the store has been back for hours, and no backup has run',

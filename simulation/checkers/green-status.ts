@@ -5,7 +5,7 @@ import { MINUTE } from '../world/world.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
 /** An operator that has just started knows nothing, so it has to look at once. */
-const START_DELAY = 5 * MINUTE;
+const START_DELAY_MS = 5 * MINUTE;
 
 /** While `status` is healthy, somebody could restore: a backup exists, its key is there, and no loss is hidden. */
 export const greenStatus: Checker = {
@@ -29,7 +29,7 @@ function checkBackups({ world, site, model }: Scene<KubernetesSite>, violated: V
   if (model.backups().length > 0 || model.unnoticedDamage > 0 || site.operator === undefined) return;
   const [now, emptied, started] = [world.clock.now(), model.changedOutsideAt, site.operator.started];
   if (site.hasListedSince(emptied)) violated('no-backup', 'status is healthy, but the bucket has no backup');
-  else if (started > emptied && now - started > START_DELAY)
+  else if (started > emptied && now - started > START_DELAY_MS)
     violated(
       'no-backup-after-start',
       'status is healthy minutes after the operator has started, but the bucket has no backup',

@@ -3,7 +3,7 @@ import { KubernetesSite } from '../world/kubernetes-site.ts';
 import { MINUTE } from '../world/world.ts';
 import type { Checker } from './checker.ts';
 
-const WINDOW = 5 * MINUTE;
+const WINDOW_MS = 5 * MINUTE;
 /** Ten times what it takes to create a cluster. */
 const MAX_WRITES = 300;
 
@@ -18,7 +18,7 @@ export const noBusyLoop: Checker = {
       observe(observation) {
         if (observation.type !== 'request' || observation.by !== site.operator) return;
         const time = world.clock.now();
-        writes = [...writes.filter((write) => time - write.time < WINDOW), { time, path: observation.path }];
+        writes = [...writes.filter((write) => time - write.time < WINDOW_MS), { time, path: observation.path }];
         if (writes.length <= MAX_WRITES) return;
         const names = new Set(writes.slice(-10).map(({ path }) => path.split('/').slice(-2).join('/')));
         violated('writes', `the operator keeps writing ${[...names].sort().join(', ')}`);

@@ -17,7 +17,13 @@ export function nodeProcess(simulated: SimulatedProcess): NodeJS.Process {
     });
   const { platform, arch, version, versions } = process;
   const fields = {
-    ...{ platform, arch, version, versions, pid: 1, execPath: '/app/node', execArgv: [] },
+    platform,
+    arch,
+    version,
+    versions,
+    pid: 1,
+    execPath: '/app/node',
+    execArgv: [],
     argv: ['/app/node', '/app/program.mjs', ...args],
     env: { HOME: '/home', PATH: '/bin', ...env },
     stdin: { isTTY: answers !== undefined },

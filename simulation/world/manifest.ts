@@ -36,7 +36,10 @@ export const SECRETS: readonly Given[] = Object.entries({
 export function clusterManifest(cluster: ClusterSettings, backup: BackupSettings): Given {
   const { replicas, version, strategy, hasInitFrom } = cluster;
   const spec = {
-    ...{ replicas, version, upgrade: { strategy, preUpgradeSnapshot: true }, backup: backupSpec(backup) },
+    replicas,
+    version,
+    upgrade: { strategy, preUpgradeSnapshot: true },
+    backup: backupSpec(backup),
     ...(hasInitFrom && { initFrom: {} }),
     ...(cluster.hasAuditLog && auditSpec(cluster)),
   };

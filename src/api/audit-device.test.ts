@@ -7,7 +7,9 @@ const summary = (type: string, options: AuditSettings['options'], more: Partial<
 test('the credentials of an HTTP device stay out of its summary, which names the variables that it reads', () => {
   const headers = JSON.stringify({ Authorization: ['env://TOKEN'], Key: ['s3cret', 'see env://OTHER'] });
   expect(summary('http', { uri: 'https://user:s3cret@localhost/', headers })).toEqual({
-    ...{ path: 'main', type: 'http', digest: expect.stringMatching(/^[0-9a-f]{8}$/) },
+    path: 'main',
+    type: 'http',
+    digest: expect.stringMatching(/^[0-9a-f]{8}$/),
     variables: ['TOKEN'],
   });
   expect(summary('http', { uri: 'env://URI' }).variables).toEqual(['URI']);

@@ -60,7 +60,7 @@ export const itemsSchema = z.object({
   namespace: z.string(),
   /** The API path of the mount in its namespace, such as `transit/`, `auth/approle/` or `sys/`. */
   mount: z.string(),
-  /** As `ItemKind.types` has it. */
+  /** The type of the mount, written as in `ItemKind.types`. */
   type: z.string(),
   mountId: z.string().optional(),
   /** The body of the request that enables a secrets engine. Absent for other mounts. */

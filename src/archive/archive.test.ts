@@ -9,7 +9,7 @@ import { pack, type PlainFile, snapshotFiles, sumsOf } from './testing/generate.
 const FILES = snapshotFiles({ stateBytes: 300 });
 const [META, STATE, SUMS, SEALED] = FILES as [PlainFile, PlainFile, PlainFile, PlainFile];
 /** Generous: these loops take a second when the machine is free. */
-const TIMEOUT = 120_000;
+const TIMEOUT_MS = 120_000;
 
 const snapshot = (files: readonly PlainFile[] = FILES, level = 0): Buffer => Buffer.concat([...pack(files, level)]);
 
@@ -75,7 +75,7 @@ describe('a valid snapshot', () => {
       expect(whole).toMatchObject({ bytes: bytes.length, raft: { index: 39, term: 3 }, sealKeyId: 'k1' });
       for (const chunkSize of [1, 7, 513, 65_536]) expect(await verify(bytes, chunkSize)).toEqual(whole);
     },
-    TIMEOUT,
+    TIMEOUT_MS,
   );
 
   test('may have its files in any order', async () => {
@@ -191,7 +191,7 @@ describe('verification rejects', () => {
       }
       expect(accepted).toEqual([]);
     },
-    TIMEOUT,
+    TIMEOUT_MS,
   );
 
   test(
@@ -204,7 +204,7 @@ describe('verification rejects', () => {
       }
       expect(harmless).toEqual([4, 5, 6, 7, 8, 9]);
     },
-    TIMEOUT,
+    TIMEOUT_MS,
   );
 
   test('every call after the first failure', async () => {

@@ -76,7 +76,10 @@ export class StateReader {
     const { lasting, engines, sealableNamespaces } = this.#census;
     const rootKeyId = this.#rootKeyId;
     return {
-      ...{ contents, lasting, engines, sealableNamespaces },
+      contents,
+      lasting,
+      engines,
+      sealableNamespaces,
       ...(rootKeyId !== undefined && { rootKeyId }),
       hasAuditDevices: this.#hasAuditDevices,
       databaseBytes: this.#databaseBytes,

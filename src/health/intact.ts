@@ -11,7 +11,7 @@ export const BACKUPS_INTACT = 'BackupsIntact';
 const LOSS_LASTS_MS = 24 * 3_600_000;
 
 /** The bucket is listed about every hour. After a longer gap, the operator may have missed runs and their deletions. */
-const MAX_GAP = 3 * 3_600_000;
+const MAX_GAP_MS = 3 * 3_600_000;
 
 /** What a Job has found in the bucket. */
 export interface BucketSighting {
@@ -61,7 +61,7 @@ function isAlarming(before: BackupStatus, seen: BucketSighting, vanished: number
   const { oldest, pruned } = seen.inventory ?? {};
   if (lastListing?.pruned === undefined || pruned === undefined) return false;
   // A run that has overlapped, failed or was missed may have deleted backups without a report.
-  const isRecent = Number(seen.ended) - timeOf(lastListing.time) <= MAX_GAP;
+  const isRecent = Number(seen.ended) - timeOf(lastListing.time) <= MAX_GAP_MS;
   if (seen.isAlone !== true || consecutiveFailures > 0 || !isRecent) return false;
   // Where nothing else deletes, a lifecycle rule is the retention. It takes the oldest backups first.
   return seen.hasRetention === true || pruned !== 0 || oldest === lastListing.oldest;

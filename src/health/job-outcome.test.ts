@@ -22,7 +22,9 @@ function pod(phase: string, terminated?: object, status: object = {}): Stored<Po
     { name: 'backup', state: { terminated } },
   ];
   return {
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, name: `now-${phase}`, labels } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...metadata, name: `now-${phase}`, labels },
     status: { phase, containerStatuses, ...status },
   } as never;
 }
@@ -31,7 +33,9 @@ test('a Job has no outcome before its pod is seen to have ended: the report woul
   expect(outcomeOf(job(SUCCEEDED), [pod('Running')], NOW)).toBeUndefined();
   const message = JSON.stringify({ verified: { key: 'k' } });
   expect(outcomeOf(job(SUCCEEDED), [pod('Succeeded', { exitCode: 0, message })], NOW)).toMatchObject({
-    ...{ succeeded: true, report: { verified: { key: 'k' } }, failure: undefined },
+    succeeded: true,
+    report: { verified: { key: 'k' } },
+    failure: undefined,
     ended: new Date('2026-01-02T03:00:09Z'),
   });
 });
@@ -58,7 +62,8 @@ test('a rehearsal that was ended for its disk space names the limit to raise', (
   const labels = { ...ended.metadata.labels, 'app.kubernetes.io/component': 'rehearsal' };
   const outcome = outcomeOf(job(FAILED), [{ ...ended, metadata: { ...ended.metadata, labels } }], NOW);
   expect(outcome?.failure).toEqual({
-    ...{ code: 'no-report', message: message.trim() },
+    code: 'no-report',
+    message: message.trim(),
     hint: 'Raise spec.backup.rehearsal.resources.limits.ephemeral-storage.',
   });
 });
@@ -72,7 +77,9 @@ test.each([
   ['failed on termination', FAILED, pod('Failed', VERIFIED)],
 ])('a backup has succeeded when its program has ended, though a sidecar %s', (_what, condition, there) => {
   expect(outcomeOf(job(condition), [there], NOW)).toMatchObject({
-    ...{ succeeded: true, report: { verified: { key: 'k' } }, failure: undefined },
+    succeeded: true,
+    report: { verified: { key: 'k' } },
+    failure: undefined,
     ended: new Date(FINISHED),
   });
 });

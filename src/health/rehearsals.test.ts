@@ -10,12 +10,18 @@ const present = (...ids: string[]): SealKeys => ({ state: 'present', ids });
 const KEYS = present('k1');
 const NOW = new Date('2026-12-20T12:00:00Z');
 const newest: BackupMade = {
-  ...{ key: 'team/bao/new.snap', kind: 'scheduled', time: '2026-12-20T03:00:10Z', bytes: 1_000 },
+  key: 'team/bao/new.snap',
+  kind: 'scheduled',
+  time: '2026-12-20T03:00:10Z',
+  bytes: 1_000,
   sealKeyId: 'k1',
 };
 const DONE: ReportedRehearsal = {
-  ...{ key: newest.key, made: '2026-12-20T03:00:00Z', finished: '2026-12-20T05:00:00Z' },
-  ...{ level: 3, seconds: 12.34 },
+  key: newest.key,
+  made: '2026-12-20T03:00:00Z',
+  finished: '2026-12-20T05:00:00Z',
+  level: 3,
+  seconds: 12.34,
 };
 
 /** A rehearsal that has ended with this report. */
@@ -35,15 +41,14 @@ const damaged = {
 
 test('REH-3: a rehearsal reports the recovery time, the age of the data and the level that it has reached', () => {
   expect(opened).toEqual({
-    ...{
-      time: DONE.finished,
-      backup: newest.key,
-      level: 3,
-      sealKeyId: 'k1',
-      sealKeyIds: ['k1'],
-      backupsSince: 0,
-    },
-    ...{ recoverySeconds: 12.34, dataAgeSeconds: 7_200 },
+    time: DONE.finished,
+    backup: newest.key,
+    level: 3,
+    sealKeyId: 'k1',
+    sealKeyIds: ['k1'],
+    backupsSince: 0,
+    recoverySeconds: 12.34,
+    dataAgeSeconds: 7_200,
     message: `${newest.key} was restored into a sandbox in 12.3 s`,
   });
 });
@@ -119,13 +124,15 @@ test.each([
 
 test('REH-4: green ends when the seal key is lost or replaced, or the latest backups need another one', () => {
   expect(findingFor(opened, { sealKeys: { state: 'missing' } })).toMatchObject({
-    ...{ status: 'False', reason: 'SealKeyMissing' },
+    status: 'False',
+    reason: 'SealKeyMissing',
     message: expect.stringMatching(/the cluster has none.*Restart no member/),
   });
   expect(findingFor(opened, { sealKeys: present('k2') }).reason).toBe('SealKeyMissing');
   const status = { lastSuccess: { ...newest, sealKeyId: 'k2' } };
   expect(findingFor(opened, { sealKeys: present('k2', 'k1'), status })).toMatchObject({
-    ...{ status: 'Unknown', reason: 'NotRehearsed' },
+    status: 'Unknown',
+    reason: 'NotRehearsed',
     message: 'the latest backup needs seal key k2, and the last rehearsal was with k1. Rehearse again',
   });
 });

@@ -40,7 +40,11 @@ function resultOf(before: BackupStatus, done: ReportedRehearsal): RehearsalStatu
   const { key, made, finished, level, seconds, notTried = [] } = done;
   const sealKeyId = [before.lastSuccess, ...(before.recent ?? [])].find((one) => one?.key === key)?.sealKeyId;
   return {
-    ...{ time: finished, backup: key, level, message: describe(done), backupsSince: 0 },
+    time: finished,
+    backup: key,
+    level,
+    message: describe(done),
+    backupsSince: 0,
     recoverySeconds: seconds,
     dataAgeSeconds: Math.round((Date.parse(finished) - Date.parse(made)) / 1_000),
     ...(sealKeyId !== undefined && { sealKeyId }),
@@ -61,7 +65,10 @@ function failureOf(outcome: JobOutcome, damaged: readonly string[] = []): Rehear
   const { code, message, hint } = failure;
   const older = outcome.report?.rehearsal?.older;
   return {
-    ...{ time: ended.toISOString(), job, code, message },
+    time: ended.toISOString(),
+    job,
+    code,
+    message,
     ...(hint !== undefined && { hint }),
     ...(damaged.length > 0 && { damaged: [...damaged] }),
     ...(older && { older: older.key }),

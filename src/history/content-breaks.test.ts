@@ -186,7 +186,10 @@ test('with thousands of engines a manifest stays small, and a vanished one is no
   const engines = Array.from({ length: 5_000 }, (_, at) => ({
     id: String(at).padStart(8, '0'),
     sealable: false,
-    ...{ entries: 99_999_999 - at, secrets: 10_000_000, versions: 10_000_000, certificates: 0 },
+    entries: 99_999_999 - at,
+    secrets: 10_000_000,
+    versions: 10_000_000,
+    certificates: 0,
   }));
   const day = (list: typeof engines): Partial<BackupManifest> => ({
     contents: { entries: 1, mounts: list.length, engines: formatEngineList(list) },

@@ -87,8 +87,15 @@ test('a new key does not end the loss of another', () => {
 describe('in a manifest that has no room for all counts', () => {
   const transits = (count: number, keys: number): EngineContents[] =>
     some(count, '').map((id) => ({
-      ...{ id, kind: 'transit', sealable: false, certificates: 0, secrets: 0, versions: 0 },
-      ...{ entries: keys * 2, lasting: keys, keys },
+      id,
+      kind: 'transit',
+      sealable: false,
+      certificates: 0,
+      secrets: 0,
+      versions: 0,
+      entries: keys * 2,
+      lasting: keys,
+      keys,
     }));
   const crowded = (tested: Engine): Counted => only({ large: kv1(400), tested }, transits(1_490, 40_000_000));
 

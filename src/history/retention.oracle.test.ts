@@ -66,7 +66,10 @@ class World {
     const started = new Date(this.#time + skew);
     const verified = aManifest({
       key: objectKey({ ...LOCATION, kind, time: started }),
-      ...{ kind, started, finished: started, raft: { index: this.#index, term: 1 } },
+      kind,
+      started,
+      finished: started,
+      raft: { index: this.#index, term: 1 },
       contents: {
         entries: [...engines.values()].reduce((a, b) => a + b, 40),
         mounts: engines.size,

@@ -6,7 +6,7 @@ import { backoffDelay } from './backoff.ts';
 import type { KubeClient, ObjectSelection } from './client.ts';
 import { isRefusal, isSilence } from './failure.ts';
 import { type Key, keyOf, type Kind, type KubeObject, type Stored } from './object.ts';
-import { LONGEST_RETRY_AFTER } from './transport.ts';
+import { LONGEST_RETRY_AFTER_MS } from './transport.ts';
 import type { WatchEvent } from './watch.ts';
 
 export interface InformerOptions {
@@ -42,7 +42,7 @@ export type OnChange<T extends KubeObject> = (now: Stored<T> | undefined, before
 
 const PAUSE = { first: 500, longest: 10_000 };
 /** A watch that ends within this many milliseconds counts as failed, to avoid a busy loop. */
-const STEADY = 10_000;
+const STEADY_MS = 10_000;
 
 /**
  * A cache of all objects of a kind, kept up to date until stopped, across API server failures. It lists again when a
@@ -237,7 +237,7 @@ export class Informer<T extends KubeObject> {
 }
 
 function wasSteady({ watchingSince }: Progress, now: number): boolean {
-  return watchingSince !== undefined && now - watchingSince > STEADY;
+  return watchingSince !== undefined && now - watchingSince > STEADY_MS;
 }
 
 /**
@@ -251,7 +251,7 @@ function mayResume(error: unknown, progress: Progress, now: number): boolean {
 }
 
 function retryAfterOf(error: unknown): number {
-  return isRefusal(error, 'TooManyRequests') ? Math.min(error.retryAfter ?? 0, LONGEST_RETRY_AFTER) : 0;
+  return isRefusal(error, 'TooManyRequests') ? Math.min(error.retryAfter ?? 0, LONGEST_RETRY_AFTER_MS) : 0;
 }
 
 function pauseBefore(failures: number): number {

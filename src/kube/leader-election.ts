@@ -39,7 +39,7 @@ const DEADLINE_MS = 10_000;
 /** Milliseconds between two tries to take or renew it. */
 const PERIOD_MS = 2_000;
 /** Timeout of one attempt, in milliseconds. */
-const ATTEMPT_TIMEOUT = 5_000;
+const ATTEMPT_TIMEOUT_MS = 5_000;
 
 /**
  * Runs `work` whenever this process holds the lease, until `signal` is aborted. After a lost lease it waits for the end
@@ -121,7 +121,7 @@ class LeaseHolder {
   /** Takes the lease if it is free. Errors are logged. */
   async take(): Promise<boolean> {
     const { client, lease: ref, identity, log, onVacancy } = this.#options;
-    const signal = AbortSignal.timeout(ATTEMPT_TIMEOUT);
+    const signal = AbortSignal.timeout(ATTEMPT_TIMEOUT_MS);
     this.#renewed = performance.now();
     const acquired = (spec: LeaseSpec): LeaseSpec => heldBy(identity, spec, new Date(), DURATION_MS);
     try {
@@ -155,7 +155,7 @@ class LeaseHolder {
       const begun = performance.now();
       const left = DEADLINE_MS - (begun - this.#renewed);
       try {
-        const signal = AbortSignal.timeout(Math.max(0, Math.min(ATTEMPT_TIMEOUT, Math.ceil(left))));
+        const signal = AbortSignal.timeout(Math.max(0, Math.min(ATTEMPT_TIMEOUT_MS, Math.ceil(left))));
         await this.#write((spec) => heldBy(identity, spec, new Date(), DURATION_MS), signal);
         this.#renewed = begun;
       } catch (error) {
@@ -177,7 +177,7 @@ class LeaseHolder {
   /** Lets others take the lease at once. If that fails they have to wait until it runs out. */
   async release(): Promise<void> {
     try {
-      await this.#write((spec) => released(spec, new Date()), AbortSignal.timeout(ATTEMPT_TIMEOUT));
+      await this.#write((spec) => released(spec, new Date()), AbortSignal.timeout(ATTEMPT_TIMEOUT_MS));
     } catch (error) {
       this.#options.log.warn({ err: error }, 'cannot release the lease');
     }

@@ -23,11 +23,11 @@ export interface TransportOptions {
 const ATTEMPTS = 4;
 const PAUSE = { first: 250, longest: 5_000 };
 /** The longest that a server may make us wait between two attempts, in milliseconds. */
-export const LONGEST_RETRY_AFTER = 30_000;
+export const LONGEST_RETRY_AFTER_MS = 30_000;
 /** Milliseconds without data after which a response times out. */
 const SILENCE_MS = 30_000;
 /** The same for a watch, where servers send a bookmark each minute. */
-const WATCH_SILENCE = 150_000;
+const WATCH_SILENCE_MS = 150_000;
 
 /** Sends requests to the API server, and converts errors to failures. */
 export class KubeTransport {
@@ -64,7 +64,7 @@ export class KubeTransport {
     signal: AbortSignal,
     read: (line: string) => T,
   ): Promise<AsyncGenerator<T, void>> {
-    const response = await this.#open(request, signal, WATCH_SILENCE);
+    const response = await this.#open(request, signal, WATCH_SILENCE_MS);
     const failure = (error: unknown): Error => this.#failure(request, error, signal);
     return (async function* () {
       try {
@@ -151,6 +151,6 @@ export function resendDelay(
 ): number | undefined {
   if (failure.status === 401 && attempt === 1) return 0;
   if (!failure.retryable || attempt === ATTEMPTS) return undefined;
-  if (failure.retryAfter !== undefined) return Math.min(failure.retryAfter, LONGEST_RETRY_AFTER);
+  if (failure.retryAfter !== undefined) return Math.min(failure.retryAfter, LONGEST_RETRY_AFTER_MS);
   return httpMethodOf(verb).once ? undefined : backoffDelay(attempt, PAUSE);
 }

@@ -83,7 +83,11 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
     if (verbose === true) resources.use(traceRequests(debug));
   });
   const context: Context = {
-    ...{ process, version, signal, log, print },
+    process,
+    version,
+    signal,
+    log,
+    print,
     connect: async (purpose) => {
       access = await openAccess(globalFlagsIn(program.opts()), process.env, signal);
       if (purpose === 'change') log(describeTarget(access));

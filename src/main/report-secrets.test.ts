@@ -37,12 +37,11 @@ test('a report has no value of a free-form field, wherever the operator has copi
   expect(configuration).toContain(planted('a-header'));
   const files = await collectReport({
     access: { client, namespace, flags: [], typed: [] },
-    ...{
-      cluster: kube.cluster,
-      operatorNamespace: 'openbao-system',
-      version: '1.0.0',
-      now: kube.operator.now(),
-    },
+
+    cluster: kube.cluster,
+    operatorNamespace: 'openbao-system',
+    version: '1.0.0',
+    now: kube.operator.now(),
     // A server that logs its whole configuration.
     kubectl: () => Promise.resolve(configuration),
   });

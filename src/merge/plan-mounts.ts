@@ -62,15 +62,15 @@ export function takeMount(draft: Draft, mount: PlacedMount): void {
 /** A mount as a plan shows it. */
 export function itemOfMount(draft: Draft, mount: PlacedMount): PartialItem {
   const { path, folder, row } = mount;
-  const countOf = (part: string): number => draft.sides.backup.survey.parts.get(part)?.entries ?? 0;
+  const countEntries = (part: string): number => draft.sides.backup.survey.parts.get(part)?.entries ?? 0;
   const counted = COUNTED_FOLDERS.find(({ types }) => types.some((type) => type === row.type));
   return {
     kind: kindOfMount(mount),
     path,
     id: row.uuid,
     type: row.type,
-    entries: lastingParts(mount).reduce((sum, part) => sum + countOf(part), 0),
-    ...(counted && { [counted.what]: countOf(folder + counted.folder) }),
+    entries: lastingParts(mount).reduce((sum, part) => sum + countEntries(part), 0),
+    ...(counted && { [counted.what]: countEntries(folder + counted.folder) }),
     ...(pluginOf(draft, mount) !== undefined && { untried: 'ExternalPlugin' }),
   };
 }

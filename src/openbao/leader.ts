@@ -24,8 +24,8 @@ export interface LeaderSearch {
   readonly signal: AbortSignal;
 }
 
-const ELECTION_TIMEOUT = 10_000;
-const POLL_INTERVAL = 500;
+const ELECTION_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 500;
 
 /**
  * The active server among the given addresses. Close it when done.
@@ -35,7 +35,7 @@ const POLL_INTERVAL = 500;
  * @throws {Failure} `server-unreachable`, `server-sealed` or `no-leader`, with one line for each address
  */
 export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): Promise<OpenBaoNode> {
-  const end = performance.now() + (search.timeout ?? ELECTION_TIMEOUT);
+  const end = performance.now() + (search.timeout ?? ELECTION_TIMEOUT_MS);
   for (;;) {
     const nodes = await nodesOf(cluster);
     const states = await statesOf(cluster, nodes, search.signal);
@@ -47,7 +47,7 @@ export async function findLeader(cluster: ClusterAccess, search: LeaderSearch): 
     const failure = conflict ?? noLeader(cluster.addresses, states, cluster.hints);
     // A deposed leader needs a few seconds to notice it.
     if (!isTemporary(failure, conflict) || performance.now() > end) throw failure;
-    await sleep(POLL_INTERVAL, search.signal);
+    await sleep(POLL_INTERVAL_MS, search.signal);
   }
 }
 

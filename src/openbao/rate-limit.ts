@@ -2,7 +2,7 @@ import { sleep } from '../base/time.ts';
 import { shortText } from './short-text.ts';
 
 /** Quotas count per second by default. All waits together stay below the shortest timeout of a request. */
-const DELAY = 1_000;
+const DELAY_MS = 1_000;
 const RETRIES = 3;
 
 /**
@@ -17,6 +17,6 @@ export async function withinQuota<T extends { readonly status: number; readonly 
     if (response.status !== 429 || retries === RETRIES) return response;
     // The connection is free for the next request only after the body is read.
     if (typeof response.body !== 'string') await shortText(response.body);
-    await sleep(DELAY, signal);
+    await sleep(DELAY_MS, signal);
   }
 }

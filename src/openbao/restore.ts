@@ -38,7 +38,7 @@ export interface PostedSnapshot {
 }
 
 /** What OpenBao gives a request to arrive, unless its listener sets another timeout. */
-export const DEFAULT_READ_TIMEOUT = 30_000;
+export const DEFAULT_READ_TIMEOUT_MS = 30_000;
 
 /** The fix for an upload that takes longer. */
 export const RAISE_READ_TIMEOUT =
@@ -67,7 +67,9 @@ export async function readTimeoutsOf(
   try {
     const response = await node.request('GET', 'sys/config/state/sanitized', { token, signal });
     const { listeners } = configSchema.parse(response).data;
-    const timeouts = listeners.map(({ config }) => durationOf(config?.http_read_timeout ?? 0) || DEFAULT_READ_TIMEOUT);
+    const timeouts = listeners.map(
+      ({ config }) => durationOf(config?.http_read_timeout ?? 0) || DEFAULT_READ_TIMEOUT_MS,
+    );
     return timeouts.length === 0 ? undefined : { shortestMs: Math.min(...timeouts), longestMs: Math.max(...timeouts) };
   } catch {
     signal.throwIfAborted();

@@ -10,7 +10,7 @@ import { readState, type ServerState } from './state.ts';
 
 /** Milliseconds in which a standby has to have caught up: it hears within half a second what the leader has written. */
 const CATCH_UP_TIMEOUT_MS = 5_000;
-const POLL_INTERVAL = 250;
+const POLL_INTERVAL_MS = 250;
 /** Milliseconds in which a standby has to respond. A slow one is no good source. */
 const RESPONSE_TIMEOUT_MS = 2_000;
 
@@ -100,7 +100,7 @@ async function findStandby(
       found = others[lastCaughtUp(states, before)];
       const mayCatchUp = states.some(({ role }) => role === 'standby') && performance.now() < end;
       if (found !== undefined || !mayCatchUp) return found;
-      await sleep(POLL_INTERVAL, signal);
+      await sleep(POLL_INTERVAL_MS, signal);
     }
   } finally {
     for (const node of nodes) if (node !== found) node.close();

@@ -46,8 +46,8 @@ export interface RestoredCluster {
 /** The `reason` of a failure of {@link waitUntilRestored} if a server is sealed. */
 export const STILL_SEALED = 'still-sealed';
 
-const DEFAULT_TIMEOUT = 120_000;
-const POLL_INTERVAL = 500;
+const DEFAULT_TIMEOUT_MS = 120_000;
+const POLL_INTERVAL_MS = 500;
 /**
  * Milliseconds after which a server has surely begun to apply the snapshot that it took, which makes it silent for 6 s.
  * Spent only where no marker distinguishes old data from new.
@@ -79,7 +79,7 @@ async function pollUntilRestored(
   posted: PostedSnapshot,
   options: RestoreWait,
 ): Promise<RestoredCluster> {
-  const { timeout = DEFAULT_TIMEOUT, waited = 0, steps, signal } = options;
+  const { timeout = DEFAULT_TIMEOUT_MS, waited = 0, steps, signal } = options;
   const log = onChange(options.progress);
   const start = performance.now();
   const wereSealed = new Set<string>();
@@ -96,7 +96,7 @@ async function pollUntilRestored(
     if ((missing === OLD_DATA && hasBegun) || elapsed > timeout) {
       throw unsettled(states, missing, waited + elapsed, steps);
     }
-    await sleep(POLL_INTERVAL, signal);
+    await sleep(POLL_INTERVAL_MS, signal);
   }
 }
 

@@ -20,7 +20,7 @@ const WORKERS = 2;
  */
 const PERIOD_MS = 5 * 60_000;
 /** The same for a namespace that is missing or not ready. */
-const RETRY_INTERVAL = 30_000;
+const RETRY_INTERVAL_MS = 30_000;
 
 /**
  * Runs the provisioner until `signal` is aborted. It grants the controller its permissions in the namespaces of
@@ -66,7 +66,7 @@ export async function runProvisioner(env: NodeJS.ProcessEnv, log: Logger, signal
         await client.applyStatus(OpenBaoTenants, tenant.metadata, status, stopped);
       }
     }
-    return { requeueAfter: problem === undefined && refused.size === 0 ? PERIOD_MS : RETRY_INTERVAL };
+    return { requeueAfter: problem === undefined && refused.size === 0 ? PERIOD_MS : RETRY_INTERVAL_MS };
   };
   const sources = [
     watches(tenants, (tenant) => [targetNamespaceOf(tenant)]),

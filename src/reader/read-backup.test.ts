@@ -150,7 +150,10 @@ describe('KV version 2', () => {
     const [first, second] = ['2026-01-01T00:00:00.00000012Z', '2026-02-01T00:00:00Z'];
     engine.configure({ maxVersions: 300, casRequired: true, deleteAfterSeconds: 90 });
     engine.put('db', [{ created: first }, { data: {}, created: second, deleted: '2026-03-01T00:00:00.5Z' }], {
-      ...{ firstVersion: 127, maxVersions: 2, casRequired: true, deleteAfterSeconds: 3_600 },
+      firstVersion: 127,
+      maxVersions: 2,
+      casRequired: true,
+      deleteAfterSeconds: 3_600,
       customMetadata: { owner: 'Zoë', empty: '' },
     });
 
@@ -162,8 +165,13 @@ describe('KV version 2', () => {
       delete_version_after: '1m30s',
     });
     expect(await backup.metadata(at('secret/', 'db'))).toMatchObject({
-      ...{ current_version: 128, oldest_version: 127, created_time: first, updated_time: second },
-      ...{ max_versions: 2, cas_required: true, delete_version_after: '1h0m0s' },
+      current_version: 128,
+      oldest_version: 127,
+      created_time: first,
+      updated_time: second,
+      max_versions: 2,
+      cas_required: true,
+      delete_version_after: '1h0m0s',
       custom_metadata: { owner: 'Zoë', empty: '' },
       versions: {
         127: { created_time: first, deletion_time: '', destroyed: true },

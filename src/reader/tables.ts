@@ -97,7 +97,14 @@ export function asMount(stored: StoredMount, table: Table): Mount {
   // A server sets that of its token store at each start, and never stores it.
   const token_type = type === 'token' && tokenType === 'default' ? 'default-service' : tokenType;
   return {
-    ...{ type, uuid, accessor, description, options, local, seal_wrap, plugin_version },
+    type,
+    uuid,
+    accessor,
+    description,
+    options,
+    local,
+    seal_wrap,
+    plugin_version,
     external_entropy_access: stored.external_entropy_access,
     ...(stored.case_sensitive_alias === true && { case_sensitive_alias: true }),
     config: table === 'auth' ? { ...config, token_type } : config,

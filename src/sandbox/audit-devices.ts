@@ -10,7 +10,7 @@ import { snapshotOf } from './rewrite-backup.ts';
 import { poll, type Server, type ServerInput, startServer } from './server.ts';
 
 /** Timeout of each wait, in milliseconds. */
-const TIMEOUT = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** An entry `core/mounts` that cannot be decrypted. A server that loads it fails before it sets up audit devices. */
 const BROKEN_MOUNTS = Buffer.from('\x17\x0a\x0bcore/mounts\x12\x08\x00\x00\x00\x01\x00\x00\x00\x00', 'latin1');
@@ -46,7 +46,7 @@ export async function readAuditDevices(sandbox: UsedSandbox, entries: Buffer): P
   const { server, input, keys } = sandbox;
   const { signal } = input;
   await sendSnapshot(server.node, sandbox.token, snapshotOf(Buffer.concat([entries, BROKEN_MOUNTS])), signal);
-  await poll(server, TIMEOUT, signal, () => Promise.resolve(/mount table/.test(server.errors()) || undefined));
+  await poll(server, TIMEOUT_MS, signal, () => Promise.resolve(/mount table/.test(server.errors()) || undefined));
   await server[Symbol.asyncDispose]();
   await using recovery = await startServer({ ...input, isRecovery: true });
   const token = await makeRecoveryToken(recovery.node, keys, signal);

@@ -53,7 +53,7 @@ export interface Server extends AsyncDisposable, Pick<ServerInput, 'bytes'> {
   readonly restored: Promise<void>;
 }
 
-const POLL_INTERVAL = 20;
+const POLL_INTERVAL_MS = 20;
 /** Milliseconds that a server may need until it responds. */
 const START_TIMEOUT_MS = 60_000;
 /** Milliseconds that a request may take. The first ones of a server wait for its election. */
@@ -163,7 +163,7 @@ export async function poll<T>(
   while (!hasEnded() && performance.now() < deadline) {
     const found = await find();
     if (found !== undefined) return found;
-    await sleep(POLL_INTERVAL, signal);
+    await sleep(POLL_INTERVAL_MS, signal);
   }
   return undefined;
 }

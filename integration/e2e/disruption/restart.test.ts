@@ -12,7 +12,7 @@ import { CONTROLLER, operatorSpace, RELEASE } from '../harness/release.ts';
 
 const CLUSTERS = 30;
 /** How long to watch for unwanted changes, in milliseconds. */
-const WATCHED = 20_000;
+const WATCHED_MS = 20_000;
 const KINDS: readonly Kind<KubeObject>[] = [
   OpenBaoClusters,
   StatefulSet,
@@ -55,12 +55,12 @@ test('a restarted operator changes nothing in idle clusters, and sends few reque
   const reconciles = (): Promise<number> =>
     metric(telemetry.host, 'openbao_operator_reconciles_total{controller="cluster",outcome="done"}');
   while ((await reconciles()) < CLUSTERS) await sleep(500);
-  await sleep(WATCHED);
+  await sleep(WATCHED_MS);
   expect(await versions()).toEqual(before);
 
   const first = await requests();
-  await sleep(WATCHED);
-  const perMinute = ((await requests()) - first) * (60_000 / WATCHED);
+  await sleep(WATCHED_MS);
+  const perMinute = ((await requests()) - first) * (60_000 / WATCHED_MS);
   const memory = formatBytes(await metric(telemetry.host, 'process_resident_memory_bytes'));
   process.stderr.write(`With ${CLUSTERS} idle clusters: ${perMinute} requests a minute, ${memory}\n`);
   // Half of them renew the lease.

@@ -9,7 +9,7 @@ import { Terminal } from '../harness/terminal.ts';
 import { administeredCluster } from './administered.ts';
 import { drill } from './drill.ts';
 
-const TIMEOUT = 400_000;
+const TIMEOUT_MS = 400_000;
 
 const space = shared(() => TestNamespace.create('drill-items'));
 const s3 = shared(() => StoreInCluster.open('s3'));
@@ -46,7 +46,7 @@ test(
     });
     expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toMatch(/planted|acl\/app/);
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -73,7 +73,7 @@ test(
     expect(output).not.toMatch(/hmac_key|[A-Za-z0-9+/]{43}=/);
     expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toMatch(/hmac_key|payments/);
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -104,7 +104,7 @@ test(
     expect(output).not.toContain('PRIVATE KEY');
     expect(await space().kubectl('get', 'events,jobs,pods', '--output=json')).not.toContain('PRIVATE KEY');
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 const ROLE = 'auth/approle/role/web';
@@ -136,7 +136,7 @@ test(
     const output = await drill(terminal(), 'A role is deleted', { verify: () => expectLogin(roleId) });
     expect(output + (await space().kubectl('get', 'events,jobs,pods', '--output=json'))).not.toContain(roleId);
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -148,7 +148,7 @@ test(
 
     await drill(terminal(), 'An auth method is disabled', { verify: () => expectLogin(roleId) });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -175,5 +175,5 @@ test(
       },
     });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );

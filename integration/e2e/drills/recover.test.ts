@@ -11,7 +11,7 @@ import { Terminal } from '../harness/terminal.ts';
 import { administeredCluster } from './administered.ts';
 import { drill } from './drill.ts';
 
-const TIMEOUT = 400_000;
+const TIMEOUT_MS = 400_000;
 /** Secrets in the engine. */
 const SECRETS = Number(process.env.DRILL_SECRETS ?? 120);
 const APP = ['app/db', 'app/db/replica', 'app/a b#?%ü'];
@@ -65,7 +65,7 @@ test(
     for (const text of [status.output, output])
       expect(text).toMatch(/gives up:\n +- [^]*openbao compare [^]*accepted-backup=/);
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -76,7 +76,7 @@ test(
     await backUp();
     await drill(terminal(), 'A secret is deleted', { verify: () => expectSecrets(['app/db']) });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -94,7 +94,7 @@ test(
       data: { data: { password: 'new' } },
     });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -112,7 +112,7 @@ test(
       data: { metadata: { version: 1 } },
     });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );
 
 test(
@@ -166,5 +166,5 @@ test(
     });
     expect(await bao().request('GET', 'branch/app/db')).toMatchObject({ data: { password: 'kept' } });
   },
-  TIMEOUT,
+  TIMEOUT_MS,
 );

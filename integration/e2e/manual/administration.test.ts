@@ -54,7 +54,9 @@ async function restarting(change: () => Promise<unknown>): Promise<void> {
 async function startMonitor(): Promise<string> {
   const server = `http.createServer((request, response) => { console.log(request.url); response.end(); }).listen(8080)`;
   const container = {
-    ...{ name: 'main', image: APP_IMAGES['backup-executor'], command: ['/app/node', '--eval', server] },
+    name: 'main',
+    image: APP_IMAGES['backup-executor'],
+    command: ['/app/node', '--eval', server],
     readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 },
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
   };

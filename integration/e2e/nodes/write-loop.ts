@@ -5,15 +5,15 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 
-const INTERVAL = 250;
-const TIMEOUT = 3_000;
+const INTERVAL_MS = 250;
+const TIMEOUT_MS = 3_000;
 
 const { ADDRESS = '', TOKEN = '', CA_FILE = '' } = process.env;
 const ca = readFileSync(CA_FILE);
 
 function write(number: number): Promise<number> {
   const headers = { 'x-vault-token': TOKEN };
-  const options = { method: 'PUT', ca, headers, agent: false, signal: AbortSignal.timeout(TIMEOUT) };
+  const options = { method: 'PUT', ca, headers, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
   return new Promise((resolve) => {
     request(`${ADDRESS}/v1/secret/writes/${number}`, options, (response) => resolve(response.resume().statusCode ?? 0))
       .on('error', () => resolve(0))
@@ -25,4 +25,4 @@ let count = 0;
 setInterval(() => {
   const [number, sent] = [(count += 1), Date.now()];
   void write(number).then((status) => process.stdout.write(`${number} ${sent} ${Date.now()} ${status}\n`));
-}, INTERVAL);
+}, INTERVAL_MS);

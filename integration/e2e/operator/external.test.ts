@@ -91,7 +91,9 @@ test('servers are reached under another name than their certificate has, and bac
     const external = {
       addresses: ['https://theirs-internal:8200'],
       caSecretRef: { name: openbao().names.certificate },
-      ...{ clientCertSecretRef: { name: 'client' }, certAuthRole: 'backup', ...more },
+      clientCertSecretRef: { name: 'client' },
+      certAuthRole: 'backup',
+      ...more,
     };
     return applyCluster(space(), 'by-cert', { external, backup: { target } } as SpecInput);
   };

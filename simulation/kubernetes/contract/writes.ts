@@ -158,8 +158,13 @@ export const WRITES: Scenarios = {
     const regarding = { kind: 'Pod', ...ref, uid: OTHER_UID };
     const event = {
       metadata: { ...ref, labels },
-      ...{ type: 'Warning', reason: 'Tested', action: 'Test', note: 'a note', regarding },
-      ...{ reportingController: 'example.com/test', reportingInstance: 'a' },
+      type: 'Warning',
+      reason: 'Tested',
+      action: 'Test',
+      note: 'a note',
+      regarding,
+      reportingController: 'example.com/test',
+      reportingInstance: 'a',
       eventTime: '2026-12-18T10:00:00.000000Z',
     };
     expect(await verdictOn(client.create(KubeEvent, { ...event, note: 'x'.repeat(1_025) }))).toBe('422 Invalid');

@@ -27,7 +27,9 @@ export function tryToCreatePod(
     api.apply(KubeEvent, {
       metadata: { namespace, name: `${name}.${uid}` },
       regarding: { apiVersion: owner.apiVersion, kind: owner.kind, namespace, name, uid },
-      ...{ type: 'Warning', reason: 'FailedCreate', note: `${preamble}: ${error.message}` },
+      type: 'Warning',
+      reason: 'FailedCreate',
+      note: `${preamble}: ${error.message}`,
       deprecatedLastTimestamp: api.now(),
     });
     wakeAt(now + RETRY_MS);

@@ -118,7 +118,10 @@ export class PodWorker {
       if (this.#state === 'running' && restarts === this.#restarts) this.#report({}, { ready: isReady });
     };
     this.container = runtime({
-      ...{ pod, spec, volume: this.#volume, ...input },
+      pod,
+      spec,
+      volume: this.#volume,
+      ...input,
       setReady: (isReady) => clock.after(PROBE_PERIOD_MS, () => probed(isReady)),
       exited: (code) => clock.after(0, () => this.#exited(code, startedAt)),
     });

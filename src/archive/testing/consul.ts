@@ -8,9 +8,13 @@ import { pack, sumsOf } from './generate.ts';
 export function consulSnapshot(header = '\x81\xa9LastIndex\x07'): Buffer {
   const state = { name: 'state.bin', content: Buffer.from(`${header}\x00\x81\xa4Node\xa3one`, 'latin1') };
   const described = {
-    ...{ Version: 1, ID: '2-7-1798723827155', Index: 7, Term: 2 },
+    Version: 1,
+    ID: '2-7-1798723827155',
+    Index: 7,
+    Term: 2,
     Configuration: { Servers: [{ Suffrage: 0, ID: 'one', Address: '127.0.0.1:8300' }] },
-    ...{ ConfigurationIndex: 1, Size: state.content.length },
+    ConfigurationIndex: 1,
+    Size: state.content.length,
   };
   const meta = { name: 'meta.json', content: Buffer.from(`${JSON.stringify(described)}\n`) };
   return Buffer.concat([...pack([meta, state, sumsOf([meta, state])], 6)]);

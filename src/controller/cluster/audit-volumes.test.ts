@@ -78,7 +78,8 @@ test('an audit device moves from a temporary folder to the volume, which cannot 
     audit: [{ file: { main: { options: { file_path: '/openbao/audit/audit.log' } } } }],
   };
   const kube = await new RunningCluster().start({
-    ...{ replicas: 3, configuration },
+    replicas: 3,
+    configuration,
     volumes: [{ name: 'audit', emptyDir: {} }],
     volumeMounts: [{ name: 'audit', mountPath: '/openbao/audit' }],
   });

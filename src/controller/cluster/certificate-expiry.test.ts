@@ -43,7 +43,9 @@ test.each([
     const kube = clusterWith();
     await putCertificate(kube, 'tls', days, caDays);
     expect(await reconciled(kube)).toMatchObject({
-      ...{ status, reason, message: expect.stringMatching(message) },
+      status,
+      reason,
+      message: expect.stringMatching(message),
       certificateExpiry: daysFromNow(Math.min(days, caDays)).toISOString(),
     });
   },

@@ -22,13 +22,13 @@ const EXTERNAL = {
 };
 
 const MADE = {
-  ...{
-    key: 'team/bao/20261218T093000.000Z-scheduled-0a1b2c3d.snap',
-    kind: 'scheduled',
-    bytes: 1,
-    sha256: 'ab',
-  },
-  ...{ started: '2026-12-18T09:30:00Z', finished: '2026-12-18T09:30:05Z', provenBy: 'crc32' },
+  key: 'team/bao/20261218T093000.000Z-scheduled-0a1b2c3d.snap',
+  kind: 'scheduled',
+  bytes: 1,
+  sha256: 'ab',
+  started: '2026-12-18T09:30:00Z',
+  finished: '2026-12-18T09:30:05Z',
+  provenBy: 'crc32',
 };
 const REHEARSED = {
   key: MADE.key,

@@ -13,7 +13,7 @@ import { guardVolumes, type OldVolumes } from './old-volumes.ts';
 import { planCluster } from './plan.ts';
 import { requireStartableConfiguration } from './refused-settings.ts';
 import { clusterReport } from './report.ts';
-import { RECHECK_INTERVAL, requeueAfter } from './requeue.ts';
+import { RECHECK_INTERVAL_MS, requeueAfter } from './requeue.ts';
 import { writeStatus } from './status.ts';
 
 /**
@@ -28,9 +28,9 @@ export async function runPipeline(given: ClusterContext, mode: Mode): Promise<nu
   const old = await guardVolumes(ctx, mode);
   const failure = old?.failure ?? diskCheckFailure(ctx);
   if (failure === undefined)
-    return Math.min(hasUnchecked ? RECHECK_INTERVAL : Infinity, diskCheckInterval(ctx), await runPass(ctx, mode));
+    return Math.min(hasUnchecked ? RECHECK_INTERVAL_MS : Infinity, diskCheckInterval(ctx), await runPass(ctx, mode));
   const stalled: Mode = mode.name === 'paused' ? mode : { name: 'stalled', failure };
-  return Math.min(RECHECK_INTERVAL, await runPass(ctx, stalled, old));
+  return Math.min(RECHECK_INTERVAL_MS, await runPass(ctx, stalled, old));
 }
 
 async function runPass(ctx: ClusterContext, mode: Mode, old?: OldVolumes): Promise<number> {

@@ -13,7 +13,7 @@ import { removeEarlierOwners } from './earlier-owners.ts';
 import { serveEmergencyLogin } from './emergency-login.ts';
 import { modeOf } from './mode.ts';
 import { runPipeline } from './pipeline.ts';
-import { RECHECK_INTERVAL } from './requeue.ts';
+import { RECHECK_INTERVAL_MS } from './requeue.ts';
 import { writeStatus } from './status.ts';
 import { deleteStrayJobs } from './stray-jobs.ts';
 
@@ -68,7 +68,7 @@ async function handleFailure(subject: Subject, error: unknown): Promise<Result> 
     await stall(subject, failure);
   if (failure.code !== 'config') throw error;
   // The cause may be an object that is not watched, such as a Secret.
-  return { requeueAfter: RECHECK_INTERVAL };
+  return { requeueAfter: RECHECK_INTERVAL_MS };
 }
 
 /** Runs the pipeline again without touching the members, so that backups and conditions stay current. */

@@ -136,7 +136,11 @@ function reportUpgrade(
   const { wait, phase, isStuck } = done.members;
   const before = cluster.status ?? {};
   const { status, findings } = describeUpgrade({
-    ...{ wanted, snapshot, wait, isStuck, before },
+    wanted,
+    snapshot,
+    wait,
+    isStuck,
+    before,
     members: observed.members,
     phase: obstacle ?? phase,
     rehearsal: rehearsal?.status,

@@ -11,11 +11,11 @@ import { UPGRADED } from './upgrade/phases.ts';
 /** Milliseconds between reconciles while OpenBao has not yet done what was requested. */
 const POLL_INTERVAL_MS = 2_000;
 /** The same while something that is not watched may change, such as a Secret, a quota or a sealed member. */
-export const RECHECK_INTERVAL = 15_000;
+export const RECHECK_INTERVAL_MS = 15_000;
 /** The same for external servers, whose changes cause no event. */
-const EXTERNAL_INTERVAL = 60_000;
+const EXTERNAL_INTERVAL_MS = 60_000;
 /** The same while the administrator's Secret has the only way to log in, and may be deleted. */
-const FIRST_LOGIN_INTERVAL = 60_000;
+const FIRST_LOGIN_INTERVAL_MS = 60_000;
 
 /**
  * Milliseconds after which to reconcile a cluster again although nothing has changed.
@@ -23,10 +23,10 @@ const FIRST_LOGIN_INTERVAL = 60_000;
  */
 export function requeueAfter({ observed, done }: Reconciled, { backups }: Report, status: ClusterStatus): number {
   return Math.min(
-    observed.externalServers ? EXTERNAL_INTERVAL : RESYNC_INTERVAL_MS,
-    status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL : RESYNC_INTERVAL_MS,
+    observed.externalServers ? EXTERNAL_INTERVAL_MS : RESYNC_INTERVAL_MS,
+    status.awaitsFirstLogin === true ? FIRST_LOGIN_INTERVAL_MS : RESYNC_INTERVAL_MS,
     done.rotation?.requeueAfter ?? RESYNC_INTERVAL_MS,
-    backups.needsPolling ? RECHECK_INTERVAL : RESYNC_INTERVAL_MS,
+    backups.needsPolling ? RECHECK_INTERVAL_MS : RESYNC_INTERVAL_MS,
     backups.requeueAfter ?? RESYNC_INTERVAL_MS,
     observed.running && done.members
       ? forMembers(observed.running, done.members, status)
@@ -36,13 +36,13 @@ export function requeueAfter({ observed, done }: Reconciled, { backups }: Report
 
 /** Time alone turns members that are not ready into a lost quorum, which a paused cluster reports too. */
 function forUntouched(members: readonly Member[]): number {
-  return members.every(({ ready }) => ready) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL;
+  return members.every(({ ready }) => ready) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL_MS;
 }
 
 function forMembers({ setUp, missingPods }: ObservedRunning, done: MembersDone, status: ClusterStatus): number {
   return Math.min(
     setUp.needsPolling || waitsForOpenBao(done) ? POLL_INTERVAL_MS : RESYNC_INTERVAL_MS,
-    isSettled(status) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL,
+    isSettled(status) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL_MS,
     missingPods.requeueAfter ?? RESYNC_INTERVAL_MS,
     done.maintenance.requeueAfter ?? RESYNC_INTERVAL_MS,
   );

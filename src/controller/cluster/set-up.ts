@@ -182,11 +182,11 @@ export async function continueSetUp(ctx: ClusterContext, { next }: SetUp): Promi
 }
 
 /** Most milliseconds between the creation of a volume and of its first pod. Their timestamps have whole seconds. */
-const AT_ONCE = 2_000;
+const AT_ONCE_MS = 2_000;
 
 /** Whether this is not the first server process on the volume. */
 export function hasRestarted(first: First): boolean {
-  return (serverContainerStatus(first.pod)?.restartCount ?? 0) > 0 || podDelay(first) > AT_ONCE;
+  return (serverContainerStatus(first.pod)?.restartCount ?? 0) > 0 || podDelay(first) > AT_ONCE_MS;
 }
 
 /** Milliseconds from the creation of the volume to that of the pod. */

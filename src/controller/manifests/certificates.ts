@@ -12,7 +12,7 @@ const AUTHORITY_DAYS = 3_650;
 const CERTIFICATE_DAYS = 365;
 const SUBJECT = 'CN=openbao';
 /** Certificates are valid from so many milliseconds ago, since clocks differ a little. */
-const BACKDATED = 3_600_000;
+const BACKDATED_MS = 3_600_000;
 /** A certificate is renewed when less than a third of its life is left: time enough to notice if that fails. */
 const RENEW_BELOW = 1 / 3;
 
@@ -69,7 +69,7 @@ export function isIssuedByOperator({
   validToDate,
 }: Pick<X509Certificate, 'subject' | 'validFromDate' | 'validToDate'>): boolean {
   const lifetime = validToDate.getTime() - validFromDate.getTime();
-  return subject === SUBJECT && lifetime === CERTIFICATE_DAYS * DAY + BACKDATED;
+  return subject === SUBJECT && lifetime === CERTIFICATE_DAYS * DAY + BACKDATED_MS;
 }
 
 /** The certificates in a text that can be read. */
@@ -163,7 +163,7 @@ function importKey(pem: string): Promise<webcrypto.CryptoKey> {
 function validity(now: Date, days: number): { serialNumber: string; notBefore: Date; notAfter: Date } {
   return {
     serialNumber: `01${randomBytes(15).toString('hex')}`,
-    notBefore: new Date(now.getTime() - BACKDATED),
+    notBefore: new Date(now.getTime() - BACKDATED_MS),
     notAfter: new Date(now.getTime() + days * DAY),
   };
 }

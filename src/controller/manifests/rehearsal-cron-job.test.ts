@@ -55,7 +55,9 @@ test('the sandbox finds configuration, seal key and files of the members where t
   const { pod, variables, mounts } = rehearsalOf({ volumes, volumeMounts });
   expect(variables).toMatchObject({ REHEARSAL_SEAL_FILE: '/openbao/config/server.json' });
   expect(mounts).toEqual({
-    ...{ '/tmp': 'work', '/openbao/config': 'config', '/openbao/unseal': 'unseal' },
+    '/tmp': 'work',
+    '/openbao/config': 'config',
+    '/openbao/unseal': 'unseal',
     '/openbao/gcp': 'member-0',
   });
   expect(pod?.volumes).toContainEqual({ name: 'config', configMap: { name: 'bao-config' } });

@@ -4,7 +4,7 @@ import type { KubeObject, Stored } from '../../kube/object.ts';
 import type { ReadContext } from './context.ts';
 
 /** Longest pause between two attempts of Kubernetes to create a pod, in milliseconds. */
-const LONGEST_PAUSE = 20 * 60_000;
+const LONGEST_PAUSE_MS = 20 * 60_000;
 
 /** How the controllers of StatefulSets and Jobs begin their events. */
 const PREAMBLE = /^(create Pod \S+ in StatefulSet \S+ failed error|Error creating): /;
@@ -23,7 +23,7 @@ export async function readPodRefusal(
   const fields = `regarding.kind=${kind},regarding.name=${name},reason=FailedCreate`;
   try {
     const events = await operator.client.list(KubeEvent, { namespace, fields }, signal);
-    const since = operator.now().getTime() - LONGEST_PAUSE;
+    const since = operator.now().getTime() - LONGEST_PAUSE_MS;
     const last = events
       .filter((event) => event.regarding?.uid === uid && timeOf(event) > since)
       .toSorted((one, other) => timeOf(one) - timeOf(other))

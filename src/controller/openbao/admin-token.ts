@@ -79,7 +79,9 @@ async function backupRepairs(send: SendToLeader, plan: LoginPlan, hasJwt: boolea
 const BACKUP_POLICY_NAME = 'openbao-operator-backup';
 
 const BACKUP_POLICY: SelfInitRequest = {
-  ...{ name: 'backup_policy', operation: 'update', path: `sys/policies/acl/${BACKUP_POLICY_NAME}` },
+  name: 'backup_policy',
+  operation: 'update',
+  path: `sys/policies/acl/${BACKUP_POLICY_NAME}`,
   policy: { policy: SNAPSHOT_POLICY },
 };
 
@@ -93,16 +95,22 @@ export function backupRequests(
   const operation = 'update';
   return [
     {
-      ...{ name: 'jwt', operation, path: `sys/auth/${mount}` },
+      name: 'jwt',
+      operation,
+      path: `sys/auth/${mount}`,
       authMethod: { type: 'jwt', description: 'Login of backups, created by the OpenBao operator' },
     },
     {
-      ...{ name: 'jwt_keys', operation, path: `auth/${mount}/config` },
+      name: 'jwt_keys',
+      operation,
+      path: `auth/${mount}/config`,
       data: { bound_issuer: issuer.issuer, jwt_validation_pubkeys: issuer.keys },
     },
     BACKUP_POLICY,
     {
-      ...{ name: 'backup_role', operation, path: `auth/${mount}/role/${encodeURIComponent(role)}` },
+      name: 'backup_role',
+      operation,
+      path: `auth/${mount}/role/${encodeURIComponent(role)}`,
       data: {
         role_type: 'jwt',
         user_claim: 'sub',

@@ -13,7 +13,7 @@ const LOOKUP_PATH = 'identity/lookup/entity';
 const DESCRIPTION = 'First administrator, created by the OpenBao operator';
 
 /** Seconds for which a token is valid that was not revoked. OpenBao's default is 32 days. */
-const TOKEN_TTL = 12 * 3_600;
+const TOKEN_TTL_SECONDS = 12 * 3_600;
 
 const UNTIL_FIRST_LOGIN = `
 path "${USER_PATH}/password" { capabilities = ["update"] }
@@ -41,7 +41,7 @@ export function administratorRequests(password: string): SelfInitRequest[] {
       name: 'admin',
       operation,
       path: USER_PATH,
-      data: { password, token_policies: [ADMIN.policy], token_ttl: TOKEN_TTL },
+      data: { password, token_policies: [ADMIN.policy], token_ttl: TOKEN_TTL_SECONDS },
     },
     { name: 'first_login_policy', operation, path: POLICY_PATH, policy: { policy: UNTIL_FIRST_LOGIN } },
   ];

@@ -31,7 +31,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 /** Milliseconds for a whole session. Other clusters wait for their turn meanwhile. */
 const SESSION_TIMEOUT_MS = 120_000;
 /** Lifetime of the login token in seconds: the minimum that Kubernetes allows. */
-const TOKEN_LIFE = 600;
+const TOKEN_LIFE_SECONDS = 600;
 
 /** How the operator reaches a cluster, and logs in to it. */
 export class ClusterLogins implements Logins {
@@ -121,7 +121,7 @@ export class ClusterLogins implements Logins {
   async logIn(leader: OpenBaoNode, role: string, signal: AbortSignal): Promise<Session> {
     const { client, settings } = this.#operator;
     const account = { namespace: settings.namespace, name: settings.loginAccount };
-    const wanted = { audience: loginAudience(this.#target.names), seconds: TOKEN_LIFE };
+    const wanted = { audience: loginAudience(this.#target.names), seconds: TOKEN_LIFE_SECONDS };
     const jwt = await client.createToken(account, wanted, signal);
     try {
       return await login(leader, { kind: 'jwt', mount: OPERATOR_MOUNT, role, jwt }, signal);

@@ -19,9 +19,9 @@ import { askToStepDown } from './step-down.ts';
  */
 const LOGIN_RETRY_INTERVAL_MS = 10_000;
 /** The same while a new member waits for its vote. */
-const VOTE_POLL_INTERVAL = 4_000;
+const VOTE_POLL_INTERVAL_MS = 4_000;
 /** The same while members are about to leave. */
-const SHRINK_POLL_INTERVAL = 2_000;
+const SHRINK_POLL_INTERVAL_MS = 2_000;
 
 /** The result of the maintenance of a cluster inside OpenBao. */
 export interface Maintenance {
@@ -87,7 +87,7 @@ export async function maintainRaft(ctx: ClusterContext, input: MaintenanceInput)
 }
 
 function intervalAfter({ findings }: Maintenance): number {
-  if (findings.some(({ reason }) => reason === 'AwaitingVote')) return VOTE_POLL_INTERVAL;
+  if (findings.some(({ reason }) => reason === 'AwaitingVote')) return VOTE_POLL_INTERVAL_MS;
   const isWell = findings.every(({ type, status }) => status === 'True' || type === EMERGENCY_LOGIN);
   return isWell ? RESYNC_INTERVAL_MS : LOGIN_RETRY_INTERVAL_MS;
 }
@@ -122,7 +122,7 @@ async function maintain(
       : undefined;
   if (shrinks && waits === undefined) {
     // Their pods must be deleted even if the remaining steps fail, so leave those to the next session.
-    return { findings: [accessFinding(undefined)], mayShrink: true, requeueAfter: SHRINK_POLL_INTERVAL };
+    return { findings: [accessFinding(undefined)], mayShrink: true, requeueAfter: SHRINK_POLL_INTERVAL_MS };
   }
   const peers = await readPeers(send);
   // New members have no votes on purpose.
@@ -147,7 +147,7 @@ async function maintain(
     : {
         ...maintenance,
         findings: [...maintenance.findings, waitingFinding(beforeRemoval(waits))],
-        requeueAfter: SHRINK_POLL_INTERVAL,
+        requeueAfter: SHRINK_POLL_INTERVAL_MS,
       };
 }
 

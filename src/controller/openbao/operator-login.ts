@@ -213,7 +213,7 @@ export const RECOVERY_ROLE = 'recovery';
 
 const RECOVERY_ISSUER = 'openbao-operator';
 /** Lifetime of a token for that login in seconds. */
-const RECOVERY_LIFE = 60;
+const RECOVERY_LIFE_SECONDS = 60;
 
 const RECOVERY_POLICY = `
 path "auth/${OPERATOR_MOUNT}/config" { capabilities = ["update"] }
@@ -229,7 +229,7 @@ export function recoveryToken(key: KeyObject, now: Date): string {
     sub: RECOVERY_ISSUER,
     aud: RECOVERY_MOUNT,
     iat: issued,
-    exp: issued + RECOVERY_LIFE,
+    exp: issued + RECOVERY_LIFE_SECONDS,
   };
   const parts = [{ alg: 'ES256', typ: 'JWT' }, claims];
   const text = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
@@ -257,16 +257,22 @@ export function recoveryRequests(key: KeyObject): SelfInitRequest[] {
   const operation = 'update';
   return [
     {
-      ...{ name: 'recovery_mount', operation, path: `sys/auth/${RECOVERY_MOUNT}` },
+      name: 'recovery_mount',
+      operation,
+      path: `sys/auth/${RECOVERY_MOUNT}`,
       authMethod: { type: 'jwt', description: 'Lets the OpenBao operator repair its login after a restore' },
     },
     recoveryConfig(key),
     {
-      ...{ name: 'recovery_policy', operation, path: `sys/policies/acl/${RECOVERY_MOUNT}` },
+      name: 'recovery_policy',
+      operation,
+      path: `sys/policies/acl/${RECOVERY_MOUNT}`,
       policy: { policy: RECOVERY_POLICY },
     },
     {
-      ...{ name: 'recovery_role', operation, path: `auth/${RECOVERY_MOUNT}/role/${RECOVERY_ROLE}` },
+      name: 'recovery_role',
+      operation,
+      path: `auth/${RECOVERY_MOUNT}/role/${RECOVERY_ROLE}`,
       data: {
         role_type: 'jwt',
         user_claim: 'sub',

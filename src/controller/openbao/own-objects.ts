@@ -30,7 +30,8 @@ export async function findGaps(
     ...(isStatic
       ? [
           {
-            ...{ role: `auth/${RECOVERY_MOUNT}/role/${RECOVERY_ROLE}`, policy: RECOVERY_MOUNT },
+            role: `auth/${RECOVERY_MOUNT}/role/${RECOVERY_ROLE}`,
+            policy: RECOVERY_MOUNT,
             isRequired: await exists(`auth/${RECOVERY_MOUNT}/config`),
           },
           // The operator obtains this privilege when a rotation needs it.

@@ -32,7 +32,9 @@ interface ShrinkCase {
 async function shrink({ leader, silent, back, successor = leader }: ShrinkCase) {
   const asked: string[] = [];
   let servers = [0, 1, 2, 3, 4].map((ordinal) => ({
-    ...{ node_id: `bao-${ordinal}`, leader: ordinal === leader, voter: ordinal !== silent },
+    node_id: `bao-${ordinal}`,
+    leader: ordinal === leader,
+    voter: ordinal !== silent,
   }));
   const send = (method: string, path: string, body: object = {}): Promise<unknown> => {
     if (method !== 'GET') asked.push([path, ...(Object.values(body) as string[])].join(' '));
@@ -158,7 +160,10 @@ test('a member that leads is never removed', () => {
 });
 
 const state = (pod: string, role: ServerState['role'], clusterId: string): ServerState => ({
-  ...{ address: `https://${pod}.bao-internal.team.svc:8200`, role, description: '', clusterId },
+  address: `https://${pod}.bao-internal.team.svc:8200`,
+  role,
+  description: '',
+  clusterId,
 });
 
 test('members that lead clusters of their own are named, with the fix', () => {

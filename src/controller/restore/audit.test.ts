@@ -24,7 +24,9 @@ function prepare(file: string, scenario: Parameters<typeof RestoringCluster.prep
     ...scenario,
     source: ({ openbao }) =>
       openbao.start('source', {
-        ...{ keys: [staticKey(SEAL_KEY)], initialize: initRequests({ sealKey: SEAL_KEY }), ca: undefined },
+        keys: [staticKey(SEAL_KEY)],
+        initialize: initRequests({ sealKey: SEAL_KEY }),
+        ca: undefined,
         audit: { devices: auditDevicesIn(audit('file', file)), writable: ['/openbao/audit'] },
       }),
   });

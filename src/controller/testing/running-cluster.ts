@@ -30,7 +30,9 @@ const NOT_BUNDLED = new Program('not bundled', '');
 /** A test reconciles by itself, so only the executor runs as a process. */
 const PROGRAMS = {
   executor: new Program('backup-executor', await bundleProgram('backup-executor')),
-  ...{ operator: NOT_BUNDLED, plugin: NOT_BUNDLED, released: new Map() },
+  operator: NOT_BUNDLED,
+  plugin: NOT_BUNDLED,
+  released: new Map(),
 };
 
 /**

@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 /** Bytes of a download between two collections. */
-const INTERVAL = 4 * 2 ** 20;
+const INTERVAL_BYTES = 4 * 2 ** 20;
 
 /**
  * Returns a function for the progress of downloads, which frees their used buffers. Node allocates one for each read
@@ -14,7 +14,7 @@ export function garbageCollector(): (bytes: number) => void {
   let last = 0;
   return (bytes) => {
     // The count starts again with each download.
-    if (Math.abs(bytes - last) < INTERVAL) return;
+    if (Math.abs(bytes - last) < INTERVAL_BYTES) return;
     last = bytes;
     (collect ??= exposeGc())({ type: 'minor' });
   };

@@ -25,7 +25,10 @@ function commandOn(platform: NodeJS.Platform, ...more: string[]): string {
       version: '1.2.3',
     },
     {
-      ...{ program, maker: 'Vault 2.0.1', folder: '/work', env: { KEY: 'planted' } },
+      program,
+      maker: 'Vault 2.0.1',
+      folder: '/work',
+      env: { KEY: 'planted' },
       seal: { type: 'static', options: { current_key: `file://${key}` }, plugins: [], pluginSettings: {} },
     },
     {

@@ -2,7 +2,7 @@ import { LONG_STEP_MS, PROGRESS_INTERVAL_MS, PROGRESS_PREFIX, timeLeft } from '.
 import { formatBytes, formatDuration } from '../../base/units.ts';
 
 /** Redraw interval in milliseconds. */
-const REDRAW_INTERVAL = 200;
+const REDRAW_INTERVAL_MS = 200;
 
 /** Progress output: a terminal gets a line that is redrawn, anything else a whole line now and then. */
 export class Progress {
@@ -25,12 +25,12 @@ export class Progress {
     const [now, isTerminal] = [this.#clock(), this.#out.isTTY];
     if (this.#isComplete || count <= this.#start.count || count < this.#count) {
       this.#start = { time: now, count };
-      this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL : LONG_STEP_MS);
+      this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL_MS : LONG_STEP_MS);
     }
     this.#count = count;
     this.#isComplete = total > 0 && count === total;
     if (now < this.#nextShown) return;
-    this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL : PROGRESS_INTERVAL_MS);
+    this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL_MS : PROGRESS_INTERVAL_MS);
     const text = this.#describe(total, now - this.#start.time);
     this.#show(step === undefined ? text : `${step}: ${text}`);
   }

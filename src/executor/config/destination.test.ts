@@ -20,8 +20,13 @@ test('neither the settings nor the variables of the source reach the destination
   const source = { ...SOURCE, pathPrefix: 'p', maxCount: 1, proxy: 'http://localhost:1', origin: 'o' };
   const env = { BACKUP_ENDPOINT: 'https://localhost:9000', BACKUP_RETENTION_MAX_COUNT: '1' };
   expect(await read('provider: file\nbucket: /mnt', env, source)).toEqual({
-    ...{ provider: 'file', bucket: '/mnt', config: join(folder, 'to.yaml') },
-    ...{ namespace: 'default', cluster: 'bao', origin: 'o', partSize: 8 * 2 ** 20 },
+    provider: 'file',
+    bucket: '/mnt',
+    config: join(folder, 'to.yaml'),
+    namespace: 'default',
+    cluster: 'bao',
+    origin: 'o',
+    partSize: 8 * 2 ** 20,
   });
 });
 

@@ -10,8 +10,11 @@ test('a seal gets the workload identity and the proxy of the pod, but no keys of
   const shared = { AWS_WEB_IDENTITY_TOKEN_FILE: '/token', AZURE_CLIENT_ID: 'id', https_proxy: 'proxy:3128' };
   const { env } = sealSettings(settings, {
     ...shared,
-    ...{ AWS_SECRET_ACCESS_KEY: 'store', AZURE_CLIENT_SECRET: 'store', BAO_TOKEN: 'login' },
-    ...{ REHEARSAL_ENV_AWS_ROLE_ARN: 'seal', AWS_ROLE_ARN: 'store' },
+    AWS_SECRET_ACCESS_KEY: 'store',
+    AZURE_CLIENT_SECRET: 'store',
+    BAO_TOKEN: 'login',
+    REHEARSAL_ENV_AWS_ROLE_ARN: 'seal',
+    AWS_ROLE_ARN: 'store',
   });
   expect(env).toEqual({ ...shared, AWS_ROLE_ARN: 'seal' });
 });

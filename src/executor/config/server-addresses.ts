@@ -16,13 +16,13 @@ export interface GivenAddresses {
  */
 export function addressesOf(settings: RunSettings, env: NodeJS.ProcessEnv): GivenAddresses {
   const { address } = settings;
-  const agent = isBinding(settings, env) ? undefined : variableIn(env, 'AGENT_ADDR');
+  const agent = mustUseGivenAddress(settings, env) ? undefined : variableIn(env, 'AGENT_ADDR');
   const variable = agent ?? (address === undefined ? variableIn(env, 'ADDR') : undefined);
   if (variable === undefined) return { name: flag('address'), addresses: address ?? [] };
   return { name: variable.name, addresses: list(variable.value) };
 }
 
-function isBinding(settings: RunSettings, env: NodeJS.ProcessEnv): boolean {
+function mustUseGivenAddress(settings: RunSettings, env: NodeJS.ProcessEnv): boolean {
   if (settings.address === undefined) return false;
   return settings.namedAddress !== undefined || !isFromVariable(settings, env) || hasOwnLogin(settings, env);
 }

@@ -101,12 +101,10 @@ test.each([
 describe('settings with an address and a login', () => {
   const own = { address: ['https://bao:8200'], jwtRole: 'backup' };
   const ofVault = {
-    ...{
-      VAULT_TLS_SERVER_NAME: 'vault',
-      VAULT_SKIP_VERIFY: 'true',
-      VAULT_PROXY_ADDR: 'http://u:secret@proxy',
-    },
-    ...{ VAULT_HEADERS: '{"x-key": "secret"}' },
+    VAULT_TLS_SERVER_NAME: 'vault',
+    VAULT_SKIP_VERIFY: 'true',
+    VAULT_PROXY_ADDR: 'http://u:secret@proxy',
+    VAULT_HEADERS: '{"x-key": "secret"}',
   };
 
   test('get nothing of the server in VAULT_ADDR, and each variable is named', () => {
@@ -120,12 +118,10 @@ describe('settings with an address and a login', () => {
 
   test('obey those variables if VAULT_ADDR is the same server', () => {
     expect(read(own, { ...ofVault, VAULT_ADDR: 'https://bao:8200/' })).toMatchObject({
-      ...{
-        serverName: 'vault',
-        skipVerify: true,
-        proxy: 'http://u:secret@proxy/',
-        headers: { 'x-key': 'secret' },
-      },
+      serverName: 'vault',
+      skipVerify: true,
+      proxy: 'http://u:secret@proxy/',
+      headers: { 'x-key': 'secret' },
       warnings: ['warning: VAULT_SKIP_VERIFY is set: the certificate of OpenBao is not verified'],
     });
   });

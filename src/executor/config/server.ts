@@ -17,7 +17,7 @@ interface ServerFile {
   readonly value: string;
 }
 
-const REQUEST_TIMEOUT = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 
 /** What {@link clusterAccess} needs besides the settings. */
 export interface ClusterAccessInput {
@@ -51,7 +51,7 @@ export function clusterAccess(settings: RunSettings, input: ClusterAccessInput):
   return {
     ...options,
     addresses,
-    timeout: REQUEST_TIMEOUT,
+    timeout: REQUEST_TIMEOUT_MS,
     hints: {
       'no-leader': overrideHint(settings, env),
       'server-unreachable': options.proxy === undefined ? proxyHint(addresses, env) : undefined,

@@ -67,7 +67,9 @@ async function readStorage(
   const mount = new Map(await readMounts(sandbox, namespace, table)).get(path);
   if (mount === undefined) throw new Failure('internal', 'the storage of an unknown mount was requested');
   return sandboxStorage((method, below, query) => requestSandbox(sandbox, method, below, query && { query }), {
-    ...{ namespace, table, path },
+    namespace,
+    table,
+    path,
     type: mount.type,
     uuid: mount.uuid,
   });

@@ -134,7 +134,10 @@ export class Years {
     const started = clockOf('executor');
     const manifest = aManifest({
       key: objectKey({ ...LOCATION, kind, time: started }),
-      ...{ kind, started, finished: started, raft: { index: this.all.length + 1, term: 1 } },
+      kind,
+      started,
+      finished: started,
+      raft: { index: this.all.length + 1, term: 1 },
       contents: contentsWith(`a:${Math.floor(this.#entries)} b:5000`),
     });
     const made = { manifest, time, stored: clockOf('store'), entries: this.#entries };

@@ -68,7 +68,12 @@ export function compareCommand(context: Context): Command {
       const { copy, sandbox } = options;
       const compare = (snapshot?: ExecOptions['liveSnapshot']) =>
         execInSandboxPod(access, cluster, ['compare', ...flags, '--', ...operands], {
-          ...{ log, signal, copy, sandbox, unsealKeys, commandFor },
+          log,
+          signal,
+          copy,
+          sandbox,
+          unsealKeys,
+          commandFor,
           liveSnapshot: snapshot,
         });
       const findLogin = () => administratorLogin(access, cluster, { log, signal });

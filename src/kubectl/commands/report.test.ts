@@ -10,7 +10,10 @@ import { labelsOf } from '../../model/names.ts';
 import { collectReport, writeReport } from './report.ts';
 
 const metadata = (name: string, labels = {}) => ({
-  ...{ name, namespace: 'prod', labels, creationTimestamp: '2026-12-18T09:00:00Z' },
+  name,
+  namespace: 'prod',
+  labels,
+  creationTimestamp: '2026-12-18T09:00:00Z',
 });
 
 /** The report on the cluster `bao`. */

@@ -57,7 +57,11 @@ export function reportCommand({ connect, print, version, signal }: Context): Com
       const cluster = await findCluster(access, name);
       const { file = `openbao-report-${cluster.metadata.name}.tar.gz`, operatorNamespace } = options;
       const files = await collectReport({
-        ...{ access, cluster, operatorNamespace, version, now: new Date() },
+        access,
+        cluster,
+        operatorNamespace,
+        version,
+        now: new Date(),
         kubectl: (args) => readKubectl(args, signal),
       });
       await writeReport(file, files);

@@ -63,7 +63,11 @@ export function rescueCommand({ connect, output, process, log, signal }: Context
       const ctx: RescueContext = {
         commands,
         listBucket: (limit) => runListing(access, cluster, { log, signal: limit }),
-        ...{ client: access.client, namespace: access.namespace, log, signal, sleep },
+        client: access.client,
+        namespace: access.namespace,
+        log,
+        signal,
+        sleep,
         now: () => new Date(),
         isTerminal: process.stderr.isTTY,
         servers: serversThrough(kubectlExec(access), signal),

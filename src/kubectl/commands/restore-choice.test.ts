@@ -29,7 +29,9 @@ async function failureOf(line: string, backup: object, kube = new ApiFixture()):
   addCommands(program, {
     process: { env: {} },
     connect: () => Promise.resolve({ client: kube.client, namespace: 'team', typed: TYPED }),
-    ...{ log: () => undefined, output: () => undefined, signal: new AbortController().signal },
+    log: () => undefined,
+    output: () => undefined,
+    signal: new AbortController().signal,
   } as never);
   return program.parseAsync(line.split(' '), { from: 'user' }).then(() => new Failure('internal', 'none'), asFailure);
 }

@@ -7,7 +7,9 @@ import { restoreCommand } from './restore.ts';
 
 const made = (day: number) => ({
   key: `team/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`,
-  ...{ kind: 'scheduled', time: `2026-12-${day}T03:00:10Z`, bytes: 1 },
+  kind: 'scheduled',
+  time: `2026-12-${day}T03:00:10Z`,
+  bytes: 1,
 });
 const [newest, older] = [made(18), made(17)];
 
@@ -20,7 +22,9 @@ function scene() {
     const context = {
       process: { env: {} },
       connect: () => Promise.resolve({ client: kube.client, namespace: 'team', typed: [] }),
-      ...{ log: (text: unknown) => logged.push(text), output: () => undefined, signal: new AbortController().signal },
+      log: (text: unknown) => logged.push(text),
+      output: () => undefined,
+      signal: new AbortController().signal,
     };
     await restoreCommand(context as never).parseAsync(['bao', ...line.split(' ').filter(Boolean)], { from: 'user' });
     return logged.join(' ').replace(/\s+/g, ' ');

@@ -379,7 +379,9 @@ test.each([
   const context = {
     process: { env: {} },
     connect: () => Promise.resolve({ client: kube.client, namespace: 'team', typed: [] }),
-    ...{ log: () => undefined, output: () => undefined, signal: new AbortController().signal },
+    log: () => undefined,
+    output: () => undefined,
+    signal: new AbortController().signal,
   };
   await restoreCommand(context as never).parseAsync([...line.split(' '), '--yes'], { from: 'user' });
   const restores = await kube.client.list(OpenBaoRestores, { namespace: 'team' });

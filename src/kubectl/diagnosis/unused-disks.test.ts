@@ -23,7 +23,11 @@ function volume(name: string, member: string, [created, phase, since = 5]: [numb
 }
 
 const condition = (type: string, reason: string, status = 'True') => ({
-  ...{ type, status, reason, message: reason, lastTransitionTime: ago(5) },
+  type,
+  status,
+  reason,
+  message: reason,
+  lastTransitionTime: ago(5),
 });
 const stalled = (reason: string, more: object = {}) => ({ conditions: [condition('Stalled', reason)], ...more });
 const backupAhead = (raftIndex: number) =>

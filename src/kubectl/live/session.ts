@@ -19,7 +19,7 @@ import { type Endpoint, forwardTo } from './port-forward.ts';
 
 /** Milliseconds for each request. */
 const TIMEOUT_MS = 30_000;
-const REVOKE_TIMEOUT = 3_000;
+const REVOKE_TIMEOUT_MS = 3_000;
 
 /** Logs in, and returns a token that is revoked when the session ends. */
 export type SessionLogin = (endpoint: Endpoint) => Promise<string>;
@@ -115,7 +115,7 @@ async function requireLogin(
 
 /** If this fails, the token expires unused: no other process has it. */
 async function revoke(node: OpenBaoNode, token: string): Promise<void> {
-  const signal = AbortSignal.timeout(REVOKE_TIMEOUT);
+  const signal = AbortSignal.timeout(REVOKE_TIMEOUT_MS);
   await node.request('POST', 'auth/token/revoke-self', { token, signal }).catch(() => undefined);
 }
 

@@ -383,7 +383,9 @@ test('external servers are shown with their state, and with the commands for a r
       external: { addresses: ['http://openbao-internal:8200'] },
     },
     status: {
-      ...{ members: '3/3', version: '2.6.2', leader: 'http://openbao-internal:8200 (10.0.0.7)' },
+      members: '3/3',
+      version: '2.6.2',
+      leader: 'http://openbao-internal:8200 (10.0.0.7)',
       backup: { loginAudience: 'a', loginProblem: 'OpenBao refuses the login of backups. Create it' },
       observedGeneration: 1,
       conditions: [

@@ -19,7 +19,12 @@ const GREEN = ['bao-green-0'];
 const OWN = { origin: 'bao' };
 
 const rowOf = (key: string, raftIndex?: number, kind = 'scheduled') => ({
-  ...{ id: nameOf(key), key, finished: TIME, kind, raftIndex, marks: [] },
+  id: nameOf(key),
+  key,
+  finished: TIME,
+  kind,
+  raftIndex,
+  marks: [],
 });
 
 /** The report on a bucket whose only backup an earlier OpenBaoCluster has made. */

@@ -263,7 +263,11 @@ async function staticSealOf(access: Access<ReadOnlyClient>, { cluster, spec, bac
   };
   const seal = [{ static: { current_key_id: keyId, current_key: 'file://seal.key', ...previous } }];
   return {
-    ...{ type: 'static', keyId, previousKeyId, secret, configuration: { seal } },
+    type: 'static',
+    keyId,
+    previousKeyId,
+    secret,
+    configuration: { seal },
     sha256: key && createHash('sha256').update(key).digest('hex'),
     ...(found !== undefined && key === undefined && { keyMissing: true }),
   };

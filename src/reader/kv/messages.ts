@@ -7,8 +7,18 @@ import { compareNames } from '../folders.ts';
 /** Numbers of the fields. Those from 400 on are OpenBao's own. */
 const CONFIG = { maxVersions: 1, casRequired: 2, deleteVersionAfter: 3, metadataCasRequired: 400 };
 const METADATA = {
-  ...{ name: 1, versions: 2, currentVersion: 3, oldestVersion: 4, created: 5, updated: 6, maxVersions: 7 },
-  ...{ casRequired: 8, deleteVersionAfter: 9, custom: 10, metadataCasRequired: 400, metadataVersion: 401 },
+  name: 1,
+  versions: 2,
+  currentVersion: 3,
+  oldestVersion: 4,
+  created: 5,
+  updated: 6,
+  maxVersions: 7,
+  casRequired: 8,
+  deleteVersionAfter: 9,
+  custom: 10,
+  metadataCasRequired: 400,
+  metadataVersion: 401,
 };
 const VERSION_STATE = { created: 1, deletion: 2, destroyed: 3 };
 const VERSION = { data: 1 };

@@ -26,7 +26,7 @@ const DEFAULTS: Readonly<Record<string, readonly unknown[]>> = {
 };
 const LOCKOUT = /^user_(lockout_\w+)$/;
 /** A server's own TTLs, unless its configuration has others. */
-const SYSTEM_TTL = 768 * 3_600;
+const SYSTEM_TTL_SECONDS = 768 * 3_600;
 
 /** How the tuning of a live mount differs from that of a backup. */
 export interface TuningPlan {
@@ -108,7 +108,7 @@ function tuningOf(mount: object, system: Values): Values {
   const fields = Object.entries({ ...fixed, ...settings, ...lockout }).map(([field, value]): [string, unknown] => {
     if (TTLS.includes(field)) {
       const seconds = parseInt(String(value), 10);
-      return [field, seconds === (system[field] ?? SYSTEM_TTL) ? 0 : seconds];
+      return [field, seconds === (system[field] ?? SYSTEM_TTL_SECONDS) ? 0 : seconds];
     }
     // A list that was reset has one empty name.
     return [field, Array.isArray(value) ? value.filter(Boolean) : value];
@@ -168,7 +168,8 @@ export function cautionsOfTuning(plan: TuningPlan | undefined): Caution[] {
 }
 
 function isLooser({ found, wanted }: TuningPlan, field: string): boolean {
-  if (TTLS.includes(field)) return Number(found[field] ?? SYSTEM_TTL) > Number(wanted[field] ?? SYSTEM_TTL);
+  if (TTLS.includes(field))
+    return Number(found[field] ?? SYSTEM_TTL_SECONDS) > Number(wanted[field] ?? SYSTEM_TTL_SECONDS);
   return LOCKOUT.test(field) && field in (field === 'user_lockout_disable' ? found : wanted);
 }
 

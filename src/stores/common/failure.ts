@@ -203,7 +203,7 @@ export function connectionFailure(error: unknown, location: string, proxies?: Pr
 }
 
 /** Stores refuse requests signed with a clock that is further off than this: Azure after 15 minutes, Google after 5. */
-const TOLERATED_SKEW = 5 * 60_000;
+const TOLERATED_SKEW_MS = 5 * 60_000;
 
 /**
  * How far this machine's clock is from a server's, as text, if that is enough for a store to refuse good credentials.
@@ -211,7 +211,7 @@ const TOLERATED_SKEW = 5 * 60_000;
  */
 export function clockSkew(date: string | undefined, now: number): string | undefined {
   const off = now - Date.parse(date ?? '');
-  if (Number.isNaN(off) || Math.abs(off) < TOLERATED_SKEW) return undefined;
+  if (Number.isNaN(off) || Math.abs(off) < TOLERATED_SKEW_MS) return undefined;
   return `the clock of this machine is ${formatDuration(Math.abs(off))} ${off > 0 ? 'ahead of' : 'behind'} the store's`;
 }
 

@@ -76,7 +76,9 @@ test('each backup starts one Job for a copy, which gets both stores and no login
   expect(condition()).toMatchObject({ status: 'Unknown', reason: 'Copying' });
   const { metadata, spec } = kube.get(Job, JOB)?.spec?.template ?? {};
   expect(JSON.parse(metadata?.annotations?.['openbao.org/copy-to'] ?? '')).toMatchObject({
-    ...{ provider: 'gcs', bucket: 'far', retention: JSON.stringify(retention) },
+    provider: 'gcs',
+    bucket: 'far',
+    retention: JSON.stringify(retention),
     'credentials-dir': '/var/run/openbao/copy-credentials',
   });
   expect(JSON.stringify(spec)).not.toMatch(/BAO_|BACKUP_RETENTION|serviceAccountToken/);

@@ -16,9 +16,16 @@ const KEY = digestOf(Buffer.from('key'));
 
 /** The backup of an hour, as the executor reports it. */
 const made = (hour: number, more: object = {}) => ({
-  ...{ key: `team/bao/20261218T0${hour}0000.000Z-scheduled-0a1b2c3d.snap`, kind: 'scheduled', bytes: 1 },
-  ...{ started: `2026-12-18T0${hour}:00:00Z`, finished: `2026-12-18T0${hour}:00:05Z` },
-  ...{ sha256: 'ab', provenBy: 'crc32', sealKeyId: KEY, origin: 'cluster-bao', ...more },
+  key: `team/bao/20261218T0${hour}0000.000Z-scheduled-0a1b2c3d.snap`,
+  kind: 'scheduled',
+  bytes: 1,
+  started: `2026-12-18T0${hour}:00:00Z`,
+  finished: `2026-12-18T0${hour}:00:05Z`,
+  sha256: 'ab',
+  provenBy: 'crc32',
+  sealKeyId: KEY,
+  origin: 'cluster-bao',
+  ...more,
 });
 
 /** A report of a bucket with the backups of these hours, newest first. */
@@ -81,7 +88,9 @@ class Fixture {
     const { backup } = contextOf(this.kube.operator, cluster, new AbortController().signal).spec;
     const time = this.#now.toISOString();
     const metadata = {
-      ...{ name, labels: labelsOf('bao', component), creationTimestamp: time },
+      name,
+      labels: labelsOf('bao', component),
+      creationTimestamp: time,
       annotations: { [TARGET]: backup ? targetUrl(backup.target) : '' },
       ownerReferences: [{ apiVersion: 'v1', kind: 'OpenBaoCluster', name: 'bao', uid: 'cluster-bao' }],
     };

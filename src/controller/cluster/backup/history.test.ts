@@ -55,8 +55,13 @@ const statusOf = (kube: OperatorFixture): BackupStatus => kube.get(OpenBaoCluste
 
 /** A backup as the executor reports it. */
 const MADE = {
-  ...{ key: keyOf('0a1b2c3d'), kind: 'scheduled', bytes: 1_000, sha256: 'ab', provenBy: 'crc32' },
-  ...{ started: '2026-12-18T09:30:00Z', finished: '2026-12-18T09:30:05Z' },
+  key: keyOf('0a1b2c3d'),
+  kind: 'scheduled',
+  bytes: 1_000,
+  sha256: 'ab',
+  provenBy: 'crc32',
+  started: '2026-12-18T09:30:00Z',
+  finished: '2026-12-18T09:30:05Z',
 };
 
 test('a new target is listed, and the status shows its backups', async () => {
@@ -156,7 +161,9 @@ test.each([
   await kube.reconcile('bao');
   const { conditions } = kube.get(OpenBaoClusters, 'bao')?.status ?? {};
   expect(conditions?.find(({ type }) => type === 'BackupHealthy')).toMatchObject({
-    ...{ status: 'False', reason: 'PodStuck', message: `Job slow has not started: ${why}` },
+    status: 'False',
+    reason: 'PodStuck',
+    message: `Job slow has not started: ${why}`,
   });
 });
 

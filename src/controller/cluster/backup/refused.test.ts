@@ -78,12 +78,10 @@ test('a late backup is reported although Kubernetes refuses Jobs: that may be wh
 test('what keeps backups from waiting for a restore is in the status, since the restore waits for that', async () => {
   const kube = await serving();
   kube.put(OpenBaoRestores, {
-    ...{
-      apiVersion: API_VERSION,
-      kind: 'OpenBaoRestore',
-      spec: { cluster: 'bao' },
-      status: { phase: 'Preparing' },
-    },
+    apiVersion: API_VERSION,
+    kind: 'OpenBaoRestore',
+    spec: { cluster: 'bao' },
+    status: { phase: 'Preparing' },
     metadata: { name: 'undo', namespace: 'team', uid: 'r' },
   });
   refuse(kube, CronJob, 'denied by a policy');

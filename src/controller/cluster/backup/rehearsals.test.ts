@@ -11,12 +11,22 @@ import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 const KEY = digestOf(Buffer.from('key'));
 const MADE = {
-  ...{ key: 'team/bao/one.snap', kind: 'scheduled', bytes: 1_000, sha256: 'ab', provenBy: 'crc32' },
-  ...{ started: '2026-12-18T09:30:00Z', finished: '2026-12-18T09:30:05Z', sealKeyId: KEY },
+  key: 'team/bao/one.snap',
+  kind: 'scheduled',
+  bytes: 1_000,
+  sha256: 'ab',
+  provenBy: 'crc32',
+  started: '2026-12-18T09:30:00Z',
+  finished: '2026-12-18T09:30:05Z',
+  sealKeyId: KEY,
 };
 const OPENED = {
   rehearsal: {
-    ...{ key: MADE.key, made: MADE.started, finished: '2026-12-18T09:45:00Z', level: 4, seconds: 9 },
+    key: MADE.key,
+    made: MADE.started,
+    finished: '2026-12-18T09:45:00Z',
+    level: 4,
+    seconds: 9,
   },
 };
 

@@ -54,7 +54,9 @@ async function ready(spec: object): Promise<OperatorFixture> {
 
 function putRestore(kube: OperatorFixture, phase: RestoreStatus['phase'], annotations = {}): void {
   kube.put(OpenBaoRestores, {
-    ...{ apiVersion: API_VERSION, kind: 'OpenBaoRestore', spec: { cluster: 'bao' } },
+    apiVersion: API_VERSION,
+    kind: 'OpenBaoRestore',
+    spec: { cluster: 'bao' },
     metadata: { name: 'undo', namespace: 'team', uid: 'r', annotations },
     status: { phase, startTime: kube.operator.now().toISOString() },
   });

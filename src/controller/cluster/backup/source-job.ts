@@ -75,7 +75,7 @@ export function keyArgument(key: string): string {
   return literalArgument(key.replace(/^-/, '/-'));
 }
 
-/** The status of a cluster has the keys of the first store. */
+/** Translates a key of the first store, which the status of a cluster has, into that of the source's copy. */
 function keyInSource(ctx: ReadContext, named: NamedSource, key: string): string {
   const [{ backup }, copy] = [ctx.spec, copyOf(ctx, named)];
   return backup && copy ? keyInCopy(key, backup, copy) : key;

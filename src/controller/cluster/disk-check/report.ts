@@ -7,7 +7,7 @@ import { volumeOf } from '../../../model/names.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { isConfirmed, volumesOf } from '../../model/volumes.ts';
 import { quorumFinding } from '../quorum.ts';
-import { RECHECK_INTERVAL } from '../requeue.ts';
+import { RECHECK_INTERVAL_MS } from '../requeue.ts';
 import { nextSetNames } from '../upgrade/second-set.ts';
 
 const COMPARING = 'the disks are being compared with the latest backup';
@@ -15,7 +15,7 @@ const COMPARING = 'the disks are being compared with the latest backup';
 /** Milliseconds until the next step of the comparison, while clients wait for it. */
 const POLL_INTERVAL_MS = 2_000;
 /** The same while a search that has failed waits to be repeated. */
-const RETRY_INTERVAL = 60_000;
+const RETRY_INTERVAL_MS = 60_000;
 
 /**
  * Milliseconds after which the comparison needs another reconcile. Neither the servers nor the marks of a rescue are
@@ -23,7 +23,7 @@ const RETRY_INTERVAL = 60_000;
  */
 export function diskCheckInterval({ diskCheck }: ReadContext): number {
   if (diskCheck?.raftIndex === undefined || diskCheck.isFinal === true) return Infinity;
-  const intervals = { Pending: POLL_INTERVAL_MS, BackupAhead: RECHECK_INTERVAL, NotCompared: RETRY_INTERVAL };
+  const intervals = { Pending: POLL_INTERVAL_MS, BackupAhead: RECHECK_INTERVAL_MS, NotCompared: RETRY_INTERVAL_MS };
   return { ...intervals, Passed: Infinity, Accepted: Infinity }[diskCheck.result];
 }
 

@@ -82,7 +82,10 @@ test('the status has the state of the servers, and is written only when that cha
   await kube.reconcile('backups');
   await kube.reconcile('backups');
   expect(kube.get(OpenBaoClusters, 'backups')?.status).toMatchObject({
-    ...{ members: '2/2', sealed: false, leader: addressOf('openbao-0'), initialized: true },
+    members: '2/2',
+    sealed: false,
+    leader: addressOf('openbao-0'),
+    initialized: true,
   });
   expect(conditionOf(kube, 'Ready')).toMatchObject({ status: 'True', reason: 'Serving' });
   kube.writesLeft = 0;

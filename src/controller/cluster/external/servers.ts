@@ -11,7 +11,7 @@ import { BAO } from '../../../printed/bao.ts';
 import type { ReadContext } from '../../model/context.ts';
 
 /** Timeout of each request in milliseconds. Other clusters wait meanwhile. */
-const TIMEOUT = 5_000;
+const TIMEOUT_MS = 5_000;
 /** Attempts to reach the leader: behind a load balancer each request may go to another server. */
 const ROUNDS = 10;
 /** Milliseconds after which no further round starts. A slow standby would otherwise block a worker for minutes. */
@@ -19,7 +19,7 @@ const ROUNDS_DEADLINE_MS = 2_000;
 
 /** Reads the state of external servers, which needs no login. */
 export async function readServerStates({ openbao, signal }: ReadContext): Promise<readonly ServerState[]> {
-  const access = { ...(await openbao.access()), timeout: TIMEOUT };
+  const access = { ...(await openbao.access()), timeout: TIMEOUT_MS };
   let states: readonly ServerState[] = [];
   const deadline = performance.now() + ROUNDS_DEADLINE_MS;
   for (let round = 0; round < ROUNDS && performance.now() < deadline; round += 1) {

@@ -64,7 +64,10 @@ export async function observeInit(ctx: InitReadContext): Promise<ObservedInit> {
     JSON.stringify([cluster.metadata.generation, key?.metadata.resourceVersion, searches[0]?.job]),
   );
   return {
-    ...{ searches, sealKeys, restore, volume },
+    searches,
+    sealKeys,
+    restore,
+    volume,
     progress: initProgressOf(ctx, searches, sealKeys, key?.metadata.annotations?.[LOADED] !== undefined),
     members: readMembers(ctx),
     leaving: leavingVolume(ctx),

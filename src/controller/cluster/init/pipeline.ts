@@ -9,7 +9,7 @@ import { reportInit } from './report.ts';
 /** Milliseconds between passes: Secrets are not watched, and users wait. */
 const POLL_INTERVAL_MS = 5_000;
 /** The same while the next step depends on OpenBao, or is due at once. */
-const SHORT_INTERVAL = 1_000;
+const SHORT_INTERVAL_MS = 1_000;
 
 /**
  * One pass over a cluster that waits for its first data, instead of the usual one. It generates no seal key, and
@@ -25,6 +25,6 @@ export async function runInit(ctx: ClusterContext): Promise<number> {
   await ACTS[plan.act](ctx, seen);
   const { data } = seen;
   return plan.act === 'finish' || (data.is === 'unknown' && data.setUp?.needsPolling)
-    ? SHORT_INTERVAL
+    ? SHORT_INTERVAL_MS
     : POLL_INTERVAL_MS;
 }

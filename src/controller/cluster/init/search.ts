@@ -15,7 +15,7 @@ import { type NamedSource, sourceInput, verifyArguments } from '../backup/source
 import { chosenKey, initSource, searchedFolder } from './state.ts';
 
 /** Seconds for which a finished search stays, and so the longest that its result is used. */
-const SEARCH_TTL = 3_600;
+const SEARCH_TTL_SECONDS = 3_600;
 
 /** The search for a backup in one store. */
 export interface StoreSearch extends NamedSource {
@@ -143,7 +143,7 @@ export async function observeSearch(ctx: ReadContext, named: NamedSource, name: 
     metadata: { name, namespace: names.namespace, labels: labelsOf(names.cluster, 'restore') },
     spec: {
       ...executorJob({ ...input, isOffline: true }, ...verifyArguments(ctx, named)),
-      ttlSecondsAfterFinished: SEARCH_TTL,
+      ttlSecondsAfterFinished: SEARCH_TTL_SECONDS,
     },
   };
   // Search again when a wait ends: there may be a newer backup by then.

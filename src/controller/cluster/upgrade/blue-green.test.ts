@@ -15,7 +15,9 @@ test.each([
   ['stay as many as came, whatever is wanted since', { spec: { replicas: 3 } }, 3],
 ])('new members %s', (_what, other, replicas) => {
   const ctx = {
-    ...{ cluster: { metadata }, names: namesOf({ metadata }), sets: { other } },
+    cluster: { metadata },
+    names: namesOf({ metadata }),
+    sets: { other },
     spec: clusterSpecSchema.parse({ replicas: 1 }),
     operator: { pods: { list: () => [] }, now: () => new Date() },
   } as unknown as ClusterContext;

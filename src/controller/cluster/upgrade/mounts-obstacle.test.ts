@@ -43,8 +43,11 @@ describe.each(['RollingUpdate', 'BlueGreen'])('%s to 2.7', (strategy) => {
 
   test('waits for mounts that it no longer includes, and continues when they are gone', async () => {
     const mounts = {
-      ...{ 'auth/staff': 'ldap', 'auth/domain': 'kerberos', 'auth/vpn': 'radius' },
-      ...{ 'mounts/accounts': 'ldap', 'mounts/older': 'openldap' },
+      'auth/staff': 'ldap',
+      'auth/domain': 'kerberos',
+      'auth/vpn': 'radius',
+      'mounts/accounts': 'ldap',
+      'mounts/older': 'openldap',
     };
     const kube = await withMounts(mounts, spec);
     expect(await upgrade(kube)).toBe(OLD);

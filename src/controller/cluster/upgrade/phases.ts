@@ -54,18 +54,27 @@ const PHASES = {
   downgrade: { reason: 'Downgrade', phase: 'Waiting', does: 'replace', until: 'spec', description: as },
   // Blue/green, before new members come.
   noHeartbeats: {
-    ...{ reason: 'BlueGreenImpossible', phase: 'Waiting', does: 'replace', until: 'spec' },
+    reason: 'BlueGreenImpossible',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'spec',
     description: (version: string, next: string, until: string) =>
       `spec.upgrade.strategy: new members with OpenBao ${next} would never become voters, ` +
       `because ${version} and ${next} do not ` +
       `receive each other's heartbeats. Set it to RollingUpdate, or spec.version to ${until} or later`,
   },
   noAccess: {
-    ...{ reason: 'LoginRefused', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
+    reason: 'LoginRefused',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'Kubernetes',
     description: (why: string) => `spec.upgrade.strategy: BlueGreen needs the operator's login to OpenBao: ${why}`,
   },
   foreignVolume: {
-    ...{ reason: 'ForeignData', phase: 'Waiting', does: 'replace', until: 'spec' },
+    reason: 'ForeignData',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'spec',
     description: (volume: string) =>
       `${volume} is a volume of another cluster, and a new member would use it. ` +
       'Delete it if you no longer need its data, or set ' +
@@ -73,42 +82,65 @@ const PHASES = {
   },
   // Either strategy, before any member is changed.
   noLeader: {
-    ...{ reason: 'NoLeader', phase: 'Waiting', does: 'replace', until: 'Kubernetes', warns: true },
+    reason: 'NoLeader',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'Kubernetes',
+    warns: true,
     description: () =>
       'the cluster has no leader, so the pre-upgrade backup cannot be made. Fix that first, or set ' +
       'spec.upgrade.preUpgradeSnapshot to false, and spec.upgrade.rehearse too',
   },
   membersMissing: {
-    ...{ reason: 'MembersMissing', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
+    reason: 'MembersMissing',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'Kubernetes',
     description: (ready: string, which: string) => `waiting for all members to be ready (${ready})${which}`,
   },
   mountsNeedPlugins: {
-    ...{ reason: 'MountsNeedPlugins', phase: 'Waiting', does: 'replace', until: 'spec' },
+    reason: 'MountsNeedPlugins',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'spec',
     description: (version: string, mounts: string) =>
       `spec.version: OpenBao ${version} no longer includes the types of these mounts, which would stop working: ` +
       `${mounts}. Move each ` +
       `to its plugin or disable it, or stay with 2.6. ${SEE_MOUNTS}`,
   },
   mountsUnreadable: {
-    ...{ reason: 'MountsNotChecked', phase: 'Waiting', does: 'replace', until: 'spec' },
+    reason: 'MountsNotChecked',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'spec',
     description: (version: string, places: string, annotation: string) =>
       `${mayEndMounts(version)}, and the operator may not read ${places}. ` +
       'Look for such mounts yourself, then annotate the cluster ' +
       `with ${annotation}. ${SEE_MOUNTS}`,
   },
   mountsNotRead: {
-    ...{ reason: 'MountsNotChecked', phase: 'Waiting', does: 'replace', until: 'OpenBao', warns: true },
+    reason: 'MountsNotChecked',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'OpenBao',
+    warns: true,
     description: (version: string, why: string, annotation: string) =>
       `${mayEndMounts(version)}, and the operator cannot look for them: ${why}. Retrying. ` +
       'To upgrade without this check, annotate ' +
       `the cluster with ${annotation}. ${SEE_MOUNTS}`,
   },
   rotation: {
-    ...{ reason: 'SealKeyRotating', phase: 'Waiting', does: 'replace', until: 'Kubernetes' },
+    reason: 'SealKeyRotating',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'Kubernetes',
     description: () => 'waiting for the rotation of the seal key to end',
   },
   otherBackup: {
-    ...{ reason: 'BackupRunning', phase: 'Waiting', does: 'pause', until: 'Kubernetes' },
+    reason: 'BackupRunning',
+    phase: 'Waiting',
+    does: 'pause',
+    until: 'Kubernetes',
     description: (backup: string) => `waiting for the backup ${backup} to finish`,
   },
   snapshotDue: {
@@ -126,11 +158,19 @@ const PHASES = {
     description: making,
   },
   snapshotFailed: {
-    ...{ reason: 'SnapshotFailed', phase: 'Snapshot', does: 'stay', until: 'Kubernetes', warns: true },
+    reason: 'SnapshotFailed',
+    phase: 'Snapshot',
+    does: 'stay',
+    until: 'Kubernetes',
+    warns: true,
     description: failed,
   },
   snapshotRetried: {
-    ...{ reason: 'SnapshotFailed', phase: 'Snapshot', does: 'snapshot', until: 'Kubernetes', warns: true },
+    reason: 'SnapshotFailed',
+    phase: 'Snapshot',
+    does: 'snapshot',
+    until: 'Kubernetes',
+    warns: true,
     description: failed,
   },
   rehearsalDue: {
@@ -142,11 +182,17 @@ const PHASES = {
   },
   rehearsalRuns: { reason: 'Rehearsing', phase: 'Waiting', does: 'stay', until: 'Kubernetes', description: rehearsing },
   rehearsalStuck: {
-    ...{ reason: 'NotRehearsed', phase: 'Waiting', does: 'replace', until: 'spec' },
+    reason: 'NotRehearsed',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'spec',
     description: (job: string, why: string) => `the upgrade waits for the Job ${job}, which cannot start: ${why}`,
   },
   rehearsalFailed: {
-    ...{ reason: 'NotRehearsed', phase: 'Waiting', does: 'replace', until: 'spec' },
+    reason: 'NotRehearsed',
+    phase: 'Waiting',
+    does: 'replace',
+    until: 'spec',
     description: (why: string, backUp: string) =>
       `the upgrade waits, because its rehearsal has failed: ${why}. A backup starts another try: ${backUp}`,
   },
@@ -154,26 +200,41 @@ const PHASES = {
   // Blue/green, while there are two sets of members.
   joining: { reason: 'Joining', phase: 'Members', does: 'join', until: 'OpenBao', description: as },
   verifying: {
-    ...{ reason: 'Verifying', phase: 'Members', does: 'join', until: 'OpenBao' },
+    reason: 'Verifying',
+    phase: 'Members',
+    does: 'join',
+    until: 'OpenBao',
     description: (job: string) => `the Job ${job} is checking the new members`,
   },
   awaitingPromotion: {
-    ...{ reason: 'AwaitingPromotion', phase: 'Members', does: 'join', until: 'Kubernetes' },
+    reason: 'AwaitingPromotion',
+    phase: 'Members',
+    does: 'join',
+    until: 'Kubernetes',
     description: () =>
       'the new members are ready. Set spec.upgrade.blueGreen.autoPromote to true to let them take over',
   },
   takingOver: { reason: 'TakingOver', phase: 'Members', does: 'join', until: 'OpenBao', description: as },
   removingOld: {
-    ...{ reason: 'Replacing', phase: 'Members', does: 'stay', until: 'OpenBao' },
+    reason: 'Replacing',
+    phase: 'Members',
+    does: 'stay',
+    until: 'OpenBao',
     description: (set: string, step: string) => `removing the members of ${set}: ${step}`,
   },
   otherSet: {
-    ...{ reason: 'Replacing', phase: 'Members', does: 'stay', until: 'OpenBao' },
+    reason: 'Replacing',
+    phase: 'Members',
+    does: 'stay',
+    until: 'OpenBao',
     description: () => 'waiting until the other set of members is removed',
   },
   // Blue/green, after new members were abandoned. Only a change of the spec starts another attempt.
   givenUp: {
-    ...{ reason: 'RolledBack', phase: 'RolledBack', does: 'replace', until: 'spec' },
+    reason: 'RolledBack',
+    phase: 'RolledBack',
+    does: 'replace',
+    until: 'spec',
     description: (why: string) =>
       `upgrade rolled back: ${why}. The previous members are still serving. ` +
       'Fix the cause, then change the spec to retry',

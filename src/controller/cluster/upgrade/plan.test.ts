@@ -151,10 +151,14 @@ const setOf = (version: string) => ({
 function blueGreen(wanted: string, active: string, other?: string): ClusterContext {
   return {
     operator: {
-      ...{ settings: { openbaoImage: 'openbao', openbaoDigests: {} }, now: () => new Date() },
-      ...{ pods: nothing, jobs: nothing, claims: nothing },
+      settings: { openbaoImage: 'openbao', openbaoDigests: {} },
+      now: () => new Date(),
+      pods: nothing,
+      jobs: nothing,
+      claims: nothing,
     },
-    ...{ cluster: { metadata }, names: namesOf({ metadata }) },
+    cluster: { metadata },
+    names: namesOf({ metadata }),
     sets: { active: setOf(active), other: other && setOf(other) },
     spec: clusterSpecSchema.parse({ version: wanted, upgrade: { strategy: 'BlueGreen' } }),
   } as unknown as ClusterContext;

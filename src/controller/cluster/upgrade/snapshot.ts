@@ -21,10 +21,10 @@ export type PreUpgradeBackup =
 const FRESH_MS = 3 * 60_000;
 /**
  * Milliseconds after which one that failed is tried again; doubled with each failure, up to
- * {@link LONGEST_RETRY_INTERVAL}.
+ * {@link LONGEST_RETRY_INTERVAL_MS}.
  */
 const RETRY_INTERVAL_MS = 15_000;
-const LONGEST_RETRY_INTERVAL = 5 * 60_000;
+const LONGEST_RETRY_INTERVAL_MS = 5 * 60_000;
 
 /** What a snapshot is made for. */
 export interface Occasion {
@@ -59,7 +59,7 @@ export function isFreshOutcome({ operator }: ReadContext, { ended }: { readonly 
 
 function retryDelay({ cluster }: ReadContext): number {
   const failures = cluster.status?.backup?.consecutiveFailures ?? 1;
-  return Math.min(RETRY_INTERVAL_MS * 2 ** (failures - 1), LONGEST_RETRY_INTERVAL);
+  return Math.min(RETRY_INTERVAL_MS * 2 ** (failures - 1), LONGEST_RETRY_INTERVAL_MS);
 }
 
 /** Key of the last snapshot that was made before an upgrade, as long as its Job is there. */

@@ -101,9 +101,13 @@ export class RestoringCluster extends RunningCluster {
   async #backUp(source: Server): Promise<void> {
     const { world } = this;
     const env = {
-      ...{ BACKUP_BUCKET: 'backups', BACKUP_NAMESPACE: this.namespace, BACKUP_CLUSTER: 'source' },
-      ...{ BAO_ADDR: source.address, BAO_TOKEN: world.openbao.rootToken(source) },
-      ...{ BACKUP_OUTPUT: 'json', AWS_ACCESS_KEY_ID: 'backups' },
+      BACKUP_BUCKET: 'backups',
+      BACKUP_NAMESPACE: this.namespace,
+      BACKUP_CLUSTER: 'source',
+      BAO_ADDR: source.address,
+      BAO_TOKEN: world.openbao.rootToken(source),
+      BACKUP_OUTPUT: 'json',
+      AWS_ACCESS_KEY_ID: 'backups',
     };
     const launch = { owner: 'person', args: ['backup'], env, files: filesWith() };
     const { report, process } = await world.finish(world.start('executor', launch));

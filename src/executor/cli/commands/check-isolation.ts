@@ -5,7 +5,7 @@ import { type Command, STORE_SETTINGS } from '../command.ts';
 
 /** Milliseconds that a NetworkPolicy may need to take effect for a new pod. */
 const GRACE_MS = 10_000;
-const POLL = 1_000;
+const POLL_MS = 1_000;
 /** An object that need not exist. */
 const ANY_KEY = 'isolation';
 
@@ -40,7 +40,7 @@ export const checkIsolationCommand: Command = {
             'set network.isolated to false and restore again.',
         });
       }
-      await sleep(POLL, signal);
+      await sleep(POLL_MS, signal);
     }
   },
 };

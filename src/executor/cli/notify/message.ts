@@ -86,7 +86,11 @@ function messageAbout(
   return {
     text: `${subject} ${text}`.slice(0, MAX_TEXT).toWellFormed(),
     status: code === undefined ? 'success' : 'failure',
-    ...{ command, namespace, cluster, code, key: undefined },
+    command,
+    namespace,
+    cluster,
+    code,
+    key: undefined,
   };
 }
 

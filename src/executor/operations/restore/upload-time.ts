@@ -2,7 +2,7 @@ import { Failure } from '../../../base/failure.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { warning, type Words } from '../../../base/words.ts';
 import type { OpenBaoNode } from '../../../openbao/node.ts';
-import { DEFAULT_READ_TIMEOUT, RAISE_READ_TIMEOUT, readTimeoutsOf } from '../../../openbao/restore.ts';
+import { DEFAULT_READ_TIMEOUT_MS, RAISE_READ_TIMEOUT, readTimeoutsOf } from '../../../openbao/restore.ts';
 
 /** A snapshot that is to be uploaded, and how long it took to read and verify. */
 export interface PlannedUpload {
@@ -13,7 +13,7 @@ export interface PlannedUpload {
 /** An upload computes one checksum fewer than the verification, so it can be faster, but not by this much. */
 const MAX_SPEED_UP = 3;
 /** The share of the timeout from which there is a warning. */
-const NEAR_TIMEOUT = 0.8;
+const WARNING_SHARE = 0.8;
 
 /**
  * Holds an upload against the time that the server gives a request. It warns if the upload may take longer.
@@ -31,8 +31,8 @@ export async function requireTimeToUpload(
       hint: `Nothing was sent. ${RAISE_READ_TIMEOUT}`,
     });
   }
-  const limitMs = known?.shortestMs ?? DEFAULT_READ_TIMEOUT;
-  if (readingMs < NEAR_TIMEOUT * limitMs) return;
+  const limitMs = known?.shortestMs ?? DEFAULT_READ_TIMEOUT_MS;
+  if (readingMs < WARNING_SHARE * limitMs) return;
   const limit = `${formatDuration(limitMs)}${known === undefined ? ' unless configured otherwise' : ''}`;
   const cure = 'If it fails with a timeout, raise http_read_timeout of the listener, or copy the backup closer first.';
   log(warning(`${took} ${limit}. ${cure}`));

@@ -148,8 +148,11 @@ export async function loadSealKeys(
   const { keys, isChanged } = await storeFound(client, state, found, onlyAdd);
   if (cluster !== undefined) await notifyOperator({ client }, cluster, LOADED).catch(leaveToResync);
   return {
-    ...{ secret: names.unsealKey, source: found.source, changed: isChanged },
-    ...{ keyIds: idsIn(keys), verified: needed.length > 0 && lacking(needed, keys).length === 0 },
+    secret: names.unsealKey,
+    source: found.source,
+    changed: isChanged,
+    keyIds: idsIn(keys),
+    verified: needed.length > 0 && lacking(needed, keys).length === 0,
     replacedKeyId: replacedIn(state, keys),
     unsavedKeyId: typeof from === 'function' ? undefined : lacking([digestOf(keys.key)], found.keys)[0],
     warnings: [...managerWarnings(state, isChanged), ...outdatedWarnings(state, keys, found.source)],

@@ -192,7 +192,7 @@ async function request(
   if (!specOf(cluster).paused) log('The operator continues if you close this terminal.');
 }
 
-/** Users replace their earlier file with one that has all keys. */
+/** Says which keys the file has, and warns if backups need another, since users replace their earlier file with it. */
 function describeFile(cluster: Cluster, keys: KeyEntries, file: string): Words[] {
   const has = `${file}: has the new key ${digestOf(keys.key)} and`;
   const missing = lacking(keysOfBackups({ cluster }), keys).join(' and ');

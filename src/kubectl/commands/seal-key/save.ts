@@ -81,7 +81,11 @@ export async function saveSealKeys(
     ...(next ? ['the key is being rotated: save it again when that has ended'] : []),
   ];
   return {
-    ...{ file, source, keyIds: idsIn(keys), verified: needed.length > 0, warnings },
+    file,
+    source,
+    keyIds: idsIn(keys),
+    verified: needed.length > 0,
+    warnings,
     summary:
       `Saved ${describeKeys(keys)} from ${source} in ${file}. ` +
       'Keep this file outside of Kubernetes, and apart from the backups.',

@@ -25,8 +25,14 @@ const archive = (...numbers: number[]): string =>
 /** A key of OpenBao with three versions, of which some are usable. */
 function policy(usable: readonly number[] = [1, 2, 3], more = {}): string {
   return text({
-    ...{ name: 'app', type: 1, latest_version: 3, archive_version: 3, soft_deleted: false },
-    ...{ min_decryption_version: usable[0], min_available_version: 0, archive_min_version: 0 },
+    name: 'app',
+    type: 1,
+    latest_version: 3,
+    archive_version: 3,
+    soft_deleted: false,
+    min_decryption_version: usable[0],
+    min_available_version: 0,
+    archive_min_version: 0,
     keys: Object.fromEntries(usable.map((number) => [number, version(number)])),
     ...more,
   });
@@ -80,7 +86,9 @@ describe('the list of transit keys', () => {
 
   test('has a damaged key, and neither the wrapping key nor an archive without its key', async () => {
     const entries = {
-      ...{ 'archive/left': archive(0, 1), 'policy/app': policy(), 'policy/broken': DAMAGED },
+      'archive/left': archive(0, 1),
+      'policy/app': policy(),
+      'policy/broken': DAMAGED,
       'policy/import/wrapping-key': policy(),
     } as const;
     const keys = await transitKey.list(source(entries));
