@@ -203,8 +203,8 @@ function compareTotals(previous: ListedBackup, backup: ListedBackup, peak = prev
 }
 
 /**
- * With `keepLostFor`, no loss of an engine raises an alarm, however many follow each other. So the whole cluster has a
- * break once the total is below half of its peak, or no engine has any data left.
+ * Returns a loss of the whole cluster once the total is below half of its peak, or no engine has any data left. This
+ * applies only with `keepLostFor`, where no loss of an engine raises an alarm, however many follow each other.
  */
 function lossBeyondRoutine(peak: ListedBackup, previous: ListedBackup, backup: ListedBackup): DetectedLoss | undefined {
   if (backup.keepLostSeconds === undefined || !hasSeparateCounts(backup)) return undefined;

@@ -27,7 +27,10 @@ export interface EngineSample {
   readonly backup: ListedBackup;
   readonly id: string;
   readonly measure: Measure;
-  /** Undefined if the release that made the backup did not count this, or its manifest had no room for the count. */
+  /**
+   * The count on each basis. Undefined if the release that made the backup did not count this measure, or its manifest
+   * had no room for the count.
+   */
   readonly counts: Readonly<Record<Basis, number>> | undefined;
 }
 
@@ -77,7 +80,10 @@ function adjustForKind(pair: EnginePair, measure: Measure, change: CountChange):
   return { had, left: measure === 'entries' ? had : secrets };
 }
 
-/** A login creates an entity, and the next login would create another. So a single identity is nothing to lose. */
+/**
+ * Corrects the counts of the identity engine. A login creates an entity, and the next login would create another. So a
+ * single identity is nothing to lose.
+ */
 function adjustIdentities({ id, older, newer }: EnginePair, measure: Measure, change: CountChange): CountChange {
   const [had, left] = [older, newer].map((backup) => separateCountsOf(backup, id)?.identities);
   if (had === undefined) return change;

@@ -186,7 +186,7 @@ export function timeOfRestore({ time, received }: Restore): number {
   return capped(time ?? received, received);
 }
 
-/** Returns when a backup began, in a form that can be compared with {@link timeOfRestore}. */
+/** Returns when a backup began, in milliseconds since 1970 that can be compared with {@link timeOfRestore}. */
 export function startOfBackup({ started, stored = started }: ListedBackup): number {
   return capped(started, stored);
 }

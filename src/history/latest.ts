@@ -104,8 +104,8 @@ export function byFinish(a: ListedBackup, b: ListedBackup): number {
 }
 
 /**
- * Returns when a backup was finished, but no later than the store received it. This corrects a clock that was ahead,
- * and is valid for copies too.
+ * Returns when a backup was finished, in milliseconds since 1970, but no later than the store received it. This
+ * corrects a clock that was ahead, and is valid for copies too.
  */
 export function finishTime({ finished, stored = finished }: ListedBackup): number {
   return Math.min(finished.getTime(), stored.getTime());

@@ -4,7 +4,10 @@ import { fitOf, type FitSide } from '../archive/fit.ts';
 import type { ListedBackup } from './backup.ts';
 import { latestBackup, type LatestFilter } from './latest.ts';
 
-/** The manifest of an early release has no product. The first release of OpenBao was 2.0. */
+/**
+ * Returns the product and version that made a backup. The manifest of an early release has no product, so the version
+ * decides: the first release of OpenBao was 2.0.
+ */
 function makerOf({ product, openbao: { version } }: ListedBackup): Pick<FitSide, 'product' | 'version'> {
   return { product: product ?? (version?.startsWith('1.') === true ? 'vault' : 'openbao'), version };
 }

@@ -31,11 +31,12 @@ export const startedSchema = z.object({
     .optional()
     .catch(undefined),
   /**
-   * `copy` sets this field and the next, from the record of the restore's end or from the mark of an earlier release.
+   * The cluster ID after the restore. `copy` sets this field and `addresses`, from the record of the restore's end or
+   * from the mark of an earlier release.
    */
   clusterId: z.string().optional(),
   addresses: z.array(z.string()).readonly().optional(),
-  /** Set by `copy`. The time at which this store received the record then says nothing about the restore. */
+  /** Whether `copy` wrote the record. The time at which this store received it then says nothing about the restore. */
   copied: z.boolean().optional(),
 });
 

@@ -312,8 +312,8 @@ export function holdForMissingSnapshots(
 }
 
 /**
- * What a run knows for the two safeguards below. They guard against a clone whose snapshots look like those of the
- * cluster, or like those of servers that were replaced.
+ * What a run knows for {@link lastOfOtherServers} and {@link isFirstOfNewServers}. They guard against a clone whose
+ * snapshots look like those of the cluster, or like those of servers that were replaced.
  */
 interface Run {
   /** The addresses of the cluster's servers, as far as this run knows them. */

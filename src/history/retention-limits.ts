@@ -117,7 +117,10 @@ function limitGroup({ kind, mayBeOnlyCopy, manifest }: LimitedBackup): string {
   return kind === 'manual' ? 'scheduled' : kind;
 }
 
-/** Returns the assessment of a backup that no other one displaces. Backups of other groups may still be newer. */
+/**
+ * Returns the assessment of a backup that no other one displaces. Backups of other groups may still be newer.
+ * @param lastStart when the newest backup of all groups started, in milliseconds since 1970
+ */
 function keptAsNewest({ key, started }: LimitedBackup, lastStart: number): AssessedBackup {
   const details = { Newest: ', apart from those that cannot replace it' };
   return { key, reasons: ['Newest'], ...(started.getTime() < lastStart && { details }) };

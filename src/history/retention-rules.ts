@@ -89,7 +89,10 @@ function periodsByKey({ keep }: Limits, timeline: Timeline): Map<string, Map<Kee
   return found;
 }
 
-/** Returns when a backup started, or the store's time if the store's clock contradicts the backup's own dates. */
+/**
+ * Returns when a backup started, or the store's time if the store's clock contradicts the backup's own dates. The
+ * result is in milliseconds since 1970.
+ */
 function timeByStore({ key, started, finished }: Timed, { modified }: Timeline): number {
   const stored = (modified?.get(key) ?? started).getTime();
   const isLate = stored > finished.getTime() + CLOCK_SKEW_MS;

@@ -4,7 +4,7 @@ import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import { type MountTables } from '../../archive/opened-backup.ts';
 import { mountIn, type MountInBackup } from './items.ts';
 
-/** Those of the namespaces that are open, with the ones that every namespace has. */
+/** Lists the mounts of a namespace and of the open namespaces below it, including those that every namespace has. */
 export async function mountsBelow(backup: MountTables, namespace = ''): Promise<MountInBackup[]> {
   const mounts: MountInBackup[] = [];
   for (const table of ['mounts', 'auth'] as const)
@@ -16,7 +16,7 @@ export async function mountsBelow(backup: MountTables, namespace = ''): Promise<
   return mounts;
 }
 
-/** Those that a user has enabled, as they are sent. */
+/** Lists the mounts that a user has enabled, in the form in which they are sent. */
 export async function listMounts(backup: MountTables): Promise<ListedMount[]> {
   return (await mountsBelow(backup))
     .filter(({ entry, mount }) => !isBuiltIn(entry) && mount !== 'auth/token/')

@@ -136,7 +136,10 @@ function historyOf(metadata: Metadata): SecretHistory {
   };
 }
 
-/** What readers get; undefined if it was deleted. A recovered secret has these values under another number and time. */
+/**
+ * Reads the latest values of a secret; undefined if they were deleted or destroyed. A recovered secret has these values
+ * under another number and time.
+ */
 async function latestValues(backup: OpenedBackup, secret: KvPath, metadata: Metadata | undefined): Promise<unknown> {
   const latest = metadata?.versions[metadata.current_version];
   if (metadata === undefined || latest === undefined) return undefined;
@@ -192,7 +195,10 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
   };
 }
 
-/** An engine that only one backup has is listed as a secrets engine already. */
+/**
+ * Compares the items of two backups, by category. Among other engines, only changes count: an engine that only one
+ * backup has is listed as a secrets engine already.
+ */
 function compareItems(older: Contents, newer: Contents, isCompared: (name: string) => boolean): Compared['items'] {
   const none = new Map<string, string>();
   const differences = [...ITEM_KINDS.map(({ noun }) => noun[1]), OTHER_ENGINES].map((category) => {

@@ -12,12 +12,12 @@ import { deniesSomething, namesWord } from '../../recovery/kinds/policy-text.ts'
 import { ifMissing } from '../../recovery/kinds/requests.ts';
 import { type MountInBackup } from './items.ts';
 
-/** Entities and groups are read one by one, so only those of so many aliases. */
+/** How many aliases are described at most, since their entities and groups are read one by one. */
 const MAX_ALIASES = 5_000;
 
 const aliasSchema = z.object({ name: z.string(), canonical_id: z.string(), mount_accessor: z.string() });
 const aliasesSchema = z.object({ key_info: z.record(z.string(), aliasSchema) }).optional();
-/** An entity has all its groups, and a group only its parents. */
+/** The entity or group that owns an alias. An entity lists all its groups, and a group only its parents. */
 const ownerSchema = z.object({
   name: z.string(),
   disabled: z.boolean().default(false),
@@ -42,7 +42,10 @@ interface Identities {
   readonly enforcements: readonly Enforcement[];
 }
 
-/** @returns undefined if the mount has no such IDs, or they cannot be read. A plan then says that it does not know. */
+/**
+ * Finds what depends on the IDs of a mount.
+ * @returns undefined if the mount has no such IDs, or they cannot be read. A plan then says that it does not know.
+ */
 export function findDependents(source: ItemSource, mount: MountInBackup): Promise<Dependents | undefined> {
   return readDependents(source, mount).catch(unlessInterrupted);
 }
@@ -139,7 +142,7 @@ async function describeOwner(
   return { ownerName: owner.name, restriction };
 }
 
-/** By their IDs, with those that it is in through others. */
+/** Reads the groups of an entity or group, by their IDs, including those that it is in through other groups. */
 async function groupsOf({ read, groups: known }: Identities, owner: Owner): Promise<Map<string, Owner>> {
   const groups = new Map<string, Owner>();
   const ids = new Set([...owner.group_ids, ...owner.parent_group_ids]);

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Mount, Values } from '../../archive/opened-backup.ts';
 
-/** `sys/mounts` returns a TTL in seconds, but takes it as text. */
+/** Converts a TTL to text: `sys/mounts` returns it in seconds, but takes it as text. */
 const ttlSchema = z.number().transform((seconds) => `${seconds}s`);
 const enableSchema = z.object({
   type: z.string(),

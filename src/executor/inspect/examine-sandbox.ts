@@ -215,7 +215,10 @@ function whySealed({ seal: { type } }: BackupFacts, secret: string | undefined):
   return { reason, why: secret === undefined ? why : words`${why}; ${secret} was not looked for` };
 }
 
-/** Names in one line of `notTried`, and characters of each: the report has to fit a termination message. */
+/**
+ * How many names one line of `notTried` has, and how many characters each name: the report has to fit a termination
+ * message.
+ */
 const MAX_NAMES = 3;
 const MAX_NAME_LENGTH = 60;
 

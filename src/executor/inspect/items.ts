@@ -21,7 +21,7 @@ export interface ListedItem {
   readonly kind: ItemKind;
   /** Relative to the folder of its kind. */
   readonly name: string;
-  /** See {@link ItemKind.list}. Never show their values. */
+  /** The fields that {@link ItemKind.list} gives for the item. Never show their values. */
   readonly fields: Values;
 }
 

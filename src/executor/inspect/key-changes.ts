@@ -20,9 +20,9 @@ import {
 /** A backup, and the live data that it would replace. */
 export interface KeySides {
   readonly backup: BackupSide & { readonly entries: CoreEntries; readonly hasSealableNamespaces?: boolean };
-  /** `entries` are those of a fresh snapshot. Without them, all that may differ is named. */
+  /** The servers. `entries` are those of a fresh snapshot. Without them, all that may differ is named. */
   readonly live: ServerSide & { readonly entries?: CoreEntries | undefined };
-  /** Otherwise the servers accept the backup only if their own seal has signed it. */
+  /** Whether the restore is forced. Otherwise the servers accept the backup only if their own seal has signed it. */
   readonly isForced: boolean;
 }
 
@@ -75,8 +75,8 @@ export function areOfDifferentClusters(sides: Omit<KeySides, 'isForced'>): boole
 }
 
 /**
- * Whether both have a Shamir seal, and the backup is from before a rekey. A rotation of the root key alone leaves
- * {@link UNSEAL_KEY} as it is.
+ * Whether the backup and the servers have a Shamir seal, and the backup is from before a rekey. A rotation of the root
+ * key alone leaves {@link UNSEAL_KEY} as it is.
  */
 export function wasRekeyed(sides: Omit<KeySides, 'isForced'>): boolean {
   if (sides.backup.sealType !== 'shamir' || sides.live.sealType !== 'shamir') return false;
@@ -96,7 +96,10 @@ function unsealKeys(sides: KeySides): Likeness {
   return isSame || !isForced ? 'same' : 'unknown';
 }
 
-/** Two seals of one type can have keys with the same ID, such as `v1` of transit. */
+/**
+ * Compares the seal keys of both sides. Equal IDs prove nothing: two seals of one type can have keys with the same ID,
+ * such as `v1` of transit.
+ */
 function sealKey(sides: KeySides): Likeness {
   if (compareEntry(sides, STORED_ROOT_KEY) === 'same') return 'same';
   if (hasOtherId(sides, STORED_ROOT_KEY)) return 'other';
@@ -117,7 +120,10 @@ function rootKey(sides: KeySides): Likeness {
   return underSameSealKey(sides, STORED_ROOT_KEY);
 }
 
-/** An entry is also written again when it moves under another seal key, which shows nothing about the key in it. */
+/**
+ * Compares the key in an entry that the seal encrypts. The entry is also written again when it moves under another seal
+ * key, which shows nothing about the key in it.
+ */
 function underSameSealKey(sides: KeySides, name: string): Likeness {
   const likeness = compareEntry(sides, name);
   if (likeness !== 'other' || sides.backup.sealType === 'shamir') return likeness;

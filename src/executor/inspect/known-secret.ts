@@ -39,8 +39,8 @@ const nonEmptySchema = z.object({
 const versionedSchema = z.object({ data: nonEmptySchema });
 
 /**
- * KV version 2 also responds with settings and metadata, which show nothing about values. So there, only `data/` is
- * read.
+ * Whether the sandbox has a secret with values at a path. In KV version 2 only `data/` is read, since settings and
+ * metadata show nothing about values.
  */
 async function hasValues(sandbox: SandboxLogin, path: string, version: string | undefined): Promise<boolean> {
   const query = version === undefined ? undefined : { version };

@@ -29,7 +29,10 @@ export function listNames(backup: OpenedBackup, scope: NamesScope): Promise<List
   return namesIn({ ...scope, backup }, '');
 }
 
-/** @param namespace the part of the path that is known to be a namespace */
+/**
+ * Lists the names at the path of a walk.
+ * @param namespace the part of the path that is known to be a namespace
+ */
 async function namesIn(walk: Walk, namespace: string): Promise<Listed> {
   const { backup, path } = walk;
   const rest = (path && `${path}/`).slice(namespace.length);
@@ -125,7 +128,7 @@ async function descend(walk: Walk, entry: TreeEntry, list: () => Promise<NameLis
   }
 }
 
-/** For `catch`: one entry that cannot be read does not hide the others. */
+/** For `catch`: turns the error of an unreadable entry into its state, so that it does not hide the other entries. */
 function asState(error: unknown): EntryState {
   if (error instanceof UnreadableEntry) return 'unreadable';
   throw error;
@@ -141,7 +144,10 @@ function inEngine({ namespace, mount, entry }: MountInBackup, name: string): Sec
   return { namespace, mount, engine: engineOf(entry), name, mountId: entry.uuid };
 }
 
-/** A secret and a folder can have the same name. @param folder empty, or with a trailing slash */
+/**
+ * Lists a folder of a KV engine, and the secret with the same name if there is one.
+ * @param folder empty, or with a trailing slash
+ */
 async function namesInKv(walk: Walk, mount: MountInBackup, folder: string): Promise<Listed> {
   const below = await kvFolder(walk, inEngine(mount, folder));
   if (folder === '')
@@ -189,7 +195,10 @@ function stateOf(backup: OpenedBackup, metadata: Metadata | undefined): EntrySta
   return wasDeleted(backup, latest) ? 'deleted' : undefined;
 }
 
-/** What no kind knows must not pass for missing. @param folder empty, or with a trailing slash */
+/**
+ * Lists the items at a path of a mount that is no KV engine. What no kind knows must not pass for missing.
+ * @param folder empty, or with a trailing slash
+ */
 async function namesInOther(walk: Walk, mount: MountInBackup, folder: string): Promise<Listed> {
   const known = kindsOf(mount.type);
   const below = known.filter((kind) => kind.folder.startsWith(folder));

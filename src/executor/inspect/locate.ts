@@ -9,10 +9,10 @@ import { mountIn, type MountInBackup } from './items.ts';
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
 export type NotInBackup =
   | { readonly miss: Partial<Miss>; readonly deletions?: Deletions; readonly mountId?: string | undefined }
-  /** Its namespace is sealed or locked, so the backup may have it. */
+  /** The namespace of the path is sealed or locked, so the backup may have what is searched. */
   | { readonly closed: Required<Miss['failure']> };
 
-/** When a deleted version was written and deleted, in milliseconds. A backup still has its values. */
+/** When a deleted version was written and deleted, in milliseconds since 1970. A backup still has its values. */
 export interface DeletedVersion {
   readonly written: number;
   readonly deleted: number;
@@ -30,7 +30,7 @@ export interface Located {
 /** A path, split at the end of its mount. */
 export interface InMount {
   readonly mount: MountInBackup;
-  /** Without a trailing slash; empty for the mount itself. */
+  /** The path below the mount, without a trailing slash; empty for the mount itself. */
   readonly rest: string;
 }
 
@@ -100,7 +100,10 @@ export function cannotRecover(path: string, within: InMount): NotInBackup {
   };
 }
 
-/** Of the mounts that every namespace has, a partial restore takes only the identities and some single entries. */
+/**
+ * Returns the path that a partial restore can bring back, if there is one. Of the mounts that every namespace has, it
+ * takes only the identities and some single entries.
+ */
 function restorablePath({ mount: { namespace, mount }, rest }: InMount): string | undefined {
   if (/^(?:sys\/policies\/password|auth\/token\/roles)\/./.test(mount + rest)) return namespace + mount + rest;
   return ['sys/', 'cubbyhole/', 'auth/token/'].includes(mount) ? undefined : namespace + mount;

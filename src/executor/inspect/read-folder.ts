@@ -43,7 +43,7 @@ export async function readFolder(
       return;
     }
     deleted.push(name);
-    // The live server is asked about these.
+    // The live server is asked about the secrets in `deletions`.
     if (latest !== undefined && !whyUnaddressable(name)) deletions.set(name, latest);
   });
   if (size > maxSize) {
@@ -69,7 +69,10 @@ export async function readFolder(
 
 const byName = (one: FolderSecret, other: FolderSecret): number => (one.name < other.name ? -1 : 1);
 
-/** @returns undefined if the latest version was destroyed */
+/**
+ * Reads the latest version of a secret, or only its times if it was deleted.
+ * @returns undefined if the latest version was destroyed
+ */
 async function readLatest(
   backup: OpenedBackup,
   secret: KvPath,

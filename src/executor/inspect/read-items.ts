@@ -21,7 +21,7 @@ export interface ItemsInBackup {
   readonly contents: ItemContents;
   readonly engineSettings: ItemContents['items'];
   readonly others: number;
-  /** Those that only a sandbox can read. */
+  /** The wanted items that only a sandbox can read. */
   readonly forSandbox: readonly ListedItem[];
 }
 
@@ -70,7 +70,7 @@ export async function readItems(
   };
 }
 
-/** No kind knows those of an auth method, so they are named as not coming back. */
+/** Lists the CEL roles of an auth method as unreadable. No kind knows them, so they do not come back. */
 function celRolesIn({ storage }: ItemSource, { table }: MountInBackup): ItemContents['unreadable'] {
   const paths = table === 'auth' ? storage.keys.filter((key) => key.startsWith(CEL)) : [];
   return paths.map((path) => ({

@@ -75,10 +75,16 @@ async function readStorage(
   });
 }
 
-/** A refused read, a redirect for a name with an empty segment, and a name with the segment `.` or `..`. */
+/**
+ * The codes of failures that concern one entry: a refused read, a redirect for a name with an empty segment, and a name
+ * with the segment `.` or `..`.
+ */
 const OF_ONE_ENTRY: ReadonlySet<FailureCode> = new Set(['server-failed', 'server-sealed', 'no-leader', 'config']);
 
-/** For `catch`. The server's message is dropped: it can be the secret's value. */
+/**
+ * For `catch`: turns a failure of one entry into an {@link UnreadableEntry}. The server's message is dropped, since it
+ * can be the secret's value.
+ */
 function asUnreadable({ namespace, mount, engine, name }: KvPath): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof Failure && OF_ONE_ENTRY.has(error.code))) throw error;
@@ -154,7 +160,10 @@ async function readMetadata(sandbox: SandboxLogin, secret: KvPath): Promise<Meta
 
 const detailsSchema = z.object({ data: z.object({ key_info: valuesSchema }) });
 
-/** OpenBao lists a folder with its metadata in one request. Vault and KV version 1 have no such request. */
+/**
+ * Lists a KV folder, with the metadata if the server returns it in the same request. OpenBao does, but Vault and KV
+ * version 1 have no such request.
+ */
 async function list(sandbox: SandboxLogin, folder: KvPath): Promise<ListedName[]> {
   const response =
     folder.engine === 2

@@ -10,7 +10,7 @@ import { findMount, type InMount } from './locate.ts';
 
 /** A version of a secret in KV version 2, or else the only values that a backup has. */
 export interface Version {
-  /** Undefined if they are destroyed or damaged. */
+  /** The values of the version; undefined if they are destroyed or damaged. */
   readonly values: Values | undefined;
   readonly number?: number;
   /** When it was written, and when it was deleted if that was before the backup. In RFC 3339. */
@@ -21,7 +21,7 @@ export interface Version {
 
 /** What is at a path. */
 export interface PathSighting {
-  /** The oldest first; none if the backup has no such secret or item. */
+  /** The versions, oldest first; none if the backup has no such secret or item. */
   readonly versions: readonly Version[];
   /** The UUID of the mount that serves the path. */
   readonly mountId?: string | undefined;
@@ -33,7 +33,7 @@ export interface PathSighting {
   /** The path of its mount, if it comes back only with that. */
   readonly onlyWithMount?: string | undefined;
   readonly isFolder?: boolean;
-  /** Set if no secret or item can be there. */
+  /** Why the path cannot be followed. Set if no secret or item can be there. */
   readonly refusal?: Miss['failure'] | undefined;
 }
 
@@ -90,7 +90,7 @@ async function readVersioned(backup: OpenedBackup, secret: SecretLocation): Prom
   return { versions, created: metadata?.created_time };
 }
 
-/** For `catch`: another backup may have the values of that version. */
+/** For `catch`: ignores a damaged version, since another backup may have its values. */
 function ifDamaged(error: unknown): undefined {
   if (error instanceof UnreadableEntry) return undefined;
   throw error;

@@ -8,13 +8,13 @@ import { KEYRING, STORED_ROOT_KEY } from '../../reader/keys.ts';
 import { decodeEntry, readBeginning } from '../../sandbox/core-entries.ts';
 import { peek, type SnapshotReader } from '../repository/snapshot-reader.ts';
 
-/** Each version that has run the cluster left an entry with its name here. */
+/** The folder in which each version that has run the cluster left an entry with its name. */
 const VERSIONS = 'core/versions/';
 /** The type of the seal, not encrypted. */
 const SEAL = 'core/seal-config';
-/** Only OpenBao writes this entry. Data that it took over from Vault 1 lacks it until the keyring changes. */
+/** An entry that only OpenBao writes. Data that it took over from Vault 1 lacks it until the keyring changes. */
 const OF_OPENBAO = 'core/root-key';
-/** Only later versions of Vault write this one. */
+/** An entry that only later versions of Vault write. */
 const OF_VAULT = 'core/cluster/local/name';
 /** Where a tar header has the time of its file, in octal seconds. */
 const TAR_TIME = [136, 147] as const;
@@ -123,7 +123,7 @@ export async function readSideAndKeys(
   return { side, stored };
 }
 
-/** Undefined without any sign, as in a snapshot of Vault before 1.9. */
+/** Infers the product from the entries of a snapshot. Undefined without any sign, as for Vault before 1.9. */
 function productOf(values: CoreEntries, version: string | undefined): SnapshotFacts['product'] {
   if (values.has(OF_OPENBAO)) return 'openbao';
   if (values.has(OF_VAULT)) return 'vault';

@@ -11,7 +11,7 @@ import { LONGEST_RUN_MS } from '../repository/unusable.ts';
 /** What became of the snapshots without a manifest. */
 export interface Adoption {
   readonly adopted: readonly BackupManifest[];
-  /** Why others were left alone. */
+  /** Why the snapshots that were not adopted were left alone. */
   readonly notes: readonly Words[];
 }
 

@@ -109,8 +109,8 @@ async function deleteChecked(
 }
 
 /**
- * The mark of a break that has ended goes before its backup: left alone by a run that is killed, it would be reported
- * as a loss.
+ * Removes the mark of an ended break from a backup that is about to be deleted. The mark goes first: left alone by a
+ * run that is killed, it would be reported as a loss.
  */
 async function removeMark(
   repository: Repository,
@@ -134,8 +134,8 @@ async function missingPartOf(repository: Repository, key: string, signal: AbortS
 }
 
 /**
- * Whether a backup that is gone has a later one of its cluster. The run that made that one has deleted it, and deletes
- * the rest too.
+ * Whether a backup that is gone has a later backup of its cluster. The run that made the later backup has deleted it,
+ * and deletes the rest too.
  */
 async function isOvertaken(repository: Repository, gone: string, signal: AbortSignal): Promise<boolean> {
   for await (const { key } of repository.objectsBelow(repository.prefix, signal))
@@ -143,7 +143,10 @@ async function isOvertaken(repository: Repository, gone: string, signal: AbortSi
   return false;
 }
 
-/** A backup that is much later is dated in the future, and was there before. */
+/**
+ * Whether a backup follows another of its cluster within the time of the longest run. A backup that is much later is
+ * dated in the future, and was there before.
+ */
 function followsClosely(key: string, earlierKey: string): boolean {
   const [later, earlier] = [parseObjectKey(key), parseObjectKey(earlierKey)];
   if (later === undefined || earlier === undefined || key === earlierKey) return false;

@@ -23,7 +23,7 @@ import { applyPlan, isOnlyProtected } from './apply-plan.ts';
 import { planMaintenance } from './plan.ts';
 import { updateIndex } from './plan-checks.ts';
 
-/** Maintenance runs after a backup was made, and never before: a run that fails deletes nothing. */
+/** What maintenance works with. It runs after a backup was made, and never before: a run that fails deletes nothing. */
 export interface MaintenanceInput {
   readonly repository: Repository;
   readonly policy: RetentionPolicy;
@@ -31,9 +31,9 @@ export interface MaintenanceInput {
   readonly invalidRules?: Failure | undefined;
   /** The backup just made. The others are compared with it. */
   readonly made: BackupManifest;
-  /** Set if no leader has confirmed that it has the latest data. Nothing is deleted then. */
+  /** Set if no leader has confirmed that the new backup has the latest data. Nothing is deleted then. */
   readonly withoutLeader?: boolean | undefined;
-  /** The class that it was stored in. */
+  /** The storage class that the new backup was stored in. */
   readonly storageClass?: string | undefined;
   /** Key of a backup that is right although it seems to have lost data. */
   readonly accepted?: string | undefined;
@@ -68,7 +68,7 @@ export interface MaintenanceResult extends Pick<RetentionPlan, 'holdsAll'> {
 /**
  * Looks for the new backup in the listing, adopts orphans, applies retention and aborts stale uploads. A failure of
  * these steps is part of the result, since the backup itself has succeeded.
- * @throws {UnusableBackup} if it has not
+ * @throws {UnusableBackup} if a restore cannot use the new backup
  */
 export async function runMaintenance(input: MaintenanceInput): Promise<MaintenanceResult> {
   const done: Record<'deleted' | 'adopted' | 'swept', string[]> & { notes: Words[] } = {
@@ -155,7 +155,8 @@ function findingsIn({ held, holdsAll = false, keptLosses }: Partial<RetentionPla
 }
 
 /**
- * The backup that is about to be restored may exceed the limits, and an invalid rule may be meant to keep any backup.
+ * Whether this run may delete backups. It may not after a pre-restore backup, since the backup to restore may exceed
+ * the limits; nor with an invalid rule, which may be meant to keep any backup; nor without a leader.
  */
 function mayDelete({ made, invalidRules, withoutLeader }: MaintenanceInput): boolean {
   return made.kind !== 'pre-restore' && invalidRules === undefined && withoutLeader !== true;
@@ -193,7 +194,10 @@ function describeRest(
   };
 }
 
-/** The backup is stored, so the exit code is 30: with any other, a script that tries again would pile up backups. */
+/**
+ * The failure for a backup that the store does not list. The backup is stored, so the exit code is 30: with any other,
+ * a script that tries again would pile up backups.
+ */
 function unlistedFailure(cause: Unlisted): Failure {
   return cause.with({ code: 'backup-unusable', cause });
 }
@@ -202,7 +206,10 @@ function retentionFailure(step: string, cause: Failure): Failure {
   return cause.with({ code: 'retention-failed', message: words`${step}: ${cause.words}`, cause });
 }
 
-/** On Ceph, aborting such an upload, manually or by a lifecycle rule, destroys the object. */
+/**
+ * The note about finished objects whose uploads the store still lists. On Ceph, aborting such an upload, manually or by
+ * a lifecycle rule, destroys the object.
+ */
 function stillListed(keys: readonly string[]): string {
   return `${firstNames(keys, 1)}: the store still lists the upload of this finished object. Do not abort that upload`;
 }

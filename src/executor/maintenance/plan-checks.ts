@@ -11,7 +11,7 @@ import type { CheckDepth, Repository } from '../repository/repository.ts';
 /** How many of the newest kept backups must have passed a check before a deletion. */
 const CHECKED_BACKUPS = 24;
 
-/** How many of them are checked again for each deletion, although they have passed before. */
+/** How many kept backups are checked again for each deletion, although they have passed before. */
 const RECHECKS = 2;
 
 /**
@@ -38,7 +38,7 @@ export class PlanChecks {
   }
 
   /**
-   * Whether all of them pass.
+   * Whether all backups that the plan depends on pass their checks.
    * @param older the backups of the same cluster before the verified one, oldest first
    */
   async pass(plan: RetentionPlan, verified: BackupManifest, older: readonly BackupManifest[]): Promise<boolean> {

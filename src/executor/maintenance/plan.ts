@@ -20,7 +20,7 @@ export interface Planning {
   readonly policy: RetentionPolicy;
   /** The backup that this run has made and verified. Without it, the newest one is read and verified. */
   readonly made?: BackupManifest;
-  /** The origin of that newest backup; by default, that of the last one. */
+  /** The origin whose newest backup is verified if there is no `made`; by default, that of the last backup. */
   readonly origin?: string | undefined;
   readonly accepted?: string | undefined;
   /** The addresses of the cluster's servers, if the settings have them. */
@@ -80,8 +80,8 @@ export async function planOfHold(verdict: LatestVerdict, planning: Planning): Pr
 }
 
 /**
- * Before a plan may delete a backup, those that replace it are checked. One that fails is set aside, and the plan is
- * made again.
+ * Makes a plan, and checks the backups that replace those that it deletes. A backup that fails is set aside, and the
+ * plan is made again.
  */
 async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
   const { repository, catalogue, policy, made, signal } = planning;
@@ -137,7 +137,10 @@ function planOnce(
   return { plan: planRetention(stored, policy, endOfAges(catalogue, now)), verified };
 }
 
-/** Only a run that made a backup has seen the whole history, and only that of its own origin. */
+/**
+ * Returns the keys of the marked backups whose breaks have ended. Only a run that made a backup has seen the whole
+ * history, and only that of its own origin.
+ */
 function releasedBy(plan: RetentionPlan, { catalogue, made }: Planning): string[] {
   if (made === undefined) return [];
   const marked = new Set(catalogue.marks.map(({ key }) => key)).difference(new Set(plan.withLostData));

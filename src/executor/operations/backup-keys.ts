@@ -25,7 +25,7 @@ export interface BackupToOpen {
 /** The keys of a backup. Those of a static seal may be wrong: only reading shows that. */
 export interface FoundKeys {
   readonly keys: Keys;
-  /** The settings with the seal that they are from. */
+  /** The settings with the seal that the keys are from. */
   readonly used: SealSettings;
   /** The IDs of static keys. */
   readonly ids?: readonly string[];
@@ -55,6 +55,7 @@ export class KeyFinder {
   }
 
   /**
+   * Finds the keys of a backup.
    * @param settings has a seal or unseal keys
    * @throws {Failure} `config` for wrong unseal keys, and `rehearsal-failed` if a seal does not open the backup; that
    * of the damage if it has any; {@link UnknownLayout}
@@ -135,14 +136,17 @@ function staticKeys(used: SealSettings): Required<FoundKeys> {
   return { keys: { sealKeys: keys.map(({ bytes }) => bytes) }, used, ids: keys.map(({ id }) => id) };
 }
 
-/** Beside a disabled seal, only the stored root key shows which of the two opens a backup. */
+/**
+ * Returns the keys of a static seal, and fails unless one of them decrypts the stored root key. Beside a disabled seal,
+ * only that shows which of the two seals opens a backup.
+ */
 function provenStaticKeys(used: SealSettings, stored: Buffer): FoundKeys {
   const found = staticKeys(used);
   if (found.keys.sealKeys?.some((key) => decryptRootKey(stored, key) !== undefined)) return found;
   throw wrongStaticKey({ sealKeyId: sealKeyId(stored) }, found.ids);
 }
 
-/** Damage to the stored keys looks like a wrong key. */
+/** Verifies a whole backup, since damage to the stored keys looks like a wrong key. */
 async function requireWhole({ facts, reader }: BackupToOpen, signal: AbortSignal): Promise<VerifiedArchive> {
   const archive = await reader.verify(facts.key, { signal });
   requireFacts(facts, archive);

@@ -17,7 +17,9 @@ const OPENING = {
   vault: { line: 'enable_unauthenticated_access = ["generate-root"]', place: 'the configuration' },
 } as const;
 
-/** A server keeps the number of its keys in memory, also over a restore. */
+/**
+ * The hint for keys that may be of another time. A server keeps the number of its keys in memory, also over a restore.
+ */
 const OTHER_KEYS_HINT =
   'After a restore, give the keys that the cluster had when the backup was made, and restart the servers first.';
 
@@ -52,7 +54,10 @@ export async function generateRoot(
   throw wrongKeys(leader, kind, given);
 }
 
-/** @returns how many keys the server needs */
+/**
+ * Fails unless the server can begin to generate a root token without a login.
+ * @returns how many keys the server needs
+ */
 async function requireIdle(leader: OpenBaoNode, signal: AbortSignal): Promise<number> {
   const generation = await readRootGeneration(leader, signal);
   if (generation === undefined) {

@@ -6,7 +6,7 @@ import { readSnapshot, type SnapshotLimits } from '../../openbao/snapshot.ts';
 /** The servers whose data is read, and the login for that. */
 export interface LiveSnapshotInput {
   readonly cluster: ClusterAccess;
-  /** They need `read` on the path of snapshots. */
+  /** Gives the credentials, which need `read` on the path of snapshots. */
   readonly credentials: () => Credentials;
   readonly limits: SnapshotLimits;
   readonly log?: (line: string) => void;

@@ -1,4 +1,4 @@
-/** A mount keeps its UUID when it is moved, so older backups have its past at another path. */
+/** Follows moved mounts. A mount keeps its UUID when it is moved, so older backups have its past at another path. */
 import { type SecretLocation } from '../../api/recovered.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { type BackupFacts } from '../../archive/facts.ts';
@@ -38,7 +38,7 @@ export function followingMoves(withBackup: WithBackup, log: (line: Words) => voi
 interface Move {
   readonly from: MountInBackup;
   readonly to: MountInBackup;
-  /** Those that the older backup has. */
+  /** The namespaces that the older backup has. */
   readonly namespaces: ReadonlySet<string>;
 }
 
@@ -52,7 +52,7 @@ async function findMove(backup: OpenedBackup, to: MountInBackup): Promise<Move |
   return from && { from, to, namespaces: new Set(mounts.map(({ namespace }) => namespace)) };
 }
 
-/** Only the mount can be read of the result, and the policies beside it. */
+/** Shows a backup as if its mount had been moved already. Only that mount and the policies beside it can be read. */
 function asIfMoved(backup: OpenedBackup, move: Move): OpenedBackup {
   const { from, to } = move;
   const { clusterId, time, maker, sandbox, readApi } = backup;
@@ -80,7 +80,9 @@ function asIfMoved(backup: OpenedBackup, move: Move): OpenedBackup {
   };
 }
 
-/** The mount may have gone into a namespace that was created for it. */
+/**
+ * The namespaces and mounts of a backup after a move. The mount may have gone into a namespace that was created for it.
+ */
 function tablesAfter(backup: MountTables, { from, to, namespaces }: Move): MountTables {
   return {
     namespaces: async (parent) => {

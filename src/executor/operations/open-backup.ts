@@ -63,7 +63,7 @@ export interface OpenerInput extends KeyFinderInput {
 /** One backup while it is opened. */
 interface Opening extends BackupToOpen {
   readonly settings: SealSettings;
-  /** A sandbox after the reader does not repeat the warnings. */
+  /** Whether the warnings were logged, so that a sandbox after the reader does not repeat them. */
   hasWarned: boolean;
 }
 
@@ -87,7 +87,7 @@ const OF_THE_SANDBOX: ReadonlySet<FailureCode> = new Set([
  * open a backup, and as `verify` does for a damaged one.
  */
 export class BackupOpener {
-  /** Why backups were opened in a sandbox after all, for a report. The log has had the same. */
+  /** Why backups were opened in a sandbox after all, for a report. These notes were logged too. */
   readonly notes: Words[] = [];
   readonly #input: OpenerInput;
   readonly #keys: KeyFinder;
@@ -194,7 +194,7 @@ export class BackupOpener {
     return { key, time, chunks };
   }
 
-  /** Two snapshots are read side by side, so only one of them is counted. */
+  /** Makes reading a snapshot report its progress. Of two snapshots that are read side by side, only one is counted. */
   #counted(snapshot: SnapshotToRead, { facts }: BackupToOpen): SnapshotToRead {
     return {
       ...snapshot,
@@ -212,7 +212,10 @@ export class BackupOpener {
     });
   }
 
-  /** @param cause why the reader has not read it */
+  /**
+   * Opens a backup in a sandbox, calls `use`, and closes the sandbox.
+   * @param cause why the reader has not read the backup
+   */
   async #withSandbox<T>(
     opening: Opening,
     cause: UnknownLayout | undefined,
@@ -263,7 +266,10 @@ export class BackupOpener {
   }
 }
 
-/** For `catch`. Only the keys of a static seal reach the reader untried. */
+/**
+ * For `catch`: turns a {@link WrongKey} into the failure for a wrong static key. Only the keys of a static seal reach
+ * the reader untried.
+ */
 function asWrongSeal(backups: readonly Unlocked[]): (error: unknown) => never {
   return (error) => {
     const backup = error instanceof WrongKey && backups.find(({ key }) => key === error.key);

@@ -12,7 +12,7 @@ export async function openWithEitherSeal(
   settings: SandboxSettings,
   input: Omit<SandboxInput, keyof SandboxSettings>,
 ): Promise<{ readonly sandbox: Sandbox; readonly used: SandboxSettings }> {
-  // Most runs of recover and compare start none.
+  // The import is late, because most runs of recover and compare start no sandbox.
   const { openSandbox } = await import('../../sandbox/sandbox.ts');
   return withEitherSeal(settings, input.signal, async (used) => ({
     sandbox: await openSandbox({ ...used, ...input }),

@@ -12,7 +12,7 @@ import type { SnapshotReader } from '../repository/snapshot-reader.ts';
 export interface SealSettings extends Pick<SandboxInput, 'seal' | 'unsealKeys' | 'env'> {
   /** How many unseal keys a backup with a Shamir seal needs. */
   readonly threshold?: number | undefined;
-  /** Present if the beginning of the backup was read for that threshold. */
+  /** The entries with the backup's keys. Present if the beginning of the backup was read for `threshold`. */
   readonly stored?: CoreEntries | undefined;
   /** A disabled seal of the same type, which is tried if `seal` does not open the backup. */
   readonly disabled?: Pick<SandboxInput, 'seal' | 'env'> | undefined;

@@ -301,7 +301,7 @@ async function readRestore(key: string, read: Read): Promise<Restore[]> {
   return restore === undefined ? [] : [restore];
 }
 
-/** A record that cannot be read ends no break. */
+/** Reads the partial restore in a record, if it is such a record. A record that cannot be read ends no break. */
 async function readPartialRestore(record: string, read: Read): Promise<PartialRestore[]> {
   const stored = record.endsWith('.partial') ? await read(record, partialSchema) : undefined;
   return stored?.content === undefined ? [] : [{ ...stored.content, record, received: stored.received }];

@@ -32,7 +32,7 @@ export type CheckDepth = 'full' | 'start' | 'start-once';
 export interface StorePace {
   /** The milliseconds that the store may take to list a new object. */
   readonly listingWait: number;
-  /** When the store last acknowledged bytes of a slow request, by `performance.now()`. */
+  /** When the store last acknowledged bytes of a slow request, in the milliseconds of `performance.now()`. */
   readonly lastDelivery?: number;
 }
 

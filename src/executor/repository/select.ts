@@ -242,7 +242,10 @@ function selectLatest(
 /** How many kept losses a restore names. Teams with `keepLostFor` may have one for each day. */
 const NAMED_KEPT_LOSSES = 5;
 
-/** A kept loss does not stop a restore of `latest`, but the user may be restoring just to get that data back. */
+/**
+ * Warns of the kept losses that `latest` lacks. A kept loss does not stop a restore of `latest`, but the user may be
+ * restoring just to get that data back.
+ */
 function warnOfKeptLosses(newest: ListedBackup, { breaks, lineage }: LatestVerdict, { warn }: BackupQuery): void {
   const earlier = breaks.filter(({ firstBad = '' }) => firstBad <= newest.key);
   const kept = listKeptLosses(earlier, { newest, lineage });

@@ -19,7 +19,7 @@ export interface Surroundings {
   readonly env?: NodeJS.ProcessEnv;
   /** Whether stdout is a terminal, without colours. */
   readonly isTerminal?: boolean;
-  /** In place of the command's own work. */
+  /** A function that runs in place of the command's own work. */
   readonly run?: Command['run'];
 }
 

@@ -12,9 +12,9 @@ interface Stores {
   readonly copy: (limits?: Limits, more?: Partial<CopyInput>) => Promise<CopyResult>;
 }
 
-/** In milliseconds. */
+/** One hour in milliseconds. */
 export const HOUR = 3_600_000;
-/** Never aborted. */
+/** A signal that is never aborted. */
 export const { signal } = new AbortController();
 
 /** A source with hourly backups, oldest first, and an empty destination. */

@@ -5,7 +5,7 @@ import { sandboxBackup } from '../inspect/sandbox-backup.ts';
 import type { SearchInput } from '../operations/recover/search.ts';
 import { ago, backup } from './backups.ts';
 
-/** In milliseconds. */
+/** One hour in milliseconds. */
 export const HOUR = 3_600_000;
 
 /** The KV engine `secret/` in one backup. Without an ID, it is disabled. */

@@ -28,6 +28,7 @@ export function contentsWith(engines: string, certificates = 0): NonNullable<Bac
 }
 
 interface Circumstances extends Pick<Past, 'partialRestores'> {
+  /** The maximum age in milliseconds. */
   readonly maxAge?: number;
   readonly addresses?: string[];
   readonly pinned?: string[];

@@ -30,9 +30,9 @@ import type { Repository } from '../../repository/repository.ts';
 /** What a backup works with. */
 export interface BackupInput {
   readonly cluster: ClusterAccess;
-  /** Read for every attempt: a projected token is replaced while the pod runs. */
+  /** Reads the credentials. It is called for every attempt: a projected token is replaced while the pod runs. */
   readonly credentials: () => Credentials;
-  /** Their budget is for all attempts together. */
+  /** The limits on reading the snapshot. Their budget is for all attempts together. */
   readonly limits: SnapshotLimits;
   readonly repository: Repository;
   readonly kind: BackupKind;
@@ -41,7 +41,7 @@ export interface BackupInput {
    * data for ever.
    */
   readonly maySaveSurvivor?: boolean;
-  /** For the manifest. */
+  /** The origin that the manifest records. */
   readonly origin: string | undefined;
   /** What else the manifest stores of the run's settings. */
   readonly stated?: Pick<BackupManifest, 'keepLostSeconds' | 'isTest'>;
@@ -64,7 +64,7 @@ export interface BackupResult {
   readonly warning?: Words | undefined;
   /** When the token that was given expires. */
   readonly tokenEnd?: TokenEnd | undefined;
-  /** Set if no leader has confirmed that it has the latest data. */
+  /** Set if no leader has confirmed that the backup has the latest data. */
   readonly withoutLeader?: true;
 }
 
@@ -110,7 +110,10 @@ export function makeBackup(input: BackupInput): Promise<BackupResult> {
   }).catch((error: unknown) => saveSurvivor(nextAttempt(), error));
 }
 
-/** After a lost quorum, this gets the last data off the machine before any repair. */
+/**
+ * Backs up a standby if no leader responds and the run may do so, and otherwise fails with the error. After a lost
+ * quorum, this gets the last data off the machine before any repair.
+ */
 async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResult> {
   const failure = asFailure(error);
   const survivor = failure.code === 'no-leader' ? await findSurvivor(input.cluster, input.signal) : undefined;
@@ -223,7 +226,7 @@ export interface UploadedSnapshot {
   readonly archive: VerifiedArchive;
   readonly stored: StoredObject;
   readonly waited: ReportedWaits;
-  /** Milliseconds for which it blocked a leader change. */
+  /** Milliseconds for which the snapshot blocked a leader change. */
   readonly leaderBlockedMs: number;
   readonly source: SnapshotSource;
 }

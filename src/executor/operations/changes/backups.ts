@@ -23,15 +23,15 @@ export interface Stop {
   readonly manifest: ListedBackup;
   /** Whether a restore has discarded its data. */
   readonly isDiscarded: boolean;
-  /** Those between it and the next backup. */
+  /** The restores between this backup and the next. */
   readonly restores: readonly Restored[];
 }
 
 /** The backups of one cluster in a period. */
 export interface BackupsInRange {
-  /** The oldest first. */
+  /** The backups to read, oldest first. */
   readonly stops: readonly Stop[];
-  /** Those that the listing already shows to be unusable. */
+  /** The backups that the listing already shows to be unusable. */
   readonly unusable: readonly UnreadBackup[];
   /** Key of the newest backup of another cluster in that period. */
   readonly otherCluster: string | undefined;
@@ -84,8 +84,8 @@ export function routeThrough(catalogue: Catalogue, query: RouteQuery): BackupsIn
 }
 
 /**
- * A rebuilt cluster continues the backups of another origin. A clone that backs up beside it has the same ID, and other
- * data.
+ * Returns the backups of the cluster that made `last`. A rebuilt cluster continues the backups of another origin. A
+ * clone that backs up beside it has the same ID, and other data, so its backups are left out.
  */
 function ofCluster(backups: readonly ListedBackup[], last: ListedBackup): ListedBackup[] {
   const related = backups.filter(({ cluster }) => cluster.id === last.cluster.id);

@@ -24,8 +24,8 @@ export interface FollowInput {
 }
 
 /**
- * A backup from before a rekey, a rotation or a migration needs other keys, and one with an unknown layout needs a
- * sandbox.
+ * The codes of failures for a backup that is whole, but cannot be opened here. A backup from before a rekey, a rotation
+ * or a migration needs other keys, and one with an unknown layout needs a sandbox.
  */
 const NOT_OPENED: ReadonlySet<FailureCode> = new Set(['config', 'rehearsal-failed']);
 
@@ -85,7 +85,7 @@ class PathReader {
   refusal: PathSighting['refusal'];
   readonly #input: FollowInput;
   readonly #path: string;
-  /** By their JSON. */
+  /** The one copy of each set of values, by its JSON. */
   readonly #values = new Map<string, Values>();
   #last: PathSighting | undefined;
   #hasOpened = false;
@@ -96,7 +96,7 @@ class PathReader {
     this.#path = path;
   }
 
-  /** Undefined if the backup does not show whether it has the path. */
+  /** Reads the path in one backup. Returns undefined if the backup does not show whether it has the path. */
   async read({ manifest }: Stop): Promise<PathSighting | undefined> {
     const path = this.#path;
     const found = await this.#input

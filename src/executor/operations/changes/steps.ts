@@ -15,10 +15,10 @@ export type VersionChange =
 
 /** Two backups that were read one after the other. */
 export interface Interval {
-  /** Undefined for the first backup. */
+  /** What the earlier backup has; undefined if `current` is of the first backup. */
   readonly previous: PathSighting | undefined;
   readonly current: PathSighting;
-  /** From the start of one to the end of the other. */
+  /** The time from the start of the earlier backup to the end of the later one. */
   readonly span: When;
   /** Whether an earlier backup has a version, or a restore has brought it. */
   readonly isOld: (version: Version) => boolean;
@@ -68,7 +68,7 @@ function beforeFirst(interval: Interval, { number = 1, written }: Version, endin
   return continues ? missedAfter(previous?.versions.at(-1)?.number) : [{ when, ending }, ...missedAfter()];
 }
 
-/** The deletion of a version counts only while it is the latest. Its destruction has no time. */
+/** The steps that delete or destroy a version. They count only while it is the latest. A destruction has no time. */
 function endsOf({ deleted, isDestroyed }: Version, next: Version | undefined, span: When): VersionChange[] {
   const wasLatest = next?.written === undefined || Date.parse(deleted ?? '') <= Date.parse(next.written);
   const steps: VersionChange[] = [];
@@ -81,7 +81,7 @@ function isUpgraded({ previous, current }: Interval): boolean {
   return previous?.location?.engine === 1 && previous.mountId === current.mountId;
 }
 
-/** A server writes its times with its zone, and with nanoseconds. */
+/** Converts a time to UTC with milliseconds. A server writes its times with its zone, and with nanoseconds. */
 function isoTime(time = ''): string {
   return new Date(time).toISOString();
 }

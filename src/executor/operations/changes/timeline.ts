@@ -87,7 +87,10 @@ function keptVersions(backups: readonly Seen[], idOf: IdOf): Map<string, Kept> {
   return kept;
 }
 
-/** Retention keeps the later backup for longer. */
+/**
+ * Chooses the backup to recover from: the later one, which retention keeps for longer, unless a restore has discarded
+ * only that backup.
+ */
 function better(earlier: ChangeSource | undefined, later: ChangeSource): ChangeSource {
   return later.isDiscarded === true && earlier !== undefined && earlier.isDiscarded !== true ? earlier : later;
 }
@@ -100,7 +103,10 @@ class Timeline {
   /** The last values that any backup has. */
   #last: Kept | undefined;
 
-  /** @param kept the values of the step's version */
+  /**
+   * Adds a step, if it changes what readers get.
+   * @param kept the values of the step's version
+   */
   add(step: VersionChange, kept: Kept | undefined): void {
     if ('ending' in step) this.#end(step.ending, step.when);
     else if ('missed' in step) this.#write(step.when, step.missed, undefined);
@@ -136,7 +142,10 @@ function isRewrite(current: PathChange, fields: PathChange['fields']): boolean {
   return Object.values(fields).every(({ length }) => length === 0);
 }
 
-/** @param current the change that wrote the values before, if there were any */
+/**
+ * Names the kind of change that a write is.
+ * @param current the change that wrote the values before, if there were any
+ */
 function nameOfWrite(current: PathChange | undefined, next: Omit<PathChange, 'change'>): PathChange['change'] {
   if (current === undefined) return (next.after ?? next.version) === undefined ? 'existed' : 'appeared';
   return current.fields === undefined || next.fields === undefined ? 'written' : 'changed';

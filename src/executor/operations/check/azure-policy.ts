@@ -21,10 +21,16 @@ export const AZURE_POLICY: PolicyForm = {
   toRead: 'the role Storage Blob Data Reader, with a condition for that folder',
 };
 
-/** The strings of conditions have no escapes, and Azure takes a backslash in a name for a slash. */
+/**
+ * Whether a condition can name a folder. The strings of conditions have no escapes, and Azure takes a backslash in a
+ * name for a slash.
+ */
 const fitsCondition = (folder: string): boolean => !/['\\]/.test(folder);
 
-/** A custom role: the built-in roles that write may delete the whole container, and no condition limits that. */
+/**
+ * The lines that create and assign a custom role. The built-in roles that write may delete the whole container, and no
+ * condition limits that.
+ */
 function azureRole({ azure, bucket, tags }: Target, folder: string, holder: Holder): string[] {
   const role = `OpenBao Backup${holder === 'writer' ? ' Writer' : ''}${tags === undefined ? '' : ' With Tags'}`;
   const changes = ['write', ...(holder === 'writer' ? [] : ['delete']), ...(tags === undefined ? [] : ['tags/write'])];
@@ -45,7 +51,10 @@ function azureRole({ azure, bucket, tags }: Target, folder: string, holder: Hold
   ];
 }
 
-/** Azure knows the prefix of a listing, and the path of a blob in all other requests. */
+/**
+ * The condition that limits a role to a folder. Azure knows the prefix of a listing, and the path of a blob in all
+ * other requests.
+ */
 function conditionFor(folder: string, changes: readonly string[]): string {
   const is = (verb: string): string => `ActionMatches{'${BLOBS}/${verb}'}`;
   const listing = "SubOperationMatches{'Blob.List'}";

@@ -6,9 +6,9 @@ import { Unlisted } from '../../repository/unlisted.ts';
 /** The result of one check. */
 export interface CheckFinding extends Check {
   readonly ok: boolean;
-  /** False if it could not be found out. That is no failure, so it is `ok` too. */
+  /** False if the check could not find out the result. That is no failure, so the finding is `ok` too. */
   readonly checked?: false;
-  /** What was seen, or what is lost without it. */
+  /** What was seen, or what is lost if the check has failed. */
   readonly description: Words;
   readonly failure?: Failure;
 }
@@ -29,7 +29,7 @@ export interface Check {
     | 'url'
     | 'test'
     | Permission;
-  /** Whether backups can be made without it. */
+  /** Whether backups can be made even if this check fails. */
   readonly optional: boolean;
 }
 

@@ -10,11 +10,11 @@ export interface SmallestPolicies {
   /** All permissions that backups use. */
   readonly policy: string;
   /**
-   * The same as two policies, so that bucket credentials stolen from backups cannot delete. In a folder, the permission
-   * to write includes that.
+   * The permissions split into two policies, so that bucket credentials stolen from backups cannot delete. Absent for a
+   * store that is a folder, where the permission to write includes deleting.
    */
   readonly policies?: SplitPolicies;
-  /** Sentences about where they end. */
+  /** Sentences about the limits of the policies. */
   readonly policyNotes?: readonly string[];
 }
 

@@ -13,7 +13,8 @@ export function rootSealKeyOf({ sealKeyId, rootKeyId }: SealKeys): string | unde
 }
 
 /**
- * The warning for such a snapshot. OpenBao checks only the key of the checksums, and cannot be asked which keys it has.
+ * The warning for a snapshot whose root key and checksums need different seal keys. OpenBao checks only the key of the
+ * checksums, and cannot be asked which keys it has.
  */
 export function rootKeyWarning(archive: SealKeys): string | undefined {
   const id = rootSealKeyOf(archive);
@@ -26,12 +27,12 @@ export function rootKeyWarning(archive: SealKeys): string | undefined {
   );
 }
 
-/** The same warning for the latest backup, with what ends it for the next ones. */
+/** The {@link rootKeyWarning} for the latest backup, with a hint on how to end it for the next backups. */
 export function rootKeyFailure({ seal, product }: Pick<BackupManifest, 'seal' | 'product'>): Failure | undefined {
   const warning = rootKeyWarning({ sealKeyId: seal.keyId, rootKeyId: seal.rootKeyId });
   if (warning === undefined) return undefined;
   return new Failure('config', warning, {
-    // A restart does that only on servers that have recovery keys.
+    // A restart stores the root key under the current seal key only on servers that have recovery keys.
     hint:
       'Keep the earlier seal key on the servers until this note is gone, ' +
       'and elsewhere until the backups from before that are gone. ' +

@@ -14,7 +14,10 @@ export const S3_POLICY: PolicyForm = {
   toRead: 's3:GetObject on its objects, and s3:ListBucket with its prefix',
 };
 
-/** Other stores have regions in China too, and name all buckets as AWS does elsewhere. */
+/**
+ * Whether a target is at AWS itself. Other stores have regions in China too, and name all buckets as AWS does
+ * elsewhere.
+ */
 function isAws({ endpoint }: Target): boolean {
   return endpoint === undefined || /\.amazonaws\.com(\.cn)?$/.test(new URL(endpoint).hostname);
 }
@@ -53,15 +56,18 @@ function literal(key: string): string {
 }
 
 /**
- * On MinIO, an object with the name of a folder hides the backups below it. Unless it can be read, the folder passes
- * for unused.
+ * The statement that allows reading the objects named like the folder or its parents. On MinIO, such an object hides
+ * the backups below it. Unless it can be read, the folder passes for unused.
  */
 function hiderStatement(arn: string, folder: string): object {
   const Resource = folderNames(folder).map((key) => `${arn}/${literal(key)}`);
   return { Effect: 'Allow', Action: ['s3:GetObject'], Resource };
 }
 
-/** No holder may delete a version. `prune` writes small objects: its record, the index and sidecars. */
+/**
+ * The actions that a holder needs on objects. No holder may delete a version. `prune` writes small objects: its record,
+ * the index and sidecars.
+ */
 function objectActions(target: Target, holder: Holder): string[] {
   const writing = ['s3:PutObject', ...(target.tags === undefined ? [] : ['s3:PutObjectTagging'])];
   if (holder === 'prune') return [...writing, 's3:GetObject', 's3:DeleteObject'];
@@ -72,8 +78,8 @@ function objectActions(target: Target, holder: Holder): string[] {
 }
 
 /**
- * A key may be given by its ID, its alias, or the ARN of either; policies know ARNs of keys, and aliases as a
- * condition.
+ * The statement that allows using a KMS key. A key may be given by its ID, its alias, or the ARN of either; policies
+ * know ARNs of keys, and aliases as a condition.
  */
 function keyStatement(target: Target, key: string): object {
   const [, alias] = /(?:^|:)(alias\/.+)$/.exec(key) ?? [];

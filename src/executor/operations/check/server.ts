@@ -15,7 +15,7 @@ const serverCheck = (check: Check['check']): Check => ({ side: 'server', check, 
 /** The findings about OpenBao. */
 export interface ServerCheck {
   readonly findings: readonly CheckFinding[];
-  /** Absent when no server responded. */
+  /** The server that was checked; absent when no server responded. */
   readonly server?: ReportedServer | undefined;
 }
 
@@ -126,8 +126,8 @@ const LOCAL_SEALS = ['shamir', 'static'];
 const SEAL_BUDGET_MS = 30_000;
 
 /**
- * A server runs on without its KMS. Only the end of a snapshot shows whether that still signs, so one is read and
- * discarded.
+ * Tests that a remote seal still signs snapshots. A server runs on without its KMS, and only the end of a snapshot
+ * shows the signature, so a snapshot is read and discarded.
  */
 async function checkSeal(
   access: { readonly cluster: ClusterAccess; readonly leader: OpenBaoNode; readonly token: string },

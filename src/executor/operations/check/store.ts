@@ -78,7 +78,10 @@ export async function checkStore(
   return { findings: [...permissions, ...findings], ...protection, ...summary };
 }
 
-/** Retention deletes a backup once its lock has ended, so a lock is no missing permission. */
+/**
+ * Turns a deletion that a lock has refused into "not checked". Retention deletes a backup once its lock has ended, so a
+ * lock is no missing permission.
+ */
 function acceptLock(finding: CheckFinding): CheckFinding {
   if (finding.check !== 'delete' || !(finding.failure instanceof ObjectProtected)) return finding;
   return notChecked(
@@ -95,7 +98,10 @@ function acceptMissingDelete(finding: CheckFinding): CheckFinding {
   return { side, check, optional, ok: true, description };
 }
 
-/** Some stores lock objects by rules that their S3 API does not show, as R2 does. */
+/**
+ * Reports the protection as unknown if the store shows none, but has locked the test object. Some stores lock objects
+ * by rules that their S3 API does not show, as R2 does.
+ */
 function protectionFromFindings(
   protection: StoreCheck['protection'],
   findings: readonly CheckFinding[],

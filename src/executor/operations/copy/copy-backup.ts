@@ -39,7 +39,7 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
       const failure = await destination.check(manifest, 'full', signal);
       if (failure !== undefined) return conflict(destination, key, objectProblem(failure, key));
     }
-    // The mark of an earlier, damaged copy. This one has just been verified.
+    // A mark is that of an earlier, damaged copy. The new copy has just been verified.
     if (to.sidecars.has(sidecarKey({ key, kind: 'damaged' }))) await endMark(destination, key, signal);
     await copySidecars(transfer, backup);
     return await finish(destination, manifest);
@@ -52,7 +52,9 @@ export async function copyBackup(transfer: Transfer, backup: ListedBackup): Prom
   }
 }
 
-/** What the destination loses while it is written is no damage to the source's backup. */
+/**
+ * The failure for a file that the destination has lost while it was written. That is no damage to the source's backup.
+ */
 function lostOnTheWay(destination: Repository, cause: Failure): Failure {
   return new Failure('store-failed', words`${destination.url} lost a file while it was written: ${cause.words}`, {
     hint: 'The source is not affected. Check what else deletes or moves files in the destination, and copy again.',
@@ -101,7 +103,10 @@ export function damagedCopy(destination: Repository, key: string, dryRun: boolea
   });
 }
 
-/** Followed as it is, a hint about a setting would change the source. */
+/**
+ * For `catch`: rewords an error with a hint for the destination. Followed as it is, a hint about a setting would change
+ * the source.
+ */
 export function inDestination(error: unknown): never {
   const failure = asFailure(error);
   const { words: message, hintWords } = failure;
@@ -121,7 +126,10 @@ async function manifestFor({ source, signal }: Transfer, backup: ListedBackup, k
   return { ...stored, key, started: backup.started, finished: backup.finished, firstStored: backup.stored };
 }
 
-/** @returns false if another run has stored the snapshot meanwhile */
+/**
+ * Streams a snapshot into the destination, and commits it once it is verified.
+ * @returns false if another run has stored the snapshot meanwhile
+ */
 async function stream(transfer: Transfer, backup: ListedBackup, key: string): Promise<boolean> {
   const { destination, progress, signal } = transfer;
   const upload = await destination.begin(key, signal).catch(ignoreExisting);

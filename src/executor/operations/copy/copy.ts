@@ -100,7 +100,7 @@ interface Done {
   readonly notes: Words[];
 }
 
-/** An empty source is more likely a wrong setting than nothing to do. */
+/** Fails if the source has no backup. An empty source is more likely a wrong setting than nothing to do. */
 function requireBackups({ source }: CopyInput, { backups, unusable, shadowingObject }: Catalogue): void {
   if (backups.length > 0) return;
   throw (
@@ -111,7 +111,10 @@ function requireBackups({ source }: CopyInput, { backups, unusable, shadowingObj
   );
 }
 
-/** One store can have two addresses. That is only possible if the destination has the very manifest of the source. */
+/**
+ * Fails if the source and the destination are one location with two addresses. That is only possible if the destination
+ * has the very manifest of the source.
+ */
 async function requireTwoLocations({ source, destination, from, to, prefix, signal }: Run): Promise<void> {
   const own = new Map(to.backups.map((backup) => [backup.key, backup]));
   const shared = from.backups.findLast(({ key }) => own.has(keyBelow(prefix, key)));
@@ -165,8 +168,8 @@ function newerIncomplete({ from, to, prefix, now, origin }: Run): Catalogue['unu
 }
 
 /**
- * Without any backup of an earlier cluster, `latest` in the copy would select a rebuilt cluster's data without a
- * warning.
+ * Returns the failure, by key, for an earlier cluster that has only unusable backups and none in the copy. Without any
+ * of its backups, `latest` in the copy would select a rebuilt cluster's data without a warning.
  */
 function missingPredecessor(run: Run): [string, Failure][] {
   const { from, to, now, origin, accepted } = run;
@@ -178,7 +181,10 @@ function missingPredecessor(run: Run): [string, Failure][] {
   return [[found.key, predecessorFailure(run, found.failure)]];
 }
 
-/** A rebuilt cluster's backup is no substitute for the last one of an earlier cluster, until a person has decided. */
+/**
+ * Returns the failures, by key, for the last backups of an earlier cluster that are incomplete or archived, and not in
+ * the copy. A rebuilt cluster's backup is no substitute for them, until a person has decided.
+ */
 function incompletePredecessor(run: Run): [string, Failure][] {
   const { from, to, prefix, now, origin } = run;
   const earlier = latestBackup(predecessorsInSource(run), now);
@@ -232,7 +238,10 @@ async function copyWanted(run: Run, done: Done): Promise<Omit<Copied, 'copied'>>
   }
 }
 
-/** @returns whether the destination has the backup now */
+/**
+ * Copies one backup, and records the outcome.
+ * @returns whether the destination has the backup now
+ */
 async function copyOne(run: Run, backup: ListedBackup, { skipped, copied, notes }: Done): Promise<boolean> {
   const { source, from, prefix, now, dryRun, signal } = run;
   const { key } = backup;
@@ -249,7 +258,8 @@ async function copyOne(run: Run, backup: ListedBackup, { skipped, copied, notes 
 }
 
 /**
- * The usual advice is to delete a damaged backup. Without any of an earlier cluster, `latest` would no longer refuse.
+ * Advises keeping a damaged backup if it is the last that is left of an earlier cluster. The usual advice is to delete
+ * it, but without any backup of that cluster, `latest` would no longer refuse.
  */
 function adviseKeepingPredecessor(
   run: Run,

@@ -19,7 +19,10 @@ export function notesOnCopy(run: Run, wanted: readonly ListedBackup[], skipped: 
   ];
 }
 
-/** A copy with `--as-of` is meant to bring backups back, but the destination's retention may not want them. */
+/**
+ * The note about backups that a copy with `--as-of` leaves out. Such a copy is meant to bring backups back, but the
+ * destination's retention may not want them.
+ */
 function unwantedNote({ source, from, to, prefix }: Run, wanted: readonly ListedBackup[], skipped: Skipped): string[] {
   if (source.live === source) return [];
   const present = new Set([...to.backups, ...to.archived, ...to.orphans].map(({ key }) => key));
@@ -35,7 +38,10 @@ function unwantedNote({ source, from, to, prefix }: Run, wanted: readonly Listed
   ];
 }
 
-/** Older backups without their snapshot or manifest do not fail a copy. One that the destination has is not missed. */
+/**
+ * The note about older backups without their snapshot or manifest, which do not fail a copy. A backup that the
+ * destination has is not missed.
+ */
 function incompleteNote({ from, to, prefix, now }: Run, skipped: Skipped): string[] {
   const present = new Set([...to.backups, ...to.archived].map(({ key }) => key));
   const left = from.unusable.filter(
@@ -52,7 +58,7 @@ function incompleteNote({ from, to, prefix, now }: Run, skipped: Skipped): strin
   return [`${newest.key} lacks its ${part} in the source, so it is not copied${others}`];
 }
 
-/** Until the next backup, only a restored one has the live data. */
+/** The notes about restored backups that the copy may lack. Until the next backup, only they have the live data. */
 function restoreNotes({ from, to, prefix, now, origin }: Run): string[] {
   const { doubts } = evaluateLatest(from, { now, origin });
   const keys = new Set([...from.backups, ...to.backups].map(({ key }) => keyBelow(prefix, key)));

@@ -44,8 +44,9 @@ export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<vo
 }
 
 /**
- * Earlier executors go by the mark of a restore. It gets a new time in the copy, so it is only copied until either
- * store has the cluster's next backup. The source may be a copy that is behind, or a view of the past.
+ * Whether the mark of a restore has to be copied, for earlier executors that go by it. It gets a new time in the copy,
+ * so it is only copied until either store has the cluster's next backup. The source may be a copy that is behind, or a
+ * view of the past.
  */
 function lacksMark({ destination, from, to, now, origin }: Ends, { key }: ListedBackup): boolean {
   const { prefix } = destination;
@@ -58,7 +59,7 @@ function lacksMark({ destination, from, to, now, origin }: Ends, { key }: Listed
   return restoredSince(from, latest, from.backups).has(key);
 }
 
-/** A sidecar may have been removed or archived since the listing. */
+/** For `catch`: ignores a sidecar or record that has been removed or archived since the listing. */
 function ignoreGone(error: unknown): undefined {
   if (!isDamage(error)) throw error;
 }
@@ -99,6 +100,7 @@ export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): 
 
 /**
  * The records of the restores that are open, or that followed a backup of the destination: it would delete any other.
+ * @param oldest the start of the oldest backup that the destination has or is to have, in milliseconds since 1970
  */
 function startsToCopy({ destination, from, now, origin }: Ends, oldest: number): [string, string][] {
   const latest = latestBackup(from.backups, now, { origin });

@@ -17,7 +17,7 @@ import { mayBeRunning, newerUnusable } from '../../repository/unusable.ts';
 import { inDestination, type Transfer } from './copy-backup.ts';
 import { type CopyPlanning, keyBelow, pastOfBoth, wantedBackups } from './plan.ts';
 
-/** The setting for pins would be that of the source. */
+/** How a hint names the place of the copy's pins. The usual setting for pins would be that of the source. */
 const PINS_OF_COPY = 'the retention of the copy';
 
 /** The destination of a copy after its retention. */
@@ -37,11 +37,11 @@ export interface Retained {
 export interface Copied {
   /** The source's backups that the next run would copy again. They are never deleted. */
   readonly wanted: readonly ListedBackup[];
-  /** Keys in the source of those that cannot be copied. */
+  /** Keys in the source of the backups that cannot be copied. */
   readonly leftOut: ReadonlySet<string>;
   /** Keys in the destination that this run has copied, and so verified. */
   readonly copied: readonly string[];
-  /** Whether it had nothing to write, so that its first listing of the destination is still true. */
+  /** Whether the run had nothing to write, so that its first listing of the destination is still true. */
   readonly isUnchanged: boolean;
 }
 
@@ -103,7 +103,7 @@ async function listCompleted(
   const made = madeIn(run, catalogue, copied);
   if (made === undefined) return { catalogue, wanted, notes: [] };
   const inSource = new Set([...from.backups, ...from.unusable].map(({ key }) => keyBelow(prefix, key)));
-  // One that was not there at the start belongs to another run.
+  // An orphan that was not there at the start belongs to another run.
   const left = new Set(run.to.orphans.map(({ key }) => key)).difference(inSource);
   // The store's time is that of the copying, and would date the backup after later backups and restores.
   const orphans = catalogue.orphans
@@ -211,7 +211,10 @@ function damageFailure({ destination }: Transfer, damaged: readonly Kept[]): Fai
   });
 }
 
-/** `latest` fails in the destination, and the source may have nothing left to repair it with. */
+/**
+ * The failure for a destination whose newest backup is unusable. `latest` fails there, and the source may have nothing
+ * left to repair it with.
+ */
 function unusableFailure(run: Transfer & CopyPlanning, catalogue: Catalogue): Failure | undefined {
   const { destination, now, origin } = run;
   const latest = latestBackup(catalogue.backups, now, { origin });

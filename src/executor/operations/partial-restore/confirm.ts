@@ -56,7 +56,10 @@ export async function confirmPartial(
   }
 }
 
-/** Clients may have written to a mount since it was put back, so it counts unless it differs exactly as before. */
+/**
+ * Returns the planned items that a fresh snapshot still lacks. Clients may have written to a mount since it was put
+ * back, so it counts as back unless it differs exactly as before.
+ */
 async function notBack(input: PartialInput, { plan, backup, keys }: PreparedPartial): Promise<PartialItem[]> {
   await using session = await openLeaderSession(input);
   await using fresh = await takeFresh(input, session, keys);

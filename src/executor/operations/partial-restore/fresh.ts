@@ -21,13 +21,13 @@ import { type UnlockedLive, unlockLive } from './unlock.ts';
 /** A verified snapshot of the live data, with its keys. */
 export interface FreshSnapshot extends SpooledSnapshot, UnlockedLive {
   readonly facts: SnapshotFacts;
-  /** It has every write that was acknowledged before this time. */
+  /** When the snapshot was requested. It has every write that was acknowledged before this time. */
   readonly requestedAt: Date;
 }
 
 /**
- * Checks that the backup fits the servers, and takes the snapshot.
- * @param known the keys of an earlier one
+ * Checks that the backup fits the servers, and takes a snapshot of the live data.
+ * @param known the keys of an earlier snapshot of the live data
  */
 export async function takeFresh(input: PartialInput, session: LeaderSession, known?: Keys): Promise<FreshSnapshot> {
   const { limits, now, log, signal } = input;
@@ -50,7 +50,10 @@ export async function takeFresh(input: PartialInput, session: LeaderSession, kno
   return { ...snapshot, ...unlocked, facts, requestedAt };
 }
 
-/** The failures of keys and checksums are worded for backups, and would lead to an older one. */
+/**
+ * For `catch`: rewords a failure for the live data. The failures of keys and checksums are worded for backups, and
+ * would lead to an older backup.
+ */
 function ofLiveData(error: unknown): never {
   const failure = asFailure(error);
   if (failure instanceof NeedsUnsealKeys || failure.code === 'interrupted') throw error;
@@ -73,7 +76,10 @@ function requireSameProgram(
 
 const COPY_VALUES = 'A partial restore needs a backup of these servers. The command recover copies values from any.';
 
-/** @throws {Failure} `restore-refused` if the two cluster IDs are known, and differ */
+/**
+ * Checks that the backup is of the servers' cluster.
+ * @throws {Failure} `restore-refused` if the two cluster IDs are known, and differ
+ */
 export function requireOwnBackup({ backup }: PartialInput, ofBackup?: string, ofServers?: string): void {
   if (!differ(ofBackup, ofServers)) return;
   const problem = `is of cluster ${ofBackup ?? ''}, but the servers are of ${ofServers ?? ''}`;

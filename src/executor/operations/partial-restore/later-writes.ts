@@ -37,11 +37,15 @@ export interface PartialAttempt {
 }
 
 /**
- * A server saves its count of encryptions every five minutes if there was a write, and our mark is one. Only a shorter
- * attempt than this is sure to fit between two such saves when it is repeated.
+ * The duration from which an attempt counts as long. A server saves its count of encryptions every five minutes if
+ * there was a write, and our mark is a write. Only a shorter attempt is sure to fit between two such saves when it is
+ * repeated.
  */
 const LONG_ATTEMPT_MS = 2 * 60_000;
-/** More entries than this are taken for the writes of clients, without the cost of another snapshot. */
+/**
+ * The most new entries for which the data is compared. More are taken for the writes of clients, without the cost of
+ * another snapshot.
+ */
 const FEW_ENTRIES = 100;
 
 /** The guard for an attempt. Its checks throw {@link ClientsWrite}, or `no-leader`. */
@@ -73,7 +77,10 @@ export function writeGuard(attempt: PartialAttempt): WriteGuard {
 /** The entries that a rekey, a rotation, an election or a restore writes. */
 const OF_THE_CLUSTER = /^core\/(?:hsm\/|leader\/|recovery-|(?:keyring|seal-config|raft\/tls)$)/;
 
-/** Consent to lost writes covers neither new keys nor the result of another restore. */
+/**
+ * Fails if the keys or the leader have changed since the snapshot, or another restore has run. Consent to lost writes
+ * does not cover that.
+ */
 async function requireOnlyWrites(attempt: PartialAttempt): Promise<undefined> {
   const read = async (chunks: AsyncIterable<Buffer>): Promise<Buffer> => {
     const { found } = await readBeginning(chunks, { has: (key) => OF_THE_CLUSTER.test(key) });

@@ -35,7 +35,7 @@ export interface PreparedPartial extends AsyncDisposable {
   readonly engines: readonly RestoredEngine[];
   readonly target: RestoreTarget;
   readonly absentees: Absentees;
-  /** Those of the live data. */
+  /** The keys of the live data. */
   readonly keys: Keys;
 }
 
@@ -107,7 +107,10 @@ export async function mergeWith(
   };
 }
 
-/** The side that was read faster is the measure, since the time of a small side is mostly fixed cost. */
+/**
+ * Estimates how long reading the merged snapshot takes. The side that was read faster is the measure, since the time of
+ * a small side is mostly fixed cost.
+ */
 function uploadOf({ bytes }: MergedSnapshot, sides: readonly SpooledSnapshot[]): PlannedUpload {
   return {
     bytes,

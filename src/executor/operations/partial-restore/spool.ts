@@ -17,7 +17,7 @@ export interface SpooledSnapshot extends AsyncDisposable {
   readonly survey: SnapshotSurvey;
   /** The time that its verification took, without the waits for its source and for the disk. */
   readonly readingMs: number;
-  /** Each chunk is valid only until the next is requested. */
+  /** Reads the snapshot from its file. Each chunk is valid only until the next is requested. */
   readonly chunks: () => AsyncIterable<Buffer>;
   readonly reader: SnapshotReader;
 }

@@ -54,7 +54,7 @@ export async function unlockBackup(
   const { keys, keyring } = opened
     ? { keys: known, keyring: opened }
     : await prove(input, snapshot, facts).catch(withOtherKeys(facts));
-  // Before a rekey, this key has signed.
+  // A backup from before a rekey was signed with the unseal key that it stores.
   const unsealKey = keyring.decrypt(UNSEAL_KEY, stored.get(UNSEAL_KEY) ?? Buffer.alloc(0));
   requireSignedSums(survey.archive, { sealKeys: [keys.sealKeys ?? [], unsealKey ?? []].flat() });
   return new SnapshotInventory(survey, keyring);

@@ -7,8 +7,8 @@ import { type CoreEntries, readFactsAndKeys } from '../../inspect/snapshot-facts
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 
 /**
- * Only the data of auth methods comes before the keys. This has room for several hundred thousand users, roles and
- * secret IDs.
+ * How much of a snapshot is held in memory until its keys arrive. Only the data of auth methods comes before the keys.
+ * This has room for several hundred thousand users, roles and secret IDs.
  */
 const MAX_HELD_MIB = 256;
 
@@ -17,7 +17,7 @@ export interface LiveData extends AsyncDisposable {
   readonly facts: SnapshotFacts;
   /** Its keys, encrypted. */
   readonly stored: CoreEntries;
-  /** For finding its keys: `read` may be repeated as long as it stops after them. */
+  /** The reader for finding the snapshot's keys: `read` may be repeated as long as it stops after them. */
   readonly reader: SnapshotReader;
   /** All its bytes. Nothing can be read after this, or after `verify` of the reader. */
   readonly whole: () => AsyncIterable<Buffer>;

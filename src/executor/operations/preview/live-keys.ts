@@ -23,7 +23,10 @@ export async function findLiveKeys(live: LiveData, { keyring }: ProvenBackup, op
   throw notOpened(live);
 }
 
-/** `cause` is worded for a backup, so it is quoted only for what a key service has said. */
+/**
+ * The failure for live data that no given key opens. `cause` is worded for a backup, so it is quoted only for what a
+ * key service has said.
+ */
 function notOpened({ facts }: LiveData, cause?: Failure): Failure {
   const { type } = facts.seal;
   const isAsked = cause !== undefined && !['shamir', 'static'].includes(type);

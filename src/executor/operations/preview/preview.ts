@@ -23,7 +23,7 @@ export function requireReadable({ proven }: TriedKeys): ProvenBackup {
 }
 
 /**
- * Reads both to their ends, and verifies them.
+ * Compares a backup with the live data. It reads both to their ends, and verifies them.
  * @returns also the archive of the backup
  * @throws {Failure} `config` if the live data cannot be opened; `rehearsal-failed` if only a sandbox could read either;
  * or that of a snapshot

@@ -42,7 +42,10 @@ export async function* backupsToSearch(
   for (const manifest of older.filter(({ key }) => !seen.has(key))) yield { manifest, skipped: [] };
 }
 
-/** Candidates name only the unusable backups that are newer than they are. */
+/**
+ * Warns of the unusable backups that are older than all candidates. A candidate names only the unusable backups that
+ * are newer than it is.
+ */
 function warnOfOlderUnusable(
   catalogue: Catalogue | undefined,
   { warn }: BackupQuery,

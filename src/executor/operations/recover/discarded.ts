@@ -10,8 +10,8 @@ export interface Rollback {
   /** Key of the restored backup, or the path of its file. */
   readonly key: string;
   /**
-   * Both have the values from before this time. Absent unless the discarded backup is known to continue from the
-   * restored one.
+   * The time until which the restored and the discarded backup have the same values. Absent unless the discarded backup
+   * is known to continue from the restored one.
    */
   readonly sharedUntil?: Date | undefined;
 }

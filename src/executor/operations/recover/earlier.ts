@@ -19,7 +19,7 @@ export function versionIn({ found }: SecretHit, wanted: number): RecoveredVersio
   return found.secret.versions.find(({ version }) => version === wanted);
 }
 
-/** An earlier secret at the same path has numbers of its own. */
+/** Whether two backups have the same secret, and not just its path. An earlier secret there has numbers of its own. */
 function isSameSecret(one: Secret, other: Secret): boolean {
   return one.mountId === other.mountId && isSameTime(one.created, other.created);
 }
@@ -43,8 +43,8 @@ export async function findVersion(search: Search, newest: SecretHit, wanted: num
 const latestLeft = ({ found }: SecretHit): number => found.secret.versions[0]?.version ?? 0;
 
 /**
- * Among the backups that no restore has discarded, a secret's numbers only rise. So one from before the write rules out
- * the older ones.
+ * Yields the further backups that have the same secret, and may have the wanted version. Among the backups that no
+ * restore has discarded, a secret's numbers only rise. So a backup from before the write rules out the older ones.
  */
 async function* backupsOfSecret(search: Search, newest: SecretHit, wanted: number): AsyncGenerator<SecretHit> {
   const { secret } = newest.found;
@@ -90,7 +90,10 @@ export async function findEarlier(
   return before === older.at(-1) ? undefined : unread;
 }
 
-/** A secret that was recovered, or whose engine was upgraded, is created again too, and has lost nothing. */
+/**
+ * Whether an earlier secret at the path has last values that the present secret lacks. A secret that was recovered, or
+ * whose engine was upgraded, is created again too, and has lost nothing.
+ */
 function hasOtherValues(earlier: Secret, secret: Secret): boolean {
   const [last] = earlier.versions;
   if (last === undefined || isSameSecret(earlier, secret)) return false;

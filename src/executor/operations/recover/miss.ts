@@ -13,14 +13,14 @@ import type { Backup, BackupSearch, Hit } from './search.ts';
 /** Backups that a failure names one by one. */
 const NAMED_BACKUPS = 3;
 
-/** The path is in a namespace that cannot be read in a backup. */
+/** The miss for a path in a namespace that cannot be read in a backup. */
 export function closedIn({ manifest }: Backup, { code, message, hint }: Required<Miss['failure']>): Miss {
   const older =
     'An older backup may have an outdated value: to look there, ' + `use --before=${manifest.started.toISOString()}`;
   return { failure: { code, message: `${message} ${manifest.key}`, hint: `${hint} ${older}` } };
 }
 
-/** A backup has the secret, and none has the values of any of its versions. */
+/** The miss for a secret that a backup has, if no backup has the values of any of its versions. */
 export function withoutValues({ found: { secret }, backup }: Hit<SecretInBackup>, isNamed = false): Miss {
   const { path, namespace, mount, engine, name, mountId, created, unreadableVersions } = secret;
   const what = unreadableVersions === undefined ? 'destroyed' : 'destroyed or damaged';
@@ -41,7 +41,7 @@ export function withoutValues({ found: { secret }, backup }: Hit<SecretInBackup>
 }
 
 /**
- * No backup has the path.
+ * Returns the miss for a path that no backup has.
  * @throws {Failure} that of the first backup if all are damaged, or of the first one that has the path but cannot read
  * it
  */

@@ -20,10 +20,11 @@ type Place = ItemsInBackup['place'];
 /** What one backup has at a path, by paths in the mount. */
 interface Glance {
   readonly paths: readonly string[];
+  /** When the items were created, in milliseconds since 1970. */
   readonly created: ReadonlyMap<string, number>;
 }
 
-/** A server stores the time of creation in whole seconds. */
+/** One second in milliseconds. A server stores the time of creation in whole seconds. */
 const SECOND = 1_000;
 
 /**
@@ -65,6 +66,7 @@ function withNames({ manifest: { key, started }, rollback }: Backup, names: read
 }
 
 /**
+ * Lists the items that one backup has at a place, with the times of creation of some.
  * @param dated the items whose times of creation are wanted
  * @param known see {@link pathsByIdentity}
  * @returns undefined if the namespace is sealed or locked
@@ -103,7 +105,10 @@ function pathsByIdentity(place: Place, items: ItemContents['items']): Map<unknow
   );
 }
 
-/** An issuer that was renamed, as by a recovery, is no further one, and neither is what lies below its path. */
+/**
+ * Returns a function that gives an item's path in an older backup the name that it has later. An issuer that was
+ * renamed, as by a recovery, is no further issuer, and neither is what lies below its path.
+ */
 function laterPaths(listed: readonly ListedItem[], known: ReadonlyMap<unknown, string>): (path: string) => string {
   const renamed = listed.flatMap((item) => {
     const later = item.kind.identifiedBy === undefined ? undefined : known.get(item.fields[item.kind.identifiedBy]);

@@ -126,7 +126,7 @@ function findDeleted(
   const live = new Set(found.folder.secrets.map(({ name }) => name));
   const listed = new Set([...live, ...found.folder.deleted]);
   const namesOf = (some: typeof all): string[] => [...new Set(some.map(({ name }) => name))];
-  // Those that were deleted before the oldest backup do not count.
+  // Versions that were deleted before the oldest backup do not count.
   const isShortLived = ({ written, deleted }: (typeof all)[number]): boolean => {
     const previous = search.backups.find(({ manifest }) => manifest.finished.getTime() < deleted);
     return previous !== undefined && written > previous.manifest.started.getTime();

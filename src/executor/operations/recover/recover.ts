@@ -20,7 +20,10 @@ import { BackupSearch, type Hit, type SearchInput } from './search.ts';
 
 type SecretHit = Hit<SecretInBackup>;
 
-/** Each backup shows for itself whether the path is in a KV engine, or that of other items. */
+/**
+ * Starts the search for a path. Each backup shows for itself whether the path is in a KV engine, or that of other
+ * items.
+ */
 function startSearch<T extends object>(
   input: SearchInput,
   scope: { readonly kind: 'secret' | 'folder'; readonly path: string },

@@ -1,4 +1,4 @@
-/** A server returns only the fields that it knows, so content is taken only from one that knows those of the backup. */
+/** Checks that a sandbox knows the fields of a backup's items, since a server returns only the fields that it knows. */
 import { programName } from '../../../api/product.ts';
 import type { OpenedBackup } from '../../../archive/opened-backup.ts';
 import { Failure } from '../../../base/failure.ts';
@@ -6,7 +6,8 @@ import { isOlder } from '../../../base/version.ts';
 import { byPlace, flag, words } from '../../../base/words.ts';
 
 /**
- * OpenBao may read a backup of Vault: what it drops is named, and goes only into OpenBao.
+ * Refuses an older sandbox of the product that made the backup. OpenBao may read a backup of Vault: what it drops is
+ * named, and goes only into OpenBao.
  * @throws {Failure} `config` if the backup was opened by an older server than the one that made it
  */
 export function requireNoOlderSandbox({ sandbox, maker }: OpenedBackup): void {

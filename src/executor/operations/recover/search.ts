@@ -13,7 +13,7 @@ import { chooseToCheck } from './manifests.ts';
 
 /** What a search in backups works with. */
 export interface SearchInput {
-  /** The newest first. */
+  /** The backups to search, newest first. */
   readonly backups: AsyncIterable<SearchedBackup> | Iterable<SearchedBackup>;
   readonly withBackup: WithBackup;
   /** Finds the key of a pre-restore backup that may have the path. */
@@ -39,7 +39,7 @@ export interface Hit<T> {
   readonly backup: Backup;
   /** The cluster that it was made of. */
   readonly clusterId: string;
-  /** Read with the path only, and not for other questions. */
+  /** The mounts of the backup. They are read with the path only, and not for other questions. */
   readonly mounts?: Origin['mounts'];
 }
 
@@ -48,7 +48,7 @@ type Missing = Extract<NotInBackup, { miss: unknown }>;
 /** Reads backups for one path, one after the other. Damaged ones are skipped and named. */
 export class BackupSearch<T extends object> {
   readonly input: SearchInput;
-  /** The newest first. */
+  /** The backups of the search, newest first. */
   readonly backups: readonly Backup[];
   /** The order of the search: the newest first, and those that a restore has discarded last. */
   readonly order: readonly Backup[];
@@ -57,7 +57,7 @@ export class BackupSearch<T extends object> {
   /** The backups that are damaged, or in which the entry at the path is. */
   readonly failures = new Map<Backup, Failure>();
   readonly scope: ReadScope;
-  /** Those of the first backup that was read. */
+  /** The mounts of the first backup that was read. */
   firstMounts: Origin['mounts'];
   readonly #look: (backup: OpenedBackup) => Promise<T | NotInBackup>;
   /** Why the list of backups has ended early. It matters only if no listed backup has the path. */

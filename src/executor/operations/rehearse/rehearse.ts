@@ -176,7 +176,10 @@ function partsFail(faults: readonly PartFault[], program: string, maker: string 
   return new Failure('rehearsal-failed', `${program} opened the backup, but cannot use: ${names}`, { hint });
 }
 
-/** A sandbox opens a backup with a disabled seal. The servers that have this configuration refuse it. */
+/**
+ * Adds the servers' seal to `notTried` if only a disabled seal has opened the backup. The servers that have this
+ * configuration refuse the backup.
+ */
 function addMigrationGap(found: Partial<Rehearsal>, used: SandboxSettings): Partial<Rehearsal> {
   const advice = disabledSealAdvice(used);
   if (advice === undefined) return found;

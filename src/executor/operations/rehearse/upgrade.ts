@@ -61,7 +61,10 @@ export async function rehearseUpgrade(
   return { result: resultOf(input, rehearsal, { before, after }) };
 }
 
-/** For `catch`. The new version may load data that the old one does not. */
+/**
+ * For `catch`: returns the failure if the old version does not load the data, since the new version may. It throws any
+ * other failure.
+ */
 function unlessFatal({ key }: BackupFacts): (error: unknown) => Failure {
   return (error) => {
     const failure = withKey(key, asFailure(error));
@@ -103,7 +106,10 @@ async function openInNew(input: UpgradeInput, interview?: RehearsalInput['interv
   });
 }
 
-/** From 2.7 on, the seals of the clouds are plugins. */
+/**
+ * Rehearses with a new program that lacks the seal, by letting the old program use the seal for it. From 2.7 on, the
+ * seals of the clouds are plugins.
+ */
 async function withLentSeal(
   input: UpgradeInput,
   interview: RehearsalInput['interview'],

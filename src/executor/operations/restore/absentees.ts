@@ -5,7 +5,10 @@ import { type Absentees, findAbsentees, MEMBERS_PATH, readAutopilotMembers } fro
 import type { OpenBaoNode } from '../../../openbao/node.ts';
 import type { LiveKeysInput } from './live-keys.ts';
 
-/** Finds them. It logs in only if a server is in doubt, and a login that fails is left for the restore to report. */
+/**
+ * Finds the servers that do not get the leader's data. It logs in only if a server is in doubt, and a login that fails
+ * is left for the restore to report.
+ */
 export function readAbsentees(input: LiveKeysInput, leader: OpenBaoNode): Promise<Absentees> {
   const { cluster, credentials, logsInOnce, signal } = input;
   const members: Parameters<typeof findAbsentees>[2] = async () => {
@@ -19,7 +22,7 @@ export function readAbsentees(input: LiveKeysInput, leader: OpenBaoNode): Promis
 /** What the reader calls the setting with the addresses of the servers. */
 export const ADDRESSES = byPlace({ kubernetes: 'the addresses', machine: flag('address') });
 
-/** A warning for each of them. */
+/** A warning for each server that is no member, or that the restore has to wait for. */
 export function absenteeWarnings({ notMembers, awaited, isUnchecked }: Absentees): Words[] {
   const doubt = isUnchecked
     ? joinWords([

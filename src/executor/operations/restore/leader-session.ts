@@ -22,7 +22,7 @@ export async function openLeaderSession(input: SessionInput): Promise<LeaderSess
   return { leader, token, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
-/** Nothing was changed yet, so DNS failures, elections and restarts are waited out. */
+/** Finds the active server. Nothing was changed yet, so DNS failures, elections and restarts are waited out. */
 export function findLeaderWithRetries({
   cluster,
   signal,

@@ -21,9 +21,9 @@ export interface LiveKeysInput extends LiveSnapshotInput {
    * Whether the restore's own login has to be the only one. The secret ID of an AppRole may be good for a single login.
    */
   readonly logsInOnce: boolean;
-  /** Of the backup. The live data is probably of that size too. */
+  /** The size of the backup. The live data is probably of that size too. */
   readonly facts: Pick<BackupFacts, 'bytes'>;
-  /** Those that a preview has already read. */
+  /** The keys of the live data, if a preview has already read them. */
   readonly liveKeys?: CoreEntries | undefined;
   readonly signal: AbortSignal;
 }

@@ -29,10 +29,10 @@ export interface RestorePlan {
   readonly waived: { readonly kinds: readonly Misfit[]; readonly lines: readonly string[] };
   readonly keys: KeyChanges;
   readonly absentees: Absentees;
-  /** What a person has to do on each server afterwards, and in words the same with the steps for the keys. */
+  /** What a person has to do on each server afterwards. `lines` words these steps, and adds the steps for the keys. */
   readonly steps: { readonly kinds: readonly RestoreStep[]; readonly lines: readonly string[] };
   readonly backup: ResolvedBackup;
-  /** Its manifest, or what stands in for that. */
+  /** The backup's manifest, or what stands in for that. */
   readonly facts: BackupFacts;
   readonly archive: VerifiedArchive;
   /** Milliseconds that reading the backup took. */

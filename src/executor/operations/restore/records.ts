@@ -12,7 +12,7 @@ import type { Repository } from '../../repository/repository.ts';
 
 /** The last backup of the data that a restore replaces. */
 export interface LastBackup {
-  /** Absent if there is none. */
+  /** The key of the backup; absent if there is none. */
   readonly key?: string | undefined;
   /** Whether an earlier restore followed it, so that it lacks the data that is replaced now. */
   readonly isStale?: boolean;
@@ -39,7 +39,7 @@ interface Target {
   readonly noted?: (note: Words) => void;
 }
 
-/** Milliseconds for each record. A signal does not stop it. */
+/** Milliseconds for writing each record. A stop signal does not end the write. */
 export const RECORD_TIMEOUT_MS = 20_000;
 /** Milliseconds for reading the history, which must leave time for the record. */
 const LISTING_TIMEOUT_MS = 10_000;

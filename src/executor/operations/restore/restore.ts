@@ -35,13 +35,13 @@ import { type PlannedUpload, requireTimeToUpload } from './upload-time.ts';
 export interface RestoreInput extends LiveKeysInput {
   readonly repository: SnapshotReader;
   readonly backup: ResolvedBackup;
-  /** Its manifest, or what stands in for that. */
+  /** The backup's manifest, or what stands in for that. */
   readonly facts: BackupFacts;
-  /** What decides whether it fits the servers. */
+  /** What decides whether the backup fits the servers. */
   readonly side: BackupSide;
-  /** Its keys, encrypted. */
+  /** The backup's keys, encrypted. */
   readonly stored: CoreEntries;
-  /** Restore even if it does not fit, as far as that can be waived. */
+  /** Whether to restore even if the backup does not fit, as far as that can be waived. */
   readonly force: boolean;
   /** Milliseconds to wait for the cluster to come back with a snapshot of this size. */
   readonly timeoutFor: (bytes: number) => number;
@@ -210,7 +210,10 @@ async function replaceData(input: RestoreInput, plan: RestorePlan): Promise<Rest
   return input.onAccepted?.(wait) ?? wait();
 }
 
-/** Minutes may have passed since the server was shown to the user. */
+/**
+ * Fails if the servers are of another cluster than in the plan. Minutes may have passed since the server was shown to
+ * the user.
+ */
 function requireSameCluster(planned: RestoreTarget, found: RestoreTarget): void {
   if (found.clusterId === planned.clusterId) return;
   throw new Failure(
@@ -245,7 +248,10 @@ async function findTarget(
   }
 }
 
-/** @throws {Failure} `restore-refused`, with the misfit as its `reason`, unless the servers may take the backup */
+/**
+ * Checks that the backup fits the servers.
+ * @throws {Failure} `restore-refused`, with the misfit as its `reason`, unless the servers may take the backup
+ */
 function requireFit(
   { side, force, backup }: RestoreInput,
   servers: ServerSide,

@@ -50,7 +50,10 @@ async function newestBackups(
   return [latest, ...catalogue.backups.filter(({ key }) => doubts.some(({ alternative }) => alternative === key))];
 }
 
-/** After their first drill, test servers have the cluster ID too, so only addresses distinguish them. */
+/**
+ * Whether the target's servers have made a backup. After their first drill, test servers have the cluster ID too, so
+ * only addresses distinguish them.
+ */
 async function hasMade(backup: BackupManifest, target: RestoreTarget, input: RestoreInput): Promise<boolean> {
   if (backup.cluster.id !== target.clusterId) return false;
   const source = sourceUrl(backup);

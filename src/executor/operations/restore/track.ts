@@ -25,7 +25,7 @@ export interface Tracking {
   readonly origin: string | undefined;
   readonly accepted: string | undefined;
   readonly now: () => Date;
-  /** The command that undoes it, if this run has made a pre-restore backup. */
+  /** The command that undoes the restore, if this run has made a pre-restore backup. */
   readonly undo: string | undefined;
 }
 
@@ -66,7 +66,7 @@ export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, t
   }
 }
 
-/** A store that takes no record must not stand in the way of a restore. */
+/** Records the start of a restore, or warns if it cannot. A store that takes no record must not stop a restore. */
 async function begin(
   { cluster, log }: RestoreInput,
   plan: RestorePlan,

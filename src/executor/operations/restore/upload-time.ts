@@ -10,7 +10,10 @@ export interface PlannedUpload {
   readonly readingMs: number;
 }
 
-/** An upload computes one checksum fewer than the verification, so it can be faster, but not by this much. */
+/**
+ * A bound on how many times faster an upload is than the verification. It can be faster, since it computes one checksum
+ * fewer.
+ */
 const MAX_SPEED_UP = 3;
 /** The share of the timeout from which there is a warning. */
 const WARNING_SHARE = 0.8;

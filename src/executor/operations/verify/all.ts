@@ -11,7 +11,7 @@ import { isFailed, verifyByKey, type VerifyOptions, type VerifyResult } from './
 
 /** What `verify --all` has found. */
 export interface VerifyResults {
-  /** Oldest first. */
+  /** The result for each backup, oldest first. */
   readonly results: readonly VerifyResult[];
   /** Set if a backup failed, or none was verified. */
   readonly failure: Failure | undefined;
@@ -41,7 +41,10 @@ export async function verifyAll(repository: Repository, now: Date, reading: Veri
   return { results, failure: failureOf(results, repository, shadowingObject) };
 }
 
-/** A manifest without its snapshot is a lost backup, unless the listing saw a deletion that has ended since. */
+/**
+ * The result for a backup that the listing shows to be unusable. A manifest without its snapshot is a lost backup,
+ * unless the listing saw a deletion that has ended since.
+ */
 async function resultFromListing(
   repository: Repository,
   { key, reason, failure }: Unusable,

@@ -9,7 +9,7 @@ import type { Unusable } from '../../repository/catalogue.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { isFailed, markDamaged, verifyByKey, verifyMarked, type VerifyOptions, type VerifyResult } from './stored.ts';
 
-/** Whose turn it is. */
+/** What decides which older backup is verified next. */
 export interface Turn {
   /** Key of the backup that was rehearsed. */
   readonly rehearsed: string;
@@ -18,8 +18,12 @@ export interface Turn {
   readonly now: Date;
 }
 
-/** Its multiples spread evenly over any number of backups, whatever the days between two runs. */
+/**
+ * The step by which the date selects a backup. Its multiples spread evenly over any number of backups, whatever the
+ * days between two runs.
+ */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
+/** One day in milliseconds. */
 const DAY = 24 * 3_600_000;
 
 /**

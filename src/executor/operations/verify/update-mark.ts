@@ -21,7 +21,7 @@ export async function startMark(
   );
   const findings = await readFindings(repository, key, signal);
   const last = findings.flat().at(-1);
-  // Without the permission to read, there are none.
+  // Without the permission to read, there are no findings.
   if (last === undefined || (isRenewed && findings.length === 1)) return;
   if (saysDamaged(last) && !(await isStoredAfter(repository, last, signal))) return;
   await add(repository, { key, finding: 'damaged', after: findings.length, text: reason }, signal);
@@ -61,7 +61,10 @@ async function readFindings(repository: Repository, key: string, signal: AbortSi
   }
 }
 
-/** Without the permission to list, S3 refuses a request for a missing object. */
+/**
+ * Whether a sidecar exists. A refusal counts as no: without the permission to list, S3 refuses a request for a missing
+ * object.
+ */
 function exists(repository: Repository, sidecar: Sidecar, signal: AbortSignal): Promise<boolean> {
   return repository.exists(sidecarKey(sidecar), signal).catch((error: unknown) => {
     if (asFailure(error).code !== 'store-forbidden') throw error;
