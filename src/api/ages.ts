@@ -9,10 +9,16 @@ import { duration, withRules } from './schema.ts';
 const MONTHS =
   /^0*([1-9]|[1-5][0-9]|60|72|84|96|108|120|[1-5]?[0-9]?\.[0-9]*[1-9][0-9]*|([1-9]|[1-5][0-9])\.0*)m$|m[0-9. ]+[hdw]/;
 
-/** Those of them that are as usual for minutes. They count as minutes, with a warning. The others are refused. */
+/**
+ * The ages of {@link MONTHS} that are as usual for minutes. They count as minutes, with a warning. The other ages that
+ * match are refused.
+ */
 const AMBIGUOUS = ['30m', '45m', '60m', '120m'];
 
-/** For a time for which nothing else keeps the only copy of some data. There, minutes are never usual. */
+/**
+ * The ages that count as minutes in `keepLostFor`: none. Nothing else keeps the only copy of some data for that time,
+ * so minutes are never usual there.
+ */
 export const NEVER_MINUTES: string[] = [];
 
 const NOT_MONTHS = 'm stands for minutes, not months';

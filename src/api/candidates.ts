@@ -32,7 +32,7 @@ export type Choice = z.output<typeof choiceSchema>;
 
 /** How a program shows a choice. */
 export interface ChoiceView {
-  /** Absent for a text that is stored, in which an age would go out of date. */
+  /** The time from which ages are counted. Absent for a text that is stored, in which an age would go out of date. */
   readonly now?: Date | undefined;
   /** The complete command that chooses a candidate; undefined if there is none. */
   readonly commandFor: (candidate: Candidate) => string | undefined;

@@ -14,7 +14,7 @@ const timeSchema = z.iso.datetime();
 const ENDINGS = ['deleted', 'destroyed', 'removed', 'unmounted'] as const;
 
 const sourceSchema = z.object({
-  /** Its object key. */
+  /** The object key of the backup. */
   backup: z.string(),
   /** The version that has the values there. */
   version: z.int().optional(),
@@ -33,10 +33,12 @@ const changeSchema = z.object({
   change: z.enum(['existed', 'appeared', 'changed', 'written', ...ENDINGS, 'restore']),
   /** When it happened, if that is known. */
   time: timeSchema.optional(),
-  /** Otherwise it happened between these. `after` is missing if no earlier backup was read. */
+  /**
+   * Without `time`, the change happened between `after` and `before`. `after` is missing if no earlier backup was read.
+   */
   after: timeSchema.optional(),
   before: timeSchema.optional(),
-  /** In KV version 2. The versions up to `lastVersion` have the same values, or all lack them. */
+  /** The version in KV version 2. The versions up to `lastVersion` have the same values, or all lack them. */
   version: z.int().optional(),
   lastVersion: z.int().optional(),
   /**
@@ -60,7 +62,7 @@ const unreadSchema = z.object({
 const changesSchema = z.object({
   /** From the root namespace. */
   path: z.string(),
-  /** Set for an item that comes back only with its whole mount: the path of that. */
+  /** Set for an item that comes back only with its whole mount: the path of that mount. */
   onlyWithMount: z.string().optional(),
   /** The oldest first. */
   changes: z.array(changeSchema).readonly(),
@@ -102,7 +104,7 @@ export interface UnreadBackup extends Readonly<Omit<z.output<typeof unreadSchema
 export interface PathChanges extends Readonly<Omit<z.output<typeof changesSchema>, 'unread'>> {
   readonly unread: readonly UnreadBackup[];
 }
-/** The same, with what the plugin needs to decide who may see it. */
+/** The {@link PathChanges} of a path, with what the plugin needs to decide who may see them. */
 export interface Followed extends Readonly<Omit<z.output<typeof followedSchema>, 'result'>> {
   readonly result: PathChanges;
 }

@@ -5,7 +5,7 @@ type Described = {
   readonly items?: Described;
 };
 
-/** Objects with fewer fields are not worth a reference. */
+/** The fewest fields of an object that later ones refer to. Objects with fewer are not worth a reference. */
 const MIN_FIELDS = 3;
 
 /**

@@ -105,7 +105,7 @@ function fit(schema: Json, inList: boolean): Json {
   return Object.fromEntries(Object.entries(fitting).filter(([, value]) => !isImplicitBound(value)));
 }
 
-/** Zod adds JavaScript's safe-integer bounds to every integer. */
+/** Whether a bound is missing, or is one of JavaScript's safe-integer bounds, which Zod adds to every integer. */
 function isImplicitBound(value: unknown): boolean {
   return value === undefined || (typeof value === 'number' && Math.abs(value) === Number.MAX_SAFE_INTEGER);
 }

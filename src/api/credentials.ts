@@ -18,18 +18,18 @@ export const CREDENTIAL_KEYS = {
   proxy: 'line',
 } as const satisfies Record<string, TextForm>;
 
-/** A key of that Secret. */
+/** A key of the Secret with the credentials of a store. */
 export type CredentialKey = keyof typeof CREDENTIAL_KEYS;
 
 /**
- * The contents of that Secret. Keys that no store knows are let through, so that messages can name what was found
- * instead.
+ * The contents of the Secret with the credentials of a store. Keys that no store knows are let through, so that
+ * messages can name what was found instead.
  */
 export type StoreCredentials = Readonly<Partial<Record<CredentialKey, string>>>;
 
 /** The keys that one provider reads. */
 interface ProviderKeys {
-  /** Each set is enough to log in. */
+  /** The sets of keys that are each enough to log in. */
   readonly logins: readonly (readonly CredentialKey[])[];
   /** Keys of two logins that must not both be there: it would not be clear which of them to use. */
   readonly exclusive?: readonly CredentialKey[];

@@ -1,7 +1,10 @@
 /** How waits follow the size of a backup. The figures behind both rates are in docs/contributing/benchmarks.md. */
 
 const GIGABYTE = 1e9;
-/** About five times what two slow cores take, so that a smaller machine is not given up on. */
+/**
+ * The time that one pass over a gigabyte may take. It is about five times what two slow cores take, so that a smaller
+ * machine is not given up on.
+ */
 const ALLOWED_MS_PER_GIGABYTE = 5 * 60_000;
 const USUAL_MS_PER_GIGABYTE = 60_000;
 
@@ -13,7 +16,7 @@ const PASSES = {
   backup: 2,
   /** The leader stores the data, and then its standbys do. */
   restore: 2,
-  /** That of an upgrade starts two sandboxes. */
+  /** The rehearsal of an upgrade starts two sandboxes. */
   rehearsal: 2,
 } as const;
 

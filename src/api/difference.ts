@@ -20,13 +20,13 @@ const comparedSchema = z.object({
   from: z.string(),
   /** Key of the newer backup. */
   to: z.string(),
-  /** Their cluster IDs, if they differ. Absent from reports of older executors. */
+  /** The cluster IDs of the two backups, if they differ. Absent from reports of older executors. */
   clusters: z.object({ from: z.string(), to: z.string() }).optional(),
   parts: z.record(z.enum(PARTS), differenceSchema),
   moreParts: z.partialRecord(z.enum(MORE_PARTS), differenceSchema).optional().catch(undefined),
   /**
-   * By the plural of a kind of item, and under {@link OTHER_ENGINES}, if any differ. Absent from reports of older
-   * executors.
+   * The differences by the plural of a kind of item, and under {@link OTHER_ENGINES}, if any differ. Absent from
+   * reports of older executors.
    */
   items: z.record(z.string(), differenceSchema).optional(),
   /**

@@ -60,7 +60,7 @@ export function describeKeyChanges({ changes, notCompared }: KeyChanges): string
   ];
 }
 
-/** Undefined for the keys that only the servers have. */
+/** What putting back a key means, in sentences; undefined for the keys that only the servers have. */
 function effectOf({ key, isCertain, shares, becomeRecoveryKeys, sealKeyId }: KeyChange): string | undefined {
   const stated = (effect: string): string =>
     isCertain ? `The ${effect}.` : `If they were changed since, the ${effect}.`;
@@ -113,8 +113,8 @@ export function describeRootRotation(product: Product | undefined, sealType?: st
 }
 
 /**
- * What to do about those keys once the servers are back, one sentence for each step.
- * @param sealType that of the backup
+ * What to do about the keys that a restore puts back, once the servers are back: one sentence for each step.
+ * @param sealType the seal type of the backup
  */
 export function stepsForKeys(keys: KeyChanges, product: Product | undefined, sealType?: string): string[] {
   const program = cliOf(product);

@@ -14,7 +14,7 @@ const AGE: Column = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTi
 /** Longest name of a cluster: that of its CronJob, `<name>-backup`, may have 52 characters. */
 export const MAX_CLUSTER_NAME = 45;
 
-/** The same for one with rehearsals, whose CronJob is `<name>-rehearsal`. */
+/** Longest name of a cluster with rehearsals: that of its CronJob, `<name>-rehearsal`, may have 52 characters. */
 const MAX_REHEARSED_NAME = 42;
 
 /** Longest name of a restore: those of its Jobs, such as `<name>-snapshot`, may have 63 characters. */

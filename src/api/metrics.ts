@@ -1,7 +1,7 @@
 /** The description of a metric. */
 export interface MetricText {
   readonly help: string;
-  /** Beside `namespace` and `name` of the cluster. */
+  /** The labels that the metric has beside `namespace` and `name` of the cluster. */
   readonly labels?: readonly string[];
 }
 

@@ -20,11 +20,11 @@ export const ENTRY_KINDS = {
 export type EntryState = 'sealed' | 'locked' | 'unlisted' | 'deleted' | 'destroyed' | 'empty' | 'unreadable';
 
 const entrySchema = z.object({
-  /** One that has names below it ends in a slash. */
+  /** The path of the entry. It ends in a slash if the entry has names below it. */
   path: z.string(),
   /** One of {@link ENTRY_KINDS}, or the noun of a kind of item. */
   kind: z.string(),
-  /** Of a secrets engine or an auth method. */
+  /** The type of a secrets engine or an auth method. */
   type: z.string().optional(),
   /** The version of a KV engine. */
   engine: locationSchema.shape.engine.optional(),

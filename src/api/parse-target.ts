@@ -117,7 +117,10 @@ interface NamingRule {
   readonly description: string;
 }
 
-/** Without S3: old AWS buckets, and S3-compatible stores, have names that AWS no longer allows. */
+/**
+ * The naming rules by provider. S3 has none: old AWS buckets, and S3-compatible stores, have names that AWS no longer
+ * allows.
+ */
 const RULES: Partial<Record<Target['provider'], NamingRule>> = {
   gcs: {
     hosts: /(^|\.)googleapis\.com$/,

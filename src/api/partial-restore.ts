@@ -5,7 +5,7 @@ import * as z from 'zod';
 export interface PartialSelection {
   readonly only: readonly string[];
   readonly onlyMissing: boolean;
-  /** Left out, with all below them, unless they are named. */
+  /** The paths that are left out, with all below them, unless they are named. */
   readonly except: readonly string[];
   /** The auth methods of the operator. They are left out if it has already enabled them again. */
   readonly managed?: readonly string[];
@@ -47,7 +47,7 @@ const itemSchema = z.object({
   users: count.optional(),
   certificates: count.optional(),
   staticRoles: count.optional(),
-  /** Of an entity. */
+  /** Whether an entity is disabled. */
   isDisabled: z.boolean().optional(),
   /** Why a sandbox cannot send it a request. */
   untried: z.enum(['Locked', 'ExternalPlugin']).optional(),

@@ -1,10 +1,10 @@
 import { Failure } from '../base/failure.ts';
 
 /**
- * A pod that replaces or deletes data runs only with a permit for its own UID. Tools that restore a namespace create
- * Jobs and pods again, with new UIDs. This is the name of a scheduling gate, which stops the pods of such a Job
- * whatever their image. It is also that of the annotation with the UID, which stops the copy of a pod whose gate was
- * open.
+ * The name of the scheduling gate and of the annotation that make up a permit. A pod that replaces or deletes data runs
+ * only with a permit for its own UID, since tools that restore a namespace create Jobs and pods again, with new UIDs.
+ * The gate stops the pods of such a Job whatever their image. The annotation has the UID, and stops the copy of a pod
+ * whose gate was open.
  */
 export const PERMIT = 'openbao.org/permit';
 

@@ -4,7 +4,7 @@ import * as z from 'zod';
 export const protectionSchema = z.object({
   /** `soft-delete` and `versions` keep deleted objects until an administrator removes them; a `lock` refuses that. */
   kind: z.enum(['nothing', 'soft-delete', 'versions', 'lock', 'unknown']),
-  /** For how long, if the store reports it. */
+  /** For how many days objects are kept, if the store reports it. */
   days: z.number().optional(),
   /** Of a lock: whether an administrator can lift it. Absent if the store does not report it. */
   removable: z.boolean().optional(),

@@ -42,7 +42,7 @@ const folderSchema = locationSchema.extend({
   deleted: namesSchema,
   /** Secrets and folders that OpenBao lists but does not return. */
   unreadable: namesSchema,
-  /** Those of them whose values are known all the same. Absent from older executors. */
+  /** The secrets of `unreadable` whose values are known all the same. Absent from older executors. */
   fileOnly: z.array(folderSecretSchema).readonly().optional(),
   /** Whether a secret has the name of the folder. */
   hasNamesake: z.boolean(),
@@ -90,9 +90,9 @@ export const foundSchema = z.union([
 
 /** A folder or a whole KV engine in a backup, with its values. */
 export type RecoveredFolder = Readonly<z.output<typeof folderSchema>>;
-/** One secret of it, in its latest version. */
+/** One secret of a {@link RecoveredFolder}, in its latest version. */
 export type FolderSecret = Readonly<z.output<typeof folderSecretSchema>>;
-/** How its secrets engine was set up. */
+/** How the secrets engine of a {@link RecoveredFolder} was set up. */
 export type EngineSettings = Readonly<z.output<typeof engineSettingsSchema>>;
 /** See {@link foundSchema}. */
 export type Found = Readonly<z.output<typeof foundSchema>>;

@@ -42,7 +42,10 @@ const dependentsSchema = z
     accessors: z.record(z.string(), z.string()),
     /** The policies that have the accessor of the auth method, or the path of an issuer. */
     policies: z.array(z.object({ name: z.string(), word: z.string(), denies: z.boolean() })).readonly(),
-    /** The rest is of an auth method. */
+    /**
+     * The accessor of an auth method. `aliases`, `unreadAliases`, `enforcements` and `hasConfig` are about that method
+     * too.
+     */
     accessor: z.string(),
     aliases: z.array(aliasSchema).readonly(),
     /** The number of its further aliases. */
@@ -65,7 +68,9 @@ export const itemsSchema = z.object({
   mountId: z.string().optional(),
   /** The body of the request that enables a secrets engine. Absent for other mounts. */
   enable: valuesSchema.optional(),
-  /** The same for an auth method, which is never enabled. Absent from older executors. */
+  /**
+   * The body of the request that would enable an auth method, which a recovery never does. Absent from older executors.
+   */
   authSettings: valuesSchema.optional(),
   ...originSchema.shape,
   /** The server that made the backup. Absent from older executors. */
@@ -77,7 +82,7 @@ export const itemsSchema = z.object({
   engineSettings: contentsSchema.optional(),
   /** The number of the mount's further items, outside the path. Absent from older executors. */
   others: z.int().optional(),
-  /** Absent from older executors. */
+  /** What depends on the IDs of the mount. Absent from older executors. */
   dependents: dependentsSchema.optional(),
   /** Items that the backup has, and that cannot come back. */
   unreadable: z.array(nameSchema.extend({ reason: z.string() })).readonly(),
@@ -91,7 +96,7 @@ export const itemsSchema = z.object({
 
 /** One item or a folder of them in a backup, with their contents. */
 export type RecoveredItems = Readonly<z.output<typeof itemsSchema>>;
-/** The kind and the path of one of them. */
+/** The kind and the path of one item of {@link RecoveredItems}. */
 export type ItemName = Readonly<z.output<typeof nameSchema>>;
 
 /** What hangs on the IDs of a mount in a backup, which a new mount or issuer does not get. */

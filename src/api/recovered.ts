@@ -29,7 +29,7 @@ const mountsSchema = z
   .array(
     z.object({
       namespace: z.string(),
-      /** Its API path in that namespace. That and the type of an auth method begin with `auth/`. */
+      /** The mount's API path in its namespace. The path and the type of an auth method begin with `auth/`. */
       mount: z.string(),
       type: z.string(),
       mountId: z.string().optional(),
@@ -49,7 +49,9 @@ export const originSchema = z.object({
   damaged: z.array(z.string()).readonly(),
   /** Keys of newer backups that have the secrets engine at another path, the newest first. */
   moved: z.array(z.string()).readonly().optional(),
-  /** The path in the first of them, if that is in the same namespace. Absent from older executors. */
+  /**
+   * The engine's path in the first backup of `moved`, if that is in the same namespace. Absent from older executors.
+   */
   movedTo: z.string().optional(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
@@ -77,7 +79,7 @@ export const olderBackupSchema = z.object({
   names: z.array(z.string()).readonly(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
-  /** Set if that restored backup lacks them too, or is deleted. Absent from older executors. */
+  /** Set if the backup of `rolledBackTo` lacks `names` too, or is deleted. Absent from older executors. */
   isRestoredSearched: z.boolean().optional(),
 });
 
@@ -120,9 +122,9 @@ export const missSchema = z.object({
   restorable: z.string().optional(),
   /** Set if no backup can have such a secret. */
   isFinal: z.boolean().optional(),
-  /** What both paths were made of, if a KV engine matched. Absent from older executors. */
+  /** What `readPath` and `listPath` were made of, if a KV engine matched. Absent from older executors. */
   location: locationSchema.optional(),
-  /** Those of the first backup that was read, if the path was not found. Absent from older executors. */
+  /** The mounts of the first backup that was read, if the path was not found. Absent from older executors. */
   mounts: mountsSchema.optional(),
 });
 
@@ -136,7 +138,7 @@ export type OlderBackup = Readonly<z.output<typeof olderBackupSchema>>;
 export type SecretLocation = Readonly<z.output<typeof locationSchema>>;
 /** A secret in a backup, with its values. */
 export type RecoveredSecret = Readonly<z.output<typeof secretSchema>>;
-/** One version of it. */
+/** One version of a {@link RecoveredSecret}. */
 export type RecoveredVersion = Readonly<z.output<typeof versionSchema>>;
 /** Why a search found no secret, and which permission is needed to see that. */
 export type Miss = Readonly<z.output<typeof missSchema>>;

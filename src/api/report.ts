@@ -31,7 +31,7 @@ const backupSchema = z.object({
   sha256: z.string(),
   started: z.iso.datetime(),
   finished: z.iso.datetime(),
-  /** Missing from backups that were adopted. */
+  /** How long the snapshot blocked the leader. Missing from backups that were adopted. */
   leaderSeconds: z.number().optional(),
   /**
    * The server that sent the snapshot. Missing from adopted backups, and from executors that only read from the leader.
@@ -62,9 +62,9 @@ const madeSchema = backupSchema.extend({
 
 /** Where the time of a backup went. The rest of it is the executor's own work. */
 const waitedSchema = z.object({
-  /** For the snapshot to begin, and for its bytes to arrive. */
+  /** The wait for the snapshot to begin, and for its bytes to arrive. */
   serverSeconds: z.number(),
-  /** For the upload to begin, for room to send a further part, and for the object to be complete. */
+  /** The wait for the upload to begin, for room to send a further part, and for the object to be complete. */
   storeSeconds: z.number(),
 });
 
@@ -104,7 +104,7 @@ const inventorySchema = z.object({
     .array(z.object({ id: z.string(), count, until: z.iso.datetime() }))
     .readonly()
     .optional(),
-  /** How many there are. A termination message may have room for fewer. */
+  /** How many seal keys the backups need. A termination message may have room for fewer in `sealKeys`. */
   sealKeyCount: count.optional(),
   /** The newest backup of each of the last versions, newest first. A `key` that would repeat `newest` is left out. */
   versions: z
@@ -186,7 +186,7 @@ const rehearsalSchema = z.object({
   made: z.iso.datetime(),
   finished: z.iso.datetime(),
   level: levelSchema,
-  /** From the first byte of the store to the unsealed sandbox. */
+  /** The time from the first byte of the store to the unsealed sandbox. */
   seconds: z.number().min(0),
   entries: count.optional(),
   mounts: count.optional(),
@@ -279,7 +279,7 @@ const resultSchema = z.looseObject({
   backup: madeSchema.optional().catch(undefined),
   /** For `backup`: set if it is of a standby, and no leader has confirmed that it has the latest data. */
   withoutLeader: z.boolean().optional().catch(undefined),
-  /** For `backup` with a static token that expires. Missing from older executors. */
+  /** For `backup`: when its static token expires, if it does. Missing from older executors. */
   tokenEnd: tokenEndSchema.optional().catch(undefined),
   /** The server that `check` found: the leader, or else the first that responded. */
   server: serverSchema.optional().catch(undefined),
@@ -359,7 +359,7 @@ const resultSchema = z.looseObject({
   rehearsal: rehearsalSchema.optional().catch(undefined),
   /** For `rehearse --upgrade-to`, in place of `rehearsal`. */
   upgradeRehearsal: upgradeRehearsalSchema.optional().catch(undefined),
-  /** For `backup`. Missing from older executors. */
+  /** For `backup`: how long it waited for the server and for the store. Missing from older executors. */
   waited: waitedSchema.optional().catch(undefined),
   /** The destination of `copy` after the run. */
   copy: copySchema.optional().catch(undefined),

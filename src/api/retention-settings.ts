@@ -17,7 +17,7 @@ function keepSetting(period: Period, name: string): Setting<number> & { readonly
   };
 }
 
-/** It stays text, since `60m` may mean months and `1h` does not. */
+/** Checks an age, and returns it as text, since `60m` may mean months and `1h` does not. */
 function parseAge(text: string, name: string, asMinutes?: string[]): string {
   const problem = ageProblem(text, name, asMinutes);
   if (problem !== undefined) throw new Failure('config', problem);
@@ -35,7 +35,10 @@ function parsePins(text: string, name: string): string[] {
   });
 }
 
-/** Unknown fields are refused: a rule that is misspelled, or of a later version, may keep what the others delete. */
+/**
+ * Parses a `retention` block in JSON. Unknown fields are refused: a rule that is misspelled, or of a later version, may
+ * keep what the others delete.
+ */
 function parseRetention(text: string, name: string): RetentionSpec {
   const keep = retentionSchema.shape.keep.unwrap().strict().optional();
   const { data, error } = retentionSchema.extend({ keep }).strict().safeParse(parseJson(text));

@@ -24,7 +24,7 @@ export function controlCharacterIn(value: string): string | undefined {
   return `"${shown}" ${NOT_PLAIN}`;
 }
 
-/** Continues a name. */
+/** The problem of a name with a control character, and the fix. In a message it follows the name. */
 export const NOT_PLAIN = 'has a line break or another control character: write it on one line, without > or |';
 
 /** A number without a sign or fraction; `name` is what the user calls it. */

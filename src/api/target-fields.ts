@@ -88,7 +88,10 @@ const tags = withRules(
 
 const nonEmpty = z.string().min(1, 'must not be empty');
 const optionalText = { schema: nonEmpty.optional(), parse: text } as const;
-/** A part of the place of backups. Only the API server refuses it here, so that a stored resource can report it. */
+/**
+ * Adds the rule against control characters to a field that names the place of backups. Only the API server checks the
+ * rule, so that a stored resource can report the problem.
+ */
 export const place = (schema: z.ZodString): z.ZodString =>
   withRules(schema, { rule: '!self.matches(r"\\p{Cc}")', message: NOT_PLAIN });
 const toggle = { schema: z.boolean().default(false), parse: trueOrFalse } as const;

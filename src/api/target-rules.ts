@@ -62,7 +62,7 @@ export function targetRules(rows = TARGET_ROWS): CelRule[] {
   return [...new Map(rules.map((each) => [each.rule, each])).values()];
 }
 
-/** The same rule for a target whose defaults are not filled in. */
+/** Rewrites a rule for a target whose defaults are not filled in. */
 export function withoutDefaults({ rule, ...rest }: CelRule): CelRule {
   const guarded = rule.replace(/has\((self\.\w+)\.\w+\)/g, '(has($1) && $&)');
   const filled = guarded.replace(/self\.(\w+)(?= [!=]= )/g, (access, path: string) => {

@@ -22,7 +22,10 @@ const ENCRYPTED: KeyReading = {
   hint: `Its holder decrypts it with: ${TOOL_COMMANDS.decryptUnsealKey()}`,
 };
 
-/** Base64 or hex. The parts of a nonce, which is a UUID, are shorter. */
+/**
+ * A word of base64 or hex that is long enough to be a piece of a key. The parts of a nonce, which is a UUID, are
+ * shorter.
+ */
 const LONG_WORD = /[A-Za-z0-9+/]{16,}={0,2}/g;
 /** How `init`, `rekey` and `rotate-keys` print a key. What follows is meant as one, however short it is. */
 const LABELLED = /^\s*(?:unseal |recovery )?key \d+:\s*(\S.*)/i;

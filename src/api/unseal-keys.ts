@@ -25,7 +25,9 @@ export const NO_KEYS = 'no-keys';
 
 /** Enough keys to try a backup with. */
 export interface UnsealKeys {
-  /** In hex, each once, in the order in which they were given. Some may be for backups with another threshold. */
+  /**
+   * The keys in hex, each once, in the order in which they were given. Some may be for backups with another threshold.
+   */
   readonly keys: readonly string[];
   /** How many of them the backup needs. */
   readonly threshold: number;
@@ -178,7 +180,10 @@ function requireEnough(found: readonly FoundKey[], threshold: number, { kind, su
   throw withUnused(message, unusable(found), 'Get the others from their holders.');
 }
 
-/** A key in a comment is not used: a test of some keys must not succeed with others. */
+/**
+ * The keys that were found outside of comments. A key in a comment is not used: a test of some keys must not succeed
+ * with others.
+ */
 function usableKeys(found: readonly FoundKey[]): string[] {
   return found.flatMap((one) => ('key' in one && !one.isInComment ? [one.key] : []));
 }
@@ -209,7 +214,7 @@ function ofOtherThreshold(found: readonly FoundKey[], threshold: number): Unused
   return describe(others, problem).map((text) => ({ text, isDamaged: false }));
 }
 
-/** One sentence, or none without any keys. */
+/** One sentence that names the places of some keys and their problem, or none without any keys. */
 function describe(alike: readonly FoundKey[], problem: string): string[] {
   const places = alike.map(({ place }) => place);
   if (places.length === 0) return [];

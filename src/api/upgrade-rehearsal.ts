@@ -28,7 +28,7 @@ const differenceSchema = z.object({
   policies: names.optional(),
   /** The entities, roles and groups that it affects. A termination message has only the first of them. */
   who: names.optional(),
-  /** How many they are. */
+  /** How many entities, roles and groups it affects. */
   affected: z.int().min(0).optional(),
 });
 
@@ -42,9 +42,9 @@ export const upgradeRehearsalSchema = z.object({
   /** Product and version of the old server. Missing if only the new one was asked. */
   from: z.string().optional(),
   to: z.string(),
-  /** A termination message may have only the first of them. */
+  /** The answers that differ. A termination message may have only the first of them. */
   differences: z.array(differenceSchema).readonly(),
-  /** How many there are. */
+  /** How many answers differ. */
   count: z.int().min(0),
   /** Stands for both versions and all differences, with all who are affected. An acceptance names it. */
   digest: z.string().regex(/^[0-9a-f]+$/),
@@ -74,7 +74,7 @@ export function describeAnswerDifference(difference: AnswerDifference): string {
   ].join('; ');
 }
 
-/** A later executor may report other kinds. */
+/** The label of a kind of difference, or the kind itself if it is unknown: a later executor may report other kinds. */
 function labelOf(kind: string): string {
   return Object.hasOwn(DIFFERENCE_KINDS, kind) ? DIFFERENCE_KINDS[kind as Kind] : kind;
 }

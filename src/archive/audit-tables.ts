@@ -3,10 +3,13 @@
  * any.
  */
 
-/** Their keys. */
+/** The keys of the entries that list audit devices. */
 export const AUDIT_TABLES: readonly string[] = ['core/audit', 'core/local-audit'];
 
-/** An encrypted table without devices has some 65 bytes, one with a device more than 250. */
+/**
+ * The most bytes of a table that counts as empty. An encrypted table without devices has some 65 bytes, one with a
+ * device more than 250.
+ */
 const MAX_EMPTY_TABLE = 150;
 
 const KEYS = AUDIT_TABLES.map((key) => Buffer.from(key));

@@ -26,16 +26,19 @@ export interface StateContents {
   readonly mounts: number;
 }
 
-/** Bounds memory. Further engines count in the totals only. */
+/** The most engines that are listed, which bounds memory. Further engines count in the totals only. */
 const MAX_ENGINES = 50_000;
 
 const KEY = /^(?:namespaces\/([^/]+)\/)?(?:([^/]+)\/(?:([^/]+)(\/)?)?)?/;
 const ENGINE_ID = /^[\w-]{1,64}$/;
-/** Cubbyholes are folders named by 24 random letters and digits. Hex IDs of that length are user data. */
+/**
+ * Matches the folder of a cubbyhole, which is named by 24 random letters and digits. Hex IDs of that length are user
+ * data.
+ */
 const CUBBYHOLE = /^(?![0-9a-f]{24})[0-9A-Za-z]{24}\//;
 /** A name like `CustomerDatabasesProdEU1`. Fewer than one random ID in 10,000 looks like this. */
 const WORDS = /^[A-Z]{0,3}[a-z]{3,}(?:[A-Z]{1,3}[a-z]{3,})*[A-Z]{0,3}\d{0,4}\//;
-/** The cubbyhole of a token with a custom ID is named by a SHA-1. */
+/** Matches the cubbyhole of a token with a custom ID, which is named by a SHA-1. */
 const HASHED_CUBBYHOLE = /^[0-9a-f]{40}\//;
 
 const METADATA = Buffer.from('/metadata/');
@@ -63,7 +66,7 @@ class EngineCounter {
     this.#isCubbyhole = table !== 'mounts';
   }
 
-  /** Undefined for the cubbyhole engine. */
+  /** What the engine has stored; undefined for the cubbyhole engine. */
   get contents(): EngineContents | undefined {
     if (this.#isCubbyhole && !this.#hasOnlyWords) return undefined;
     const counts = { ...this.#counts, ...(!this.#isPki && { certificates: 0 }) };
@@ -156,7 +159,10 @@ export class Census {
     else if (area === 'logical' && isFolder) this.#beginEngine(namespace, name);
   }
 
-  /** `core/` sorts before `logical/`, so both facts are known before an engine begins. */
+  /**
+   * Notes whether a namespace has its own seal, and which table lists a mount. `core/` sorts before `logical/`, so both
+   * facts are known before an engine begins.
+   */
   #readCore(namespace: string | undefined, name: string, rest: string): void {
     if (name === 'keyring' && namespace !== undefined) {
       this.#lastSealable = namespace;

@@ -8,10 +8,10 @@ import type { TarListener } from './tar.ts';
 
 /** All that a snapshot contains. */
 export const SNAPSHOT_FILES = ['meta.json', 'state.bin', 'SHA256SUMS', 'SHA256SUMS.sealed'] as const;
-/** The server accepts fewer bytes than this for every file except `state.bin`. */
+/** The size limit of every file except `state.bin`: the server accepts only fewer bytes than this. */
 const SMALL_FILE_BYTES = 8_192;
 
-/** Of the suffrages 0 voter, 1 non-voter and 2 staging. */
+/** The suffrage of a voter. The others are 1 for a non-voter and 2 for staging. */
 const VOTER = 0;
 
 /** The fields of `meta.json` that are used here. */
@@ -62,7 +62,7 @@ export interface VerifiedContents extends StateSummary {
   /** The last entry of the Raft log in the snapshot. */
   readonly raft: { readonly index: number; readonly term: number };
   readonly members: readonly RaftMember[];
-  /** The entry of the log that last changed them. */
+  /** The entry of the Raft log that last changed the members. */
   readonly membersIndex?: number | undefined;
   /** The seal key that signed the checksums, if the seal names it. A restore needs `rootKeyId` too. */
   readonly sealKeyId?: string;
@@ -92,7 +92,7 @@ export class ContentsVerifier implements TarListener {
   #current: ArchiveFile | undefined;
   #proven: VerifiedContents | undefined;
 
-  /** Undefined before the archive's end. */
+  /** The verified contents; undefined before the archive's end. */
   get verified(): VerifiedContents | undefined {
     return this.#proven;
   }

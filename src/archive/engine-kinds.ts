@@ -1,4 +1,4 @@
-/** Manifests store the codes: never change or reuse one. */
+/** The code, name and unit of each kind of engine. Manifests store the codes: never change or reuse one. */
 const KINDS = {
   kv2: { code: 'k', name: 'KV 2 engine', unit: 'entries' },
   transit: { code: 't', name: 'transit engine', unit: 'keys' },

@@ -34,11 +34,14 @@ export interface Layout {
   readonly isShown: (evidence: EngineEvidence) => boolean;
 }
 
-/** Any engine may have these. The server deletes one when its operation is complete or rolled back. */
+/**
+ * An entry of the write-ahead log, which any engine may have. The server deletes it when its operation is complete or
+ * rolled back.
+ */
 export const WAL_ENTRY = 'wal/<uuid>';
 /** A one-time password of SSH. It is hashed with {@link SALT}, which stays. */
 export const ONE_TIME_PASSWORD = 'otp/<hash>';
-/** Created when an engine first hashes something. */
+/** The salt of an engine. It is created when the engine first hashes something. */
 export const SALT = 'salt';
 /** A key of transit. */
 export const TRANSIT_KEY = 'policy/<name>';
@@ -48,7 +51,7 @@ export const TRANSIT_ARCHIVE = 'archive/<name>';
 const WRAPPING_KEY = 'policy/import/wrapping-key';
 const PKI_MIGRATION = 'config/legacyMigrationBundleLog';
 const ENTITIES = 'packer/buckets/<number>';
-/** Entities and groups are spread over 256 buckets each, which stay when they are empty. */
+/** The buckets of entities and of groups. There are 256 for each, and they stay when they are empty. */
 export const IDENTITY_BUCKETS: readonly string[] = [ENTITIES, 'packer/group/buckets/<number>'];
 /** What people configure in an identity store for OIDC. */
 export const OIDC_DATA: readonly string[] = [

@@ -4,9 +4,9 @@ import type { IdentityCounts } from './identities.ts';
 
 /** What retention compares of one engine. */
 export interface EngineCounts {
-  /** Only from {@link parseLastingList}, and only where the storage keys show it. */
+  /** The kind of the engine. Only {@link parseLastingList} sets it, and only where the storage keys show it. */
   readonly kind?: EngineKind;
-  /** Without issued certificates. From {@link parseLastingList}, only what lasts. */
+  /** The number of entries, without issued certificates. From {@link parseLastingList}, only what lasts. */
   readonly entries: number;
   readonly secrets: number;
   readonly versions: number;

@@ -10,7 +10,7 @@ export interface SnapshotFacts extends Pick<
   BackupManifest,
   'key' | 'bytes' | 'product' | 'openbao' | 'seal' | 'started' | 'finished'
 > {
-  /** See {@link BackupSide}. No manifest has them. */
+  /** The threshold and the number of the unseal keys: see {@link BackupSide}. No manifest has them. */
   readonly shares?: string | undefined;
 }
 

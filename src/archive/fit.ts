@@ -10,7 +10,7 @@ export interface FitSide {
   readonly sealType?: string | undefined;
   /** Of a Shamir seal: the threshold and the number of its unseal keys, as in `3/5`. */
   readonly shares?: string | undefined;
-  /** Each cluster with a Shamir seal has unseal keys of its own. */
+  /** OpenBao's ID of the cluster. Each cluster with a Shamir seal has unseal keys of its own. */
   readonly clusterId?: string | undefined;
 }
 
@@ -41,16 +41,16 @@ export type Misfit =
   | 'RootKeyMissing';
 
 /**
- * No, because; or yes, with all that force has waived, and what a person has to do on each server afterwards, in this
- * order.
+ * Whether a backup fits. If not, it has the reason. If so, it has all that force has waived, and the steps that a
+ * person has to do on each server afterwards, in their order.
  */
 export type Fit =
   | { readonly fits: false; readonly reason: Misfit }
   | { readonly fits: true; readonly waived: readonly Misfit[]; readonly steps: readonly RestoreStep[] };
 
 /**
- * The servers accept these without an error. Vault then has no secrets engine, and OpenBao stays sealed at its next
- * start.
+ * The misfits that force does not waive. The servers accept such a backup without an error. Vault then has no secrets
+ * engine, and OpenBao stays sealed at its next start.
  */
 const NEVER_WAIVED: readonly Misfit[] = ['OpenBaoIntoVault', 'LegacySeal', 'RootKeyMissing'];
 
@@ -73,8 +73,8 @@ export function fitOf(backup: BackupSide, servers: ServerSide, { isForced }: { r
 }
 
 /**
- * No server refuses the data of another product or of a newer version. The versions of OpenBao and Vault are not
- * comparable.
+ * The misfit of a backup of another product or of a newer version, whose data no server refuses by itself. The versions
+ * of OpenBao and Vault are not comparable.
  */
 function programMisfit(backup: FitSide, servers: FitSide): Misfit | undefined {
   if (backup.product === 'openbao' && servers.product === 'vault') return 'OpenBaoIntoVault';
@@ -109,8 +109,9 @@ function keyMisfit({ sealKeyId, rootSealKeyId }: BackupSide, { sealKeyIds }: Ser
 }
 
 /**
- * A server keeps its seal, its keys and the name of its cluster in memory. Until it restarts it may refuse the right
- * keys, or stay unsealed with data that its keys do not open. So these steps always have a restart, as a sandbox does.
+ * What a person has to do on each server after a restore. A server keeps its seal, its keys and the name of its cluster
+ * in memory. Until it restarts it may refuse the right keys, or stay unsealed with data that its keys do not open. So
+ * if there are any steps, they include a restart, as a sandbox does.
  */
 function stepsAfter(backup: FitSide, servers: FitSide, isForced: boolean): RestoreStep[] {
   if (!isForced) return differ(backup.clusterId, servers.clusterId) ? ['Restart'] : [];

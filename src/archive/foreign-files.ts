@@ -47,7 +47,7 @@ const savedAsText = (encoding: string): Kind => ({
   hint: `That changes its bytes, and cannot be repaired. Save or copy ${SAVE_AGAIN}`,
 });
 
-/** By their first bytes, read as Latin-1. */
+/** The kinds of files by their first bytes, read as Latin-1. */
 const SIGNATURES: readonly (readonly [RegExp, Kind])[] = [
   /* eslint-disable no-control-regex -- these are binary formats */
   [/^PK\x03\x04/, packed('a zip archive', TOOL_COMMANDS.unzip())],
@@ -169,7 +169,10 @@ const CONSUL_HEADER = '\x81\xa9LastIndex';
  */
 const LIBRARY_ID = /"ID":"\d+-\d+-\d+"/;
 
-/** Other programs with the same Raft library write the same files, but for the sealed checksums. */
+/**
+ * Recognizes a snapshot of Consul, or of another program with the same Raft library. Those write the same files, but
+ * for the sealed checksums.
+ */
 function otherRaftSnapshot(state: Buffer, meta: Buffer | undefined): Kind | undefined {
   if (state.toString('latin1').startsWith(CONSUL_HEADER)) return ofConsul('a snapshot', 'Restore');
   if (!LIBRARY_ID.test(meta?.toString() ?? '') || entryAt(state, 0) !== 'unknown') return undefined;

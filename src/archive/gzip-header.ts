@@ -27,7 +27,7 @@ export function gzipHeaderLength(bytes: Buffer, mayHaveFields: boolean): number 
   return undefined;
 }
 
-/** Beyond the bytes if they are too few. */
+/** The index after the optional fields of a header. It is beyond the bytes if they are too few. */
 function endOfFields(bytes: Buffer, flags: number): number {
   let at = FIXED_BYTES;
   if (flags & EXTRA) at += 2 + (at + 2 <= bytes.length ? bytes.readUInt16LE(at) : 0);

@@ -11,10 +11,10 @@ const TRAILER_BYTES = 8;
 export class GzipReader {
   readonly #sink: (bytes: Buffer) => void;
   readonly #stored = new StoredBlocks((bytes) => this.#emit(bytes));
-  /** Undefined as long as the blocks are read in place. */
+  /** Unpacks the blocks with zlib; undefined as long as they are read in place. */
   #inflater: Inflater | undefined;
   readonly #tolerate: Tolerate | undefined;
-  /** Its bytes so far; undefined once it is complete. */
+  /** The bytes of the header so far; undefined once it is complete. */
   #header: Buffer | undefined = Buffer.alloc(0);
   #trailer: Buffer | undefined;
   #crc = 0;

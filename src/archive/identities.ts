@@ -17,7 +17,10 @@ export interface IdentityCounts {
 export const MAX_ESTIMATED_IDENTITIES = 500;
 
 const BUCKETS = 256;
-/** An empty bucket has only its own name, in some 80 bytes. One entity or group adds more than 100. */
+/**
+ * The largest bucket that counts as empty. An empty bucket has only its own name, in some 80 bytes. One entity or group
+ * adds more than 100.
+ */
 const MAX_EMPTY_BUCKET_BYTES = 130;
 
 /** Counts the buckets of one identity store. */

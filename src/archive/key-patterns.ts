@@ -51,7 +51,10 @@ export class KeyPatterns {
   }
 }
 
-/** Two bytes rule out most keys: many patterns share their first with common names. Every prefix has at least two. */
+/**
+ * The two bytes of a key at an index, as one number. Two bytes rule out most keys: many patterns share their first with
+ * common names. Every prefix has at least two.
+ */
 function startOf(key: Buffer, at: number): number {
   return (key[at] ?? 0) * 256 + (key[at + 1] ?? 0);
 }

@@ -12,7 +12,7 @@ const PASSING: Readonly<Record<string, RegExp>> = {
   ldap: /^checkout\//,
   openldap: /^checkout\//,
 };
-/** Any engine may have a write-ahead log. */
+/** The folder of the write-ahead log, which any engine may have. */
 const WAL = 'wal/';
 
 /** Engines that every namespace has, without the prefix that their types have in a child namespace. */

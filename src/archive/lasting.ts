@@ -16,7 +16,7 @@ import { KeyPatterns } from './key-patterns.ts';
 
 /** What lasts of one secrets engine. */
 export interface LastingContents {
-  /** Absent if the keys do not show it. */
+  /** The kind of the engine; absent if the keys do not show it. */
   readonly kind?: EngineKind;
   /** Entries that last, or keys of transit; 0 without user data. */
   readonly lasting: number;
@@ -26,7 +26,10 @@ export interface LastingContents {
   readonly identities?: IdentityCounts;
 }
 
-/** KV version 2 stores everything below a second UUID. This is the index of the slash after it. */
+/**
+ * The length of the second UUID, below which KV version 2 stores everything. It is also the index of the slash after
+ * that UUID.
+ */
 export const UUID_LENGTH = 36;
 
 const patternsOf = ({ data, settings, uncounted }: Layout): string[] => [...data, ...settings, ...uncounted];
@@ -37,7 +40,7 @@ const KV2_EVIDENCE = ['/upgrading', '/policy/metadata'];
 const KV2_OWN = [...KV2_EVIDENCE, '/archive/metadata', '/config', '/salt'];
 const KV2_KEYS = new KeyPatterns(KV2_OWN);
 
-/** Bounds memory: so many names of `archive/` and `policy/` are compared. */
+/** The most names of `archive/` and `policy/` that are compared, which bounds memory. */
 const SAMPLED_NAMES = 64;
 
 /** Infers the kind of one engine from its keys, and counts what lasts of them. */
@@ -110,7 +113,7 @@ export class LastingCounter {
 export type LastingTest = (key: Buffer, at: number) => boolean;
 
 const BUILT_IN_POLICIES = new KeyPatterns(['control-group', 'default', 'default-ceiling', 'response-wrapping']);
-/** `struct/map/` has the teams and users of GitHub. */
+/** The keys of the user data of auth methods. `struct/map/` has the teams and users of GitHub. */
 const AUTH_DATA = new KeyPatterns(['role/*', 'roles/*', 'cel/role/*', 'user/*', 'group/*', 'cert/*', 'struct/map/*']);
 
 const isAuthData: LastingTest = (key, at) => AUTH_DATA.match(key, at) !== undefined;

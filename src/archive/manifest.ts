@@ -29,15 +29,15 @@ export const manifestSchema = z.object({
     term: count,
     /** The servers of that log, each as `ID@address`; absent in backups of earlier releases. */
     members: z.array(z.string()).readonly().optional().catch(undefined),
-    /** The entry that last changed them. */
+    /** The entry of the Raft log that last changed the members. */
     membersIndex: count.optional().catch(undefined),
   }),
   /** What OpenBao had stored: absent in backups of earlier releases. */
   contents: z
     .object({
       /**
-       * Without tokens and leases. Where `engines` is absent, cubbyholes and the tokens of sealable namespaces are
-       * included.
+       * The number of stored entries, without tokens and leases. Where `engines` is absent, cubbyholes and the tokens
+       * of sealable namespaces are included.
        */
       entries: count,
       /** Secrets engines outside of sealable namespaces. Where `engines` is absent, cubbyholes are included. */
@@ -50,8 +50,8 @@ export const manifestSchema = z.object({
       lasting: z
         .object({
           /**
-           * Of secrets engines, policies that are not built in, and the roles, users, groups and certificates of auth
-           * methods.
+           * The entries of secrets engines, policies that are not built in, and the roles, users, groups and
+           * certificates of auth methods.
            */
           entries: count,
           /** Secrets engines with user data, in all namespaces. */
@@ -84,7 +84,8 @@ export const manifestSchema = z.object({
   /** The setting `keepLostFor` of its run. Restores and copies go by that of the newest backup. */
   keepLostSeconds: z.number().positive().optional().catch(undefined),
   /**
-   * Its version when the backup was made; absent where the run was killed before it could write the manifest itself.
+   * The server's version when the backup was made; absent where the run was killed before it could write the manifest
+   * itself.
    */
   openbao: z.object({ version: line.optional() }),
   /** What the server is; absent for OpenBao. Versions of the two are not comparable. */

@@ -15,7 +15,7 @@ export interface Mount {
 /** One version in the metadata of a secret. Times are in RFC 3339. */
 export interface VersionState {
   readonly created_time: string;
-  /** Empty if it is not deleted. With `delete_version_after`, this can be in the future. */
+  /** When the version is deleted; empty if it is not. With `delete_version_after`, this can be in the future. */
   readonly deletion_time: string;
   readonly destroyed: boolean;
 }
@@ -35,7 +35,7 @@ export type Values = RecoveredVersion['data'];
 /** A name in a folder. One that ends in a slash is a folder. */
 export interface ListedName {
   readonly name: string;
-  /** Present if the listing had it at no extra cost. */
+  /** The metadata of the secret, if the listing had it at no extra cost. */
   readonly metadata?: Metadata | undefined;
 }
 
@@ -50,7 +50,7 @@ export interface MountStorage {
   read(key: string): Promise<Buffer | undefined>;
 }
 
-/** Only an open namespace can be read. */
+/** Whether a namespace is open, locked or sealed. Only an open namespace can be read. */
 export type NamespaceState = 'open' | 'locked' | 'sealed';
 
 /**
@@ -90,13 +90,16 @@ export interface OpenedBackup extends MountTables {
   has(secret: SecretLocation): Promise<boolean>;
   /** The `config` of a KV engine of version 2. */
   config(engine: SecretLocation): Promise<Readonly<Record<string, unknown>>>;
-  /** Of a secret in KV version 2; undefined if there is no such secret. */
+  /** The metadata of a secret in KV version 2; undefined if there is no such secret. */
   metadata(secret: SecretLocation): Promise<Metadata | undefined>;
   /** The values of a secret in KV version 1; undefined if there is no such secret. */
   readPlain(secret: SecretLocation): Promise<Values | undefined>;
   /** The values of a version that the secret's metadata lists and that is not destroyed. It may be deleted. */
   readVersion(secret: SecretLocation, version: number, state: VersionState): Promise<Values>;
-  /** Of an auth method, or of a secrets engine that is neither KV nor built in. @param path as {@link mounts} has it */
+  /**
+   * The lasting entries of an auth method, or of a secrets engine that is neither KV nor built in.
+   * @param path as {@link mounts} has it
+   */
   storage(namespace: string, table: TableName, path: string): Promise<MountStorage>;
   /**
    * The `data` of a read of an API path from the root namespace; undefined if there is none. Only a sandbox has this.

@@ -54,7 +54,10 @@ export function parseFields(message: Buffer): ProtobufField[] | undefined {
   return fields;
 }
 
-/** A negative number is stored as its complement in 64 bits, which a sum of doubles would round. */
+/**
+ * The varint at an index as a signed number. A negative number is stored as its complement in 64 bits, which a sum of
+ * doubles would round.
+ */
 function signedAt(bytes: Buffer, start: number): number {
   const { value = 0, end = start } = varintAt(bytes, start) ?? {};
   if (end - start < MAX_VARINT_BYTES) return value;

@@ -4,7 +4,7 @@ import { bytesField } from './protobuf.ts';
 const KEY_INFO = 5;
 const KEY_ID = 3;
 
-/** Key IDs go into manifests, reports and terminals. */
+/** Matches a key ID that is safe to show. Key IDs go into manifests, reports and terminals. */
 const PRINTABLE_ID = /^\P{Cc}{1,1024}$/u;
 
 /**

@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto';
 import { Failure } from '../base/failure.ts';
 
-/** Consonants only: an ID is never a word, a number in YAML, or the hexadecimal cluster ID at the end of a key. */
+/**
+ * The letters of a short ID. They are consonants only, so an ID is never a word, a number in YAML, or the hexadecimal
+ * cluster ID at the end of a key.
+ */
 const LETTERS = 'bcdfghjklmnpqrstvwxz';
 const LENGTH = 8;
 const SHORT_ID = new RegExp(`^[${LETTERS}]{${LENGTH}}$`);

@@ -18,9 +18,9 @@ interface Entry {
 /** Tag of the first field of each entry: its key, which is not encrypted. */
 const KEY_TAG = 0x0a;
 const VALUE_FIELD = 2;
-/** Tag of that field. */
+/** Tag of the field with an entry's value. */
 export const VALUE_TAG = 0x12;
-/** A longer key means that the format is unknown. Also the limit for the one value that is read. */
+/** The longest key: a longer one means that the format is unknown. Also the limit for the one value that is read. */
 const MAX_FIELD_BYTES = 65_536;
 const PAGE_BYTES = 4_096;
 /** The root key, encrypted by the seal. */
@@ -115,7 +115,10 @@ export class StateReader {
   }
 }
 
-/** A restore fills the pages of its database only by half, unless two entries take more than that. */
+/**
+ * The fewest bytes that an entry takes in the database after a restore. A restore fills the pages only by half, unless
+ * two entries take more than that.
+ */
 function leastStoredSize(entryBytes: number): number {
   return entryBytes < PAGE_BYTES / 4 ? 2 * entryBytes : entryBytes;
 }
@@ -142,7 +145,7 @@ export function valueOfEntry(bytes: Buffer, { keyEnd, end }: Entry): Buffer {
   return bytesField(bytes.subarray(keyEnd, end), VALUE_FIELD);
 }
 
-/** As a server writes it, an empty field takes no bytes. */
+/** The number of bytes that a length-delimited field takes. As a server writes it, an empty field takes none. */
 const fieldSize = (bytes: number): number => (bytes === 0 ? 0 : 1 + varintSize(bytes) + bytes);
 
 /** The number of bytes that an entry takes in `state.bin`. @param key has one character for each byte */

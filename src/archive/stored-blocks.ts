@@ -1,4 +1,4 @@
-/** A stored block begins with a byte of flags, its length, and the same length with every bit inverted. */
+/** The size of a stored block's header: a byte of flags, its length, and the same length with every bit inverted. */
 const HEADER_BYTES = 5;
 /** How far back a compressed block can refer. */
 const WINDOW_BYTES = 32_768;
@@ -54,7 +54,10 @@ export class StoredBlocks {
     return { hasEnded, bytes, window: this.#window.subarray(Math.max(0, WINDOW_BYTES - this.#length)) };
   }
 
-  /** Blocks begin at the first bit of a byte, since all before them were stored. */
+  /**
+   * Whether the bytes begin with the header of a further stored block. Blocks begin at the first bit of a byte, since
+   * all before them were stored.
+   */
   #beginsBlock(bytes: Buffer): boolean {
     if (this.#isLast || bytes.length < HEADER_BYTES) return false;
     return (bytes.readUInt8() & BLOCK_TYPE) === 0 && (bytes.readUInt16LE(1) ^ bytes.readUInt16LE(3)) === 0xffff;

@@ -2,7 +2,9 @@ import type { Failure } from '../base/failure.ts';
 import { invalidSnapshot, PACK_AGAIN, type Tolerate } from './invalid-snapshot.ts';
 
 const BLOCK_BYTES = 512;
-/** OpenBao needs 40 bytes for a size beyond 8 GiB, and writes nothing else there. */
+/**
+ * The largest PAX header that is read. OpenBao needs 40 bytes for a size beyond 8 GiB, and writes nothing else there.
+ */
 const MAX_EXTENDED_BYTES = 4_096;
 
 /** PAX records that change neither the name nor the content of a file. */
@@ -57,7 +59,7 @@ export class TarReader {
     return BLOCK_BYTES;
   }
 
-  /** Two blocks of zeros end an archive. */
+  /** Counts a block of zeros. Two of them end an archive. */
   #emptyBlock(): void {
     if (this.#extendedSize !== undefined) throw invalidHeader();
     this.#emptyBlocks += 1;
@@ -66,7 +68,10 @@ export class TarReader {
     this.#listener.end();
   }
 
-  /** `tar` fills its archives with zeros to a multiple of 10 KiB. */
+  /**
+   * Takes the bytes after the end of the archive. Only zeros in a saved file are accepted: `tar` fills its archives
+   * with zeros to a multiple of 10 KiB.
+   */
   #afterEnd(bytes: Buffer): number {
     if (this.#tolerate === undefined || !isEmpty(bytes))
       throw invalidSnapshot('has extra data after the end of its archive', PACK_AGAIN);
@@ -148,12 +153,12 @@ function invalidHeader(): Failure {
   return invalidSnapshot('is damaged: it contains an invalid tar header');
 }
 
-/** For tar, a name that ends with a slash is a folder whatever its type. */
+/** Whether a header is that of a regular file. For tar, a name that ends with a slash is a folder whatever its type. */
 function isRegularFile(type: string, name: string): boolean {
   return (type === '0' || type === '\0') && name !== '' && !name.endsWith('/');
 }
 
-/** Only the POSIX format has a prefix; others keep different fields there. */
+/** The name in a header, with its prefix. Only the POSIX format has a prefix; others keep different fields there. */
 function nameOf(block: Buffer): string {
   const prefix = textAt(block, 257, 6) === 'ustar' ? textAt(block, 345, 155) : '';
   return `${prefix === '' ? '' : `${prefix}/`}${textAt(block, 0, 100)}`;
@@ -190,7 +195,7 @@ function textAt(block: Buffer, start: number, length: number): string {
   return field.toString('latin1', 0, end < 0 ? length : end);
 }
 
-/** The checksum of a header is the sum of its bytes, with the checksum field counted as spaces. */
+/** Whether a header has the right checksum: the sum of its bytes, with the checksum field counted as spaces. */
 function hasRightSum(block: Buffer): boolean {
   const sum = block.reduce((total, byte, at) => total + (at >= 148 && at < 156 ? 0x20 : byte), 0);
   return octalAt(block, 148, 8) === sum;

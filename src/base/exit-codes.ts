@@ -45,7 +45,10 @@ const STORE = [
 ] as const;
 const WRITE = ['object-exists', 'store-unproven'] as const;
 const READ = [...STORE, 'snapshot-unproven', 'object-archived', 'not-a-backup'] as const;
-/** A sandbox is a server too, which takes the backup and gives snapshots. */
+/**
+ * The codes of a command that opens a backup. They include those of a server: a sandbox is a server too, which takes
+ * the backup and gives snapshots.
+ */
 const OPEN = [...READ, ...SERVER, 'yielded', 'restore-refused', 'rehearsal-failed', 'network-open'] as const;
 
 const NO_KEYS = 'the seal or the unseal keys are missing, the unseal keys are wrong, or a sandbox cannot start';

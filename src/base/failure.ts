@@ -200,7 +200,10 @@ export function withoutStop(text = ''): string {
   return text.replace(/\.$/, '');
 }
 
-/** For `catch`: what is read only for advice must not keep the work itself from being done. */
+/**
+ * For `catch`: ignores every error but an interruption, which it throws. What is read only for advice must not keep the
+ * work itself from being done.
+ */
 export function unlessInterrupted(error: unknown): undefined {
   const failure = asFailure(error);
   if (failure.code === 'interrupted') throw failure;

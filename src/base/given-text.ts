@@ -32,7 +32,10 @@ export function readText(bytes: Uint8Array, name: Words, form: TextForm): string
   throw new Failure('config', words`${name}: ${problem.description}`, { hint: problem.hint });
 }
 
-/** PowerShell and Notepad write UTF-16. Without its mark, every other byte of a plain text is zero. */
+/**
+ * Decodes UTF-8 or UTF-16, which PowerShell and Notepad write. In UTF-16 without its mark, every other byte of a plain
+ * text is zero.
+ */
 function decode(bytes: Uint8Array): string {
   const [first, second] = bytes;
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return as('utf-16le', bytes);
@@ -75,7 +78,10 @@ const placeholder: Finder = (text, form) =>
     ? { description: 'is the placeholder of a sample', hint: 'Put your own value there.' }
     : undefined;
 
-/** These values are sent in HTTP headers, so they must be ASCII. */
+/**
+ * Finds a character that is not printable ASCII. Texts of the forms `line` and `name` are sent in HTTP headers, so they
+ * must be ASCII.
+ */
 const foreign: Finder = (text) => {
   const [sign] = /[^\x20-\x7E]/u.exec(text) ?? [];
   if (sign === undefined) return undefined;

@@ -41,7 +41,10 @@ export const MAX_HELP_LINES = 80;
  */
 export const IN_TOPIC = 'In a topic:';
 
-/** A longer flag gets a line of its own, which leaves room for the descriptions. */
+/**
+ * The longest flag that shares a line with its description. A longer flag gets a line of its own, which leaves room for
+ * the descriptions.
+ */
 const MAX_TERM = 24;
 
 /**
@@ -114,7 +117,10 @@ export function addTopics(program: Command, topics: readonly HelpTopic[]): void 
   }
 }
 
-/** Commander's `help` ignores all words after the first, so the command is read from the program's arguments. */
+/**
+ * The page of a topic that the user has asked for. Commander's `help` ignores all words after the first, so the command
+ * is read from the program's arguments.
+ */
 function askedPage(program: Command, topic: HelpTopic): HelpTopic {
   const word = program.args.slice(program.args.indexOf(topic.name) + 1).find((each) => !each.startsWith('-'));
   if (topic.pageOf === undefined || word === undefined) return topic;

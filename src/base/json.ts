@@ -7,7 +7,7 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** Part of Node 24, but not yet of TypeScript's library. */
+/** `JSON.rawJSON`, which is part of Node 24, but not yet of TypeScript's library. */
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
 
 /**

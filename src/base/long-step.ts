@@ -3,7 +3,7 @@ import { formatDuration } from './units.ts';
 
 /** A step reports its progress first after this time. */
 export const LONG_STEP_MS = 10_000;
-/** The time between its further lines. */
+/** The time between a step's further lines of progress. */
 export const PROGRESS_INTERVAL_MS = 30_000;
 /** The time in which an estimate has to be found to be in the first line. */
 const ESTIMATE_LEAD_MS = 2_000;

@@ -49,7 +49,7 @@ export function readRepeatably(path: string): Buffer {
   });
 }
 
-/** A pipe or a device has no size to ask for, and may never end. */
+/** Reads the first bytes of a file, at most `length`. A pipe or a device has no size to ask for, and may never end. */
 function readStart(path: string, length: number): Buffer {
   const bytes = Buffer.alloc(length);
   const file = openSync(path, 'r');

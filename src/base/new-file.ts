@@ -48,7 +48,7 @@ function notWritten(path: string, error: unknown): Failure {
   });
 }
 
-/** Unlike a rename, a link never replaces a file. */
+/** Gives a written file its final name by a link. Unlike a rename, a link never replaces a file. */
 function publish(partial: string, path: string): void {
   try {
     linkSync(partial, path);

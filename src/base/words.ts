@@ -50,7 +50,7 @@ export interface Audience {
   readonly nameInDestination?: Audience['nameOf'] | undefined;
   /** The flags that lead a printed command, by its name, to the reader's cluster or store. They are already quoted. */
   readonly flagsFor?: ((command: string) => readonly string[]) | undefined;
-  /** The same for a copy's destination; the default is `flagsFor`. */
+  /** The flags that lead a printed command to a copy's destination; the default is `flagsFor`. */
   readonly flagsForDestination?: Audience['flagsFor'];
   /** The name of the reader's OpenBaoCluster, if the program works on one. */
   readonly cluster?: string | undefined;

@@ -48,7 +48,7 @@ export class Draft {
   readonly locked: string[] = [];
   /** The named paths that no item of the backup has had so far. */
   readonly unmatched: Set<string>;
-  /** The same for the paths that are left out. */
+  /** The paths to leave out that have covered no item of the backup so far. */
   readonly unusedExceptions: Set<string>;
   readonly #selection: PartialSelection;
   readonly #excepted: readonly string[];

@@ -51,7 +51,7 @@ export class SnapshotInventory {
       this.#storage(prefix).entries.set(key.slice(prefix.length), value);
     }
     this.root = this.#place({ path: '', uuid: '', tainted: false, unlock_key: '' });
-    // The identity store always has some.
+    // The identity store always has some entries.
     if (!survey.parts.has(identityFolderOf(this.root)))
       throw new UnknownLayout('has no data of secrets engines where it is expected');
   }

@@ -18,7 +18,10 @@ const theField =
   (json) =>
     name in json ? [json[name]] : undefined;
 
-/** The archive has all versions of a transit key, in a list that begins with an empty one. */
+/**
+ * Finds the key material in the archive of a transit key. The archive has all versions of the key, in a list that
+ * begins with an empty one.
+ */
 const transitVersions: Rule['find'] = ({ keys }) =>
   Array.isArray(keys) ? keys.filter(isRecord).flatMap(materialOf) : undefined;
 const materialOf = ({ key, hmac_key: hmac, ec_d: ec, rsa_key: rsa }: Record<string, unknown>): unknown[] => [

@@ -83,7 +83,7 @@ function stateSizeOf({ sides: { backup, live }, changes }: MergePlan, written: r
   return size;
 }
 
-/** A server reads only version, index and size, and keeps its own members. */
+/** The `meta.json` of a merged snapshot. A server reads only version, index and size, and keeps its own members. */
 function metaOf({ raft, members, membersIndex }: VerifiedArchive, stateBytes: number): Buffer {
   const servers = members.map(({ id, address, voter }) => ({ Suffrage: voter ? 0 : 1, ID: id, Address: address }));
   const meta = {

@@ -16,7 +16,7 @@ import { MFA_KEYS, MFA_METHODS, OIDC_PUBLIC_KEYS, SINGLE_KINDS, type SingleKind 
 /** What comes back without being named. */
 interface Implied {
   readonly takesAll: boolean;
-  /** Whether all below `identity/` does. */
+  /** Whether all below `identity/` comes back without being named. */
   readonly takesIdentities: boolean;
   /** The entities that come back. */
   readonly entityIds: ReadonlySet<string>;
@@ -40,7 +40,7 @@ const fieldsSchema = z
 const fieldsIn = (plaintext: Buffer): z.output<typeof fieldsSchema> =>
   fieldsSchema.parse(parseJson(plaintext.toString()));
 
-/** Plans them all. */
+/** Plans the objects of all {@link SINGLE_KINDS} in a namespace. */
 export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace>, implied: Implied): void {
   const namespace = both.backup.path;
   for (const kind of SINGLE_KINDS) {
@@ -98,7 +98,10 @@ function planLost(draft: Draft, { kind, key, path }: Single, namespace: PlacedNa
   for (const publicKey of publicKeys.filter((each) => backup.survey.held.has(each))) draft.copy(publicKey);
 }
 
-/** A key whose method and entity both still exist was destroyed on purpose. */
+/**
+ * Brings back the MFA keys whose method or entity comes back. A key whose method and entity both still exist was
+ * destroyed on purpose.
+ */
 function takeMfaKeys(draft: Draft, namespace: PlacedNamespace, entityIds: ReadonlySet<string>): void {
   const { prefix } = namespace.storage;
   for (const key of keysBelow(namespace, prefix + MFA_KEYS)) {
@@ -107,7 +110,10 @@ function takeMfaKeys(draft: Draft, namespace: PlacedNamespace, entityIds: Readon
   }
 }
 
-/** A server that cannot write to an audit device does not lead, and a sandbox cannot try that. */
+/**
+ * Notes the audit devices that only the backup has as not restorable. A server that cannot write to an audit device
+ * does not lead, and a sandbox cannot try that.
+ */
 function noteAuditDevices(draft: Draft, { backup, live }: MergeSides<PlacedNamespace>): void {
   for (const name of backup.storage.table('audit').keys()) {
     if (!live.storage.table('audit').has(name))

@@ -84,7 +84,10 @@ function planLost(draft: Draft, lost: PlacedNamespace, parent: MergeSides<Placed
   for (const path of draft.claimBelow(lost.path)) draft.obstacles.push({ path, reason: 'InsideOf', outer: lost.path });
 }
 
-/** Its tokens, leases and cubbyholes were revoked with it, and stay so. */
+/**
+ * Brings back a lost namespace with its mounts and children. Its tokens, leases and cubbyholes were revoked with it,
+ * and stay so.
+ */
 function takeNamespace(draft: Draft, namespace: PlacedNamespace, parent: PlacedNamespace): void {
   const { path, uuid, closed, isLocked, storage } = namespace;
   if (closed === 'BeingDeleted') {

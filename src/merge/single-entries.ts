@@ -4,10 +4,10 @@ import type { PartialKind } from '../api/partial-restore.ts';
 /** Where the objects of one kind are. */
 export interface SingleKind {
   readonly kind: PartialKind;
-  /** Relative to the namespace, or to its identity store. */
+  /** The folder in the storage, relative to the namespace, or to its identity store. */
   readonly folder: string;
   readonly isInIdentityStore?: true;
-  /** The same folder in the API. */
+  /** The path of `folder` in the API. */
   readonly path: string;
   /** Set if the key has an ID, and the name is this field of a protobuf message. */
   readonly nameField?: number;

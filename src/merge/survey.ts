@@ -16,10 +16,13 @@ export interface SnapshotSurvey {
   readonly held: ReadonlyMap<string, Buffer>;
 }
 
-/** Buckets of identities are entries of at most 1 MiB by default, and a namespace has 256 for its entities. */
+/**
+ * The most that a survey keeps in memory. Buckets of identities are entries of at most 1 MiB by default, and a
+ * namespace has 256 for its entities.
+ */
 const MAX_HELD_MIB = 512;
 const HELD_FOLDERS = [MFA_KEYS, ...SINGLE_KINDS.flatMap((kind) => (kind.isInIdentityStore ? [] : kind.folder))];
-/** Without a key, only these names show an identity store. */
+/** Matches the entries of an identity store that a survey keeps. Without a key, only these names show such a store. */
 const OF_IDENTITY_STORE = /^logical\/[^/]+\/(?:packer\/(?:[a-z-]+\/)?buckets|oidc_tokens|oidc_provider)\//;
 
 /**

@@ -27,7 +27,7 @@ interface OfAlias extends InNamespace {
   readonly id: string;
   readonly name: string;
   readonly ownerId: string;
-  /** That of the auth method which it gets. */
+  /** The accessor of the auth method that the alias gets. */
   readonly accessor: string;
 }
 interface Renaming extends OfProgram {
@@ -56,7 +56,10 @@ function flags(given: ShellFlags): string[] {
   });
 }
 
-/** The flag overrides BAO_NAMESPACE, so that a command is right with and without that variable. */
+/**
+ * The flag that names a namespace; none for the root namespace. It overrides BAO_NAMESPACE, so that a command is right
+ * with and without that variable.
+ */
 const within = ({ namespace }: InNamespace): string[] => flags({ namespace: namespace.slice(0, -1) || undefined });
 
 /** Operands, after `--` if the first would be taken for a flag. */
@@ -72,7 +75,10 @@ function rekeyOf({ program = 'bao', isRecovery }: Rekey): string {
   return sh`${program} operator ${verb} ${flags({ target: isRecovery && 'recovery' })}`;
 }
 
-/** Words in capitals are for the reader to fill in. Each command has a case in integration/printed/bao.test.ts. */
+/**
+ * The printed commands of `bao` and `vault`. Words in capitals are for the reader to fill in. Each command has a case
+ * in integration/printed/bao.test.ts.
+ */
 export const BAO = {
   // Secrets
   readSecret: (secret: OfSecret): string => sh`bao kv get ${within(secret)} ${pathOf(secret)}`,
@@ -113,7 +119,7 @@ export const BAO = {
   setDefaultIssuer: (engine: InNamespace & { readonly mount: string; readonly issuer: string }): string =>
     sh`bao write ${within(engine)} ${operands(`${engine.mount}config/issuers`)} default=${engine.issuer}`,
   moveAlias: ({ of, id, name, ownerId, accessor, ...where }: OfAlias): string => {
-    // That of an entity keeps these by itself, and its name can be a role ID.
+    // The alias of an entity keeps its name and its owner by itself, and its name can be a role ID.
     const kept = of === 'group' ? [`name=${name}`, `canonical_id=${ownerId}`] : [];
     return sh`bao write ${within(where)} ${`identity/${of}-alias/id/${id}`} mount_accessor=${accessor} ${kept}`;
   },
@@ -154,7 +160,10 @@ export const BAO = {
     sh`bao policy read ${from} | bao policy write ${to} -`,
   unlockUser: ({ accessor, username }: { readonly accessor: string; readonly username: string }): string =>
     baoLine('write', '-force', `sys/locked-users/${accessor}/unlock/${username}`),
-  /** With an empty password, OpenBao reports success and keeps the old one. */
+  /**
+   * Sets a user's password and policy, and refuses an empty password. With an empty one, OpenBao reports success and
+   * keeps the old one.
+   */
   setPassword: ({ policy, ...user }: OfUser & { readonly policy: string }): string =>
     'read -rs new && : "${new:?is empty}" && printf %s "$new" | ' +
     baoLine('write', userPath(user), 'password=-', `token_policies=${policy}`),
@@ -173,7 +182,10 @@ export const BAO = {
   saveSnapshot: ({ address }: { readonly address: string }): string =>
     sh`bao operator raft snapshot save -address=${address} survivor.snap`,
   migrateStorage: ({ program = 'bao' }: OfProgram): string => sh`${program} operator migrate -config=FILE`,
-  /** For an automatic seal only: under a Shamir seal, OpenBao before 2.5.2 loses its unseal keys with it. */
+  /**
+   * Makes a new root key. For an automatic seal only: under a Shamir seal, OpenBao before 2.5.2 loses its unseal keys
+   * with it.
+   */
   rotateRootKey: (): string => 'bao write -f sys/rotate/root',
   rotateEncryptionKey: ({ program = 'bao' }: OfProgram): string => sh`${program} operator rotate`,
   beginRekey: (rekey: Rekey): string => `${rekeyOf(rekey)} -init -key-shares=SHARES -key-threshold=THRESHOLD`,

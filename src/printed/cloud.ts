@@ -12,13 +12,13 @@ interface AzureAssignment {
 interface GoogleBinding {
   readonly bucket: string;
   readonly role: string;
-  /** In CEL, without commas: gcloud splits the condition at them. */
+  /** The condition in CEL, without commas: gcloud splits the condition at them. */
   readonly expression: string;
 }
 
 /**
- * Words in capitals are for the reader to fill in. No emulator has the clouds' permissions, so the cases in
- * integration/printed/cloud.test.ts show only which arguments a shell passes on.
+ * The printed commands of `az` and `gcloud`. Words in capitals are for the reader to fill in. No emulator has the
+ * clouds' permissions, so the cases in integration/printed/cloud.test.ts show only which arguments a shell passes on.
  */
 export const CLOUD_COMMANDS = {
   createAzureRole: ({ definition }: { readonly definition: object }): string =>

@@ -8,7 +8,7 @@ interface Flagged {
   readonly flags: readonly string[];
 }
 interface OfBackup extends Flagged {
-  /** Its ID or name. */
+  /** The ID or name of the backup. */
   readonly backup: string;
 }
 interface CommandLine extends Flagged {
@@ -21,8 +21,8 @@ const line = (command: string, operands: readonly string[], ...flags: readonly s
 const repeat = ({ command, operands, flags }: CommandLine): string => line(command, operands, ...flags);
 
 /**
- * Words in capitals are for the reader to fill in. Each command has a case in integration/printed/executor.test.ts,
- * which takes it from the output of a run where one can be made to print it.
+ * The printed commands of the executor. Words in capitals are for the reader to fill in. Each command has a case in
+ * integration/printed/executor.test.ts, which takes it from the output of a run where one can be made to print it.
  */
 export const EXECUTOR_COMMANDS = {
   // The user's own command, changed for a purpose

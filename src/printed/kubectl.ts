@@ -4,7 +4,7 @@
  */
 import { sh } from '../base/shell.ts';
 
-/** Without a name, the plugin takes the only cluster of the namespace. */
+/** The cluster that a command is for. Without a name, the plugin takes the only cluster of the namespace. */
 export interface OfAnyCluster {
   readonly cluster?: string | undefined;
 }
@@ -46,7 +46,7 @@ export interface SharedKubectlCommands {
   readonly restore: (given: OfAnyCluster & BackupChoice & { readonly tokenSecret?: string | undefined }) => string;
   readonly restoreOnly: (given: OfAnyCluster & PartialChoice) => string;
   readonly acceptBackup: (given: { readonly cluster: string; readonly backup: string }) => string;
-  /** Without `fromFile`, the plugin takes the seal key from a running member. */
+  /** Loads a seal key for a cluster. Without `fromFile`, the plugin takes the seal key from a running member. */
   readonly loadSealKey: (given: OfAnyCluster & { readonly fromFile?: boolean; readonly add?: boolean }) => string;
   readonly listVariables: (given: { readonly cronJob: string }) => string;
   readonly removeVariable: (given: { readonly cronJob: string }) => string;

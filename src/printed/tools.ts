@@ -1,7 +1,10 @@
 /** The commands of a shell and of common tools that we print. */
 import { sh } from '../base/shell.ts';
 
-/** Words in capitals are for the reader to fill in. Each command has a case in integration/printed/tools.test.ts. */
+/**
+ * The printed commands of common tools. Words in capitals are for the reader to fill in. Each command has a case in
+ * integration/printed/tools.test.ts.
+ */
 export const TOOL_COMMANDS = {
   // From a file to the snapshot in it
   unzip: (): string => 'unzip FILE',
@@ -18,7 +21,10 @@ export const TOOL_COMMANDS = {
   // From a snapshot in a wrong form to the one that a server takes
   gzip: (): string => 'gzip < OLD > NEW',
   gzipAgain: (): string => 'gunzip -c OLD | gzip > NEW',
-  /** The variable keeps the tar of macOS from adding files with attributes. */
+  /**
+   * Unpacks a snapshot and packs its files again. The variable keeps the tar of macOS from adding files with
+   * attributes.
+   */
   packAgain: (): string =>
     'mkdir unpacked && tar -xzf OLD -C unpacked && ' +
     'COPYFILE_DISABLE=1 tar -czf NEW -C unpacked meta.json state.bin SHA256SUMS SHA256SUMS.sealed',

@@ -215,7 +215,7 @@ function prefixOf({ uuid }: ChildNamespace): string {
   return `namespaces/${uuid}/`;
 }
 
-/** What was not collected must not pass for missing. */
+/** The failure for a request outside the scope. What was not collected must not pass for missing. */
 function outsideScope(what: string): Failure {
   return new Failure('internal', `${what} was requested that is outside the scope in which the backup was opened`);
 }

@@ -33,7 +33,7 @@ const PLACE = /^(namespaces\/[^/]+\/)?(logical\/([^/]+)\/|auth\/|sys\/(?:expire|
  * later.
  */
 export class Collector {
-  /** By the beginnings of their keys. */
+  /** What is kept of each namespace, by the beginning of its keys. */
   readonly namespaces = new Map<string, NamespaceStorage>();
   /** Whether the scope has the roles of auth methods. */
   readonly hasRoles: boolean;
@@ -121,7 +121,7 @@ export class Collector {
   end(key: string, archive: VerifiedArchive): void {
     if (this.#openKeyring() === undefined) throw new WrongKey(key, archive);
     requireSignedSums(archive, this.#keys);
-    // The identity store always has some.
+    // The identity store always has some entries.
     if (this.#mounts === undefined) throw new UnknownLayout('has no data of secrets engines where it is expected');
   }
 
@@ -141,7 +141,10 @@ export class Collector {
     return engine;
   }
 
-  /** Nothing is collected of a namespace whose table cannot be read. Reading it later fails for the same reason. */
+  /**
+   * The secrets engines of a namespace, by their UUIDs. Nothing is collected of a namespace whose table cannot be read.
+   * Reading it later fails for the same reason.
+   */
   #mountsOf(storage: NamespaceStorage): ReadonlyMap<string, StoredMount> {
     if (this.#mounts?.of !== storage) {
       let mounts: StoredMount[] = [];
@@ -167,7 +170,7 @@ export class Collector {
     return engineOf(mount) === 2 ? new VersionedEngine(input) : new PlainEngine(input);
   }
 
-  /** Undefined if the keys are wrong. */
+  /** The keyring of the snapshot; undefined if the keys are wrong. */
   #openKeyring(): Keyring | undefined {
     return (this.#keyring ??= Keyring.open(this.storage('').entries, this.#keys));
   }

@@ -11,7 +11,7 @@ export interface MergeListener {
   own(side: MergeSide, key: string, value: Buffer): void;
 }
 
-/** One chunk of a snapshot unpacks to a few MiB. */
+/** The most that may wait for the other snapshot. One chunk of a snapshot unpacks to a few MiB. */
 const MAX_WAITING_MIB = 128;
 
 /** Matches the entries of two sorted snapshots. Those of the one that is ahead wait for the other. */

@@ -12,7 +12,10 @@ export class EntryStream implements AsyncDisposable {
   readonly #verifier: ArchiveVerifier;
   #file = '';
   #splitter: EntrySplitter | undefined;
-  /** It waits for the end, so that a damaged snapshot is called damaged, whatever the damage looked like. */
+  /**
+   * The first failure of splitting or of `onEntry`. It waits for the end, so that a damaged snapshot is called damaged,
+   * whatever the damage looked like.
+   */
   #failure: Failure | undefined;
 
   constructor(chunks: AsyncIterable<Buffer>, onEntry: OnEntry) {

@@ -20,7 +20,7 @@ export class UnknownLayout extends Failure {
 export class WrongKey extends Failure {
   /** Names the snapshot, which may be one of a pair. */
   readonly key: string;
-  /** It has the IDs of the seal keys that the snapshot needs. */
+  /** The verified snapshot, which has the IDs of the seal keys that it needs. */
   readonly archive: VerifiedArchive;
 
   constructor(key: string, archive: VerifiedArchive) {

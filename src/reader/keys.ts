@@ -25,9 +25,12 @@ export interface Keys {
  * Field numbers in `BlobInfo` of go-kms-wrapping. A Shamir seal has no nonce there, but at the start of the ciphertext.
  */
 const [CIPHERTEXT, NONCE] = [1, 2];
-/** An encrypted entry begins with the term of its key in four bytes, and the version of its format in one. */
+/**
+ * Where the version is in an encrypted entry, and the size of its header. The entry begins with the term of its key in
+ * four bytes, and the version of its format in one.
+ */
 const [VERSION_AT, HEADER_BYTES] = [4, 5];
-/** Version 2 binds a value to the key of its entry. */
+/** The versions of an encrypted entry's format. Version 2 binds a value to the key of its entry. */
 const [UNBOUND, BOUND] = [1, 2];
 
 const keySchema = z.base64().transform((text) => Buffer.from(text, 'base64'));

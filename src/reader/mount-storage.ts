@@ -8,7 +8,7 @@ import type { StoredMount } from './tables.ts';
 export interface HeldEntries {
   /** The beginning of their keys in the snapshot. */
   readonly prefix: string;
-  /** By the rest of their keys. */
+  /** The encrypted values, by their keys without `prefix`. */
   readonly entries: ReadonlyMap<string, Buffer>;
   readonly mount: StoredMount;
   readonly keyring: Keyring;

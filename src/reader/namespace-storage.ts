@@ -64,7 +64,7 @@ export function decodeKeyPart(key: string): string {
  * are stored.
  */
 export class NamespaceStorage {
-  /** By their keys, relative to the namespace. */
+  /** The stored values by their keys, relative to the namespace. */
   readonly entries = new Map<string, Buffer>();
   /** The beginning of all its keys; empty for the root namespace. */
   readonly prefix: string;

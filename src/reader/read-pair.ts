@@ -76,7 +76,10 @@ class PairReading {
     return [this.#result(0, ends[0]), this.#result(1, ends[1])];
   }
 
-  /** An unknown layout waits for the end of the other snapshot, which may be damaged. */
+  /**
+   * Reads one chunk of a snapshot. An unknown layout is returned, not thrown: it waits for the end of the other
+   * snapshot, which may be damaged.
+   */
   async #advance(stream: EntryStream, side: MergeSide): Promise<VerifiedArchive | UnknownLayout | undefined> {
     try {
       return await stream.advance();
@@ -110,7 +113,8 @@ class PairReading {
   }
 
   /**
-   * The secrets of an engine that was moved have other paths, and one that expired between the snapshots is gone from
+   * Whether an entry that both snapshots share can be left out of the comparison. Equal bytes are not enough: the
+   * secrets of an engine that was moved have other paths, and a secret that expired between the snapshots is gone from
    * the later.
    */
   #isUnchanged(one: Engine | undefined, other: Engine | undefined, key: string, value: Buffer): boolean {

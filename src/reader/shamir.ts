@@ -8,7 +8,10 @@ import { decryptRootKey } from './keys.ts';
 
 /** Sets that are combined at most, in a minute or two. This covers 5 of 43 keys, or 3 of 182. */
 const MAX_SETS = 1_000_000;
-/** The time for a set grows with the square of the threshold. Above this one, fewer are combined. */
+/**
+ * The highest threshold for which {@link MAX_SETS} applies in full. Above it, fewer sets are combined, since the time
+ * for a set grows with the square of the threshold.
+ */
 const USUAL_THRESHOLD = 5;
 /** A search pauses this often on its way to the limit, so that a signal can stop it. */
 const PAUSES = 5_000;
@@ -67,7 +70,8 @@ function cutShort(limit: number, threshold: number, count: number): Failure {
 }
 
 /**
- * With a threshold of one, the key is not split. Shares of two seals may have the same index, and cannot be combined.
+ * Combines shares into a seal key. With a threshold of one, the key is not split. The result is undefined if the shares
+ * cannot be combined, as when shares of two seals have the same index.
  */
 async function sealKeyOf(shares: readonly string[]): Promise<Buffer | undefined> {
   const parts = shares.map((hex) => Uint8Array.from(Buffer.from(hex, 'hex')));

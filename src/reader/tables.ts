@@ -15,7 +15,7 @@ const secondsSchema = z
   .transform((nanoseconds) => Math.trunc(nanoseconds / NANOSECONDS));
 const namesSchema = z.array(z.string()).optional();
 
-/** A field that is not named here is kept: the API has the same names. */
+/** The stored `config` of a mount. A field that is not named here is kept: the API has the same names. */
 const configSchema = z.looseObject({
   default_lease_ttl: secondsSchema,
   max_lease_ttl: secondsSchema,
@@ -70,8 +70,8 @@ const mountSchema = z.object({
 export type StoredMount = z.output<typeof mountSchema>;
 
 /**
- * Vault stores a whole table in one entry. OpenBao does so only for audit devices, and has an entry for each other
- * mount.
+ * Reads one stored entry of a table as a list of mounts. Vault stores a whole table in one entry. OpenBao does so only
+ * for audit devices, and has an entry for each other mount.
  */
 export const tableEntrySchema = z.union([
   mountSchema.transform((mount) => [mount]),
@@ -94,7 +94,7 @@ export function asMount(stored: StoredMount, table: Table): Mount {
   const { type, uuid, accessor, description, options, local, seal_wrap, plugin_version } = stored;
   const { token_type: tokenType = 'default', ...fields } = stored.config;
   const config = Object.fromEntries(Object.entries(fields).filter(([field, value]) => isShown(field, value)));
-  // A server sets that of its token store at each start, and never stores it.
+  // A server sets the token type of its token store at each start, and never stores it.
   const token_type = type === 'token' && tokenType === 'default' ? 'default-service' : tokenType;
   return {
     type,
@@ -111,7 +111,10 @@ export function asMount(stored: StoredMount, table: Table): Mount {
   };
 }
 
-/** The API leaves out the old name of a plugin, and any later field that is not set. */
+/**
+ * Whether the API shows a field of a mount's `config`. It leaves out the old name of a plugin, and any later field that
+ * is not set.
+ */
 function isShown(field: string, value: unknown): boolean {
   return Object.hasOwn(configSchema.shape, field) || (field !== 'plugin_name' && Boolean(value));
 }

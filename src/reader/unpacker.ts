@@ -1,7 +1,10 @@
 import { gunzipSync } from 'node:zlib';
 import { malformedSnapshot } from './failures.ts';
 
-/** Vault's table of 14,000 engines, the most that it stores by default, unpacks to a quarter of this. */
+/**
+ * The most that the tables of one snapshot may unpack to. Vault's table of 14,000 engines, the most that it stores by
+ * default, unpacks to a quarter of this.
+ */
 const MAX_UNPACKED_MIB = 32;
 /** The first byte of an entry that is compressed with gzip. */
 export const GZIP_MARK = 0x47;

@@ -62,8 +62,9 @@ const ONLY_OWN: Readonly<Record<string, string>> = {
 };
 
 /**
- * The same for fields with defaults: CEL that checks whether each still has its default. `version` is excluded, since
- * its default differs between installations and a stored object must never be rejected because of it.
+ * Fields with defaults that apply only to managed servers, each with CEL that checks whether it still has its default.
+ * `version` is excluded, since its default differs between installations and a stored object must never be rejected
+ * because of it.
  */
 const UNSET: Readonly<Record<string, string>> = {
   profile: "self.profile == 'Development'",

@@ -2,9 +2,9 @@ import type { CelRule } from '../schema.ts';
 import { DEFAULT_OPENBAO_VERSION } from './spec.ts';
 
 /**
- * A cluster without a spec is stored without a version, so the API server writes the current default into its first
- * spec. The operator would take that for a request to upgrade, and may not store the version itself. The chart puts its
- * own default into this rule.
+ * Refuses a first spec that would change a cluster's version to the default. A cluster without a spec is stored without
+ * a version, so the API server writes the current default into its first spec. The operator would take that for a
+ * request to upgrade, and may not store the version itself. The chart puts its own default into this rule.
  */
 export const firstSpecRule: CelRule = {
   rule:

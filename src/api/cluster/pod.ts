@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { type CelRule, nonEmptyText, textMap, withRules } from '../schema.ts';
 import { variables } from './variables.ts';
 
-/** Undeclared fields are passed on to Kubernetes, which validates them. */
+/** Marks an object whose undeclared fields are passed on to Kubernetes, which validates them. */
 const OPEN = { 'x-kubernetes-preserve-unknown-fields': true } as const;
 
 /** Marks a list whose items have a unique key. */
@@ -161,7 +161,7 @@ export const podFields = {
     ),
 };
 
-/** Rules between those fields. */
+/** Rules between the fields of {@link podFields}. */
 export const podRules: readonly CelRule[] = [
   {
     rule:

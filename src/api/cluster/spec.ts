@@ -34,7 +34,10 @@ const raft = z.object({
     ),
 });
 
-/** The fields are declared for the API server, which refuses others. The operator passes on whatever is stored. */
+/**
+ * A toleration of a pod. Its fields are declared for the API server, which refuses others. The operator passes on
+ * whatever is stored.
+ */
 const toleration = z.record(z.string(), z.unknown()).meta({
   properties: {
     key: { type: 'string', description: 'Key of the taint. The default matches all keys.' },

@@ -26,7 +26,7 @@ const volume = z.object({
     .optional(),
 });
 
-/** The schema of such a field. */
+/** The schema of a {@link VolumeField}. */
 export function volumeSchema(field: VolumeField): typeof volume {
   return withRules(volume, {
     rule:
@@ -44,7 +44,10 @@ export const storageClassesSchema = z
   })
   .describe('The storage classes that the volumes of the members have. Only these can be added to the spec.');
 
-/** A class that is added later has to be the one in use. Only a rule for the whole object sees the status. */
+/**
+ * Rules that a storage class which is added later has to be the class in use. Only a rule for the whole object sees the
+ * status.
+ */
 export const addedClassRules: readonly CelRule[] = (['storage', 'auditStorage'] as const).map((field) => {
   const [now, before, inUse] = [`self.spec.${field}`, `oldSelf.spec.${field}`, 'oldSelf.status.storageClasses'];
   return {

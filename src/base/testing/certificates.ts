@@ -78,7 +78,10 @@ function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
 }
 
-/** From an hour ago, since clocks in containers may differ a little, and with a serial number of its own. */
+/**
+ * A serial number and the validity of a new certificate. It is valid from an hour ago, since clocks in containers may
+ * differ a little.
+ */
 function validity(): Pick<x509.X509CertificateCreateParamsBase, 'serialNumber' | 'notBefore' | 'notAfter'> {
   return {
     // The first byte stays below 0x80: serial numbers are positive.

@@ -6,7 +6,10 @@ import { textField } from './buckets.ts';
 /** Field numbers of `identity.Alias`. */
 const [ID, OWNER, ACCESSOR, NAME] = [1, 2, 4, 7];
 
-/** Servers compare names without their case. */
+/**
+ * The auth method and the name of an alias as one text. The name is in lower case, since servers compare names without
+ * their case.
+ */
 const loginOf = (alias: Buffer): string => `${textField(alias, ACCESSOR)}/${textField(alias, NAME).toLowerCase()}`;
 
 /** The live aliases of all entities, or of all groups, in a namespace. */
@@ -56,7 +59,7 @@ export class LiveAliases {
     this.#draft.obstacles.push({ path: owner, reason: 'Taken', by });
   }
 
-  /** A group can have one alias, and an entity one for each auth method. */
+  /** The place that an alias takes at its owner. A group can have one alias, and an entity one for each auth method. */
   #slotOf(alias: Buffer): string {
     return `${textField(alias, OWNER)}/${this.#of === 'entity' ? textField(alias, ACCESSOR) : ''}`;
   }

@@ -24,7 +24,7 @@ export interface PackedItem {
 
 /** The buckets of one family in one namespace. */
 export class IdentityBuckets {
-  /** By their IDs. */
+  /** The items of all buckets, by their IDs. */
   readonly items = new Map<string, PackedItem>();
   readonly #folder: string;
   readonly #type: string;
@@ -68,7 +68,10 @@ function encodePair(name: string, contents: readonly Buffer[]): Buffer {
   return Buffer.concat([encodeField(NAME, name), ...contents.map((content) => encodeField(CONTENT, content))]);
 }
 
-/** Any other field would be lost when its bucket is written again. */
+/**
+ * Refuses a message that is missing, or has a field beyond `NAME` and `CONTENT`. Such a field would be lost when its
+ * bucket is written again.
+ */
 function requirePair(message: Buffer | undefined): Buffer {
   if (message === undefined || identityFields(message).some(({ number }) => number > CONTENT))
     throw unknownIdentities();

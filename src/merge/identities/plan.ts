@@ -22,9 +22,9 @@ type Buckets = MergeSides<IdentityBuckets>;
 interface Family {
   readonly kind: keyof typeof FIELDS;
   readonly buckets: Buckets;
-  /** Entities have the aliases of local auth methods apart, under their own IDs. */
+  /** The buckets with the aliases of local auth methods. Entities have those aliases apart, under their own IDs. */
   readonly local?: Buckets;
-  /** The IDs of those that were merged into a live one, and so are not lost. */
+  /** The IDs of the entities that were merged into a live one, and so are not lost. */
   readonly merged?: ReadonlyMap<string, string>;
 }
 
@@ -55,7 +55,7 @@ export function planIdentities(draft: Draft, both: MergeSides<PlacedNamespace>):
 
 const idsIn = ({ message }: PackedItem, field: number): string[] => repeatedField(message, field).map(String);
 
-/** @returns the IDs of those that come back */
+/** Plans the entities or the groups of a namespace. @returns the IDs of those that come back */
 function planFamily(draft: Draft, both: MergeSides<PlacedNamespace>, family: Family): Set<string> {
   const { kind, buckets, merged } = family;
   const namespace = both.backup.path;

@@ -5,7 +5,10 @@ import { crc32c } from '../../base/crc32c.ts';
 /** The mark `S` of the servers, and the identifier of a stream. */
 const START = Buffer.from('S\xff\x06\x00\x00sNaPpY', 'latin1');
 const [COMPRESSED, UNCOMPRESSED] = [0, 1];
-/** A frame begins with its type, its length in three bytes, and a checksum, which counts towards that length. */
+/**
+ * Where the length of a frame ends, and where its data begins. A frame begins with its type, its length in three bytes,
+ * and a checksum, which counts towards that length.
+ */
 const [LENGTH_END, DATA_AT] = [4, 8];
 const MAX_FRAME_BYTES = 65_536;
 

@@ -8,14 +8,14 @@ import { aesKeySchema } from '../keys.ts';
 /** The digits of Go's `big.Int` in base 62. */
 const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const BASE = BigInt(DIGITS.length);
-/** Decoding takes quadratic time. A server refuses keys of this length. */
+/** The longest segment that is decoded, since decoding takes quadratic time. A server refuses keys of this length. */
 const MAX_SEGMENT_LENGTH = 32_768;
-/** The most that Node's HKDF takes. */
+/** The longest context that Node's HKDF takes. */
 const MAX_CONTEXT_BYTES = 1_024;
 /** The version of the key, which is never rotated. */
 const PREFIX = '1:';
 
-/** The keys are listed by their versions, from 0. */
+/** The entry `archive/metadata`, which has the key of the names. It lists the keys by their versions, from 0. */
 const archiveSchema = z.object({ keys: z.tuple([z.unknown(), z.object({ key: aesKeySchema })]) });
 
 /**
@@ -86,7 +86,7 @@ function toBase62(bytes: Buffer): string {
   return text;
 }
 
-/** Any other character gives bytes that do not decrypt. */
+/** The bytes of a number in base 62. A character that is not in {@link DIGITS} gives bytes that do not decrypt. */
 function fromBase62(text: string): Buffer {
   let number = 0n;
   for (const digit of text) number = number * BASE + BigInt(DIGITS.indexOf(digit));

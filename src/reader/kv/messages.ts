@@ -22,7 +22,7 @@ const METADATA = {
 };
 const VERSION_STATE = { created: 1, deletion: 2, destroyed: 3 };
 const VERSION = { data: 1 };
-/** Of an item of a map, and of a time or a duration. */
+/** Numbers of the fields of an item of a map, and of a time or a duration. */
 const [KEY, VALUE] = [1, 2];
 const [SECONDS, NANOSECONDS] = [1, 2];
 
@@ -166,7 +166,10 @@ function formatGoTime(time: Message | undefined): string {
   return `${new Date(seconds * 1_000).toISOString().slice(0, 19)}${fractionOf(time)}Z`;
 }
 
-/** Such as `1h0m0s`. The API takes only whole seconds, and stores -1 to turn off the deletion in a whole engine. */
+/**
+ * A duration as Go writes it, such as `1h0m0s`. The API takes only whole seconds, and stores -1 to turn off the
+ * deletion in a whole engine.
+ */
 function formatGoDuration(duration: Message | undefined): string {
   const signed = duration?.number(SECONDS) ?? 0;
   if (duration !== undefined && fractionOf(duration) !== '') throw unknownFormat();

@@ -127,8 +127,8 @@ export class VersionedEngine {
   }
 
   /**
-   * The first name shows that names are encrypted as the reader expects. Otherwise it would look for a secret in the
-   * wrong place.
+   * Sets up the cipher of the names, and tries it on the first name. That shows that names are encrypted as the reader
+   * expects. Otherwise the reader would look for a secret in the wrong place.
    */
   #learnNames(first: string): KnownNames {
     const { mount, selection } = this.input;
@@ -169,7 +169,8 @@ export class VersionedEngine {
 }
 
 /**
- * A request may spell a name with further slashes. That finds the same metadata, but gives its version another path.
+ * The listed name of a secret, and the name in its metadata. A request may spell a name with further slashes. That
+ * finds the same metadata, but gives its version another path.
  */
 function spellingsOf(name: string, metadata: StoredMetadata): Set<string> {
   return new Set([name, metadata.name]);

@@ -60,9 +60,12 @@ export function openBlob(key: Buffer, blob: Buffer): Buffer {
 /** A key of the barrier. */
 export interface TermKey {
   readonly term: number;
-  /** Not bytes: with those, Node takes several times as long to make a cipher. */
+  /** The key as an object. With bytes, Node takes several times as long to make a cipher. */
   readonly key: KeyObject;
-  /** Version 1, of the first releases of Vault, does not bind a value to its path. 2 by default. */
+  /**
+   * The version of the barrier's format, 2 by default. Version 1, of the first releases of Vault, does not bind a value
+   * to its path.
+   */
   readonly version?: number | undefined;
 }
 

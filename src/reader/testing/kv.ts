@@ -10,7 +10,7 @@ export type Data = Readonly<Record<string, unknown>> | string;
 
 /** One version of a secret. Times are in RFC 3339, in UTC, with up to nine decimals. */
 export interface Version {
-  /** Without it, the version is destroyed. */
+  /** The values. Without them, the version is destroyed. */
   readonly data?: Data | undefined;
   readonly created?: string | undefined;
   readonly deleted?: string | undefined;
@@ -188,7 +188,7 @@ function jsonOf(data: Data): string {
 
 const NOTHING = Buffer.alloc(0);
 
-/** Protobuf leaves out zero and false. */
+/** A varint field. It is empty for zero and false, which protobuf leaves out. */
 function numberField(number: number, value: number | boolean = 0): Buffer {
   return Number(value) === 0 ? NOTHING : Buffer.concat([varint(number * 8), varint(Number(value))]);
 }
@@ -206,7 +206,10 @@ function timeField(number: number, time: string | undefined): Buffer {
   );
 }
 
-/** Division of a `bigint` is slow, so each yields as many digits as a number holds. */
+/**
+ * The divisor for eight digits in base 62. Division of a `bigint` is slow, so each division yields as many digits as a
+ * number holds.
+ */
 const EIGHT_DIGITS = 62n ** 8n;
 
 /** As Go's `big.Int.Text(62)`. */

@@ -112,7 +112,7 @@ export class Namespace {
     return new Kv1(this.storage, `${this.prefix}logical/${uuid}/`);
   }
 
-  /** The same for version 2. */
+  /** The KV engine of version 2 at a path with a trailing slash. It is enabled if it is missing. */
   kv2(path: string, fields: Partial<MountEntry> = {}): Kv2 {
     const entry = this.#engine(path) ?? this.mount('mounts', path, 'kv', { options: { version: '2' }, ...fields });
     return new Kv2(this.storage, `${this.prefix}logical/${entry.uuid}/${entry.backend_aware_uuid}/`);

@@ -14,10 +14,11 @@ export interface WrittenSecret {
 }
 
 /**
- * Some are the beginnings of others, sort otherwise as UTF-16 than as UTF-8, or are names that KV or JavaScript use.
+ * The segments of names. Some are the beginnings of others, sort otherwise as UTF-16 than as UTF-8, or are names that
+ * KV or JavaScript use.
  */
 const SEGMENTS = ['a', 'ab', 'a-', 'a b', 'a|1', 'ä', 'ﬁ', '🔑', 'metadata', 'salt', 'kv', '__proto__'];
-/** Before the backups of tests, between the two of a pair, and after both. */
+/** Times of deletion: before the backups of tests, between the two of a pair, and after both. */
 const DELETION_TIMES = ['2026-02-01T00:00:00.5Z', '2026-06-15T00:00:00Z', '2027-01-01T00:00:00Z'];
 
 /** A cluster with untidy contents, and what a reader must find in it. */

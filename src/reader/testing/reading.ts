@@ -122,7 +122,7 @@ export async function secretsIn(backup: OpenedBackup, folders?: readonly SecretL
   return found;
 }
 
-/** From the root namespace. */
+/** The path of a secret or folder from the root namespace. */
 export function pathOf({ namespace, mount, name }: SecretLocation): string {
   return namespace + mount + name;
 }
