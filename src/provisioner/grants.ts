@@ -11,7 +11,7 @@ const MANAGED_BY = 'app.kubernetes.io/managed-by';
 const PROVISIONER = 'openbao-provisioner';
 /** The labels of the objects that the provisioner has made. It never changes or deletes another object. */
 const MANAGED_LABELS = { [MANAGED_BY]: PROVISIONER } as const;
-/** The selector for those objects, as for `kubectl -l`. */
+/** The selector for the provisioner's objects, as for `kubectl -l`. */
 const MANAGED_SELECTOR = `${MANAGED_BY}=${PROVISIONER}`;
 
 /** The account that gets permissions, and the role that has them. */
@@ -99,8 +99,8 @@ export class Grants {
   }
 
   /**
-   * The name depends on the tenant's namespace, because the owners of a namespace may choose the name of one of the
-   * operator's tenants.
+   * The ResourceQuota of a tenant, if it has one. The name depends on the tenant's namespace, because the owners of a
+   * namespace may choose the name of one of the operator's tenants.
    */
   #quotaOf(namespace: string, { metadata, spec }: OpenBaoTenant): KubeManifest<ResourceQuota> | undefined {
     if (spec?.quota === undefined) return undefined;

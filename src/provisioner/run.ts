@@ -19,7 +19,7 @@ const WORKERS = 2;
  * Milliseconds after which a namespace is reconciled although nothing changed: its RoleBinding may have been edited.
  */
 const PERIOD_MS = 5 * 60_000;
-/** The same for a namespace that is missing or not ready. */
+/** Milliseconds after which a namespace that is missing or not ready is reconciled again. */
 const RETRY_INTERVAL_MS = 30_000;
 
 /**

@@ -33,7 +33,7 @@ export function targetNamespaceOf({ metadata, spec }: OpenBaoTenant): string {
   return spec?.targetNamespace ?? metadata.namespace;
 }
 
-/** Whether it may have that namespace. */
+/** Whether a tenant may have the namespace that it asks for. */
 export function isAllowed(tenant: OpenBaoTenant, operatorNamespace: string): boolean {
   const { namespace } = tenant.metadata;
   return namespace === operatorNamespace || namespace === targetNamespaceOf(tenant);

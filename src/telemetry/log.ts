@@ -4,11 +4,11 @@ import { Failure, messageOf } from '../base/failure.ts';
 /** Writes one JSON object per line. `log.child({ … })` adds fields to every line. */
 export type Logger = pino.Logger;
 
-/** From most to least quiet. */
+/** The log levels, from most to least quiet. */
 export const LOG_LEVELS = ['silent', 'error', 'warn', 'info', 'debug'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** Fields with such names are never shown. Names of secrets (`secretName`) are. */
+/** Matches the names of fields that are never shown. Names of secrets (`secretName`) are shown. */
 export const SECRET_FIELD =
   /^(authorization|cookie|data|stringData)$|(token|password|passphrase|credentials?|secret(access)?key)$/i;
 

@@ -5,7 +5,7 @@ import { Failure, messageOf } from '../base/failure.ts';
 import type { Metrics } from './metrics.ts';
 
 export interface TelemetryOptions {
-  /** 0 for any free one. */
+  /** The port to listen on; 0 for any free one. */
   readonly port: number;
   readonly metrics: Metrics;
   /** What is still missing before work can be done; undefined when ready. */

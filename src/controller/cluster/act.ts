@@ -34,9 +34,9 @@ import { growVolumes, markVolumes } from './volumes.ts';
 
 /** What a reconcile has done. */
 export interface Done {
-  /** Only in the mode `running`. */
+  /** How far the change of members is. Set only in the mode `running`. */
   readonly members?: MembersDone;
-  /** Only in the modes that apply the members' objects. */
+  /** How far the rotation of the seal key is. Set only in the modes that apply the members' objects. */
   readonly rotation?: RotationProgress | undefined;
   /** What Kubernetes has refused for backups and rehearsals. */
   readonly refused: readonly RejectedObject[];
@@ -48,7 +48,7 @@ export interface MembersDone extends Scaled {
   readonly phase?: CurrentPhase | undefined;
   /** What the next replacement waits for. */
   readonly wait?: Wait | undefined;
-  /** Whether it has waited for longer than any step takes. */
+  /** Whether the next replacement has waited for longer than any step takes. */
   readonly isStuck: boolean;
   /** Volumes that could not grow. */
   readonly volumes: readonly Finding[];
@@ -125,7 +125,7 @@ type Running = Omit<ClusterObservation, 'secrets'> & ObservedRunning;
 async function actOnMembers(ctx: ClusterContext, observed: Running, plan: Plan & MembersPlan): Promise<Done> {
   const { members, secrets, setUp } = observed;
   const { secondSet } = plan;
-  // First, since clients fail until then.
+  // The labels come first, since clients fail until the leader's label is right.
   await correctLeaderLabels(ctx, observed.leadership);
   await continueSetUp(ctx, setUp);
   const outgoing = secondSet?.isIncoming === false ? await removeOutgoingSet(ctx, secondSet) : undefined;
@@ -192,7 +192,7 @@ async function objectsOfMembers(
   const { names, sets } = ctx;
   return [
     ...commonObjects(ctx, secondSet ? [names.members, secondSet.names.members] : [names.members]),
-    // Before the first member, which reads it only when it starts.
+    // The Secret comes before the first member, which reads it only when it starts.
     ...(setUp.done ? [] : [desired(Secret, await bootstrapSecret(ctx, await ensureAdminPassword(ctx)))]),
     ...memberObjects(ctx, names, { secrets, current: { replicas, image, turn: sets.turn } }),
     ...(secondSet ? memberObjects(ctx, secondSet.names, { secrets, current: secondSet.current }) : []),

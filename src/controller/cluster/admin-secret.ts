@@ -50,7 +50,7 @@ export async function keepAdministrator(ctx: ClusterContext, send: SendToLeader)
   });
 }
 
-/** Whether the Secret is gone although it had the only way to log in. */
+/** Whether the administrator's Secret is gone although it had the only way to log in. */
 export async function isAdminSecretLost({ cluster, names, secrets }: ReadContext): Promise<boolean> {
   return cluster.status?.awaitsFirstLogin === true && (await secrets.get(names.admin)) === undefined;
 }
@@ -70,7 +70,7 @@ function generate(ctx: ClusterContext): Promise<Stored<Secret>> {
   return createSecret(ctx, {
     metadata: { namespace: ctx.names.namespace, name: ctx.names.admin },
     type: 'kubernetes.io/basic-auth',
-    // Hexadecimal, since bao reads an argument that begins with @ or - from elsewhere.
+    // The password is hexadecimal, since bao reads an argument that begins with @ or - from elsewhere.
     stringData: { username: ADMIN.username, [PASSWORD]: randomBytes(20).toString('hex') },
   });
 }

@@ -29,7 +29,10 @@ export async function adoptClaims(ctx: ClusterContext): Promise<boolean> {
   return hasAdopted && ctx.sets.active === undefined;
 }
 
-/** Before there are members, the first claim of each set shows which one has the data. */
+/**
+ * The members whose claim the cache does not show as this cluster's. Before there are members, the first claim of each
+ * set shows which one has the data.
+ */
 function membersWithUnseenClaim({ operator, names, sets, spec }: ClusterContext): string[] {
   if (spec.external !== undefined || spec.paused) return [];
   const members =

@@ -20,7 +20,10 @@ export function requireWorkingAuditDevices({ cluster, spec }: ReadContext): void
   throw new Failure('config', message, { hint: `${fix}. No member has been replaced.` });
 }
 
-/** The operator knows only of devices from the configuration, and of no syslog that they need. */
+/**
+ * Describes an audit device that does not fit the spec, and the fix. The operator knows only of devices from the
+ * configuration, and of no syslog that they need.
+ */
 function describeChange(misfit: AuditMisfit, volumeField: string): [message: string, fix: string] {
   const { path, file = '' } = misfit.device;
   if (misfit.reason === 'NewWithoutVolume') {

@@ -14,7 +14,7 @@ interface Situation {
   readonly members: readonly Member[];
   /** The number of members that was just applied. */
   readonly replicas: number;
-  /** Left out during a restore, when no member is replaced. */
+  /** The plan for the members' image. Left out during a restore, when no member is replaced. */
   readonly upgrade?: UpgradePlan;
 }
 
@@ -40,8 +40,8 @@ export async function renewStatefulSet(ctx: ClusterContext, situation: Situation
 function needsOtherClaims(ctx: ReadContext, { members, replicas, upgrade }: Situation): boolean {
   const [given, wanted] = [auditClaimIn(ctx.sets.active), wantedAuditClaim(ctx, ctx.names, replicas)];
   if (given !== undefined) return wanted === undefined || wanted.storageClassName !== given.storageClassName;
-  // Until all members have the volume, one that is lost comes back only with the operator's help. So that begins when
-  // it can end soon.
+  // Until all members have the volume, a member that is lost comes back only with the operator's help. So the change
+  // begins only when it can end soon.
   const isComplete = members.length === replicas && members.every(({ ready, leaving }) => ready && !leaving);
   return wanted !== undefined && isUpgraded(members, upgrade) && isComplete && replicas === ctx.spec.replicas;
 }

@@ -9,7 +9,10 @@ import type { ReadContext } from '../model/context.ts';
 
 const type = 'CertificatesValid';
 const DAY = 24 * 3_600_000;
-/** Warn in the last sixth of the lifetime: the operator and cert-manager renew when a third is left. */
+/**
+ * The part of a certificate's lifetime that is left when the warning begins: the operator and cert-manager renew when a
+ * third is left.
+ */
 const WARN_BELOW = 1 / 6;
 /** The earliest warning, in days before the expiry. A new CA has to reach all clients. */
 const WARN_DAYS = { server: 30, ca: 90 };

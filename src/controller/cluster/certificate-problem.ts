@@ -78,7 +78,10 @@ async function secretTaken(ctx: ReadContext, secret: Stored<Secret>): Promise<Ce
   return { reason: 'SecretTaken', message, fix, isRefused: true };
 }
 
-/** Without members there is nothing to protect, and OpenBao says best why it does not start. */
+/**
+ * The problem of a new `tls.crt` that is not a certificate. Without members there is nothing to protect, and OpenBao
+ * says best why it does not start.
+ */
 function unreadable({ sets }: ReadContext, { name, isNew }: Given): CertificateProblem | undefined {
   if (!isNew || certificateIn(sets.active) === undefined) return undefined;
   const message = `spec.tls.secretRef: tls.crt in Secret ${name} is not a certificate in PEM form`;
@@ -107,7 +110,10 @@ function notTrusted(
   };
 }
 
-/** Only members that exist or are due count: a certificate that lists each of them works without the wildcard. */
+/**
+ * The problem of a certificate that lacks the names of members. Only members that exist or are due count: a certificate
+ * that lists each of them works without the wildcard.
+ */
 function namesMissing(ctx: ReadContext, given: Given, leaf: X509Certificate): CertificateProblem | undefined {
   const { names, sets } = ctx;
   const present = [sets.active, sets.other].flatMap((set) =>
@@ -127,7 +133,10 @@ function namesMissing(ctx: ReadContext, given: Given, leaf: X509Certificate): Ce
   };
 }
 
-/** A member that joins verifies the others with Go, which takes neither a common name nor a wildcard like `bao-*`. */
+/**
+ * Whether a certificate is valid for a host. A member that joins verifies the others with Go, which takes neither a
+ * common name nor a wildcard like `bao-*`.
+ */
 function covers(leaf: X509Certificate, host: string, isJoined: boolean): boolean {
   return isJoined
     ? leaf.checkHost(host, { subject: 'never', partialWildcards: false }) !== undefined
@@ -139,7 +148,10 @@ function dueMembers(ctx: ReadContext): string[] {
   return sets.flatMap(({ members }) => memberNames(members, ctx.spec.replicas));
 }
 
-/** A blue/green upgrade does not begin for a downgrade, after a rollback, or while all members are down. */
+/**
+ * Whether a new set of members is due. A blue/green upgrade does not begin for a downgrade, after a rollback, or while
+ * all members are down.
+ */
 function isNewSetDue({ operator, cluster, sets, spec }: ReadContext): boolean {
   const [given, wanted] = [imageIn(sets.active), wantedImage(spec, operator.settings)];
   if (spec.upgrade.strategy !== 'BlueGreen' || given === undefined || isSameRelease(given, wanted)) return false;

@@ -42,7 +42,10 @@ export function reportCertificates(
     : { fields, finding: { ...finding, status: 'False', reason: problem.reason, message } };
 }
 
-/** Members mount their Secret, so the operator cannot keep a change of its content from all of them. */
+/**
+ * Says what a refused Secret means for the members. Members mount their Secret, so the operator cannot keep a change of
+ * its content from all of them.
+ */
 function effectOf({ names, sets, spec }: ReadContext, kept: string, { isRefused }: CertificateProblem): string {
   if (!isRefused || sets.active === undefined) return '';
   if (kept !== certificateOf(names, spec)) return `Members and backups keep Secret ${kept}. `;

@@ -41,7 +41,10 @@ export async function checkDisks(ctx: ClusterContext): Promise<boolean> {
   return open.length > 0;
 }
 
-/** Without exactly one leader, no disk is confirmed. */
+/**
+ * Compares the unchecked disks with the leader, and records the results on their claims. Without exactly one leader, no
+ * disk is confirmed.
+ */
 async function compareWithLeader(
   ctx: ClusterContext,
   members: readonly string[],
@@ -54,12 +57,12 @@ async function compareWithLeader(
   const [leader] = leaders;
   if (leaders.length > 1) return recordStrayLeaders(ctx, leaders);
   if (leader === undefined || !open.some((member) => hasData(stateOf(member)))) return;
-  // After the states: a member that has joined in between is a peer before it has data.
+  // The peers are read after the states: a member that has joined in between is a peer before it has data.
   const peers = await readPeerNames(ctx, members);
   if (peers === undefined) return;
   const found = Map.groupBy(open, (member) => ownerOf(stateOf(member), stateOf(leader), peers.includes(member)));
   const own = memberNames(names.members).filter((member) => found.get('cluster')?.includes(member));
-  // First, or the finding on the others would be forgotten.
+  // The cluster's own volumes are marked first, or the finding on the others would be forgotten.
   await markVolumes(ctx, names, own);
   for (const member of found.get('cluster')?.filter((one) => !own.includes(one)) ?? [])
     await record(ctx, claimOf(operator, names, member), JOINED);
@@ -67,8 +70,8 @@ async function compareWithLeader(
 }
 
 /**
- * Lost members that get their old folders back after a rescue elect a leader beside the survivor, whose data a person
- * has chosen.
+ * After a rescue, records that the unchecked disks of leaders have other data. Lost members that get their old folders
+ * back after a rescue elect a leader beside the survivor, whose data a person has chosen.
  */
 async function recordStrayLeaders(ctx: ClusterContext, leaders: readonly string[]): Promise<void> {
   const claims = leaders.flatMap((member) => claimOf(ctx.operator, ctx.names, member) ?? []);
@@ -110,7 +113,10 @@ async function readPeerNames(
   }
 }
 
-/** Once a person has deleted the volumes that a disk was compared with, it may have the only data. */
+/**
+ * Removes the finding `other` from claims. Once a person has deleted the volumes that a disk was compared with, it may
+ * have the only data.
+ */
 async function forgetOthers(ctx: ClusterContext, claims: readonly Stored<PersistentVolumeClaim>[]): Promise<void> {
   for (const claim of claims) if (findingOn(claim) === 'other') await record(ctx, claim, null);
 }

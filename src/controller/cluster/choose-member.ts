@@ -72,7 +72,7 @@ export function chooseMember(members: readonly Member[], replication: Replicatio
   return { stepsDown: leader, wait: { reason, fix: 'See the logs of the members', isPolled: true } };
 }
 
-/** Prefers OpenBao's response: the labels of a pod may be stale or missing. */
+/** The name of the leader. OpenBao's response comes first: the labels of a pod may be stale or missing. */
 function leaderOf(members: readonly Member[], peers: Replication['peers']): string | undefined {
   return peers?.find((peer) => peer.leader)?.node_id ?? members.find(({ active }) => active)?.pod;
 }

@@ -50,7 +50,10 @@ export function conditionsOf(
   return [...consistentFindings, ...scheduleFindings(ctx, consistentFindings)];
 }
 
-/** A schedule that is not valid has to be corrected, but stops nothing: members still change. */
+/**
+ * `Stalled` for a schedule that is not valid. The schedule has to be corrected, but stops nothing: members still
+ * change.
+ */
 function scheduleFindings({ spec: { backup } }: ReadContext, others: readonly Finding[]): Finding[] {
   if (backup === undefined || findCondition(others, 'Stalled')?.status === 'True') return [];
   const { timeZone, rehearsal } = backup;
@@ -115,7 +118,10 @@ function serverFindings(ctx: ReadContext, observed: ClusterObservation, done: Do
   ];
 }
 
-/** Votes are known only while the operator can log in, and a member that is missing is the greater problem. */
+/**
+ * Whether to report the members' votes. They are known only while the operator can log in, and a member that is missing
+ * is the greater problem.
+ */
 function knowsVotes(ctx: ReadContext, { members }: ClusterObservation, done: Done): boolean {
   const isComplete = members.length === ctx.spec.replicas && members.every(({ ready }) => ready);
   return isComplete && lastFinding(OPERATOR_ACCESS, ctx, done)?.status === 'True';
@@ -131,7 +137,10 @@ function modeFindings(mode: Mode): Finding[] {
   return mode.name === 'paused' ? [{ type: 'Reconciling', status: 'False', reason: 'Paused', message }] : [];
 }
 
-/** Otherwise replacing a member finds this, which a paused cluster does not attempt. */
+/**
+ * `Stalled` for a paused cluster whose volumes are all being deleted. Other clusters find that out when they replace a
+ * member, which a paused cluster does not attempt.
+ */
 function lastCopyWhilePaused({ mode, members }: ClusterObservation): Finding[] {
   if (mode.name !== 'paused' || members.length === 0 || members.some((one) => !one.volumeLeaving)) return [];
   const message =
@@ -141,8 +150,8 @@ function lastCopyWhilePaused({ mode, members }: ClusterObservation): Finding[] {
 }
 
 /**
- * A stalled cluster is not reconciling: tools that watch conditions would keep waiting.
- * @param mayBeReady false if it is not ready either, although its members may respond
+ * Makes `Reconciling` false for a stalled cluster: otherwise tools that watch conditions would keep waiting.
+ * @param mayBeReady false if a stalled cluster is not ready either, although its members may respond
  */
 function consistent(found: readonly Finding[], mayBeReady = true): readonly Finding[] {
   const findings = quorumFirst(found);
@@ -153,8 +162,8 @@ function consistent(found: readonly Finding[], mayBeReady = true): readonly Find
 }
 
 /**
- * A lost quorum causes other findings, whose advice may be to delete a volume. Only a risk to key or volume is more
- * urgent.
+ * Lets a lost quorum override other findings. A lost quorum causes other findings, whose advice may be to delete a
+ * volume. Only a risk to key or volume is more urgent.
  */
 function quorumFirst(findings: readonly Finding[]): readonly Finding[] {
   const lost = findings.find(({ reason }) => reason === 'QuorumLost');

@@ -22,7 +22,7 @@ type Cluster = Stored<OpenBaoCluster>;
 /** Keeps a cluster until its volumes and keys are deleted. */
 const FINALIZER = 'openbao.org/delete-data';
 
-/** Read without the schema: the rest of the spec may be invalid. */
+/** Whether the policy of a cluster is `Delete`. It is read without the schema: the rest of the spec may be invalid. */
 const deletesData = ({ spec }: Cluster): boolean =>
   (spec as Partial<ClusterSpec> | undefined)?.deletionPolicy === 'Delete';
 
@@ -82,8 +82,8 @@ export function rememberOrphaning({ orphaning }: Pick<Operator, 'orphaning'>): O
 }
 
 /**
- * Whether it was deleted with `--cascade=orphan`. Kubernetes removes that finalizer once the objects have lost their
- * owner.
+ * Whether a cluster was deleted with `--cascade=orphan`. Kubernetes removes that finalizer once the objects have lost
+ * their owner.
  */
 async function isOrphaning({ client, orphaning }: Operator, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
   const { namespace, internal, cluster: name } = namesOf(cluster);
@@ -96,7 +96,10 @@ async function isOrphaning({ client, orphaning }: Operator, cluster: Cluster, si
   return hasFinalizer(cluster, 'orphan') || orphaning.has(cluster.metadata.uid) || objects.some(isOrphan);
 }
 
-/** StatefulSets go first, since they would create the claims again. Keys go last: a volume is useless without them. */
+/**
+ * Deletes the StatefulSets, volumes and keys of a cluster. StatefulSets go first, since they would create the claims
+ * again. Keys go last: a volume is useless without them.
+ */
 async function deleteData({ client }: Operator, cluster: Cluster, signal: AbortSignal): Promise<void> {
   const names = namesOf(cluster);
   const sets = memberSets(names.cluster);
@@ -116,8 +119,8 @@ async function deleteData({ client }: Operator, cluster: Cluster, signal: AbortS
 }
 
 /**
- * What a user or another controller has made stays, and so do the objects of a cluster that is called like a set of
- * this one.
+ * Whether an object is deleted with a cluster. What a user or another controller has made stays, and so do the objects
+ * of a cluster that is called like a set of this one.
  */
 function belongsTo(cluster: Cluster, { metadata: { labels, ownerReferences = [] } }: Stored<KubeObject>): boolean {
   const isOwn = ownerReferences.every(({ uid }) => uid === cluster.metadata.uid);

@@ -5,7 +5,7 @@ import type { ClusterContext } from '../model/context.ts';
 import { claimOf } from '../model/volumes.ts';
 import { keptSecretNames } from './kept-secrets.ts';
 
-/** The spec is not needed, and may be invalid. */
+/** A context without the spec, which is not needed and may be invalid. */
 type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'secrets' | 'signal'>;
 
 /**
@@ -27,7 +27,10 @@ export async function removeEarlierOwners(subject: Subject): Promise<void> {
   operator.disowned.add(cluster.metadata.uid);
 }
 
-/** The policy comes first, or Kubernetes would put the owner back. */
+/**
+ * Sets a StatefulSet to retain its volumes, and takes it off their owners. The policy comes first, or Kubernetes would
+ * put the owner back.
+ */
 async function retainVolumes(subject: Subject, name: string): Promise<void> {
   const { operator, cluster, signal } = subject;
   const { client, statefulSets, claims } = operator;

@@ -39,7 +39,8 @@ export async function serveEmergencyLogin(ctx: ClusterContext): Promise<void> {
 }
 
 /**
- * The plugin removes its request and then the response, so they are read in the other order, and not from the cache.
+ * Whether a request still waits for its response. The plugin removes its request and then the response, so they are
+ * read in the other order, and not from the cache.
  */
 async function isOpen({ operator, cluster, signal }: ClusterContext, text: string): Promise<boolean> {
   const secret = await operator.client.get(Secret, responseRef(cluster), signal);
@@ -78,7 +79,7 @@ async function respond(ctx: ClusterContext, request: EmergencyRequest): Promise<
   }
 }
 
-/** Without the chart's admission policy, a request can name any user. */
+/** Describes who has made a request. Without the chart's admission policy, a request can name any user. */
 function describeUser({ user }: EmergencyRequest, isVerified: boolean): string {
   if (user === '') return 'an unknown user';
   const name = JSON.stringify(user.slice(0, 500));

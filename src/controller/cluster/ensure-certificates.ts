@@ -41,7 +41,7 @@ async function ensureCertificate(ctx: ClusterContext): Promise<string> {
   const there = await ctx.secrets.get(names.certificate);
   const good = there && goodCertificateIn(ctx, there, authority);
   if (there !== undefined && good !== undefined) {
-    // It has another CA after a time with mode External.
+    // The Secret has another CA after a time with mode External.
     const hasAuthority = textIn(there, 'ca.crt')?.includes(authority.certificate.trim()) === true;
     await adoptOrphan(ctx, hasAuthority ? there : await writeAuthority(ctx, there, authority.certificate));
     return good;
@@ -62,8 +62,8 @@ async function ensureCertificate(ctx: ClusterContext): Promise<string> {
 }
 
 /**
- * Clients take the CA from the operator's Secret. So it gets that of the user's Secret, once no member has the
- * operator's any more.
+ * Copies the CA of the user's Secret into the operator's Secret, once no member mounts the operator's any more. Clients
+ * take the CA from the operator's Secret.
  */
 async function passOnAuthority(ctx: ClusterContext, ca: string): Promise<void> {
   const { operator, names, sets, spec, secrets } = ctx;
@@ -87,7 +87,10 @@ async function writeAuthority(ctx: ClusterContext, secret: Stored<Secret>, ca: s
   return secrets.learn(await operator.client.patch(Secret, secret.metadata, patch, signal));
 }
 
-/** The certificate of a cluster that was deleted with `--cascade=orphan` would otherwise outlive the next one too. */
+/**
+ * Makes the cluster the owner of a certificate's Secret that has none. The certificate of a cluster that was deleted
+ * with `--cascade=orphan` would otherwise outlive the next one too.
+ */
 async function adoptOrphan(ctx: ClusterContext, { metadata }: Stored<Secret>): Promise<void> {
   const { operator, cluster, names, secrets, signal } = ctx;
   const { uid, labels, ownerReferences = [] } = metadata;
@@ -97,7 +100,10 @@ async function adoptOrphan(ctx: ClusterContext, { metadata }: Stored<Secret>): P
   secrets.learn(await operator.client.patch(Secret, metadata, patch, signal));
 }
 
-/** Call it after the Secret was read: it may lack its owner because this cluster is being deleted. */
+/**
+ * Verifies that the cluster may still own objects. Call it after the Secret was read: the Secret may lack its owner
+ * because this cluster is being deleted.
+ */
 function confirmCluster({ operator, cluster, signal }: ClusterContext): Promise<void> {
   return ownerCheck(operator.client, OpenBaoClusters)(cluster, signal);
 }

@@ -31,7 +31,7 @@ export async function adoptSecret(ctx: ClusterContext, ref: Ref): Promise<Stored
   return ctx.secrets.learn(await client.patch(Secret, ref, { metadata: wanted }, ctx.signal));
 }
 
-/** Creates such a Secret, or adopts one that was created in the meantime. */
+/** Creates a Secret that the volumes are useless without, or adopts one that was created in the meantime. */
 export async function createSecret(ctx: ClusterContext, secret: KubeManifest<Secret>): Promise<Stored<Secret>> {
   const { client } = ctx.operator;
   try {
@@ -46,7 +46,7 @@ export async function createSecret(ctx: ClusterContext, secret: KubeManifest<Sec
   }
 }
 
-/** The labels of such a Secret. It has no owner: see deletion.ts. */
+/** The labels and annotations of a Secret that stays or goes with the volumes. It has no owner: see deletion.ts. */
 function ownershipOf({ names }: ClusterContext) {
   return {
     labels: labelsOf(names.cluster, 'server'),

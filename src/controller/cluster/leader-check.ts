@@ -10,7 +10,8 @@ import { undoAdvice } from './served-spec.ts';
 export type LeaderCheck = Probe & { readonly member: Member };
 
 /**
- * Of several members with the label, the outcome that comes first here counts: the others may only have a stale one.
+ * The outcomes of probes, by rank. Of several members with the label, the outcome that comes first here counts: the
+ * others may only have a stale one.
  */
 const RANKS: readonly Probe['outcome'][] = ['serves', 'fails', 'unknown', 'not-leader'];
 

@@ -13,7 +13,7 @@ import { stateOfMember } from '../model/openbao.ts';
 
 /** What the servers say, where the labels of their pods show several leaders or none. */
 export interface ReportedLeaders {
-  /** Empty if the labels leave no doubt. */
+  /** The states of the servers. Empty if the labels leave no doubt. */
   readonly states: readonly ServerState[];
   /** The pods whose label is wrong, as they were before the servers were asked. */
   readonly mislabelled: readonly Stored<Pod>[];
@@ -39,7 +39,7 @@ export async function observeLeadership(
   return { states, mislabelled: isClear ? pods.filter((pod) => isLabelled(pod) !== leads(pod)) : [] };
 }
 
-/** Corrects those labels, unless a pod has changed since: its OpenBao may know better by now. */
+/** Corrects the wrong leader labels, unless a pod has changed since: its OpenBao may know better by now. */
 export async function correctLeaderLabels(
   { operator, signal }: ClusterContext,
   { mislabelled }: ReportedLeaders,

@@ -43,7 +43,7 @@ async function readZones({
 }: ReadContext): Promise<Map<string | undefined, string | undefined>> {
   const selection = { namespace: names.namespace, labels: `kubernetes.io/service-name=${names.internal}` };
   const slices = await operator.client.list(EndpointSlice, selection, signal).catch((error: unknown) => {
-    // Roles that were written by hand may lack it, and a recommendation must not stop a reconcile.
+    // Roles that were written by hand may lack this right, and a recommendation must not stop a reconcile.
     if (isRefusal(error, 'Forbidden')) return [];
     throw error;
   });

@@ -52,7 +52,7 @@ function isUpToDate(members: readonly Member[], { replicas }: ClusterSpec): bool
   return members.length === replicas && members.every(({ ready, current }) => ready && current);
 }
 
-/** A change of members comes first. */
+/** `Reconciling` while a volume grows. A change of members comes first. */
 function growthFinding(message: string | undefined, isChanging: boolean): Finding | undefined {
   if (message === undefined || isChanging) return undefined;
   return { type: 'Reconciling', status: 'True', reason: 'VolumeGrowing', message };
@@ -91,7 +91,7 @@ function problemIn(members: readonly Member[], spec: ClusterSpec): string | unde
   return problems.find((problem) => problem !== undefined) ?? sealProblem(members, spec) ?? joinProblem(members);
 }
 
-/** Members without data report themselves as sealed too, but a restart does not help them. */
+/** Describes members without data. They report themselves as sealed too, but a restart does not help them. */
 function joinProblem(members: readonly Member[]): string | undefined {
   const waiting = members.filter(({ empty }) => empty);
   const [first] = waiting;
@@ -114,7 +114,10 @@ function findLoss(members: readonly Member[]): Finding | undefined {
   return members.length > 0 && members.every(({ empty }) => empty) ? DATA_MISSING : quorumFinding(members);
 }
 
-/** The operator never reinitializes by itself: the volumes may still be recovered. */
+/**
+ * `Stalled` for a cluster whose members are all empty. The operator never reinitializes by itself: the volumes may
+ * still be recovered.
+ */
 const DATA_MISSING: Finding = {
   type: 'Stalled',
   status: 'True',

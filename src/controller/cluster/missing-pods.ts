@@ -8,7 +8,7 @@ const FIRST_TRY_MS = 15_000;
 
 /** What is known of members without a pod. */
 export interface MissingPods {
-  /** Why Kubernetes does not create it, such as a quota; undefined if unknown. */
+  /** Why Kubernetes does not create a missing pod, such as a quota; undefined if unknown. */
   readonly why?: string | undefined;
   /** Milliseconds after which the reason will be known. Events are not watched. */
   readonly requeueAfter?: number;

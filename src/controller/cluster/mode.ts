@@ -26,7 +26,7 @@ export function appliesObjects({ name }: Mode): boolean {
   return name !== 'paused' && name !== 'stalled';
 }
 
-/** Whether those objects include the members and their Secrets. */
+/** Whether the objects that a mode applies include the members and their Secrets. */
 export function appliesMembers({ name }: Mode): boolean {
   return name === 'running' || name === 'restoring';
 }

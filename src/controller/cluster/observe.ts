@@ -31,9 +31,9 @@ type KubernetesApi = Parameters<typeof networkObjects>[0]['kubernetes'];
 /** Everything that a reconcile has read. */
 export interface ClusterObservation extends ObservedServers {
   readonly mode: Mode;
-  /** Undefined while no member claims to lead. */
+  /** The probe of the leader. Undefined while no member claims to lead. */
   readonly leader: LeaderCheck | undefined;
-  /** Set in the modes that apply the members' objects. */
+  /** The seal key and the certificate of the members. Set in the modes that apply the members' objects. */
   readonly secrets: ClusterSecrets | undefined;
   readonly sealKeys: SealKeys;
   readonly unusableSecrets: readonly UnusableSecret[];
@@ -41,22 +41,25 @@ export interface ClusterObservation extends ObservedServers {
   readonly hasGeneratedPassword: boolean;
   /** The node or zone that has most members, if there is one. */
   readonly majority: Majority | undefined;
-  /** Undefined without `spec.backup`, and for a paused or stalled cluster that has no data yet. */
+  /**
+   * The Jobs and Secrets of backups. Undefined without `spec.backup`, and for a paused or stalled cluster that has no
+   * data yet.
+   */
   readonly backups: ObservedBackups | undefined;
 }
 
 interface ObservedServers {
   /** Whether OpenBao is initialized. External servers count as such. */
   readonly isSetUp: boolean;
-  /** Empty with `spec.external`. */
+  /** The members of the active set. Empty with `spec.external`. */
   readonly members: readonly Member[];
-  /** Only with `spec.external`. */
+  /** The states of the external servers. Set only with `spec.external`. */
   readonly externalServers?: readonly ServerState[];
-  /** Only without `spec.external`. */
+  /** The certificates of the members. Set only without `spec.external`. */
   readonly certificates?: ObservedCertificates;
-  /** Only if network policies are applied. */
+  /** Where members reach the API server. Set only if network policies are applied. */
   readonly kubernetesApi?: KubernetesApi | undefined;
-  /** Only in the mode `running`. */
+  /** What changes of members depend on. Set only in the mode `running`. */
   readonly running?: ObservedRunning;
 }
 

@@ -28,7 +28,7 @@ export interface OldVolumes {
   readonly status: OldVolume[];
   /** Stalls the cluster: scaling or an upgrade could delete these volumes. */
   readonly failure: Failure;
-  /** They take precedence over all others. */
+  /** The conditions that report these volumes. They take precedence over all others. */
   readonly findings: readonly Finding[];
 }
 
@@ -67,8 +67,8 @@ function slotsOf({ operator, names }: ReadContext): Slot[] {
 }
 
 /**
- * A claim that was made by hand may lack the labels by which claims are cached. A stopped member is never released on a
- * stale one.
+ * Reads the claim of a pod from the API server, if the cache lacks it or the member is stopped. A claim that was made
+ * by hand may lack the labels by which claims are cached. A stopped member is never released on a stale claim.
  */
 async function withCurrentClaim({ operator, names, signal }: ReadContext, slot: Slot): Promise<Slot> {
   const { member, claim, pod } = slot;

@@ -11,8 +11,8 @@ import type { ReadContext } from '../model/context.ts';
 import { pairIn } from '../model/secrets.ts';
 
 /**
- * Whether the operator may write that Secret. Labels are not enough: cert-manager and `kubectl apply` replace the data,
- * and keep them.
+ * Whether the operator may write the Secret of the members' certificate. Labels are not enough: cert-manager and
+ * `kubectl apply` replace the data, and keep them.
  */
 export function isOwnCertificate({ cluster }: ReadContext, secret: Stored<Secret>): boolean {
   const { labels, ownerReferences = [] } = secret.metadata;
@@ -24,7 +24,7 @@ export function isOwnCertificate({ cluster }: ReadContext, secret: Stored<Secret
   );
 }
 
-/** The certificate in that Secret, in PEM form; undefined if members need a new one. */
+/** The certificate in the operator's Secret, in PEM form; undefined if members need a new one. */
 export function goodCertificateIn(
   { operator, names, sets, spec }: ReadContext,
   secret: Stored<Secret>,

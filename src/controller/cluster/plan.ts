@@ -17,7 +17,7 @@ import { planSecondSet, type SecondSet } from './upgrade/second-set.ts';
 
 /** What a reconcile is going to do. */
 export interface Plan {
-  /** Only in the mode `running`. */
+  /** How the members change. Set only in the mode `running`. */
   readonly members: MembersPlan | undefined;
   /** Whether backups have to wait, because members change or a restore is pending. */
   readonly backupsSuspended: boolean;
@@ -29,7 +29,10 @@ export interface MembersPlan {
   readonly upgrade: UpgradePlan;
   /** The incoming or outgoing members of a blue/green upgrade. */
   readonly secondSet: SecondSet | undefined;
-  /** Undefined until the first member is initialized: others that started with it would each form their own cluster. */
+  /**
+   * The next step of scaling. Undefined until the first member is initialized: others that started with it would each
+   * form their own cluster.
+   */
   readonly scale: ScalePlan | undefined;
 }
 
@@ -54,7 +57,10 @@ export function planCluster(ctx: ReadContext, observed: ClusterObservation): Pla
   };
 }
 
-/** A backup of data that a restore is about to replace, or of disks that may be old, would become the latest one. */
+/**
+ * Whether a restore is about to replace the data, or the disks may be old. A backup of such data would become the
+ * latest one.
+ */
 function mayBeReplaced({ operator, names, diskCheck }: ReadContext, { mode }: ClusterObservation): boolean {
   return mode.name === 'restoring' || restoresOf(operator, names).length > 0 || holdsDisks(diskCheck);
 }

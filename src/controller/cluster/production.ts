@@ -7,7 +7,7 @@ import { ACCEPT_ZONE, type Majority } from './majority.ts';
 /** A recommendation for production, with what to do about it. */
 type Recommendation = readonly [isMissing: (spec: ClusterSpec) => boolean, advice: string];
 
-/** For servers that the operator runs. */
+/** The recommendations for servers that the operator runs. */
 const FOR_SERVERS: readonly Recommendation[] = [
   [({ profile }) => profile !== 'Hardened', 'profile: set Hardened to restrict network access'],
   [({ replicas }) => replicas === 1, 'replicas: set 3, so that the cluster survives the loss of a member'],
@@ -41,7 +41,7 @@ const FOR_SERVERS: readonly Recommendation[] = [
   [({ resources }) => resources?.requests === undefined, 'resources.requests: set them, or members are evicted first'],
 ];
 
-/** For external servers. */
+/** The recommendations for external servers. */
 const FOR_EXTERNAL: readonly Recommendation[] = [
   [
     ({ external }) => external?.addresses.some((address) => address.startsWith('http:')) === true,
@@ -49,7 +49,7 @@ const FOR_EXTERNAL: readonly Recommendation[] = [
   ],
 ];
 
-/** For backups. */
+/** The recommendations for backups. */
 const FOR_BACKUPS: readonly Recommendation[] = [
   [({ backup }) => backup === undefined, 'backup: not set, so no backups are made'],
   [

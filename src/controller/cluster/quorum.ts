@@ -10,7 +10,10 @@ interface LostQuorum {
   readonly survivors: readonly Member[];
 }
 
-/** Undefined while a majority has the data, or may be back in a moment. New members of a scale-up have a leader. */
+/**
+ * Finds the members of a lost quorum. Undefined while a majority has the data, or may be back in a moment. New members
+ * of a scale-up have a leader.
+ */
 function findLostQuorum(members: readonly Member[]): LostQuorum | undefined {
   const lost = members.filter(({ empty, down }) => empty || down);
   const survivors = members.filter((member) => member.serves && !lost.includes(member));

@@ -84,8 +84,8 @@ async function stall(subject: Subject, failure: Failure): Promise<void> {
 }
 
 /**
- * Permissions come a moment after the first cluster of a namespace, or with an OpenBaoTenant, which is not watched
- * here.
+ * Waits for the operator's permissions in the namespace, and reports their lack after a grace period. Permissions come
+ * a moment after the first cluster of a namespace, or with an OpenBaoTenant, which is not watched here.
  */
 async function waitForPermissions(subject: Subject): Promise<Result> {
   const { operator, cluster } = subject;

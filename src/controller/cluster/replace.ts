@@ -19,7 +19,7 @@ export interface ReplaceInput {
   readonly replicas: number;
   /** The Job that reads a snapshot now. */
   readonly backup: string | undefined;
-  /** Left out where the leader is known to serve. */
+  /** The probe of the leader. Left out where the leader is known to serve. */
   readonly leader?: LeaderCheck | undefined;
 }
 
@@ -34,7 +34,8 @@ export async function replaceOutdated(ctx: ClusterContext, around: ReplaceInput)
   const members = around.members.filter(({ pod }) => staying.includes(pod));
   if (members.every(({ current }) => current)) return failedHandOver(ctx, around);
   const now = ctx.operator.now();
-  // A sidecar may have failed in all of them, which only a replacement fixes. OpenBao's own readiness decides then.
+  // A sidecar may have failed in all outdated members, which only a replacement fixes. OpenBao's own readiness decides
+  // then.
   const serving = members.map((one) => (one.current ? one : { ...one, ready: one.serves }));
   const next = nextToReplace(members, replicas, now) ?? nextToReplace(serving, replicas, now);
   if (next === undefined) return whatToWaitFor(ctx.names, members, replicas);
@@ -109,9 +110,9 @@ function failedHandOver(ctx: ClusterContext, { members, leader }: ReplaceInput):
 }
 
 /**
- * Without a leader that serves, OpenBao cannot be asked which member to replace. Only the failing member is, and only
- * if it is outdated: the new spec may be the fix. If it has the new spec already, the outdated members may be the ones
- * that work.
+ * Replaces the failing member while no leader serves, when OpenBao cannot be asked which member to replace. It does so
+ * only if that member is outdated: the new spec may be the fix. If the member has the new spec already, the outdated
+ * members may be the ones that work.
  */
 async function replaceFailing(
   ctx: ClusterContext,

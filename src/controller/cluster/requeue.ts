@@ -10,11 +10,14 @@ import { UPGRADED } from './upgrade/phases.ts';
 
 /** Milliseconds between reconciles while OpenBao has not yet done what was requested. */
 const POLL_INTERVAL_MS = 2_000;
-/** The same while something that is not watched may change, such as a Secret, a quota or a sealed member. */
+/**
+ * Milliseconds between reconciles while something that is not watched may change, such as a Secret, a quota or a sealed
+ * member.
+ */
 export const RECHECK_INTERVAL_MS = 15_000;
-/** The same for external servers, whose changes cause no event. */
+/** Milliseconds between reconciles for external servers, whose changes cause no event. */
 const EXTERNAL_INTERVAL_MS = 60_000;
-/** The same while the administrator's Secret has the only way to log in, and may be deleted. */
+/** Milliseconds between reconciles while the administrator's Secret has the only way to log in, and may be deleted. */
 const FIRST_LOGIN_INTERVAL_MS = 60_000;
 
 /**
@@ -34,11 +37,15 @@ export function requeueAfter({ observed, done }: Reconciled, { backups }: Report
   );
 }
 
-/** Time alone turns members that are not ready into a lost quorum, which a paused cluster reports too. */
+/**
+ * Milliseconds until the next reconcile in a mode that changes no member. Time alone turns members that are not ready
+ * into a lost quorum, which a paused cluster reports too.
+ */
 function forUntouched(members: readonly Member[]): number {
   return members.every(({ ready }) => ready) ? RESYNC_INTERVAL_MS : RECHECK_INTERVAL_MS;
 }
 
+/** Milliseconds until the next reconcile in the mode `running`. */
 function forMembers({ setUp, missingPods }: ObservedRunning, done: MembersDone, status: ClusterStatus): number {
   return Math.min(
     setUp.needsPolling || waitsForOpenBao(done) ? POLL_INTERVAL_MS : RESYNC_INTERVAL_MS,
@@ -52,7 +59,10 @@ function waitsForOpenBao({ phase, wait, isStuck }: MembersDone): boolean {
   return !isStuck && (phase === undefined ? wait?.isPolled === true : phase.until !== 'Kubernetes');
 }
 
-/** A cluster that is not initialized counts as settled: it waits for its first member, whose pod is watched. */
+/**
+ * Whether a cluster is ready, upgraded and not blocked. A cluster that is not initialized counts as settled: it waits
+ * for its first member, whose pod is watched.
+ */
 function isSettled({ conditions, initialized = false }: ClusterStatus): boolean {
   return (
     (isTrue(conditions, 'Ready') || !initialized) &&

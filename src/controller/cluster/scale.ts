@@ -24,7 +24,7 @@ export interface ScalePlan {
   readonly next?: number;
   /** What scaling waits for. */
   readonly waitsFor?: string;
-  /** Whether to check again soon whether that is over. */
+  /** Whether to check again soon whether the wait is over. */
   readonly isPolled?: boolean;
 }
 
@@ -96,14 +96,18 @@ function nextSize(ctx: ReadContext, members: readonly Member[], size: number): n
 /** Members that kept disks need at least to elect a leader, if one alone cannot. They are also a majority of five. */
 export const KEPT_QUORUM = 3;
 
-/** Without data to protect, all members start at once: kept disks need each other. */
+/**
+ * The number of members to run while no disk is confirmed. Without data to protect, all members start at once: kept
+ * disks need each other.
+ */
 function sizeForKeptDisks(
   { operator, names, spec, diskCheck }: ReadContext,
   members: readonly Member[],
   size: number,
 ): number {
   if (!volumesOf(operator, names).some((claim) => findingOn(claim) === 'kept')) return spec.replicas;
-  // It may lack its seal key, and a kubelet serves a replaced Secret anew only once no pod on its node has it.
+  // The first member may lack its seal key, and a kubelet serves a replaced Secret anew only once no pod on its node
+  // has it.
   if (!members.some(({ serves }) => serves)) return Math.max(size, 1);
   // The backup may show that an upgrade has retired the disk, and no other member would help it.
   const { backup } = diskCheck ?? {};

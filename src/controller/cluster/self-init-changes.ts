@@ -48,7 +48,10 @@ export function reportSelfInit(
   };
 }
 
-/** Only 16 bits: a request may contain a password, and the status is not redacted in reports. */
+/**
+ * The digest of a request. It has only 16 bits: a request may contain a password, and the status is not redacted in
+ * reports.
+ */
 function requestDigest(request: SelfInitRequest): string {
   return digestOf(JSON.stringify(request)).slice(0, 4);
 }

@@ -56,7 +56,10 @@ function fingerprintIn(certificate: string): string | undefined {
   }
 }
 
-/** OpenBao keeps its last certificate when the new one cannot be used. It could not start with that. */
+/**
+ * Refuses a Secret whose key does not belong to its certificate. OpenBao keeps its last certificate when the new one
+ * cannot be used, but could not start with the new one.
+ */
 async function refuseBroken({ secrets, names, spec }: ReadContext): Promise<void> {
   const name = certificateOf(names, spec);
   const secret = await secrets.get(name);

@@ -38,7 +38,7 @@ function digestsOf({ configuration = {}, ...spec }: ClusterSpec): Record<string,
   );
 }
 
-/** A sentence that names the fields which have changed since then; undefined if none has. */
+/** A sentence that names the fields which have changed since a leader last served; undefined if none has. */
 export function undoAdvice({ cluster, spec }: ReadContext): string | undefined {
   const before = cluster.status?.served?.fields;
   if (before === undefined) return undefined;

@@ -41,7 +41,7 @@ function lastOutput(pod: Stored<Pod>): string {
  */
 const HANGS_SINCE = '2.5.3';
 
-/** When a server that may hang in that way was started; undefined for any other. */
+/** When a server that may hang after an incomplete self-initialization was started; undefined for any other. */
 export function mayHangSince(pod: Stored<Pod>): Date | undefined {
   // OpenBao sets this label late in its startup, so a slow download of a plugin does not count.
   const version = pod.metadata.labels?.['openbao-version'];

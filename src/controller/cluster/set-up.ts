@@ -20,8 +20,8 @@ const RETRY_INTERVAL_MS = 5 * 60_000;
 /** Milliseconds that a restarted first member gets to become ready before it counts as hanging. */
 const START_TIMEOUT_MS = 20_000;
 /**
- * Milliseconds after the creation of the volume in which new pods are stopped for that. Later ones may just be slow to
- * start.
+ * Milliseconds after the creation of the volume in which new pods are stopped when they seem to hang. Later ones may
+ * just be slow to start.
  */
 const STOP_PERIOD_MS = 3 * 60_000;
 
@@ -134,7 +134,7 @@ async function observeLogin(ctx: ReadContext, first: First): Promise<SetUp> {
   try {
     known = await ctx.openbao.knowsOperator();
   } catch (error) {
-    // Right after its start it may have no leader yet.
+    // Right after its start, OpenBao may have no leader yet.
     return { ...UNDER_WAY, needsPolling: true, findings: [accessFinding(asFailure(error))] };
   }
   if (known) return { ...DONE, next: { action: 'mark', member: first.pod.metadata.name } };

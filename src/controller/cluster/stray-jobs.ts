@@ -24,7 +24,7 @@ function strayJobs(ctx: ReadContext): Stored<Job>[] {
   const runs = [...allRunsOf(ctx, 'restore'), ...(isInherited ? [] : allRunsOf(ctx, 'backup'))];
   return [
     ...runs.filter(({ job, outcome }) => outcome === undefined && isOfOther(job)).map(({ job }) => job),
-    // Even one that has ended: the cluster needs its name.
+    // The Job of a copy is deleted even if it has ended: the cluster needs its name.
     ...jobsOf(ctx, 'copy').filter((job) => !isOwnedBy(cluster, job)),
   ];
 }

@@ -98,7 +98,7 @@ async function handOverJob({ operator, signal }: ClusterContext, { metadata }: S
   operator.jobs.learn(await operator.client.patch(Job, metadata, patch, signal));
 }
 
-/** The CronJob is read now, since this reconcile may have just changed its template. */
+/** Creates a Job from a CronJob. The CronJob is read now, since this reconcile may have just changed its template. */
 async function startRun(
   ctx: ClusterContext,
   { from, name }: Extract<BackupChange, { action: 'startRun' }>,
@@ -108,7 +108,7 @@ async function startRun(
   if (cronJob !== undefined) await createJob(ctx, jobFromCronJob(cronJob, name, false));
 }
 
-/** The next apply of the cluster's objects restores the schedule. */
+/** Suspends the CronJob of rehearsals. The next apply of the cluster's objects restores the schedule. */
 async function suspendRehearsalCronJob({ operator, names, signal }: ClusterContext): Promise<void> {
   const ref = { namespace: names.namespace, name: names.rehearsal };
   const cronJob = await operator.client.get(CronJob, ref, signal);

@@ -81,7 +81,7 @@ function uncountedOutcome(ctx: ReadContext, run: Run | undefined, target: string
   return outcome?.target === target && !isCounted(ctx, outcome) ? outcome : undefined;
 }
 
-/** What was known about another location does not count. */
+/** The stored history of a copy. What was known about another location does not count. */
 function storedHistory({ cluster }: ReadContext, { spec }: ObservedCopy): CopyHistory {
   const [name, target] = [spec.name, targetUrl(spec.target)];
   const stored = cluster.status?.backup?.copies?.find((copy) => copy.name === name && copy.target === target);
@@ -109,7 +109,7 @@ function isLacking({ copy }: ReportedResult, upTo = ''): boolean {
   return wanted.kind !== 'pre-restore' && latest.time < wanted.time;
 }
 
-/** A run that failed early has not seen the copy. */
+/** What a run has reported about the contents of a copy. A run that failed early has not seen the copy. */
 function contentsIn({ copy, held, keptLosses }: ReportedResult): Partial<CopyHistory> {
   if (copy === undefined) return { skipped: undefined };
   const { latest, count, bytes, skipped } = copy;
@@ -128,7 +128,10 @@ function contentsIn({ copy, held, keptLosses }: ReportedResult): Partial<CopyHis
   };
 }
 
-/** An executor exits with the code of `config`, and without a report, only for an unknown command or flag. */
+/**
+ * Why a run has failed, if it has. An executor exits with the code of `config`, and without a report, only for an
+ * unknown command or flag.
+ */
 function failureOf({ pod }: Run, outcome: JobOutcome): Cause | undefined {
   if (outcome.report !== undefined || terminatedOf(pod)?.exitCode !== FAILURES.config.exit) return problemOf(outcome);
   return {
@@ -162,7 +165,10 @@ export function planCopies(ctx: ReadContext, observed: ObservedBackups, status: 
   ];
 }
 
-/** The retention of a copy deletes, so only the pods of the cluster's own Job may run. */
+/**
+ * Lets the waiting pod of a copy start. The retention of a copy deletes, so only the pods of the cluster's own Job may
+ * run.
+ */
 function permitSteps({ cluster }: ReadContext, run: Run | undefined): BackupChange[] {
   if (run?.pod === undefined || !awaitsPermit(run.pod) || !isOwnedBy(cluster, run.job)) return [];
   return [{ action: 'permitPod', pod: run.pod }];
@@ -174,7 +180,7 @@ function wantedJob(ctx: ReadContext, observed: ObservedBackups, copy: ObservedCo
   return { ...job, metadata: { ...metadata, annotations: { ...metadata.annotations, [UP_TO]: newest } } };
 }
 
-/** The last Job stays for its log. Deleting it starts the next one at once. */
+/** Whether to start a new Job for a copy. The last Job stays for its log. Deleting it starts the next one at once. */
 function isDue(
   ctx: ReadContext,
   run: Run | undefined,
@@ -193,6 +199,7 @@ function isDue(
   return hasNewBackup && status?.lastFailure?.code !== EXECUTOR_TOO_OLD;
 }
 
+/** Milliseconds from the end of a copy's run until the next run, if there is no new backup. */
 function intervalAfter({ lastFailure, consecutiveFailures = 1 }: Partial<CopyStatus> = {}): number {
   if (lastFailure === undefined || lastFailure.code === EXECUTOR_TOO_OLD) return RECHECK_MS;
   return retryDelay(consecutiveFailures);

@@ -39,7 +39,10 @@ export function copyObstacle(ctx: ReadContext, observed: ObservedBackups, copy: 
   return problem === undefined ? undefined : { reason: 'CopyBlocked', message: problem };
 }
 
-/** Of two copies in one location the first one runs: each would delete what the other keeps. */
+/**
+ * Names the first store or an earlier copy, if it has the location of this copy. Of two copies in one location the
+ * first one runs: each would delete what the other keeps.
+ */
 function twinOf({ target, copies = [] }: BackupSpec, copy: CopySpec): string | undefined {
   if (isSameLocation(target, copy.target)) return 'spec.backup.target';
   const first = copies.find((other) => isSameLocation(other.target, copy.target));

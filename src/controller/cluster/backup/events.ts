@@ -31,7 +31,10 @@ export function runEvents(outcome: JobOutcome, { retentionHeld }: BackupStatus, 
   return events;
 }
 
-/** As many losses as an event has room for. They include what the message of the hold says. */
+/**
+ * The note of the event RetentionHeld, with as many losses as an event has room for. The losses include what the
+ * message of the hold says.
+ */
 function heldNote(
   job: string,
   held: NonNullable<BackupStatus['retentionHeld']>,

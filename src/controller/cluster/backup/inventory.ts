@@ -151,7 +151,10 @@ function inventoryJob(
   return { ...marked, spec: { ...marked.spec, ttlSecondsAfterFinished: ttlOf(ctx) } };
 }
 
-/** The longer a store has been failing, the less often it is tried. Other settings or credentials are tried at once. */
+/**
+ * Seconds for which a finished inventory Job stays. The longer a store has been failing, the less often it is tried.
+ * Other settings or credentials are tried at once.
+ */
 function ttlOf({ operator, cluster }: ReadContext): number {
   const { conditions = [], backup } = cluster.status ?? {};
   const ready = conditions.find(({ type, status }) => type === 'BackupReady' && status === 'False');
@@ -176,8 +179,8 @@ function lastLogin(ctx: ReadContext, observed: ObservedBackups, check: KubeManif
 }
 
 /**
- * The same for a role that the operator checks. It cannot see every cause, so Jobs decide from a refused run until one
- * has logged in. Undefined at other times, and while the operator's own check names a cause.
+ * The state of the login for a role that the operator checks. The operator cannot see every cause, so Jobs decide from
+ * a refused run until one has logged in. Undefined at other times, and while the operator's own check names a cause.
  */
 function loginAfterRefusal(
   ctx: ReadContext,

@@ -11,7 +11,7 @@ export interface ObservedCopy {
   readonly secret: SecretsCheck;
   /** Its current or last run. */
   readonly run: Run | undefined;
-  /** Why that has not started. */
+  /** Why the run has not started. */
   readonly stuck: string | undefined;
 }
 

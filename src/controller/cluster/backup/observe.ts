@@ -27,7 +27,7 @@ export interface ObservedBackups {
   readonly backups: readonly Run[];
   /** Runs that list the bucket. */
   readonly inventories: readonly Run[];
-  /** Empty without `spec.backup.rehearsal`. */
+  /** Runs that rehearse a restore. Empty without `spec.backup.rehearsal`. */
   readonly rehearsals: readonly Run[];
   readonly copies: ObservedCopies;
   /** Runs of OpenBaoRestores that read the bucket. */
@@ -35,7 +35,10 @@ export interface ObservedBackups {
   /** Rehearsal pods on lost nodes whose Job is gone. */
   readonly lostPods: readonly Stored<Pod>[];
   readonly hasOtherSandbox: boolean;
-  /** Undefined without `spec.backup.executorImage`, and until a node has tried to pull it. */
+  /**
+   * The result of pulling `spec.backup.executorImage`. Undefined without that field, and until a node has tried to pull
+   * the image.
+   */
   readonly pinnedExecutor: PinnedImage | undefined;
   /** Why a run that should have started has not. */
   readonly stuck: Readonly<Record<'backup' | 'inventory' | 'rehearsal', string | undefined>>;

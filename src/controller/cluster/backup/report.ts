@@ -29,7 +29,7 @@ import { isTriedByJob, restoredTime } from './restored-login.ts';
 
 /** The part of a cluster's report that is about backups and rehearsals. */
 export interface BackupReport extends Pick<BackupStatusUpdate, 'events'> {
-  /** Undefined leaves the stored one unchanged. */
+  /** The next `status.backup`. Undefined leaves the stored one unchanged. */
   readonly status: BackupStatus | undefined;
   readonly findings: readonly Finding[];
   /** Whether something may change without an event: Secrets and quotas are not watched. */
@@ -38,7 +38,7 @@ export interface BackupReport extends Pick<BackupStatusUpdate, 'events'> {
   readonly requeueAfter?: number;
 }
 
-/** For a cluster whose backups were not looked at. */
+/** The report for a cluster whose backups were not looked at. */
 export const NO_BACKUP_REPORT: BackupReport = {
   status: undefined,
   findings: [],
@@ -46,7 +46,7 @@ export const NO_BACKUP_REPORT: BackupReport = {
   needsPolling: false,
 };
 
-/** For a cluster without `spec.backup`, whose status may still have a history. */
+/** The report for a cluster without `spec.backup`, whose status may still have a history. */
 export function unwantedReport({ cluster }: Pick<ReadContext, 'cluster'>): BackupReport {
   const { backup: before, conditions } = cluster.status ?? {};
   if (before === undefined) return NO_BACKUP_REPORT;
@@ -70,7 +70,7 @@ interface Surroundings {
   readonly sealKeys: SealKeys;
   /** The result of the operator's last check of the role in OpenBao. */
   readonly checkedLogin: Finding<'BackupLogin'> | undefined;
-  /** The same, if this reconcile has made the check. */
+  /** The result of the operator's check of the role, if this reconcile has made the check. */
   readonly justChecked?: CheckedLogin | undefined;
   readonly refused: readonly RejectedObject[];
 }
@@ -140,7 +140,10 @@ function podProblems(ctx: ReadContext, { stuck, pinnedExecutor }: ObservedBackup
   };
 }
 
-/** A failed check of the operator comes first: it names the cause, and a Job only its effect. */
+/**
+ * The result of the Job that tried the login, unless the operator's own check has just failed. That check names the
+ * cause, and a Job only its effect.
+ */
 function triedLoginOf({ triedLogin }: BackupPlan, { justChecked }: Surroundings): TriedLogin | undefined {
   return justChecked?.finding.status === 'False' ? undefined : triedLogin;
 }

@@ -32,7 +32,7 @@ export async function resumeJob(ctx: ClusterContext, job: Stored<Job>): Promise<
   operator.jobs.learn(await operator.client.patch(Job, job.metadata, { ...RESUME, spec }, signal));
 }
 
-/** Milliseconds that this may take at shutdown. Kubernetes allows 30 s for everything. */
+/** Milliseconds that {@link resumeAll} may take at shutdown. Kubernetes allows 30 s for everything. */
 const TIME_LIMIT_MS = 10_000;
 /** Clusters that are resumed at the same time. */
 const WORKERS = 10;

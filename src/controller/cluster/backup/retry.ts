@@ -16,7 +16,8 @@ export function retryDelay(failures: number): number {
 }
 
 /**
- * When to start a backup that the schedule has asked for, and that was not made; undefined if none is to start.
+ * When to start a backup that the schedule has asked for, and that was not made, in milliseconds since 1970; undefined
+ * if none is to start.
  * @param isOwed whether a backup that comes ahead of the schedule is still to be made
  */
 export function retryTime(
@@ -31,6 +32,7 @@ export function retryTime(
   return Date.parse(lastAttemptTime) >= due ? afterFailure(status) : due + START_MS;
 }
 
+/** When to repeat a failed backup, in milliseconds since 1970; undefined if it is not repeated. */
 function afterFailure({ consecutiveFailures = 0, lastFailure }: BackupStatus): number | undefined {
   // That run has stored its backup, in a wrong place. Another one would do the same.
   if (consecutiveFailures === 0 || lastFailure === undefined || lastFailure.code === 'backup-unusable')
@@ -38,7 +40,7 @@ function afterFailure({ consecutiveFailures = 0, lastFailure }: BackupStatus): n
   return Date.parse(lastFailure.time) + retryDelay(consecutiveFailures);
 }
 
-/** Starts the backup of a {@link retryTime} that has come. */
+/** Starts the backup of a {@link retryTime} that has come. `time` is in milliseconds since 1970. */
 export function retrySteps(
   { operator, names }: ReadContext,
   { nextRun = '' }: BackupStatus,

@@ -60,7 +60,10 @@ export function verifyArguments(ctx: ReadContext, named: NamedSource): string[] 
   return ['verify', ...which, ...asOfFlags(named.source), `--namespace=${namespace}`, `--cluster=${cluster}`];
 }
 
-/** A flag, never a variable: an older executor has to refuse it, and not use the present content of the bucket. */
+/**
+ * The executor's arguments for `asOf`. It is a flag, never a variable: an older executor has to refuse it, and not use
+ * the present content of the bucket.
+ */
 export function asOfFlags({ asOf }: RestoreSource): string[] {
   return asOf === undefined ? [] : [`--as-of=${asOf}`];
 }
@@ -70,7 +73,10 @@ export function literalArgument(text: string): string {
   return text.replaceAll('$', () => '$$');
 }
 
-/** A foreign key can be any text. The executor drops a slash before a key. */
+/**
+ * A key as an argument of the executor. A foreign key can be any text, so a leading dash gets a slash before it, which
+ * the executor drops.
+ */
 export function keyArgument(key: string): string {
   return literalArgument(key.replace(/^-/, '/-'));
 }

@@ -54,7 +54,9 @@ export function handOverSteps(runs: readonly Run[]): BackupChange[] {
     .map(({ job }) => ({ action: 'handOverJob', job }));
 }
 
-/** Upgrades, restores and rotations have their own Jobs, and decide about them. */
+/**
+ * Whether a CronJob owns the Job of a run. Upgrades, restores and rotations have their own Jobs, and decide about them.
+ */
 function isOfCronJob({ job }: Run): boolean {
   return job.metadata.ownerReferences?.some(({ kind }) => kind === CronJob.kind) === true;
 }

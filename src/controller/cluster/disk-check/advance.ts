@@ -40,7 +40,10 @@ async function askAndCompare(ctx: ClusterContext, current: DiskCheck): Promise<D
   return hasData(ctx) ? compare(ctx, asked) : check;
 }
 
-/** Own data that returns later, on a copy of a disk, is compared like any other. */
+/**
+ * Whether the disks may have data that this cluster has just set up. Own data that returns later, on a copy of a disk,
+ * is compared like any other.
+ */
 function mayBeJustSetUp({ cluster }: ReadContext, { result, hasLed, backup }: DiskCheck): boolean {
   const hasBackedUp = cluster.status?.backup?.lastAttemptTime !== undefined;
   return result === 'Pending' && hasLed === true && backup === undefined && !hasBackedUp;
@@ -58,7 +61,7 @@ async function currentCheck(ctx: ClusterContext): Promise<DiskCheck | undefined>
   return volumes.some(isConfirmed) || !volumes.some(isUnchecked) ? stored : currentOrNew();
 }
 
-/** Members may serve already: the status was lost, or the operator was away when they got their disks. */
+/** A new check. Members may serve already: the status was lost, or the operator was away when they got their disks. */
 async function begin(ctx: ClusterContext): Promise<DiskCheck> {
   const { operator, names, signal } = ctx;
   if (!readMembers(ctx).some(({ active }) => active)) return { result: 'Pending' };
@@ -106,7 +109,7 @@ function isClosed({ cluster, diskCheck: stored }: ReadContext): boolean {
   return cluster.status?.initialized === true && holdsDisks(stored);
 }
 
-/** A member that is still missing may have the newest disk. */
+/** Whether enough members have been asked for a verdict. A member that is still missing may have the newest disk. */
 function hasAskedAll(ctx: ReadContext, { check, responses }: Asked, backup: ComparedBackup): boolean {
   if (check.hasLed === true || isOfOtherMembers(backup, ctx.names.members) || isOverdue(ctx, check)) return true;
   return responses >= Math.max(ctx.spec.replicas, Math.min(backup.members?.length ?? Infinity, KEPT_QUORUM));

@@ -15,7 +15,10 @@ import type { ComparedBackup } from './compare.ts';
 
 /** Milliseconds after which a failed search is repeated. */
 const RETRY_MS = 5 * 60_000;
-/** Milliseconds for which that goes on. Later, a search is repeated only when its Job has expired. */
+/**
+ * Milliseconds for which failed searches are repeated after {@link RETRY_MS}. Later, a search is repeated only when its
+ * Job has expired.
+ */
 const RETRY_FOR_MS = 24 * 3_600_000;
 
 /** Failures of a search that has read the bucket: its latest backup is deleted or damaged. */
@@ -75,6 +78,7 @@ function isDue(
   return !run.outcome.succeeded && now - ended > RETRY_MS && now - Date.parse(since) < RETRY_FOR_MS;
 }
 
+/** Whether a backup was attempted after `time`, in milliseconds since 1970. */
 function hasBackedUpSince({ status }: ClusterContext['cluster'], time: number): boolean {
   return Date.parse(status?.backup?.lastAttemptTime ?? '') > time;
 }
@@ -92,7 +96,10 @@ function resultOf(search: StoreSearch): BucketLookup {
   };
 }
 
-/** A search before a fixed time does not see the new backup that would end a doubt about the latest. */
+/**
+ * Whether a doubt about the latest backup is final. A search before a fixed time does not see the new backup that would
+ * end a doubt about the latest.
+ */
 function staysInDoubt({ run, source }: StoreSearch): boolean {
   return run?.outcome?.report?.ambiguous === true && source.before !== undefined;
 }

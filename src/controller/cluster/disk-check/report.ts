@@ -14,7 +14,7 @@ const COMPARING = 'the disks are being compared with the latest backup';
 
 /** Milliseconds until the next step of the comparison, while clients wait for it. */
 const POLL_INTERVAL_MS = 2_000;
-/** The same while a search that has failed waits to be repeated. */
+/** Milliseconds until the next step while a search that has failed waits to be repeated. */
 const RETRY_INTERVAL_MS = 60_000;
 
 /**
@@ -47,7 +47,10 @@ export function diskCheckFindings(ctx: ReadContext, members: readonly Member[], 
     : [];
 }
 
-/** A cluster that serves stays ready, and any other stall comes first there. */
+/**
+ * The conditions while the latest backup is ahead of the disks. A cluster that serves stays ready, and any other stall
+ * comes first there.
+ */
 function backupAheadFindings({ names }: ReadContext, check: DiskCheck, stalled: Finding | undefined): Finding[] {
   const findings = stalledBy({ reason: 'BackupAhead', message: describeBackupAhead(check, names) });
   if (keepsClientsOut(check)) return findings;

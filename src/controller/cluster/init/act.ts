@@ -108,7 +108,8 @@ async function apply(ctx: ClusterContext, objects: readonly Desired[]): Promise<
 }
 
 /**
- * The plan has checked that the seal key exists, so none is generated. Clients get no Service before the data is there.
+ * The objects of the first member. The plan has checked that the seal key exists, so none is generated. Clients get no
+ * Service before the data is there.
  */
 async function firstMemberObjects(ctx: ClusterContext, { progress }: ObservedInit): Promise<Desired[]> {
   const { operator, names, sets, spec } = ctx;

@@ -43,7 +43,10 @@ export function confirmation(ctx: ReadContext, chosen: FoundBackup, latest: Foun
   return { candidates: mergeCandidates([], candidates).map((each) => withCaution(ctx, each)) };
 }
 
-/** Older executors report a doubt only with the backup that they have verified. */
+/**
+ * The verdict of a search on the latest backup. Older executors report a doubt only with the backup that they have
+ * verified.
+ */
 function verdictIn(search: StoreSearch): ReportedVerdict | undefined {
   const found = foundBy(search);
   const reported = search.problem === undefined ? search.run?.outcome?.report?.verdict : undefined;
@@ -61,7 +64,10 @@ function choiceOf(ctx: ReadContext, search: StoreSearch): InitChoice {
   };
 }
 
-/** Naming such a backup also confirms that the old cluster is shut down. */
+/**
+ * Adds a caution to a candidate that was made after this cluster was created. Naming such a backup also confirms that
+ * the old cluster is shut down.
+ */
 function withCaution(ctx: ReadContext, candidate: InitCandidate): InitCandidate {
   if (ctx.spec.network.isolated || !isAfterCreation(ctx, { started: candidate.time })) return candidate;
   const caution = 'It was made after this cluster was created: choose it only once the old cluster is shut down';

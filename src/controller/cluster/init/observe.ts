@@ -76,7 +76,9 @@ export async function observeInit(ctx: InitReadContext): Promise<ObservedInit> {
   };
 }
 
-/** Not from the cache, which may lack a restore that was just created. */
+/**
+ * Reads the OpenBaoRestore of `spec.initFrom`, and not from the cache, which may lack a restore that was just created.
+ */
 async function readRestore({ operator, names, signal }: ReadContext): Promise<ObservedInit['restore']> {
   const ref = { namespace: names.namespace, name: initRestoreName(names.cluster) };
   const restore = await operator.client.get(OpenBaoRestores, ref, signal);
@@ -127,7 +129,10 @@ async function readAfterStart(ctx: InitReadContext): Promise<Data> {
   return id === undefined ? { is: 'older' } : { is: 'placeholder', id };
 }
 
-/** Restored data may refuse the operator's login, but its cluster ID is public. */
+/**
+ * Reads what the first member has once a restore may have begun. Restored data may refuse the operator's login, but its
+ * cluster ID is public.
+ */
 async function readAfterRestore(
   { openbao }: InitReadContext,
   placeholderId: string,

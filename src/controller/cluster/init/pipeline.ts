@@ -8,7 +8,7 @@ import { reportInit } from './report.ts';
 
 /** Milliseconds between passes: Secrets are not watched, and users wait. */
 const POLL_INTERVAL_MS = 5_000;
-/** The same while the next step depends on OpenBao, or is due at once. */
+/** Milliseconds between passes while the next step depends on OpenBao, or is due at once. */
 const SHORT_INTERVAL_MS = 1_000;
 
 /**

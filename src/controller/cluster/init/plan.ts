@@ -11,7 +11,9 @@ import { placeholderOf } from './state.ts';
  * Milliseconds after which a failed restore is retried although nothing has changed. Each attempt takes a new volume.
  */
 const RESTORE_RETRY_MS = 15 * 60_000;
-/** The same for a failed search: short while users are likely to wait for it, longer afterwards. */
+/**
+ * Milliseconds after which a failed search is retried: short while users are likely to wait for it, longer afterwards.
+ */
 const SEARCH_RETRY = { first: 30_000, later: 5 * 60_000 } as const;
 /** Milliseconds after the creation of a cluster for which {@link SEARCH_RETRY} is short. */
 const FIRST_HOUR_MS = 60 * 60_000;
@@ -42,7 +44,7 @@ export interface InitPlan {
 /** Decides the next step of a cluster that waits for its first data. It sends no request. */
 export function planInit(ctx: ReadContext, seen: ObservedInit): InitPlan {
   const { leaving, volume, data } = seen;
-  // Its member may still run, and have the only copy.
+  // The member of the old volume may still run, and have the only copy.
   if (leaving !== undefined)
     return { act: 'wait', progress: searching(`waiting for the old volume ${leaving} to be deleted`) };
   if (volume?.metadata.deletionTimestamp !== undefined) return { act: 'search', progress: pending(seen) };
@@ -117,7 +119,10 @@ function isNeverBound({ operator }: ReadContext, { volume }: ObservedInit): bool
   return operator.now().getTime() - Date.parse(volume.metadata.creationTimestamp) > BIND_TIMEOUT_MS;
 }
 
-/** A volume that exists may have data, so its member starts whatever the search finds. */
+/**
+ * The next step while the data of the first member is unknown. A volume that exists may have data, so its member starts
+ * whatever the search finds.
+ */
 function whileUnknown(ctx: ReadContext, seen: ObservedInit): InitPlan {
   const { volume, progress, sealKeys } = seen;
   const hasSet = ctx.sets.active !== undefined;
@@ -143,7 +148,7 @@ function withPlaceholder(ctx: ReadContext, seen: ObservedInit): InitPlan {
   const onward = toOtherSet(ctx, seen);
   if (onward !== undefined) return onward;
   if (progress.reason === 'Restoring') return { act: 'restore', progress };
-  // It waits for the store: each new placeholder would take another volume.
+  // The placeholder waits for the store: each new placeholder would take another volume.
   if (asksDisks(seen) && seen.members.every(({ current }) => current)) return { act: 'start', progress };
   if (progress.reason === 'Searching' && sealKeys.state !== 'missing') return { act: 'start', progress };
   // The fix may be another seal key or version, which the placeholder could not take.

@@ -35,7 +35,7 @@ export interface InitProgress {
   readonly backup?: FoundBackup | undefined;
   /** The own folder, if it may have a later backup than `backup`. */
   readonly unchecked?: string | undefined;
-  /** Set if the wait ends once a user names a backup. `message` then has only the cause. */
+  /** The backups to choose from, if the wait ends once a user names one. `message` then has only the cause. */
   readonly choice?: InitChoice | undefined;
   /** Whether the seal key will be needed too, and is missing. */
   readonly lacksSealKey?: boolean | undefined;
@@ -86,7 +86,10 @@ function offerChoice(reason: InitProgress['reason'], message: string, choice: In
   return { reason, message, choice };
 }
 
-/** A copy that cannot be searched is no cause for doubt while the folder that it is made from has backups. */
+/**
+ * The other searches, without the failed searches of copies. A copy that cannot be searched is no cause for doubt while
+ * the folder that it is made from has backups.
+ */
 function withoutFailedCopies(
   ctx: ReadContext,
   first: StoreSearch,
@@ -102,13 +105,16 @@ function withoutFailedCopies(
   });
 }
 
-/** The latest backup may have discarded data, or lack some that an earlier one has. */
+/** The wait while the latest backup may have discarded data, or lack some that an earlier one has. */
 function reportedDoubt(backup: FoundBackup): InitProgress | undefined {
   const doubt = doubtIn(backup);
   return doubt && offerChoice('SourceUnusable', `${backup.key} ${describeDoubt(doubt, backup.key)}`);
 }
 
-/** A restore from a copy is recorded only there, and a copy may lack the record of the first store. */
+/**
+ * The wait if another store shows that the data of the backup may have been discarded. A restore from a copy is
+ * recorded only there, and a copy may lack the record of the first store.
+ */
 function discardedElsewhere(first: StoreSearch, other: StoreSearch): InitProgress | undefined {
   const [backup, latest] = [foundBy(first), foundBy(other)];
   if (backup === undefined || latest?.discarded === undefined) return undefined;
@@ -216,7 +222,7 @@ function whatSelects(ctx: ReadContext, code: string): string {
   return advice.join('; ');
 }
 
-/** Names everything that is missing at once. */
+/** Notes that the seal key is missing too, so that a wait names everything that is missing at once. */
 function withKeyNote({ spec }: ReadContext, progress: InitProgress, keys: SealKeys): InitProgress {
   // Without a backup, `ifNone: Initialize` needs no saved seal key.
   const hasBackup = (progress.choice?.candidates?.length ?? 0) > 0;
@@ -224,7 +230,7 @@ function withKeyNote({ spec }: ReadContext, progress: InitProgress, keys: SealKe
   return progress.reason === 'SourceUnusable' && isNeeded ? { ...progress, lacksSealKey: true } : progress;
 }
 
-/** The source never had a backup. A copy is not used unasked, since it may lack the latest backups. */
+/** The state if the source never had a backup. A copy is not used unasked, since it may lack the latest backups. */
 function progressOfUnusedSource(
   ctx: ReadContext,
   first: StoreSearch,

@@ -62,13 +62,15 @@ export function reportInit(ctx: ReadContext, seen: ObservedInit, plan: InitPlan,
   };
 }
 
-/** A cluster that starts empty has the usual names. */
+/** The fields of `status.initFrom` about the sets of members. A cluster that starts empty has the usual names. */
 function setsIn({ cluster }: ReadContext, { progress, sets }: InitPlan): ClusterStatus['initFrom'] {
   const { memberSet, emptySets } = { ...cluster.status?.initFrom, ...sets };
   return progress.reason === 'StartedEmpty' ? {} : { memberSet, emptySets };
 }
 
-/** Restored data is what the source or a person has chosen, so it is compared with nothing. */
+/**
+ * The next `status.diskCheck`. Restored data is what the source or a person has chosen, so it is compared with nothing.
+ */
 function diskCheckAfter({ diskCheck }: ReadContext, { progress }: InitPlan): ClusterStatus['diskCheck'] {
   return progress.reason === 'Restored' ? undefined : diskCheck;
 }
@@ -82,7 +84,9 @@ function messageOf({ names, cluster }: ReadContext, { reason, message, choice, l
   return `${cause}${choice ? '\n\n' : '. '}Secret ${names.unsealKey} is missing too. ${loadHint(names)}`;
 }
 
-/** A renamed namespace looks like a first installation. */
+/**
+ * Adds a warning to the message of a cluster that starts empty: a renamed namespace looks like a first installation.
+ */
 function withEmptyNote(ctx: ReadContext, reason: InitProgress['reason'], message: string): string {
   return isEmptyStart(ctx, reason)
     ? `${message}, so the cluster starts EMPTY. ` +
@@ -94,7 +98,7 @@ function isEmptyStart({ spec }: ReadContext, reason: InitProgress['reason']): bo
   return reason === 'StartedEmpty' && spec.initFrom !== undefined;
 }
 
-/** A search that is only repeated must not end the alert of the last one. */
+/** Keeps the last state while a search is only repeated, which must not end the alert of the last search. */
 function steady(ctx: ReadContext, progress: InitProgress): InitProgress {
   const before = initCondition(ctx);
   const isSameSpec = before?.observedGeneration === ctx.cluster.metadata.generation;
@@ -135,7 +139,9 @@ const NO_CHOICE = {
   lacksSealKey: undefined,
 };
 
-/** What was found stays while it is being restored, and afterwards. */
+/**
+ * The location and the backup for `status.initFrom`. What was found stays while it is being restored, and afterwards.
+ */
 function foundIn(
   ctx: ReadContext,
   { searches: [first] }: ObservedInit,

@@ -41,7 +41,7 @@ export function firstMember({ names }: ReadContext): string {
   return `${names.members}-0`;
 }
 
-/** Its volume, also while that is being deleted. */
+/** The volume of the first member, also while that is being deleted. */
 export function firstVolume(ctx: ReadContext): Stored<PersistentVolumeClaim> | undefined {
   return claimOf(ctx.operator, ctx.names, firstMember(ctx));
 }

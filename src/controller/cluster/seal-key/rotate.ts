@@ -28,8 +28,9 @@ const RETRY_INTERVAL_MS = 15_000;
 
 /** How far the rotation of the seal key is. */
 export interface RotationProgress {
-  /** Undefined if there has never been one. */
+  /** The next `status.sealKeyRotation`. Undefined if there has never been a rotation. */
   readonly status: RotationStatus | undefined;
+  /** Milliseconds after which to reconcile again. */
   readonly requeueAfter?: number;
 }
 
@@ -123,7 +124,7 @@ async function prepareMembers(
   return { message, requeueAfter: 2_000 };
 }
 
-/** Most clusters never rotate, and are spared the read. */
+/** Whether a Secret that requests a rotation may exist. Most clusters never rotate, and are spared the read. */
 function mayHaveRequest({ cluster }: ReadContext, secret: Stored<Secret>): boolean {
   return REQUESTED in (cluster.metadata.annotations ?? {}) || retiredKeysIn(secret).size > 0;
 }
@@ -168,6 +169,7 @@ async function record(
   return progressOf(rotation, 500);
 }
 
+/** The progress of a rotation. `requeueAfter` is in milliseconds. */
 function progressOf(
   { phase, from, to, started, rehearsal, message }: Rotation,
   requeueAfter: number,

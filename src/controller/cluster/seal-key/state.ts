@@ -30,7 +30,7 @@ export function newRotation({ operator }: ClusterContext, secret: Stored<Secret>
 /** What a rotation needs to know about the rest of a reconcile. */
 export interface RotationSituation {
   readonly members: readonly Member[];
-  /** Those with which the members' objects were just applied. */
+  /** The secrets with which the members' objects were just applied. */
   readonly secrets: ClusterSecrets;
   /** Whether the spec asks for another image than members have. */
   readonly isUpgradeDue: boolean;

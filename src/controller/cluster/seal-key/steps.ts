@@ -27,9 +27,9 @@ const SUSPEND_TIMEOUT_MS = 10 * 60_000;
 
 /** The result of one step of a rotation. */
 export interface RotationStepResult {
-  /** Undefined while it waits. */
+  /** The next phase. Undefined while the step waits. */
   readonly next?: Rotation['phase'];
-  /** What it waits for, or the result of the whole rotation. */
+  /** What the step waits for, or the result of the whole rotation. */
   readonly message?: string | undefined;
   readonly rehearsal?: Rotation['rehearsal'];
   /** Milliseconds after which to try again, if that is known. */
@@ -82,8 +82,8 @@ async function closeOldLogin(ctx: ClusterContext, situation: RotationSituation):
 }
 
 /**
- * Does not wait for members: if OpenBao was interrupted between its two writes, no member can unseal until this step is
- * repeated.
+ * Rotates the encryption key and the root key. It does not wait for members: if OpenBao was interrupted between its two
+ * writes, no member can unseal until this step is repeated.
  */
 async function reencrypt(
   ctx: ClusterContext,
@@ -122,8 +122,9 @@ async function settle(ctx: ClusterContext, _: RotationSituation, { since }: Rota
 }
 
 /**
- * Backups resume in a paused or stalled cluster, and when the operator stops. The stored status lacks the Jobs that
- * have ended since the last reconcile, and a failed one may have uploaded its snapshot.
+ * Whether a backup may have been made since a time. Backups resume in a paused or stalled cluster, and when the
+ * operator stops. The stored status lacks the Jobs that have ended since the last reconcile, and a failed one may have
+ * uploaded its snapshot.
  */
 function mayHaveBackedUp(ctx: ClusterContext, since: string): boolean {
   const ends = outcomesOf(runsOf(ctx, 'backup')).map(({ ended }) => ended.getTime());
@@ -133,7 +134,10 @@ function mayHaveBackedUp(ctx: ClusterContext, since: string): boolean {
   return readingJob(ctx) !== undefined || [...counted, ...ends].some(isSince);
 }
 
-/** Members lose the old key only if a backup shows that the data does not need it, and all of them have that data. */
+/**
+ * The step of the phase `Verifying`. Members lose the old key only if a backup shows that the data does not need it,
+ * and all of them have that data.
+ */
 async function verify(
   ctx: ClusterContext,
   situation: RotationSituation,
@@ -148,7 +152,10 @@ async function verify(
   return { next: 'RemovingKey' };
 }
 
-/** A cluster whose backups are suspended may share the location of another. */
+/**
+ * Whether a cluster has backups that are not suspended. A cluster whose backups are suspended may share the location of
+ * another.
+ */
 function makesBackups({ spec: { backup } }: ReadContext): boolean {
   return backup !== undefined && !backup.suspend;
 }

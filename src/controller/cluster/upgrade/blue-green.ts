@@ -92,7 +92,7 @@ export async function advanceIncomingSet(
     return phase('takingOver', await promoteIncomingSet(ctx, incoming));
   } catch (error) {
     ctx.signal.throwIfAborted();
-    // They may have begun to take over, so they are not abandoned.
+    // The incoming members may have begun to take over, so they are not abandoned.
     return phase('joining', asFailure(error).message);
   }
 }
@@ -101,8 +101,9 @@ export async function advanceIncomingSet(
 const CHECKS_PASSED = 'openbao.org/checks-passed';
 
 /**
- * A vote alone does not show it: OpenBao sometimes forgets that a member has joined as a non-voter, and then promotes
- * it. Operators before 0.3.0 wrote no annotation, so an old member without a vote counts too.
+ * Whether the incoming members have begun to take over. A vote alone does not show it: OpenBao sometimes forgets that a
+ * member has joined as a non-voter, and then promotes it. Operators before 0.3.0 wrote no annotation, so an old member
+ * without a vote counts too.
  */
 function hasTakeoverBegun({ sets }: ClusterContext, names: readonly string[], peers: readonly Peer[]): boolean {
   const voters = peers.filter(({ node_id: id, voter }) => voter && names.includes(id));
@@ -141,7 +142,7 @@ async function prepareTakeover(
   // A member that was removed from the Raft cluster is still ready, but never joins again.
   const joined = peers.filter(({ leader }) => !leader).length;
   if (joined < replicas) return late(ctx, members, `${joined} of ${replicas} new members have joined`);
-  // They will catch up, so lagging does not count against the deadline.
+  // The new members will catch up, so lagging does not count against the deadline.
   const [behind] = (await ctx.openbao.findLagging(peers.map(({ node_id: id }) => id))).values();
   if (behind !== undefined) return phase('joining', lagOf(behind));
   return (
@@ -157,7 +158,7 @@ async function replaceFailedMember(ctx: ClusterContext, members: readonly Member
   const { sets } = ctx;
   if ((sets.other?.status?.replicas ?? 0) > members.length)
     return phase('joining', 'replacing a new member that was evicted');
-  // It did not come up before the spec was corrected.
+  // Such a member did not come up before the spec was corrected.
   const old = members.find(({ current, ready, leaving }) => !(current || ready || leaving));
   if (old === undefined || !isObserved(sets.other)) return undefined;
   const kept = await deleteMember(ctx, old);
@@ -179,7 +180,7 @@ function late({ operator, spec, sets }: ClusterContext, members: readonly Member
     : phase('joining', message);
 }
 
-/** When readiness changed the last time for any of them. */
+/** When the readiness of any of the members last changed, in milliseconds since 1970. */
 function lastChange(members: readonly Member[]): number {
   return Math.max(...members.map(({ since }) => since.getTime()));
 }

@@ -43,7 +43,10 @@ function lacksMounts(version: string | undefined): version is string {
   return version !== undefined && isKnownVersion(version) && lacksMountTypes(version);
 }
 
-/** False once a set of members has a version without them: an upgrade that has begun must be able to end. */
+/**
+ * Whether the members still have the built-in mount types that later versions lack. False once a set of members has a
+ * version without them: an upgrade that has begun must be able to end.
+ */
 function stillHasMounts({ cluster, sets }: ReadContext, members: readonly Member[]): boolean {
   const given = [sets.active, sets.other].map((set) => versionOf(imageIn(set) ?? ''));
   const running = members.find(({ active }) => active)?.version ?? cluster.status?.version;

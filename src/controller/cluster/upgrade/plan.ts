@@ -30,7 +30,7 @@ export interface UpgradePlan {
   readonly wanted: string;
   /** Image that new pods get. */
   readonly image: string;
-  /** Why that is not the desired one. */
+  /** Why new pods do not get the desired image. */
   readonly obstacle: CurrentPhase | undefined;
   /** Whether a new set of members is to take over. */
   readonly bringsNewSet: boolean;
@@ -171,7 +171,9 @@ function isComing(set: Stored<StatefulSet>, wanted: string): boolean {
   return set.spec?.replicas !== 0 && isSameRelease(imageIn(set), wanted);
 }
 
-/** The operator promotes and demotes members itself, so it needs its login. */
+/**
+ * The phase while the operator cannot log in. The operator promotes and demotes members itself, so it needs its login.
+ */
 function lockedOut({ cluster }: ReadContext): CurrentPhase | undefined {
   const access = findCondition(cluster.status?.conditions, OPERATOR_ACCESS);
   if (access?.status !== 'False') return undefined;
@@ -179,7 +181,10 @@ function lockedOut({ cluster }: ReadContext): CurrentPhase | undefined {
   return { ...phase('noAccess', access.message), reason: reason as CurrentPhase['reason'] };
 }
 
-/** New members would start with another cluster's data, and later delete it. */
+/**
+ * The phase while a volume of another cluster has the name of a new member's volume. New members would start with
+ * another cluster's data, and later delete it.
+ */
 function occupied(ctx: ReadContext): CurrentPhase | undefined {
   const volume = foreignVolume(ctx.operator, nextSetNames(ctx));
   return volume === undefined ? undefined : phase('foreignVolume', volume);
@@ -199,7 +204,10 @@ function findObstacle(ctx: ReadContext, input: PlanInput): CurrentPhase | undefi
   });
 }
 
-/** Where upgrades are rehearsed, a snapshot counts for exactly as long as its rehearsal does. */
+/**
+ * The state of the pre-upgrade backup; undefined if none is wanted. Where upgrades are rehearsed, a snapshot counts for
+ * exactly as long as its rehearsal does.
+ */
 function wantedSnapshot(ctx: ReadContext, input: PlanInput): PreUpgradeBackup | undefined {
   const { upgrade, backup } = ctx.spec;
   if (backup === undefined || !backsUpFirst(upgrade)) return undefined;
@@ -221,7 +229,7 @@ export interface UpgradeSituation {
   readonly replicas: number;
   /** Version that all members ran when they were ready the last time. */
   readonly lastVersion: string | undefined;
-  /** Undefined where none is wanted. */
+  /** The state of the pre-upgrade backup. Undefined where none is wanted. */
   readonly snapshot: PreUpgradeBackup | undefined;
   /** Whether the upgrade before this one, which has never ended, began with a snapshot. */
   readonly hasSnapshot: boolean;
@@ -273,7 +281,10 @@ export function missingHeartbeats(change: Change): CurrentPhase | undefined {
   return phase('noHeartbeats', version ?? '', next ?? '', HEARTBEATS_DIFFER.until);
 }
 
-/** Without a leader no snapshot can be made, but that must not keep a cluster down. */
+/**
+ * Why an upgrade waits in a cluster without a leader. Without a leader no snapshot can be made, but that must not keep
+ * a cluster down.
+ */
 function leaderless(situation: UpgradeSituation): CurrentPhase | undefined {
   const { wanted, members, lastVersion, snapshot, hasSnapshot } = situation;
   const isDown = members.every(({ ready }) => !ready);

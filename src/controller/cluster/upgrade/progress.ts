@@ -16,9 +16,9 @@ export interface UpgradeFacts {
   readonly phase: CurrentPhase | undefined;
   /** What the next member waits for. */
   readonly wait: Wait | undefined;
-  /** Whether it has waited for longer than any step takes. */
+  /** Whether the next member has waited for longer than any step takes. */
   readonly isStuck: boolean;
-  /** Key of the snapshot that was made for it. */
+  /** Key of the snapshot that was made for the upgrade. */
   readonly snapshot: string | undefined;
   readonly rehearsal?: UpgradeStatus['rehearsal'];
   readonly before: Pick<ClusterStatus, 'version' | 'upgrade'>;
@@ -29,7 +29,7 @@ export interface UpgradeFacts {
 /** The description of an upgrade: conditions, and `status.upgrade`. */
 export interface UpgradeProgress {
   readonly findings: readonly Finding[];
-  /** Undefined if there never was one, or it was reverted. */
+  /** The next `status.upgrade`. Undefined if there never was an upgrade, or it was reverted. */
   readonly status: UpgradeStatus | undefined;
 }
 
@@ -105,7 +105,10 @@ function stalledFindings(
   return [{ type: 'Stalled', status: 'True', reason: 'MemberStuck', message }];
 }
 
-/** A rollback is possible as long as the old version leads. */
+/**
+ * The advice to go back to the old version, or an empty string. A rollback is possible as long as the old version
+ * leads.
+ */
 function rollback({ wanted, members, before }: UpgradeFacts): string {
   const leader = members.find(({ active }) => active);
   const old = versionOf(leader?.image ?? '') ?? before.version;
@@ -136,7 +139,7 @@ function statusOf(facts: UpgradeFacts, current: UpgradeStatus['phase']): Upgrade
   };
 }
 
-/** The result stays once it has let the upgrade begin. */
+/** The rehearsal for `status.upgrade`. Its result stays once it has let the upgrade begin. */
 function rehearsalOf(facts: UpgradeFacts, last: UpgradeStatus | undefined): Pick<UpgradeStatus, 'rehearsal'> {
   const rehearsal = last?.phase === 'Members' ? last.rehearsal : facts.rehearsal;
   return rehearsal === undefined ? {} : { rehearsal };
@@ -147,7 +150,7 @@ function begun({ members, before, now }: UpgradeFacts, to: string): Pick<Upgrade
   return { ...(from !== undefined && { from }), to, started: now.toISOString() };
 }
 
-/** An upgrade that was reverted is dropped. */
+/** The status of an upgrade that has ended. An upgrade that was reverted is dropped. */
 function finished(status: UpgradeStatus, now: Date): UpgradeStatus | undefined {
   const { from, to, phase: last, snapshot, rehearsal, started } = status;
   if (from === to) return undefined;

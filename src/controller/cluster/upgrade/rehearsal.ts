@@ -37,7 +37,10 @@ interface Upgrade extends Occasion {
   readonly members: readonly Member[];
 }
 
-/** Milliseconds that its pod may wait, as for an image. After that, the backup is too old for the upgrade. */
+/**
+ * Milliseconds that the pod of the rehearsal may wait, as for an image. After that, the backup is too old for the
+ * upgrade.
+ */
 const LONGEST_START_MS = 15 * 60_000;
 
 /** The state of the rehearsal; undefined if none is wanted, or a pre-upgrade backup has to be made first. */
@@ -78,12 +81,14 @@ function plannedRehearsal(
   return { job: withDigest(job, wanted), key, made };
 }
 
-/** In an upgrade that is half done, the leader still has the image from before it. */
+/** The image of the leader. In an upgrade that is half done, the leader still has the image from before it. */
 function leadingImage({ given, members }: Upgrade): string {
   return members.find(({ active, image }) => active && !isSameRelease(image, given))?.image ?? given;
 }
 
-/** `rehearsal.image` stands in for images that have no `sh`. */
+/**
+ * The image in which a rehearsal runs the version of `image`. `rehearsal.image` stands in for images that have no `sh`.
+ */
 function sandboxImage({ spec }: ReadContext, image: string): string {
   const [own, version] = [spec.backup?.rehearsal?.image, versionOf(image)];
   return own === undefined || version === undefined ? image : withImageVersion(own, version);
@@ -123,7 +128,10 @@ function isTooOld(ctx: ReadContext, made: JobOutcome, { pod }: Run, rehearsed: J
   return !isFreshOutcome(ctx, rehearsed) || waited > LONGEST_START_MS;
 }
 
-/** A backup by hand asks for another try. Scheduled ones would repeat the rehearsal without end. */
+/**
+ * Whether a backup by hand has followed the pre-upgrade backup, which asks for another try. Scheduled backups would
+ * repeat the rehearsal without end.
+ */
 function hasLaterBackup({ runs }: Upgrade, made: JobOutcome): boolean {
   return runs.some(({ outcome }) => outcome?.report?.backup?.kind === 'manual' && outcome.ended > made.ended);
 }

@@ -26,7 +26,7 @@ function whyPluginMissing({ unseal: { type }, configuration }: ClusterSpec, vers
   );
 }
 
-/** OpenBao runs plugins of one folder only. */
+/** Why OpenBao would not find the plugin of the seal. OpenBao runs plugins of one folder only. */
 function whyNotFound({ configuration }: ClusterSpec, { file }: Plugin): string | undefined {
   const folder = configuration?.plugin_directory;
   if (file === undefined || typeof folder !== 'string' || posix.resolve(folder) === posix.dirname(file))

@@ -20,7 +20,7 @@ export type PreUpgradeBackup =
 /** Milliseconds for which a snapshot is recent enough to start the upgrade. It allows for a restart of the operator. */
 const FRESH_MS = 3 * 60_000;
 /**
- * Milliseconds after which one that failed is tried again; doubled with each failure, up to
+ * Milliseconds after which a pre-upgrade backup that failed is tried again; doubled with each failure, up to
  * {@link LONGEST_RETRY_INTERVAL_MS}.
  */
 const RETRY_INTERVAL_MS = 15_000;
@@ -57,6 +57,7 @@ export function isFreshOutcome({ operator }: ReadContext, { ended }: { readonly 
   return operator.now().getTime() - ended.getTime() < FRESH_MS;
 }
 
+/** Milliseconds after which a failed pre-upgrade backup is tried again. */
 function retryDelay({ cluster }: ReadContext): number {
   const failures = cluster.status?.backup?.consecutiveFailures ?? 1;
   return Math.min(RETRY_INTERVAL_MS * 2 ** (failures - 1), LONGEST_RETRY_INTERVAL_MS);

@@ -15,7 +15,7 @@ import { RunningCluster, SEAL_KEY, type SpecFields } from '../../../testing/runn
 
 /** Seal keys in the order in which tests use them. */
 export const KEYS = [SEAL_KEY, Buffer.from('2'.repeat(32)), Buffer.from('3'.repeat(32))] as const;
-/** Their IDs. */
+/** The IDs of {@link KEYS}. */
 export const IDS = KEYS.map(digestOf) as [string, string, string];
 
 /** A snapshot that an executor has taken, by the keys that open it. */
@@ -29,10 +29,10 @@ export interface TakenBackup {
 
 /** A running cluster whose seal key is to be rotated, with a view of its keys. */
 export class RotatingCluster extends RunningCluster {
-  /** Those after {@link start}. */
+  /** The backups that were taken after {@link start}. */
   readonly backups: TakenBackup[] = [];
 
-  /** Also records all backups from then on. */
+  /** Starts the cluster, and records all backups from then on. */
   override async start(spec: SpecFields = {}, origin: Origin = {}): Promise<this> {
     await super.start(spec, origin);
     const leaked = new LeakedKey(staticKey(KEYS[0]), this.#entries);
