@@ -16,8 +16,8 @@ interface Hold extends LossList {
 type Holds = Pick<BackupStatus, 'retentionHeld' | 'keptLosses' | 'copies'>;
 
 /**
- * One annotation accepts a backup in the first store and in all copies. A loss counts for the first of them that has
- * it. The acceptance also ends what `keepLostFor` covers, which a hold lists already.
+ * The holds of the first store and of all copies, since one annotation accepts a backup in all of them. A loss counts
+ * for the first store that has it. The acceptance also ends what `keepLostFor` covers, which a hold lists already.
  */
 function holdsIn({ retentionHeld, keptLosses, copies = [] }: Holds, backup: string): Hold[] {
   const all: Hold[] = [

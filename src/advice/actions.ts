@@ -90,7 +90,10 @@ function commandsWith(flags: readonly string[]) {
   const dataClaimsOf = (cluster: string) => ({
     selector: `app.kubernetes.io/name=openbao,app.kubernetes.io/instance=${cluster},openbao.org/volume!=audit`,
   });
-  /** One command, so that nothing is deleted unless the manifest can be read, and the seal key stays. */
+  /**
+   * Deletes a cluster and its data claims, and creates it again from its manifest. It is one command, so that nothing
+   * is deleted unless the manifest can be read, and the seal key stays.
+   */
   const createAgain = (cluster: string, first: readonly string[], beforeStart: readonly string[] = []) =>
     [
       'manifest=MANIFEST',
@@ -160,7 +163,10 @@ function commandsWith(flags: readonly string[]) {
       const names = disks ? sh`${disks}` : disksOf(pods.map(volumeOf));
       return `${patchDisks(names, SET_DISK_ASIDE)} && ${deleteMembers({ pods })}`;
     },
-    /** One command, as above. The claim goes with its pod. */
+    /**
+     * Deletes the claim of a member's audit volume, which goes with its pod. It is one command, so that the claim is
+     * not deleted unless its disk is retained.
+     */
     replaceAuditVolume: ({ pod }: { pod: string }) => {
       const claim = auditVolumeOf(pod);
       return `${patchDisks(disksOf([claim]), RETAIN_DISK)} && ${kubectl`delete pvc ${claim} --wait=false`}`;
@@ -196,7 +202,10 @@ function commandsWith(flags: readonly string[]) {
     cancelRestore: ({ name }: { name: string }) => kubectl`delete openbaorestore ${name}`,
     recoverFolder: ({ cluster, backup, before }: OfCluster & Pick<BackupChoice, 'backup' | 'before'>) =>
       kubectl`openbao recover PATH/ ${cluster} --recursive ${{ backup, before }}`,
-    /** With `source`, which replaces `spec.initFrom.source`, for a backup in another store. */
+    /**
+     * Chooses the backup that a cluster starts with. For a backup in another store, `source` replaces
+     * `spec.initFrom.source`.
+     */
     chooseFirstBackup: ({ cluster, uid, backup, source }: OfCluster & FirstBackup) => {
       const annotation = `${choiceAnnotation({ uid })}=${backup}`;
       const choose = kubectl`annotate openbaocluster ${cluster} --overwrite ${annotation}`;
@@ -228,7 +237,7 @@ function commandsWith(flags: readonly string[]) {
       `${baoLine('policy', 'delete', policy)} && ${baoLine('delete', role)}`,
     writeBackupPolicy: () => `echo '${SNAPSHOT_POLICY}' | bao policy write backup -`,
     createBackupToken: BAO.createBackupToken,
-    /** An auth method that exists stays as it is. */
+    /** Enables and configures an auth method. One that exists stays as it is. */
     enableAuth: ({ type, path, config }: { type: string; path: string; config?: string }) => {
       const enable = baoLine('auth', 'enable', `-path=${path}`, type);
       const setUp = config ? `{ ${enable} && ${baoLine('write', `auth/${path}/config`, config)}; }` : enable;
@@ -236,7 +245,10 @@ function commandsWith(flags: readonly string[]) {
     },
     readRole: ({ role }: { role: string }) => baoLine('read', role),
     writeBackupRole,
-    /** A write keeps the claims of an existing role, which may name another ServiceAccount. Only JSON clears them. */
+    /**
+     * Writes the JWT role of backups, and clears its bound claims. A write keeps the claims of an existing role, which
+     * may name another ServiceAccount, and only JSON clears them.
+     */
     writeJwtBackupRole: ({ role, fields }: { role: string; fields: readonly string[] }) =>
       `echo '{"bound_claims":{}}' | ${writeBackupRole({ role, fields: ['-', ...fields] })}`,
     readRoleId: ({ role }: { role: string }) => baoLine('read', '-field=role_id', `${role}/role-id`),

@@ -18,9 +18,9 @@ export interface Offer {
 export interface Advice {
   /** Description of the problem. */
   readonly says: string;
-  /** A list below it. */
+  /** A list below the description. */
   readonly items?: readonly string[];
-  /** Comes before the actions. */
+  /** Backups to choose from, which are shown before the actions. */
   readonly offer?: Offer;
   /** Disks of the cluster that no member runs on. */
   readonly unusedDisks?: readonly Disk[];
@@ -53,7 +53,7 @@ export interface WordedAdvice extends Pick<
   Advice,
   'says' | 'items' | 'givenUp' | 'unusedDisks' | 'comesLast' | 'isStale'
 > {
-  /** Those of `choice` come first. Only one of these is to be run. */
+  /** The commands to run. Those of `choice` come first, and only one of them is to be run. */
   readonly commands: readonly string[];
   readonly choice?: WordedOffer;
 }
@@ -122,7 +122,7 @@ export function conditionMessage({ says, items = [], offer, givenUp, actions }: 
   return lines.length === 0 ? says : [`${oneLine(says)}${givenUp ? '.' : ':'}`, ...lines].join('\n');
 }
 
-/** A description may quote a server, whose lines must not look like commands. */
+/** Joins a text into one line, since a description may quote a server, whose lines must not look like commands. */
 export function oneLine(text: string): string {
   return text.replace(/\s*\p{Cc}+\s*/gu, ' ');
 }

@@ -121,7 +121,10 @@ export function hintsFor(subject: Subject, needsAttention: boolean): Advice[] {
   ];
 }
 
-/** Until `spec.initFrom` has restored the data, members are not ready and no backup is made. */
+/**
+ * Advice for a cluster whose data `spec.initFrom` has not restored yet. Until then, members are not ready and no backup
+ * is made.
+ */
 function adviceBeforeData(init: Condition<'Initialized'>, subject: Subject): Advice[] {
   const stalled = conditionOf(subject, 'Stalled', 'True');
   const cannotStart = subject.members.filter(({ problem }) => problem !== undefined);
@@ -168,7 +171,7 @@ function adviceIfLasting(type: ConditionType, subject: Subject): Advice[] {
     : [];
 }
 
-/** Of two kinds of data, only a person knows which is right. */
+/** Advice on a stall. If members have two kinds of data, it offers both, since only a person knows which is right. */
 function adviceOnStall(stall: Condition<'Stalled'> | undefined, subject: Subject): Advice[] {
   if (stall?.reason === 'BackupAhead') return adviceOnBackupAhead(stall.message, subject);
   if (isForCertificate(stall, subject)) return [];

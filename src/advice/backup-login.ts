@@ -6,7 +6,7 @@ import { type Action, action } from './actions.ts';
 /** What the actions for a login depend on. */
 export interface LoginInput {
   readonly names: Pick<ClusterNames, 'namespace' | 'cluster' | 'backupAccount'>;
-  /** As the user has written it. */
+  /** The login of backups, as the user has written it. */
   readonly backup: BackupLogin;
   /** The auth method, if the operator itself checks the login. */
   readonly checkedAt?: string | undefined;

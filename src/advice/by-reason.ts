@@ -21,7 +21,7 @@ const describeAll =
 
 const showLeaderLog: Fix = ({ status: { leader } }) =>
   leader === undefined ? [] : action('showPodLog', { pod: leader });
-/** Any of them may have been elected. */
+/** Shows the logs of all standbys, since any of them may have been elected. */
 const showStandbyLogs: Fix = ({ members }) =>
   members.filter(({ active }) => !active).map(({ pod }) => action('showPodLog', { pod }));
 
@@ -46,7 +46,7 @@ function fixSecret({ field, name, exists, missingKeys: keys = [] }: UnusableSecr
   return keys.length === 0 ? action('edit', { kind: 'secret', name }) : action('addToSecret', { name, keys });
 }
 
-/** Leaves out members whose disk is unknown: it could not be retained. */
+/** Replaces the volumes in `status.oldVolumes`, except those whose disk is unknown: it could not be retained. */
 const replaceOldVolumes: Fix = (subject) => {
   const { oldVolumes = [] } = subject.status;
   const pods = oldVolumes.flatMap(({ member, volume }) => (volume === undefined ? [] : member));
@@ -104,7 +104,7 @@ const EXTERNAL_FIXES: Fixes<ConditionType> = {
   Sealed: [() => action('unseal', {})],
 };
 
-/** For `BackupRestorable`, whose reasons have other fixes than those with the same name above. */
+/** The fixes for `BackupRestorable`, whose reasons have other fixes than those with the same name in {@link FIXES}. */
 const REHEARSAL_FIXES: Fixes<'BackupRestorable'> = {
   BackupDamaged: [backUp, rehearse],
   AuditDeviceMisfit: [backUp, edit],

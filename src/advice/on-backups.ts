@@ -48,7 +48,10 @@ function adviceOnUnready(unready: Condition<'BackupReady'>, subject: Subject): A
   return adviceOnCondition(unready, subject);
 }
 
-/** The actions come from the spec, and never from the message, which may quote a server. */
+/**
+ * Advice on a login of backups that does not work. The actions come from the spec, and never from the message, which
+ * may quote a server.
+ */
 function adviceOnLogin({ reason, message }: Condition<'BackupReady'>, { names, spec, status }: Subject): Advice {
   const { loginAudience, loginProblem, loginPath } = status.backup ?? {};
   const endsWithCommands = reason === 'LoginRefused' || reason === 'PolicyMissing';

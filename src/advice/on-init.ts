@@ -91,7 +91,10 @@ function describeUnchecked(subject: Subject, then = ''): Advice[] {
   return [{ says, actions: [action('listBackups', { cluster: subject.names.cluster })] }];
 }
 
-/** No member starts until a backup is found, so the operator has not seen whether the disks have data. */
+/**
+ * A hint that a cluster with kept disks needs no backup. No member starts until a backup is found, so the operator has
+ * not seen whether the disks have data.
+ */
 export function hintOnKeptDisks(subject: Subject): Advice[] {
   const reason = pendingInit(subject)?.reason;
   if (reason !== 'SourceUnusable' && reason !== 'NoBackup') return [];

@@ -26,7 +26,10 @@ export function adviceOnMembers(subject: Subject): Advice[] {
   ];
 }
 
-/** Kubernetes never replaces the pod of a silent node by itself: its OpenBao may still run, and use the volume. */
+/**
+ * Advice on a member whose node is lost, or whose pod should be gone. Kubernetes never replaces the pod of a silent
+ * node by itself: its OpenBao may still run, and use the volume.
+ */
 function adviceOnAbsent(member: Member): Advice {
   const { pod, node, nodeLost, leaving } = member;
   const what = `${pod}: ${absenceOf(member) ?? ''}`;

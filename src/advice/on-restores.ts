@@ -31,7 +31,10 @@ function rankOf(restore: Stored<OpenBaoRestore>): number {
   return (restore.status?.phase ?? 'Pending') === 'Pending' ? 1 : 2;
 }
 
-/** Of those that wait, the oldest comes next. */
+/**
+ * A sort key: the time of a restore in milliseconds since 1970. It is negative until the restore has ended, since the
+ * oldest of those that wait comes next.
+ */
 function timeOf(restore: Stored<OpenBaoRestore>): number {
   const { metadata, status } = restore;
   const time = Date.parse(status?.completionTime ?? metadata.creationTimestamp);
@@ -55,7 +58,10 @@ export function adviceOnRestores(subject: Subject): Advice[] {
   return [{ says: `The restore ${name} ${problem}: ${message}`, actions: [next] }];
 }
 
-/** A store does not learn of every restore, so only a backup makes the restored data the latest. */
+/**
+ * A hint to back up after a restore. A store does not learn of every restore, so only a backup makes the restored data
+ * the latest.
+ */
 export function hintOnRestore({ status, restores, names }: Subject): Advice[] {
   const [latest] = regularBackups(status.backup ?? {});
   const restore = latest && restoreAfter(latest.key, restores, names);

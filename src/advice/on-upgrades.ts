@@ -37,8 +37,8 @@ export function wayBackTo(version: string, { backup, upgrade }: ClusterStatus): 
 }
 
 /**
- * Why a version is refused, and the way back to it.
- * @param versions that which has written the data, and the older one of the spec
+ * Why a version is refused, and the way back to it. `writer` is the version that has written the data, and `wanted` is
+ * the older version of the spec.
  */
 export function adviceOnDowngrade(
   cluster: string,

@@ -27,7 +27,7 @@ export interface ObservedCluster {
   readonly sealKeys?: SealKeys | 'forbidden' | undefined;
   /** Whether the manifest has no logins, and the Secret of the first administrator does not exist. */
   readonly lacksAdminSecret?: boolean | undefined;
-  /** Undefined if no advice depends on them. */
+  /** The disks of the cluster; undefined if no advice depends on them. */
   readonly disks?: Disks | 'forbidden' | undefined;
   /** Kinds that the user may not list. */
   readonly unseen: readonly string[];

@@ -71,7 +71,10 @@ function obstacleOf(
   return message === undefined ? undefined : { reason, message };
 }
 
-/** The API server refuses such a name, but a stored resource may have one, and an earlier executor takes it. */
+/**
+ * Reports a control character in a name of the target. The API server refuses such a name, but a stored resource may
+ * have one, and an earlier executor takes it.
+ */
 function nameProblem({ target }: BackupSpec): string | undefined {
   const problem = controlCharacterProblem(target);
   return problem && `spec.backup.target.${problem.field}: ${problem.description}`;

@@ -4,7 +4,7 @@ import { backupName } from '../history/acceptance.ts';
 type Status = NonNullable<ClusterStatus['backup']>;
 type EarlierTarget = NonNullable<Status['earlierTargets']>[number];
 
-/** Bounds the size of the status. */
+/** The most earlier targets that the status keeps, which bounds its size. */
 const MAX_TARGETS = 3;
 
 /** The earlier targets once `current` is the target. That of the status joins them if it had backups, with its hold. */

@@ -10,7 +10,10 @@ export const BACKUPS_INTACT = 'BackupsIntact';
 /** Milliseconds for which a loss keeps the condition `False`. */
 const LOSS_LASTS_MS = 24 * 3_600_000;
 
-/** The bucket is listed about every hour. After a longer gap, the operator may have missed runs and their deletions. */
+/**
+ * The longest gap between two listings that still gives an exact count. The bucket is listed about every hour. After a
+ * longer gap, the operator may have missed runs and their deletions.
+ */
 const MAX_GAP_MS = 3 * 3_600_000;
 
 /** What a Job has found in the bucket. */

@@ -20,7 +20,7 @@ export interface Cause {
 /** Name of the container that the executor runs in. */
 export const EXECUTOR = 'backup';
 
-/** That container in a Job, or in the template of one. */
+/** The executor's container in a Job, or in the template of one. */
 export function executorIn({ spec }: Pick<Job, 'spec'>): Container | undefined {
   return spec?.template.spec?.containers.find(({ name }) => name === EXECUTOR);
 }
@@ -113,7 +113,7 @@ function initFailure(pod: Stored<Pod> | undefined): Cause | undefined {
   };
 }
 
-/** Native sidecars are listed among the init containers, and may end in any way. */
+/** Whether an init container is a native sidecar, which may end in any way. */
 function isSidecar({ spec }: Stored<Pod>, container: string): boolean {
   return spec?.initContainers?.find(({ name }) => name === container)?.restartPolicy === 'Always';
 }
@@ -142,7 +142,9 @@ function settingsOf(pod: Stored<Pod> | undefined): string {
   return component === 'rehearsal' || component === 'partial-restore' ? 'spec.backup.rehearsal' : 'spec.backup';
 }
 
-/** A pod may also have waited all the time, for its image or for a node. */
+/**
+ * The cause for a pod that exceeded its deadline. It may also have waited all the time, for its image or for a node.
+ */
 function overdue(pod: Stored<Pod> | undefined): Cause {
   const problem = pod && startProblemOf(pod);
   return {

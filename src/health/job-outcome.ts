@@ -28,7 +28,7 @@ export interface JobOutcome {
   readonly report: ReportedResult | undefined;
   /** What failed, by the report of the executor or else by Kubernetes. */
   readonly failure: Cause | undefined;
-  /** Of its program, if that has run. */
+  /** The exit code of the Job's program, if that has run. */
   readonly exitCode?: number | undefined;
   /** Whether the report is missing because the kubelet has truncated it. */
   readonly isTruncated?: boolean;
@@ -68,8 +68,8 @@ export function outcomeOf(job: Stored<Job>, pods: readonly Stored<Pod>[], now: D
 }
 
 /**
- * A backup in another place is none of this cluster: no restore looks for it there. Nor does what its run has seen
- * there count.
+ * The outcome, or a failure without a report if the backup went to another place than the target. No restore looks for
+ * the backup there, and what the run has seen there does not count.
  */
 function unlessRedirected(job: Stored<Job>, outcome: JobOutcome): JobOutcome {
   const key = outcome.report?.backup?.key;

@@ -144,7 +144,10 @@ function namedIn({ older, damaged = [] }: NonNullable<ReportedResult['rehearsal'
   return older?.result === 'damaged' ? [older.key] : damaged;
 }
 
-/** A rehearsal that found no usable backup names none, but it has tried the latest. */
+/**
+ * Keys of the backups that a rehearsal has found damaged. A rehearsal that found no usable backup names none, but it
+ * has tried the latest.
+ */
 function damagedIn({ report, failure }: JobOutcome, latest: BackupStatus['lastSuccess']): readonly string[] {
   const { rehearsal } = report ?? {};
   if (rehearsal !== undefined) return namedIn(rehearsal);

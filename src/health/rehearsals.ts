@@ -151,7 +151,10 @@ function whyNotCovered({ rehearsal, lastSuccess }: BackupStatus, keys: SealKeys)
   return `the latest backup needs seal key ${needed}, and the last rehearsal was with ${opened}. Rehearse again`;
 }
 
-/** A rehearsal may have needed any key that it had, and older executors do not report which. */
+/**
+ * Says that the seal keys have changed since the last rehearsal; undefined if they have not, or if that is unknown. A
+ * rehearsal may have needed any key that it had, and older executors do not report which.
+ */
 function changedKeys({ sealKeyIds }: RehearsalStatus, keys: SealKeys): string | undefined {
   if (sealKeyIds === undefined || keys.state !== 'present') return undefined;
   const [then, now] = [sealKeyIds, keys.ids].map((ids) => ids.toSorted().join(' and '));

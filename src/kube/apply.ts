@@ -31,7 +31,7 @@ export interface ApplierOptions {
   readonly client: KubeClient;
   /** Distinguishes this applier from others with the same owner: `backup`. */
   readonly name: string;
-  /** Annotation that marks them: `openbao.org/applied`. */
+  /** Annotation that marks the applied objects: `openbao.org/applied`. */
   readonly annotation: string;
   /** Caches of the applied kinds. Objects of a kind without an informer are read each time, and never deleted. */
   readonly informers: readonly Informer<KubeObject>[];
@@ -172,7 +172,10 @@ async function unlessRefused({ refused }: Desired, signal: AbortSignal, act: () 
   }
 }
 
-/** Compares names, not UIDs, so that a recreated owner gets its objects back. */
+/**
+ * Throws if another owner controls an existing object. It compares names, not UIDs, so that a recreated owner gets its
+ * objects back.
+ */
 function refuseOwnerBut({ kind, metadata: { name } }: Stored<KubeObject>, there: Stored<KubeObject>): void {
   const other = there.metadata.ownerReferences?.find(({ controller }) => controller);
   if (other === undefined || (other.kind === kind && other.name === name)) return;

@@ -29,7 +29,7 @@ export interface ControllerOptions {
   readonly workers: number;
   /**
    * Reconciles the object of `key`, or cleans up if it is gone. Must be idempotent. Its signal is aborted on shutdown,
-   * after {@link RECONCILE_TIMEOUT}, and when it ends. A rejection is logged, and the key is retried with backoff.
+   * after {@link RECONCILE_TIMEOUT_MS}, and when it ends. A rejection is logged, and the key is retried with backoff.
    */
   readonly reconcile: (key: Key, signal: AbortSignal) => Promise<Result | undefined>;
   readonly log: Logger;

@@ -36,7 +36,7 @@ export interface EventRecorderOptions {
   readonly log: Logger;
 }
 
-/** An event that was recorded and may happen again. Times are on our own clock. */
+/** An event that was recorded and may happen again. Times are milliseconds of `performance.now()`. */
 interface Series {
   readonly about: string;
   readonly ref: Ref;
@@ -56,7 +56,7 @@ export const MAX_NOTE_BYTES = 1_020;
 /** Different events of one object within {@link WINDOW_MS}; more are dropped. */
 const MAX_EVENTS_PER_OBJECT = 25;
 
-/** Events of cluster-scoped objects go into the namespace `default`. */
+/** The name and namespace of a new event. Events of cluster-scoped objects go into the namespace `default`. */
 function newRef({ metadata: { name, namespace = 'default' } }: Stored<KubeObject>): Ref {
   return { namespace, name: `${name.slice(0, 200)}.${randomUUID()}` };
 }

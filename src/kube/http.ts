@@ -45,11 +45,11 @@ const CONNECT_TIMEOUT_MS = 10_000;
 export interface PingTimes {
   /** Between two pings. */
   readonly interval: number;
-  /** For the server's response to one. */
+  /** For the server's response to a ping. */
   readonly timeout: number;
 }
 
-/** A dead connection is noticed within 40 s; client-go needs up to 45. */
+/** The default ping times. A dead connection is noticed within 40 s; client-go needs up to 45. */
 const PING: PingTimes = { interval: 30_000, timeout: 10_000 };
 
 /**
@@ -250,7 +250,7 @@ class Http2Connection {
     }
   }
 
-  /** Closes it, and ends all its requests. */
+  /** Closes the connection, and ends all its requests. */
   destroy(): void {
     this.#session.destroy();
   }

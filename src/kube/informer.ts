@@ -31,7 +31,7 @@ const MACHINE_TIME: Time = { now: () => performance.now(), sleep };
 interface Progress {
   /** The version up to which all changes are known; undefined when a list is due. */
   resourceVersion: string | undefined;
-  /** When the server accepted the current watch; undefined before that. */
+  /** When the server accepted the current watch, in milliseconds of {@link Time}; undefined before that. */
   watchingSince: number | undefined;
   /** Attempts in a row that did not lead to a steady watch. */
   failures: number;
@@ -258,7 +258,10 @@ function pauseBefore(failures: number): number {
   return failures === 0 ? 0 : backoffDelay(failures, PAUSE);
 }
 
-/** Versions of one kind grow with each write. An object of the same name that was created again is newer as well. */
+/**
+ * Whether an object is newer than another, by their versions. Versions of one kind grow with each write, so an object
+ * of the same name that was created again is newer as well.
+ */
 function isNewer({ metadata: now }: Stored<KubeObject>, { metadata: before }: Stored<KubeObject>): boolean {
   return BigInt(now.resourceVersion) > BigInt(before.resourceVersion);
 }

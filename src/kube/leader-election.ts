@@ -36,7 +36,7 @@ export interface Term {
 const DURATION_MS = 15_000;
 /** Milliseconds without a renewal after which we stop: well before another process begins. */
 const DEADLINE_MS = 10_000;
-/** Milliseconds between two tries to take or renew it. */
+/** Milliseconds between two tries to take or renew the lease. */
 const PERIOD_MS = 2_000;
 /** Timeout of one attempt, in milliseconds. */
 const ATTEMPT_TIMEOUT_MS = 5_000;
@@ -111,7 +111,10 @@ class LeaseHolder {
   #seen: LeaseObservation | undefined;
   /** The lease as last written. */
   #lease: Stored<Lease> | undefined;
-  /** When the last successful write began. The others count from no earlier time. */
+  /**
+   * When the last successful write began, in milliseconds of `performance.now()`. Other processes count from no earlier
+   * time.
+   */
   #renewed = 0;
 
   constructor(options: LeaderElectionOptions) {

@@ -3,13 +3,16 @@ import type { Lease } from './kinds.ts';
 /** The holder of a lease, and when it was acquired and renewed. */
 export type LeaseSpec = NonNullable<Lease['spec']>;
 
-/** A lease and when we first saw it in this state. Uses our own clock, since those of other machines may differ. */
+/**
+ * A lease and when we first saw it in this state, in milliseconds of our own clock, since those of other machines may
+ * differ.
+ */
 export interface LeaseObservation {
   readonly spec: LeaseSpec;
   readonly since: number;
 }
 
-/** Records an observation of the lease, and keeps the earlier one while the lease is unchanged. */
+/** Records an observation of the lease at `now` (ms), and keeps the earlier one while the lease is unchanged. */
 export function observeLease(spec: LeaseSpec, before: LeaseObservation | undefined, now: number): LeaseObservation {
   const same = before !== undefined && JSON.stringify(before.spec) === JSON.stringify(spec);
   return same ? before : { spec, since: now };
@@ -20,7 +23,7 @@ export function mayTake({ spec, since }: LeaseObservation, me: string, now: numb
   return !spec.holderIdentity || spec.holderIdentity === me || now - since >= duration;
 }
 
-/** The lease with `me` as its holder, renewed at `at`. */
+/** The lease with `me` as its holder, renewed at `at` for `duration` milliseconds. */
 export function heldBy(me: string, spec: LeaseSpec, at: Date, duration: number): LeaseSpec {
   const isRenewal = spec.holderIdentity === me;
   return {

@@ -78,7 +78,7 @@ export function complete<T extends KubeObject>(kind: Kind<T>, raw: unknown): Sto
   return { ...(raw as Stored<T>), apiVersion: kind.apiVersion, kind: kind.kind };
 }
 
-/** The same as it is kept in memory: without `managedFields`. */
+/** Like {@link complete}, but as the object is kept in memory: without `managedFields`. */
 export function stored<T extends KubeObject>(kind: Kind<T>, raw: unknown): Stored<T> {
   const object = complete(kind, raw);
   return { ...object, metadata: { ...object.metadata, managedFields: undefined } };

@@ -24,6 +24,7 @@ const BACKOFF = { first: 1_000, longest: 300_000 };
 export class WorkQueue {
   readonly #options: Required<QueueOptions>;
   readonly #due = new Set<Key>();
+  /** `at` is in milliseconds of the queue's clock. */
   readonly #later = new Map<Key, { readonly at: number; readonly cancel: () => void }>();
   readonly #running = new Map<Key, Promise<void>>();
   readonly #failures = new Map<Key, number>();

@@ -26,7 +26,7 @@ const PAUSE = { first: 250, longest: 5_000 };
 export const LONGEST_RETRY_AFTER_MS = 30_000;
 /** Milliseconds without data after which a response times out. */
 const SILENCE_MS = 30_000;
-/** The same for a watch, where servers send a bookmark each minute. */
+/** Milliseconds without data after which a watch times out. Servers send a bookmark each minute. */
 const WATCH_SILENCE_MS = 150_000;
 
 /** Sends requests to the API server, and converts errors to failures. */
@@ -80,7 +80,9 @@ export class KubeTransport {
     this.#http.close();
   }
 
-  /** The response stream in UTF-8. Throws for an error status. */
+  /**
+   * The response stream in UTF-8, which fails after `silence` milliseconds without data. Throws for an error status.
+   */
   async #open(request: ApiRequest, signal: AbortSignal | undefined, silence: number): Promise<Readable> {
     const response = await this.#send(request, signal, silence).catch((error: unknown) => {
       this.#count(request, 0);

@@ -28,7 +28,7 @@ export function criticalAdvisoriesOf(version: string | undefined): readonly Advi
   });
 }
 
-/** A beta comes before its release, unlike a variant such as `-ubi`. */
+/** Whether a version is a preview of a release. A beta comes before its release, unlike a variant such as `-ubi`. */
 function isPreviewOf(version: string | undefined, release: string): boolean {
   const parsed = semver.parse(version);
   return parsed?.compareMain(release) === 0 && /^(alpha|beta|rc)/.test(parsed.prerelease.join('.'));

@@ -19,7 +19,7 @@ export function auditDevicesOf(spec: ClusterSpec): AuditDevice[] {
   );
 }
 
-/** A block has either the fields `type` and `path`, or devices below their type and path. */
+/** The devices in a block, which has either the fields `type` and `path`, or devices below their type and path. */
 function devicesIn(block: Fields): Fields[] {
   if (typeof block['type'] === 'string') return [block];
   return entriesIn(block).flatMap(([type, devices]) =>
@@ -27,7 +27,7 @@ function devicesIn(block: Fields): Fields[] {
   );
 }
 
-/** In OpenBao's JSON configuration, a list of objects may stand for an object. */
+/** The objects in a value. In OpenBao's JSON configuration, a list of objects may stand for an object. */
 function objectsIn(value: unknown): Fields[] {
   return [value].flat().filter(isRecord);
 }

@@ -11,7 +11,7 @@ export const SET_ASIDE = 'openbao.org/set-aside';
 
 /** The patch with which a PersistentVolume outlives its claim. */
 export const RETAIN_DISK = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };
-/** The same with {@link SET_ASIDE}. */
+/** The patch {@link RETAIN_DISK}, plus the annotation {@link SET_ASIDE}. */
 export const SET_DISK_ASIDE = { metadata: { annotations: { [SET_ASIDE]: 'true' } }, ...RETAIN_DISK };
 
 /** The disk of a member. The fields are in the JSON output of the plugin. */

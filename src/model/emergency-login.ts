@@ -29,7 +29,7 @@ export const KEY_BITS = 2_048;
 
 /** A request for an emergency login. Nothing in it is secret. */
 export interface EmergencyRequest {
-  /** That of the cluster, so that a copy of its manifest requests nothing. */
+  /** The UID of the cluster, so that a copy of its manifest requests nothing. */
   readonly uid: string;
   readonly time: Date;
   /** The token is encrypted for this key, whose private half exists only in the plugin's memory. */

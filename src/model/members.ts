@@ -29,7 +29,7 @@ export interface Member extends ClusterPlace {
   /** Undefined until OpenBao has labelled the pod. */
   readonly sealed: boolean | undefined;
   readonly version: string | undefined;
-  /** The one that the operator gave it. */
+  /** The image that the operator gave the member. */
   readonly image: string;
   /** Since when it is ready, or is not. */
   readonly since: Date;
@@ -65,7 +65,7 @@ export function observeMembers(
 
 /** What is known besides the pods. */
 interface Moment {
-  /** Of the StatefulSet, as its pods carry it. */
+  /** The update revision of the StatefulSet, as its pods carry it. */
   readonly updateRevision: string | undefined;
   readonly now: Date;
   /** Members whose volumes are being deleted. */
@@ -107,7 +107,10 @@ function placeOf({ metadata, spec }: Stored<Pod>): Pick<Member, 'leaving' | 'dea
   };
 }
 
-/** For a silent node Kubernetes changes only the condition `Ready`. A kubelet would give a reason. */
+/**
+ * Whether the node of a pod has stopped reporting. For a silent node Kubernetes changes only the condition `Ready`. A
+ * kubelet would give a reason.
+ */
 function isNodeLost(pod: Stored<Pod>): boolean {
   const { status, reason } = readyConditionOf(pod) ?? {};
   return status === 'False' && !reason && isTrue(pod.status?.conditions, 'ContainersReady');

@@ -24,7 +24,7 @@ export interface ClusterNames {
   readonly backup: string;
   /** The Job that makes the snapshot before an upgrade. */
   readonly preUpgrade: string;
-  /** The Job that opens that snapshot with both versions. */
+  /** The Job that opens the snapshot from before an upgrade with both versions. */
   readonly upgradeRehearsal: string;
   /** The Job that runs the user's own check before new members take over. */
   readonly verification: string;
@@ -37,9 +37,9 @@ export interface ClusterNames {
   /** The CronJob that `recover` and `compare` take their pod from if there are no rehearsals. It never runs. */
   readonly reader: string;
   readonly isolated: string;
-  /** The contract names it, and roles in OpenBao are bound to it. */
+  /** The ServiceAccount of backups. The contract names it, and roles in OpenBao are bound to it. */
   readonly backupAccount: string;
-  /** Exists only if the spec asks for it. */
+  /** The ServiceAccount of rehearsals, which exists only if the spec asks for it. */
   readonly rehearsalAccount: string;
 }
 

@@ -13,9 +13,9 @@ export const RESCUED = 'openbao.org/rescued';
  * rescue.
  */
 export const ACCEPT_VOLUME = 'openbao.org/accept-volume';
-/** Kubernetes sets it on a claim that did not name its volume. */
+/** Annotation that Kubernetes sets on a claim that did not name its volume. */
 const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
-/** Most provisioners name a volume after the UID of the claim that it was made for. */
+/** Finds the UID of a claim in a volume's name: most provisioners name a volume after the claim it was made for. */
 const PROVISIONED_FOR = /^pvc-([\da-f-]{36})$/;
 
 const recordSchema = z.object({
@@ -45,7 +45,7 @@ export function rescueRecordOf(claims: readonly Claim[], ...more: RescueRecord[]
   return { volumes: [...new Set(records.flatMap(({ volumes }) => volumes))].sort(), newestClaim };
 }
 
-/** Until a claim is bound it may still get an old volume, so it must not count as checked. */
+/** Whether a claim has a volume. Until then it may still get an old volume, so it must not count as checked. */
 export function isBound({ spec }: Claim): boolean {
   return Boolean(spec?.volumeName);
 }

@@ -6,7 +6,7 @@ type Container = NonNullable<JobSpec['template']['spec']>['containers'][number];
 
 /** Name of the init container that copies the server's program out of its image. */
 export const PROGRAM_COPIER = 'openbao';
-/** The same for the new program in the rehearsal of an upgrade. */
+/** Name of the init container that copies the new version's program in the rehearsal of an upgrade. */
 export const NEXT_PROGRAM_COPIER = 'next-openbao';
 
 const NEXT_FOLDER = '/var/run/openbao/next';
@@ -43,7 +43,10 @@ export function withNextProgram(job: JobSpec, imageAfter: (image: string) => str
   return { ...job, template: { ...job.template, spec } };
 }
 
-/** The default limit of the disk is in whole GiB, and has room for one program. */
+/**
+ * Raises a container's disk limit by 1 GiB for a second program. The default limit is in whole GiB, and has room for
+ * one program.
+ */
 function withRoom(container: Container): Container {
   const { resources } = container;
   const [, gibibytes] = /^(\d+)Gi$/.exec(String(resources?.limits?.['ephemeral-storage'])) ?? [];

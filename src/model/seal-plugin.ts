@@ -15,7 +15,7 @@ export const MOVED_OUT: ReadonlySet<string> = new Set([
   'ocikms',
   'pkcs11',
 ]);
-/** The first version without those seals. */
+/** The first version without the seals in {@link MOVED_OUT}. */
 export const WITHOUT_SEALS = '2.7.0';
 /** The first version that takes seals from plugins. */
 const WITH_PLUGINS = '2.6.0';

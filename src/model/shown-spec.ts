@@ -34,8 +34,8 @@ export interface ShownSpec {
 }
 
 /**
- * Reads those fields without validation, so that an invalid cluster is shown too. An older CRD may not have set the
- * defaults.
+ * Reads the fields of {@link ShownSpec} without validation, so that an invalid cluster is shown too. An older CRD may
+ * not have set the defaults.
  */
 export function shownSpecOf({ spec }: Pick<OpenBaoCluster, 'spec'>): ShownSpec {
   return { replicas: 3, unseal: { type: 'static' }, ...(spec as Partial<ShownSpec> | undefined) };

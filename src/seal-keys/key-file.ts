@@ -114,7 +114,10 @@ export function parseSealKeyFile(bytes: Buffer, source: string): SealKeyFile {
   return { name: metadata.name, keys: { key, ...others } };
 }
 
-/** A key with a typo is still a valid key, so only the comment of {@link formatSealKeyFile} reveals it. */
+/**
+ * Throws if a key has another ID than the comment of {@link formatSealKeyFile} notes. A key with a typo is still a
+ * valid key, so only that comment reveals it.
+ */
 function requireNotedIds(text: string, keys: KeyEntries, refuse: Refuse): void {
   for (const [, entry = '', id = ''] of text.matchAll(/^ *# (key|previous) has the ID ([0-9a-f]{8})[ \t]*$/gm)) {
     const key = keys[entry];
@@ -124,7 +127,9 @@ function requireNotedIds(text: string, keys: KeyEntries, refuse: Refuse): void {
   }
 }
 
-/** Entries with other names need not be keys. */
+/**
+ * Whether an entry with the name of a key has no valid key, or not the one it names. Other entries need not be keys.
+ */
 function isDamaged([name, value]: readonly [string, Buffer]): boolean {
   if (name === 'key' || name === 'previous') return !isSealKey(value);
   return new RegExp(`^${RETIRED_PREFIX}[0-9a-f]{8}$`).test(name) && name !== RETIRED_PREFIX + digestOf(value);
@@ -134,7 +139,7 @@ const ANOTHER_COPY = 'Name the file that kubectl openbao seal-key save wrote, or
 
 type Refuse = (problem: string, hint?: string) => Failure;
 
-/** Earlier recovery cards had the user keep the base64 of `data.key`. */
+/** The key in a file without a manifest. Earlier recovery cards had the user keep the base64 of `data.key`. */
 function bareKey(bytes: Buffer, text: string, refuse: Refuse): Buffer {
   const decoded = fromBase64(text);
   if (isSealKey(decoded)) return decoded;
@@ -144,7 +149,7 @@ function bareKey(bytes: Buffer, text: string, refuse: Refuse): Buffer {
   throw refuse('is neither the manifest of a Secret nor a seal key');
 }
 
-/** Empty unless all of the text is base64: Node.js would skip what is not. */
+/** Decodes base64. The result is empty unless all of the text is base64: Node.js would skip what is not. */
 function fromBase64(text: string): Buffer {
   const compact = text.replaceAll(/\s/g, '');
   const bytes = Buffer.from(compact, 'base64');

@@ -101,15 +101,18 @@ function staysCurrent(state: SealKeyState, present: KeyEntries, loaded: KeyEntri
   return !hasManualKeys(state) || needed.includes(digestOf(present.key));
 }
 
-/** Of two unrelated files, the wrong one must not become current: restored data would be encrypted with its key. */
+/**
+ * Whether an unrelated file was loaded before, and nothing shows which is right. The wrong one must not become current:
+ * restored data would be encrypted with its key.
+ */
 function isUndecidable(state: SealKeyState, present: KeyEntries, loaded: KeyEntries): boolean {
   const isUnrelated = !idsIn(loaded).some((id) => keysById(present).has(id));
   return !state.hasData && state.needed.length === 0 && wasLoaded(state) && isUnrelated;
 }
 
 /**
- * A file knows which keys it has retired. Otherwise the volumes name the newer key last, and if they name neither, the
- * loaded one wins.
+ * The newer of the present and the loaded current key. A file knows which keys it has retired. Otherwise the volumes
+ * name the newer key last, and if they name neither, the loaded one wins.
  */
 function newerKey(state: SealKeyState, present: KeyEntries, loaded: KeyEntries): Buffer {
   const rank = ({ key }: KeyEntries): number => state.needed.indexOf(digestOf(key));
@@ -137,7 +140,10 @@ function wasLoaded({ secret }: SealKeyState): boolean {
   return LOADED in { ...secret?.metadata.annotations };
 }
 
-/** The operator finds a needed key only as the current one, or under the name of a retired one. */
+/**
+ * Adds each needed earlier key under the name of a retired one. The operator finds a needed key only there, or as the
+ * current one.
+ */
 function retireNeededKeys(state: SealKeyState, keys: KeyEntries): KeyEntries {
   if (hasManualKeys(state)) return keys;
   const earlier = [...keysById(keys)].slice(1).filter(([id]) => state.needed.includes(id));

@@ -1,6 +1,6 @@
 import { createECDH, createPrivateKey, hkdfSync, type KeyObject } from 'node:crypto';
 
-/** Never changes: backups contain the public half of the key. */
+/** The label with which the recovery key is derived. It never changes: backups contain the public half of the key. */
 const PURPOSE = 'openbao-operator-recovery v1';
 /** Order of the curve P-256. */
 const ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;

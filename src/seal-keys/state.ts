@@ -22,7 +22,7 @@ export interface SealKeyState {
   readonly names: ClusterNames;
   readonly cluster: Stored<OpenBaoCluster> | undefined;
   readonly spec: ClusterSpec | undefined;
-  /** Null if it does not exist, undefined if the user may not read it. */
+  /** The Secret of the seal key; null if it does not exist, undefined if the user may not read it. */
   readonly secret: Stored<Secret> | null | undefined;
   /** The ready ones first. */
   readonly members: readonly Member[];

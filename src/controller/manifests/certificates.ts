@@ -7,11 +7,11 @@ import { readCertificates } from '../../base/certificates.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const DAY = 24 * 3_600_000;
-/** The CA outlives every certificate that it signs. */
+/** Lifetime of the CA, which outlives every certificate that it signs. */
 const AUTHORITY_DAYS = 3_650;
 const CERTIFICATE_DAYS = 365;
 const SUBJECT = 'CN=openbao';
-/** Certificates are valid from so many milliseconds ago, since clocks differ a little. */
+/** Milliseconds by which certificates are backdated, since clocks differ a little. */
 const BACKDATED_MS = 3_600_000;
 /** A certificate is renewed when less than a third of its life is left: time enough to notice if that fails. */
 const RENEW_BELOW = 1 / 3;
@@ -159,7 +159,7 @@ function importKey(pem: string): Promise<webcrypto.CryptoKey> {
   return webcrypto.subtle.importKey('pkcs8', der, ALGORITHM, true, ['sign']);
 }
 
-/** The first byte of a serial number stays below 0x80: it is positive. */
+/** A new serial number and the period of validity. The number's first byte stays below 0x80, so that it is positive. */
 function validity(now: Date, days: number): { serialNumber: string; notBefore: Date; notAfter: Date } {
   return {
     serialNumber: `01${randomBytes(15).toString('hex')}`,

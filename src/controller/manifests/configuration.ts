@@ -92,7 +92,10 @@ export function memberConfiguration(
   };
 }
 
-/** Five times quicker than OpenBao's default, unless the spec says otherwise: clients wait for each election. */
+/**
+ * Raft's performance multiplier. Unless the spec says otherwise it is five times quicker than OpenBao's default:
+ * clients wait for each election.
+ */
 function multiplierOf({ raft }: ClusterSpec): number {
   return raft?.performanceMultiplier ?? 1;
 }

@@ -18,11 +18,12 @@ const SERVER_MEMORY = 256;
 /** Bytes of memory that a sandbox can use for each byte of a backup: see docs/contributing/benchmarks.md. */
 const MEMORY_FACTOR = 4;
 /**
- * MiB of that which are requested at most. The limit covers the rest: the file cache, which only makes it faster, and
- * the identities and leases that a server loads, for which the request of a member is the better measure.
+ * MiB that a sandbox requests at most for the data of a backup. The limit covers the rest: the file cache, which only
+ * makes it faster, and the identities and leases that a server loads, for which the request of a member is the better
+ * measure.
  */
 const MAX_DATA_REQUEST = 256;
-/** MiB by which that memory grows, so that not every backup changes the CronJob. */
+/** MiB by which the memory for a backup's data grows, so that not every backup changes the CronJob. */
 const MEMORY_STEP = 64;
 /** Bytes that the program of a server takes at most: OpenBao's has 130 MB, Vault's 500 MB. */
 const PROGRAM_SIZE = GIBIBYTE / 2;

@@ -1,7 +1,10 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { type ClusterNames, selectorOf, ZONE } from '../../model/names.ts';
 
-/** As much as the operator's Jobs request. Without any, a busy node starves the leader until it loses its elections. */
+/**
+ * The default CPU request of a member: as much as the operator's Jobs request. Without any, a busy node starves the
+ * leader until it loses its elections.
+ */
 const CPU_REQUEST = '100m';
 
 const NODE = 'kubernetes.io/hostname';
@@ -20,14 +23,17 @@ export function memberPlacement(
     : { resources: withCpu(resources), affinity: affinity ?? apart(names, [NODE, ZONE]) };
 }
 
-/** Kubernetes takes a limit for the request too. */
+/** Adds the default CPU request, unless there is a request or a limit: Kubernetes takes a limit for the request too. */
 function withCpu(resources: ClusterSpec['resources']): ClusterSpec['resources'] {
   const { requests, limits } = (resources ?? {}) as Partial<Record<string, { readonly cpu?: unknown }>>;
   const isSet = requests?.cpu !== undefined || limits?.cpu !== undefined;
   return isSet ? resources : { ...resources, requests: { ...requests, cpu: CPU_REQUEST } };
 }
 
-/** Only preferred: a requirement would keep three members from starting on fewer nodes or zones. */
+/**
+ * An affinity that spreads members over nodes or zones. It is only preferred: a requirement would keep three members
+ * from starting on fewer of them.
+ */
 function apart(names: ClusterNames, topologyKeys: readonly string[]): ClusterSpec['affinity'] {
   const labelSelector = { matchLabels: selectorOf(names.cluster, 'server') };
   return {

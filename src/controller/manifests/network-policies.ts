@@ -33,8 +33,8 @@ export interface KubernetesApi {
 const tcp = (...ports: readonly number[]) => ports.map((port) => ({ protocol: 'TCP', port }));
 
 /**
- * Names are looked up wherever the cluster's DNS is: some have it on each node. Behind port 53 of its Service it
- * listens on 5353 with OpenShift, and on 8053 with Gardener.
+ * Egress to the cluster's DNS at any address, since some clusters have it on each node. Behind port 53 of its Service
+ * it listens on 5353 with OpenShift, and on 8053 with Gardener.
  */
 const DNS: Egress = {
   ports: [53, 5353, 8053].flatMap((port) => ['UDP', 'TCP'].map((protocol) => ({ protocol, port }))),
@@ -159,7 +159,7 @@ export function networkObjects(input: NetworkInput): Desired[] {
   ].map((policy) => desired(NetworkPolicy, policy));
 }
 
-/** Members have the tokens of logins reviewed, and put labels on their pods. */
+/** Egress to the Kubernetes API, where members have the tokens of logins reviewed, and put labels on their pods. */
 function toKubernetes({ kubernetes: { called, endpoints } }: NetworkInput): Egress[] {
   const behind = (endpoints?.endpoints ?? []).flatMap(({ addresses }) => addresses);
   const ports = (endpoints?.ports ?? []).map(({ port }) => port ?? 443);

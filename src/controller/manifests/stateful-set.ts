@@ -81,9 +81,12 @@ export interface MembersInput {
  */
 const START_SECONDS = 3_600;
 
-/** While a snapshot blocks a cluster, reads and writes hang for seconds: no reason to kill a member. */
+/**
+ * The path that checks a member's health. While a snapshot blocks a cluster, reads and writes hang for seconds: no
+ * reason to kill a member.
+ */
 const HEALTH = '/v1/sys/health?standbyok=true';
-/** The same, but also for a sealed or uninitialized member. */
+/** Like {@link HEALTH}, but it also succeeds for a sealed or uninitialized member. */
 const ALIVE = `${HEALTH}&uninitcode=200&sealedcode=200`;
 
 /** The StatefulSet of a cluster's members. The operator decides which member is replaced when, hence OnDelete. */
@@ -156,7 +159,8 @@ export function readsFolders(set: Stored<StatefulSet> | undefined): boolean {
 }
 
 /**
- * During the set-up the file in the Secret hides that of the ConfigMap: Kubernetes takes the last of two with one name.
+ * The volumes with the members' configuration. During the set-up the file in the Secret hides that of the ConfigMap:
+ * Kubernetes takes the last of two with one name.
  */
 function configurationVolumes(names: ClusterNames, readsFolders: boolean): PodSpec['volumes'] & object {
   const bootstrap = { optional: true };

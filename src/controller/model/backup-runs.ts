@@ -37,7 +37,7 @@ export function runsOf(ctx: ReadContext, component: Component): Run[] {
   return allRunsOf(ctx, component).filter(({ job }) => isMadeFor(ctx.cluster, job));
 }
 
-/** The same with those of earlier clusters. */
+/** The runs of one component, including those of earlier clusters with this name. */
 export function allRunsOf(ctx: ReadContext, component: Component): Run[] {
   const { operator, names } = ctx;
   const pods = operator.pods.list(names.namespace);

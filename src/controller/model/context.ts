@@ -81,8 +81,8 @@ export function contextOf(
 }
 
 /**
- * The API server gives a version to every cluster with a spec. One without any keeps what it runs, or last ran, when
- * the default changes.
+ * The version that a cluster runs, or last ran. The API server gives a version to every cluster with a spec; a cluster
+ * without a spec keeps this version when the default changes.
  */
 function lastVersion({ status }: OpenBaoCluster, sets: ClusterContext['sets']): string | undefined {
   return versionOf(imageIn(sets.active) ?? '') ?? status?.version;

@@ -38,7 +38,10 @@ export function withBackupLogin(spec: ClusterSpec, cluster: OpenBaoCluster): Clu
   return { ...spec, backup: isOwn ? { ...backup, authPath: OWN_AUTH_PATH } : backup };
 }
 
-/** Until the first check, a cluster counts as new. Earlier releases have checked it, and stored no path. */
+/**
+ * Whether backups log in at the operator's own auth method. Until the first check of that login, a cluster counts as
+ * new. Earlier releases have checked it, and stored no path.
+ */
 function hasOwnMethod(cluster: OpenBaoCluster): boolean {
   const { backup, conditions = [] } = cluster.status ?? {};
   if (backup?.loginPath !== undefined) return backup.loginPath === OWN_AUTH_PATH;

@@ -22,11 +22,14 @@ export interface MaintenanceFindings {
 
 /** Remembers when each cluster was maintained, so that not every change of a pod causes a login. */
 export class MaintenanceSchedule {
+  /** `due` is in milliseconds since 1970. */
   readonly #last = new Map<string, { readonly due: number; readonly generation: number }>();
   readonly #unstored = new Map<string, MaintenanceFindings>();
   /** Clusters, by uid, in which the operator may not revoke its tokens: they expire. */
   readonly expiring = new Set<string>();
-  /** Clusters, by uid, in which it may not read its policies. Each attempt leaves a refusal in the audit log. */
+  /**
+   * Clusters, by uid, in which the operator may not read its policies. Each attempt leaves a refusal in the audit log.
+   */
   readonly hidingPolicies = new Set<string>();
 
   /** Milliseconds until the next maintenance of a cluster; 0 if it is due, as after each change of the cluster. */
@@ -43,7 +46,7 @@ export class MaintenanceSchedule {
     this.hidingPolicies.delete(uid);
   }
 
-  /** Makes the next maintenance due within so many milliseconds. */
+  /** Makes the next maintenance due in at most `within` milliseconds. */
   advance({ uid }: Metadata, now: Date, within: number): void {
     const last = this.#last.get(uid);
     if (last !== undefined) this.#last.set(uid, { ...last, due: Math.min(last.due, now.getTime() + within) });

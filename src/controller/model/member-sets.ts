@@ -37,8 +37,8 @@ export function findMemberSets(operator: Operator, cluster: Stored<OpenBaoCluste
 }
 
 /**
- * The active set of a recreated cluster is the one that has volumes. Those of members that had not taken over are not
- * marked. Without volumes, it is the one that `spec.initFrom` has chosen.
+ * The name of the active set of a recreated cluster: the set that has volumes. Those of members that had not taken over
+ * are not marked. Without volumes, it is the set that `spec.initFrom` has chosen.
  */
 function lastActive(operator: Operator, { metadata, status }: Stored<OpenBaoCluster>): string {
   const { namespace, name: cluster } = metadata;

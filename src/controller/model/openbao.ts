@@ -33,7 +33,7 @@ export interface Replication {
   readonly lagging: Lagging;
   /** The servers of the Raft cluster; undefined if they were not read, or the operator cannot log in. */
   readonly peers?: readonly Peer[];
-  /** Why it cannot log in. */
+  /** Why the operator cannot log in. */
   readonly refusal?: Failure | undefined;
 }
 
@@ -60,7 +60,7 @@ export interface Mounts {
 
 /** What the token of an administrator is used for. */
 export interface Repair {
-  /** An older Secret is left alone: it may be the user's own. */
+  /** The earliest creation time of the token's Secret. An older Secret is left alone: it may be the user's own. */
   readonly since?: Date | undefined;
   /** Whether the login of backups is known to fail, so that they get one of the operator's own. */
   readonly replacesBackupLogin?: boolean;

@@ -32,7 +32,10 @@ export function pinnedImagesOf(ctx: ReadContext): PinnedImage[] {
   ].filter((pinned) => pinned !== undefined);
 }
 
-/** The same for the executor. Its last result outlasts the pods, since a Job is started until one has run the image. */
+/**
+ * What the cluster's pods show of the pinned executor image. Its last result outlasts the pods, since a Job is started
+ * until one has run the image.
+ */
 export function pinnedExecutorOf(ctx: ReadContext): PinnedImage | undefined {
   const [field, image] = [IMAGE_FIELDS.executor, ctx.spec.backup?.executorImage];
   const stored = ctx.cluster.status?.pinnedImages?.find((each) => each.field === field && each.image === image);

@@ -9,6 +9,7 @@ const KEPT_MS = 60 * 60_000;
 
 /** Measures for how long the replacement of a cluster's members has made no progress. */
 export class ProgressDeadline {
+  /** `since` and `seen` are in milliseconds since 1970. */
   readonly #known = new Map<string, { readonly fingerprint: string; readonly since: number; seen: number }>();
 
   /**

@@ -57,7 +57,7 @@ export function isProgressing(rollout: RolloutProgress): boolean {
   return rollout.now.getTime() - moved <= STEP_TIMEOUT_MS;
 }
 
-/** When the change has begun: now, if the status does not have it yet. */
+/** When the change has begun, in milliseconds since 1970: now, if the status does not have it yet. */
 function startOf({ conditions = [], now }: RolloutProgress): number {
   // A stalled cluster makes no progress, however recent the condition is.
   if (blockingStall(conditions) !== undefined) return 0;

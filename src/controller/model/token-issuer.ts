@@ -22,6 +22,7 @@ const FRESH_MS = 60_000;
 export class TokenIssuerReader {
   readonly #client: KubeClient;
   readonly #now: () => Date;
+  /** `time` is in milliseconds since 1970. */
   #last: { readonly time: number; readonly response: Promise<KubernetesIdentity> } | undefined;
 
   constructor(client: KubeClient, now: () => Date) {
@@ -30,8 +31,8 @@ export class TokenIssuerReader {
   }
 
   /**
-   * Reads it from the API server, unless it is cached. Every ServiceAccount may read that.
-   * @param namespace one whose ConfigMaps may be read: each has the CA
+   * Reads the {@link KubernetesIdentity} from the API server, unless it is cached. Every ServiceAccount may read that.
+   * @param namespace any namespace whose ConfigMaps may be read: each has the CA
    */
   async read(namespace: string, signal: AbortSignal): Promise<KubernetesIdentity> {
     const time = this.#now().getTime();

@@ -7,7 +7,7 @@ import type { ReadOperator } from './operator.ts';
 
 /** Label of a volume whose cluster was fully initialized. */
 export const SET_UP = 'openbao.org/set-up';
-/** Annotation of such a volume: the version of OpenBao that led last, and so has written the data. */
+/** Annotation of a volume with {@link SET_UP}: the version of OpenBao that led last, and so has written the data. */
 export const WRITTEN_BY = 'openbao.org/written-by';
 
 /** Annotation of a volume with data that is not known to be the cluster's: see {@link DiskFinding}. */

@@ -33,7 +33,7 @@ export interface LoginPlan {
   readonly sealKey: Buffer | undefined;
   /** Undefined where the operator does not check the login of backups. */
   readonly backups: WantedLogin | undefined;
-  /** Whether that login is known to fail. */
+  /** Whether the login of backups is known to fail. */
   readonly replacesBackupLogin: boolean;
   /** See {@link privilegeRequests}. */
   readonly spec: Pick<ClusterSpec, 'unseal' | 'emergencyLogin'>;
@@ -61,8 +61,8 @@ export async function createLogins(send: SendToLeader, plan: LoginPlan): Promise
 }
 
 /**
- * A role that exists stays in use, unless it is known to fail. A restore may still have to read from it which issuer it
- * had.
+ * The requests that repair the login of backups. A role that exists stays in use, unless it is known to fail: a restore
+ * may still have to read from it which issuer it had.
  */
 async function backupRepairs(send: SendToLeader, plan: LoginPlan, hasJwt: boolean): Promise<SelfInitRequest[]> {
   const { backups, replacesBackupLogin } = plan;

@@ -119,7 +119,8 @@ function defaultRequests(
 }
 
 /**
- * OpenBao takes audit devices from its configuration only, and rejects a request for one with just "invalid request".
+ * Throws if `spec.selfInit` requests an audit device. OpenBao takes audit devices from its configuration only, and
+ * rejects a request for one with just "invalid request".
  */
 function refuseAuditDevices({ selfInit, configuration }: ClusterSpec): void {
   if (configuration?.unsafe_allow_api_audit_creation !== undefined) return;
@@ -199,8 +200,8 @@ function completeRole(data: Data, backups: BackupAccount, changes: string[]): Da
 }
 
 /**
- * Guides name the namespace in which their cluster runs. Elsewhere there is no such account, and the login would never
- * match.
+ * Binds a role for the ServiceAccount of backups to this cluster's namespace. Guides name the namespace in which their
+ * cluster runs. Elsewhere there is no such account, and the login would never match.
  */
 function inNamespace(role: Data, { namespace, name }: BackupAccount, changes: string[]): Data {
   const claims = (role.bound_claims ?? {}) as Data;

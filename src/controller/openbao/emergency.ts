@@ -93,8 +93,8 @@ async function readRole(send: SendToLeader, role: string): Promise<Role | undefi
 }
 
 /**
- * The operator's role of earlier releases may not, and has one policy less. Trying would leave a refusal in the audit
- * log each time.
+ * Whether the operator may read the emergency policy. Its role of earlier releases may not, and has one policy less.
+ * Trying would leave a refusal in the audit log each time.
  */
 async function mayReadPolicy(send: SendToLeader): Promise<boolean> {
   return (await readRole(send, OPERATOR_ROLE))?.token_policies?.includes(FIRST_LOGIN_POLICY) === true;
@@ -127,7 +127,10 @@ interface Gap {
   readonly problem: string;
 }
 
-/** The change may be intended, so only the token of an administrator undoes it. */
+/**
+ * The gap for an emergency policy that was edited. The change may be intended, so only the token of an administrator
+ * undoes it.
+ */
 const MAY_FAIL: Gap = { status: 'Unknown', problem: `The emergency login may not work: ${CHANGED}` };
 
 async function isEdited(send: SendToLeader, policy: PolicyState): Promise<boolean> {

@@ -18,9 +18,9 @@ import { askToStepDown } from './step-down.ts';
  * an event.
  */
 const LOGIN_RETRY_INTERVAL_MS = 10_000;
-/** The same while a new member waits for its vote. */
+/** Milliseconds between two sessions while a new member waits for its vote. */
 const VOTE_POLL_INTERVAL_MS = 4_000;
-/** The same while members are about to leave. */
+/** Milliseconds between two sessions while members are about to leave. */
 const SHRINK_POLL_INTERVAL_MS = 2_000;
 
 /** The result of the maintenance of a cluster inside OpenBao. */
@@ -151,7 +151,10 @@ async function maintain(
       };
 }
 
-/** Then a further peer has no pod and never gets one, as on kept disks of more members. */
+/**
+ * Whether exactly the wanted members exist and are ready. Then a further peer has no pod and never gets one, as on kept
+ * disks of more members.
+ */
 function hasAllMembers({ sets, spec }: ClusterContext, ready: readonly string[]): boolean {
   return sets.active?.spec?.replicas === spec.replicas && ready.length === spec.replicas;
 }

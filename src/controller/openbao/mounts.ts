@@ -12,7 +12,7 @@ const tableSchema = z.object({
     }),
   ),
 });
-/** An empty list has no response. */
+/** The list of namespaces. It is optional, since an empty list has no response. */
 const namespacesSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) }).optional();
 
 /**

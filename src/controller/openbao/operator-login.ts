@@ -212,7 +212,7 @@ export const RECOVERY_MOUNT = `${OPERATOR_MOUNT}-recovery`;
 export const RECOVERY_ROLE = 'recovery';
 
 const RECOVERY_ISSUER = 'openbao-operator';
-/** Lifetime of a token for that login in seconds. */
+/** Lifetime of a token for the recovery login in seconds. */
 const RECOVERY_LIFE_SECONDS = 60;
 
 const RECOVERY_POLICY = `

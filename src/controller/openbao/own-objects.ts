@@ -9,8 +9,8 @@ export interface MissingOwnObjects {
   /** Such as `the policy openbao-operator-restore`. */
   readonly missing: readonly string[];
   /**
-   * False too where that is no fault: the recovery login may be disabled on purpose, and earlier releases gave the
-   * operator fewer rights.
+   * Whether all roles and policies were found. It is false too where that is no fault: the recovery login may be
+   * disabled on purpose, and earlier releases gave the operator fewer rights.
    */
   readonly isComplete: boolean;
 }

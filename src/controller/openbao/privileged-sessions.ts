@@ -102,8 +102,8 @@ async function grantByRecovery(logins: Logins, privilege: Privilege, policies: r
 }
 
 /**
- * The recovery login may write the operator's roles, and so lend it any policy that exists. This tries them one by one,
- * since the narrower paths of one policy would override the `*` of another.
+ * Runs `work` with a borrowed policy: the recovery login may write the operator's roles, and so lend it any policy that
+ * exists. The policies are tried one by one, since the narrower paths of one would override the `*` of another.
  * @returns the result of the first `work` that is not forbidden; false if there is none
  */
 async function borrow(logins: Logins, policies: readonly string[], work: Work<boolean>): Promise<boolean> {

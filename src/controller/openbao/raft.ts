@@ -106,7 +106,7 @@ const AUTOPILOT_MS = 5_000;
  * that is gone for good still counts for the majority. None is taken out before all that stay have a vote, since it may
  * be what makes the majority. If one of them leads, it steps down after the others have left, so that none of them
  * succeeds it.
- * @param means `wait` waits for so many milliseconds
+ * @param means `wait` takes milliseconds
  * @returns what has to come first; undefined when none of them is a peer any more
  */
 export async function removePeers(

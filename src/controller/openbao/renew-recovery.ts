@@ -17,7 +17,10 @@ import { EMERGENCY, privilegeRole, ROTATION_PRIVILEGE, sendAll } from './privile
 const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
 const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
 
-/** A write keeps the fields of a role that it leaves out. Deleting the role first could lock the operator out. */
+/**
+ * The default values that reset a role's other fields, since a write keeps those that it leaves out. Deleting the role
+ * first could lock the operator out.
+ */
 const DEFAULT_FIELDS = {
   bound_service_account_namespace_selector: '',
   alias_name_source: 'serviceaccount_uid',

@@ -10,7 +10,7 @@ import type { ClusterContext, ReadContext } from '../model/context.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import { readPeers } from './raft.ts';
 
-/** A member may be elected again by chance, if its successor was slow. */
+/** How often a member is asked to step down. It may be elected again by chance, if its successor was slow. */
 const ATTEMPTS = 2;
 /** Milliseconds within which a successor has taken over. */
 const HAND_OVER_TIME_MS = 30_000;

@@ -81,7 +81,10 @@ function hasOtherCa(method: JwtMethod, { kubernetesCa }: KubernetesIdentity): bo
   return isLocal(urlOf(method)) && ca !== '' && !ca.includes(kubernetesCa.trim());
 }
 
-/** Many clusters have the same issuer, so that alone is no evidence. */
+/**
+ * Whether a method trusts the same signer as `old`, by its keys or their URL. Many clusters have the same issuer, so
+ * that alone is no evidence.
+ */
 function hasSameTrust(method: JwtMethod, old: JwtMethod): boolean {
   const [keys, url] = [keysOf(method), urlOf(method)];
   if (keys.length > 0) {

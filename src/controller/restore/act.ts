@@ -180,7 +180,7 @@ export function isKept(restore: RestoreContext['restore']): boolean {
   return hasFinalizer(restore, FINALIZER);
 }
 
-/** Fails for a restore that is being deleted already. */
+/** Adds {@link FINALIZER} to a restore. It fails for a restore that is being deleted already. */
 async function addFinalizer({ operator, restore, signal }: RestoreContext): Promise<void> {
   await operator.client.applyFinalizers(OpenBaoRestores, restore, [FINALIZER], signal);
 }

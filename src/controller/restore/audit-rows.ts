@@ -27,7 +27,10 @@ export const AUDIT_WAIT: Row = {
   keep: ({ auditWait }) => (auditWait?.needsUser ? { waitingForUser: true } : {}),
 };
 
-/** That wait ends like any other, since it pauses backups. A cluster that waits for its first data makes none. */
+/**
+ * Fails a restore after too long in {@link AUDIT_WAIT}, since the wait pauses backups. It spares a cluster that waits
+ * for its first data, which makes no backups.
+ */
 export const AUDIT_TIMEOUT: Row = {
   when: (seen) => AUDIT_WAIT.when(seen) && seen.elapsed > START_TIMEOUT_MS && !isInitRestore(seen.restore),
   next: 'Failed',

@@ -51,7 +51,10 @@ export function unread(cause: string): RestoreAudit {
   return { notChecked: `the audit devices of the backup: ${withoutStop(cause)}` };
 }
 
-/** A device from the API stays enabled, and requests fail if none can write. */
+/**
+ * Names the socket and HTTP devices from the API, which members may not reach; undefined without any. A device from the
+ * API stays enabled, and requests fail if none can write.
+ */
 function unreachedIn(devices: readonly AuditDevice[]): string | undefined {
   const remote = devices.filter(({ type, isFromApi }) => isFromApi && (type === 'socket' || type === 'http'));
   if (remote.length === 0) return undefined;

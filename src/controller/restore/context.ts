@@ -11,10 +11,10 @@ export interface RestoreReadContext extends ReadContext {
   readonly wanted: RestoreSpec;
 }
 
-/** The same for steps that act. */
+/** A restore together with its cluster, for steps that act. */
 export type RestoreContext = ClusterContext & Pick<RestoreReadContext, 'restore' | 'wanted'>;
 
-/** Why there is no such context. */
+/** Why a restore has no {@link RestoreContext}. */
 export interface MissingContext {
   readonly absence: string;
   /** Whether the cluster is gone or out of the operator's reach. */

@@ -37,7 +37,10 @@ export function failedMessage(
   return `${withoutStop(cause)}. The cluster's data is unchanged. ${advice}${keep}${other}`;
 }
 
-/** For a partial restore, the code `config` is mostly about a path or the seal. */
+/**
+ * The advice for a failure to read the backup. A partial restore gets none for the code `config`, which is then mostly
+ * about a path or the seal.
+ */
 function adviceOnSource(spec: OpenBaoRestore['spec'], code = ''): string | undefined {
   return spec?.partial !== undefined && code === 'config' ? undefined : SOURCE_ADVICE[code];
 }

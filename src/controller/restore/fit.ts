@@ -40,7 +40,10 @@ export function whyUnfit(seen: RestoreObservation): string | undefined {
   );
 }
 
-/** A leader whose volume fills during a restore seals itself. */
+/**
+ * Why the backup is too large for the members' volumes; undefined if it is not. A leader whose volume fills during a
+ * restore seals itself.
+ */
 function whyTooLarge({ job, volumeSize, cluster = '' }: RestoreObservation): string | undefined {
   const { databaseBytes = 0 } = job?.outcome?.report?.verified ?? {};
   if (volumeSize === undefined || databaseBytes <= parseBytes(volumeSize, 'spec.storage.size')) return undefined;
@@ -68,7 +71,10 @@ export function waivedIn(seen: RestoreObservation): string {
   return `, and the restore is forced. ${withoutStop(describeWaived(fit.waived, subjectOf(seen)).join(' '))}`;
 }
 
-/** The operator knows where the keys of its members are. */
+/**
+ * Names the seal key that the members lack for the backup, and how to add it: the operator knows where the keys of its
+ * members are. Undefined for any other misfit.
+ */
 function whyKeyIsMissing(reason: Misfit, seen: RestoreObservation): string | undefined {
   const { servers: { sealKeyIds = [] } = {}, cluster = '' } = seen;
   const { sealKeyId = '', rootSealKeyId = '' } = backupIn(seen);

@@ -34,7 +34,7 @@ export interface RestoredServers {
   readonly mark: (ctx: RestoreContext) => Promise<Marked | undefined>;
   /** Undoes {@link mark}. */
   readonly unmark: (ctx: RestoreContext, marker: RestoreMarker) => Promise<void>;
-  /** What decides whether a backup fits them. */
+  /** What decides whether a backup fits the servers. */
   readonly describe: (ctx: RestoreReadContext) => Promise<ServerSide>;
   /** Records that the data may need other seal keys, before a backup replaces it. */
   readonly markSealKeys: (ctx: RestoreContext) => Promise<void>;

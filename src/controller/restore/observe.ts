@@ -111,8 +111,8 @@ async function observeLastJobs(ctx: RestoreReadContext): Promise<Partial<Restore
 }
 
 /**
- * A leader cannot receive a snapshot while it sends one. The cluster's own reconcile pauses backups; this waits until
- * it has.
+ * Why a restore has to wait for backups; undefined once they are paused and none is running. A leader cannot receive a
+ * snapshot while it sends one. The cluster's own reconcile pauses backups.
  */
 async function activeBackup(ctx: RestoreReadContext): Promise<string | undefined> {
   const { operator, names, spec, signal } = ctx;
@@ -125,7 +125,7 @@ async function activeBackup(ctx: RestoreReadContext): Promise<string | undefined
   return backup && `waiting for backup Job ${backup} to end`;
 }
 
-/** The reconcile of a stalled cluster does not pause backups. */
+/** Why backups are not paused yet. The reconcile of a stalled cluster does not pause them. */
 function whyNotPaused({ cluster, names }: RestoreReadContext): string {
   const stalled = cluster.status?.conditions?.find(
     ({ type, reason }) => type === 'Stalled' && reason === 'NeedsAttention',

@@ -46,7 +46,7 @@ export interface RestoreObservation {
   readonly volumeSize?: string | undefined;
   /** What the Job that was due has shown about the audit devices of the backup. */
   readonly audit?: RestoreAudit | undefined;
-  /** Why the members could not lead with those devices yet. */
+  /** Why the members could not lead with the audit devices of the backup yet. */
   readonly auditWait?: { readonly needsUser: boolean; readonly message: string } | undefined;
   /** All restores of the namespace, once the backup is verified. */
   readonly restores?: readonly Stored<OpenBaoRestore>[];
@@ -60,9 +60,9 @@ export interface RestoreObservation {
   readonly rotatesAgain?: boolean;
   /** The next member to restart. */
   readonly restart?: Member | undefined;
-  /** Why that member cannot restart. */
+  /** Why the member in {@link restart} cannot restart. */
   readonly kept?: string | undefined;
-  /** Whether the cause is a missing or wrong seal key. */
+  /** Whether the cause of {@link kept} is a missing or wrong seal key. */
   readonly lacksSealKey?: boolean;
   /** A member that has restarted and is not ready yet. */
   readonly starting?: string | undefined;

@@ -9,7 +9,7 @@ const resultIn = ({ job }: RestoreObservation): PartialResult | undefined => job
 const keyOf = ({ restore }: RestoreObservation): string => restore.status?.key ?? 'the backup';
 const isPartial = ({ wanted }: RestoreObservation): boolean => wanted?.partial !== undefined;
 
-/** An executor exits like this for a flag that it does not know, before it does anything. */
+/** Whether the executor has exited as it does for a flag that it does not know, before it does anything. */
 const isTooOld = ({ job }: RestoreObservation): boolean =>
   job?.outcome?.exitCode === FAILURES.config.exit && job.outcome.report === undefined;
 
@@ -47,7 +47,10 @@ export const PARTIAL_PLANNED: readonly Row[] = [
   },
 ];
 
-/** A run that may have changed the data reports the state `Unknown`, unless it has crashed. */
+/**
+ * Whether a run has failed without changing the data. A run that may have changed it reports the state `Unknown`,
+ * unless it has crashed.
+ */
 function hasFailedCleanly(seen: RestoreObservation): boolean {
   const { code = 'internal' } = seen.job?.outcome?.report?.failure ?? {};
   return isTooOld(seen) || (code !== 'internal' && resultIn(seen)?.state !== 'Unknown');

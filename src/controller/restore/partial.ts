@@ -8,7 +8,10 @@ import { asOfFlags, keyArgument, literalArgument } from '../cluster/backup/sourc
 import { OPERATOR_MOUNT, RECOVERY_MOUNT } from '../openbao/operator-login.ts';
 import type { RestoreReadContext } from './context.ts';
 
-/** The operator enables these again by itself, and logs in through them, so they would always be in the way. */
+/**
+ * The operator's own auth methods. It enables them again by itself, and logs in through them, so they would always be
+ * in the way of a partial restore.
+ */
 const MANAGED = [OPERATOR_MOUNT, RECOVERY_MOUNT, OWN_AUTH_PATH].map((mount) => `auth/${mount}`);
 
 /** @throws {Failure} `config` for a partial restore that could not back up, or open the live data */
@@ -26,7 +29,10 @@ export function requirePartialPossible({ wanted: { partial }, spec, names }: Res
   });
 }
 
-/** All are flags, never variables: an older executor has to refuse them, and not restore everything. */
+/**
+ * The executor's arguments for a partial restore. All are flags, never variables: an older executor has to refuse them,
+ * and not restore everything.
+ */
 export function partialArguments({ restore, wanted, spec }: RestoreReadContext, partial: PartialSpec): string[] {
   const { key = '', snapshot } = restore.status ?? {};
   const flags = {

@@ -77,8 +77,8 @@ async function step(ctx: RestoreContext): Promise<RestoreProgress> {
 }
 
 /**
- * Before the data is touched, the table of phases handles a failure. Any other error is rethrown, so that the step is
- * retried.
+ * Returns a failure from before the data is touched, which the table of phases handles. Any other error is rethrown, so
+ * that the step is retried.
  */
 function expected({ restore }: RestoreContext, error: unknown): Failure {
   if (hasBegun(restore) || !(error instanceof Failure) || error.code === 'internal') throw error;
@@ -110,12 +110,18 @@ export function statusAfter(restore: Stored<OpenBaoRestore>, progress: RestorePr
   };
 }
 
-/** `partial` is there from the first status on: it tells the plugin that this operator knows such restores. */
+/**
+ * The stored status of a restore. A partial restore has `partial` from the first status on: it tells the plugin that
+ * this operator knows such restores.
+ */
 function statusSoFar({ spec, status }: OpenBaoRestore): RestoreStatus {
   return { ...(spec?.partial && { partial: {} }), ...status };
 }
 
-/** Complete is for users; Reconciling and Stalled are for tools that know only the standard conditions. */
+/**
+ * The conditions of a restore. Complete is for users; Reconciling and Stalled are for tools that know only the standard
+ * conditions.
+ */
 function findingsFor({ phase, message }: RestoreProgress): RestoreFinding[] {
   const isOver = isEnd(phase);
   const finding = (type: RestoreFinding['type'], isTrue: boolean): RestoreFinding => ({

@@ -70,7 +70,8 @@ export async function nextRestart(ctx: RestoreReadContext): Promise<Partial<Rest
 }
 
 /**
- * After a forced restore a member can keep serving with the root key in its memory, although it could not unseal again.
+ * Decides whether a member may restart after a forced restore. It can keep serving with the root key in its memory,
+ * although it could not unseal again.
  */
 async function checkForcedRestart(ctx: RestoreReadContext, restart: Member): Promise<Partial<RestoreObservation>> {
   const needed = ctx.restore.status?.sealKeyId;

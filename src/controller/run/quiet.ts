@@ -5,7 +5,7 @@ import type { Operator } from '../model/operator.ts';
 type Reconcile = ControllerOptions['reconcile'];
 
 /**
- * A cluster is polled after this share of the time for which it has not changed, but at least every so many
+ * A cluster is polled after `SHARE` of the time for which it has not changed, but at least every `LONGEST`
  * milliseconds.
  */
 const [SHARE, LONGEST] = [0.1, 2 * 60_000];

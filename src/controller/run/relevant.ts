@@ -20,7 +20,7 @@ export function ofApplied(object: Stored<KubeObject>): object {
   return { ...object, metadata, status: undefined };
 }
 
-/** Much of the stored status is input for the next reconcile. Messages and the summary of the members are not. */
+/** A cluster as its reconcile reads it: with the stored status, except messages and the summary of the members. */
 export function ofCluster(cluster: Stored<OpenBaoCluster>): object {
   const { status = {} } = cluster;
   const summary = {
@@ -34,27 +34,30 @@ export function ofCluster(cluster: Stored<OpenBaoCluster>): object {
   return { ...ofApplied(cluster), status: { ...status, ...summary, conditions } };
 }
 
-/** Readiness is read from the pods themselves. */
+/** What a reconcile reads of a StatefulSet. Readiness is read from the pods themselves. */
 export function ofStatefulSet(set: Stored<StatefulSet>): object {
   const { observedGeneration, updateRevision, replicas } = set.status ?? {};
   return { ...ofApplied(set), observedGeneration, updateRevision, replicas };
 }
 
-/** A claim matters when it is bound, while it grows, and when its deletion begins: its member is replaced then. */
+/**
+ * What a reconcile reads of a claim. A claim matters when it is bound, while it grows, and when its deletion begins:
+ * its member is replaced then.
+ */
 export function ofClaim({ metadata, spec, status }: Stored<PersistentVolumeClaim>): object {
   const messages = status?.conditions?.map(({ message }) => message);
   const { uid, deletionTimestamp } = metadata;
   return { uid, deletionTimestamp, volume: spec?.volumeName, capacity: status?.capacity, messages };
 }
 
-/** The progress of a Job is read from its pod. */
+/** What a reconcile reads of a Job. Its progress is read from its pod. */
 export function ofJob({ metadata, spec, status }: Stored<Job>): object {
   const { uid, labels, annotations } = metadata;
   const conditions = (['Complete', 'Failed', 'Suspended'] as const).filter((type) => isTrue(status?.conditions, type));
   return { uid, labels, annotations, suspend: spec?.suspend, startTime: status?.startTime, conditions };
 }
 
-/** A container that waits matters only if it has a problem. */
+/** What a reconcile reads of a pod. A container that waits matters only if it has a problem. */
 export function ofPod(pod: Stored<Pod>): object {
   const { uid, labels, annotations, deletionTimestamp } = pod.metadata;
   const { phase, reason, conditions, containerStatuses = [] } = pod.status ?? {};
@@ -77,12 +80,12 @@ export function ofPod(pod: Stored<Pod>): object {
   };
 }
 
-/** A cluster waits for a restore, but does not follow its progress. */
+/** What the reconcile of a cluster reads of a restore: it waits for the restore, but does not follow its progress. */
 export function ofRestore(restore: Stored<OpenBaoRestore>): object {
   return { cluster: clusterNameIn(restore), phase: restore.status?.phase };
 }
 
-/** The next step of a restore depends on its stored status, but not on the message. */
+/** What the reconcile of a restore reads of it. The next step depends on its stored status, but not on the message. */
 export function ofOwnRestore({ metadata, status }: Stored<OpenBaoRestore>): object {
   const { uid, generation, deletionTimestamp, finalizers } = metadata;
   return {
@@ -94,7 +97,7 @@ export function ofOwnRestore({ metadata, status }: Stored<OpenBaoRestore>): obje
   };
 }
 
-/** A restore waits for its cluster to be ready and not paused. */
+/** What the reconcile of a restore reads of its cluster: it waits for the cluster to be ready and not paused. */
 export function ofRestoredCluster({ metadata, status }: Stored<OpenBaoCluster>): object {
   const { uid, generation, deletionTimestamp } = metadata;
   return {

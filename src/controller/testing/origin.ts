@@ -47,7 +47,10 @@ function operatorLogins({ sealKey = 'key', released, source = 'team/bao' }: Orig
   return firstLoginRequests(identity, key, grants);
 }
 
-/** In earlier releases, the operator may read no policy, engines or namespaces, and its role has only one. */
+/**
+ * The content of a request as earlier releases sent it: the operator may read no policy, engines or namespaces, and its
+ * role has only one policy.
+ */
 function releasedContentOf(request: SelfInitRequest): Fields {
   const rules = request.policy?.policy;
   const content = contentOf(request) as Fields;

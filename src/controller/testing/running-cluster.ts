@@ -27,7 +27,7 @@ export interface SpecFields {
 
 const CA = new X509Certificate(rootCertificates[0] ?? '').toString();
 const NOT_BUNDLED = new Program('not bundled', '');
-/** A test reconciles by itself, so only the executor runs as a process. */
+/** The programs of the simulation. A test reconciles by itself, so only the executor runs as a process. */
 const PROGRAMS = {
   executor: new Program('backup-executor', await bundleProgram('backup-executor')),
   operator: NOT_BUNDLED,

@@ -53,7 +53,7 @@ export class RestoringCluster extends RunningCluster {
   /** How often the data was replaced. */
   replacements = 0;
 
-  /** One whose restore was not reconciled yet. */
+  /** A cluster whose restore was not reconciled yet. */
   static async prepare(scenario: Scenario = {}): Promise<RestoringCluster> {
     const { replicas = 3, wanted, source = earlierCluster } = scenario;
     const kube = await new RestoringCluster().start({ replicas, ...scenario.spec });
@@ -73,7 +73,7 @@ export class RestoringCluster extends RunningCluster {
     return restore;
   }
 
-  /** Its status. */
+  /** The status of the restore. */
   get status(): RestoreStatus {
     return this.restore.status ?? {};
   }
