@@ -31,11 +31,11 @@ export function appImages(tag: string): AppImages {
   };
 }
 
-/** The files that they are built from. */
+/** The files that our images are built from. */
 const SOURCES = '{Dockerfile,LICENSE,package.json,package-lock.json,scripts/bundle.ts,scripts/bundle/*.ts,src/**/*.ts}';
 const SOURCE_LABEL = 'openbao-operator.source';
 
-/** Builds both, unless they exist and match the source. Those of a release have to be on the engine. */
+/** Builds both images, unless they exist and match the source. Those of a release have to be on the engine. */
 export async function buildAppImages(): Promise<void> {
   if (RELEASE !== undefined) return requireReleaseImages();
   if (await matchSource(await sourceDigest())) return;
@@ -49,7 +49,7 @@ export function sourceDigest(): Promise<string> {
   return digestFiles(ROOT, SOURCES);
 }
 
-/** Builds both from the files of this checkout, for Linux on a processor, whatever this machine is. */
+/** Builds both images from the files of this checkout, for Linux on a processor, whatever this machine is. */
 export async function buildFromCheckout(
   images: AppImages,
   architecture: Architecture,
@@ -82,11 +82,11 @@ const BASES = { amd64: 'debianAmd64', arm64: 'debianArm64' } as const;
 /** A processor that released images are for. */
 export type Architecture = keyof typeof BASES;
 
-/** All of them. */
+/** All processors that released images are for. */
 export const ARCHITECTURES = Object.keys(BASES) as readonly Architecture[];
 
 /**
- * Builds both by the Dockerfile of a folder, whose `dist/` has the programs.
+ * Builds both images by the Dockerfile of a folder, whose `dist/` has the programs.
  * @param architecture may differ from this machine's. The Dockerfile only copies, so nothing made for it runs here.
  */
 export async function buildImages(
@@ -121,7 +121,7 @@ export async function missingImages(images: AppImages): Promise<string[]> {
   return names.filter((_name, index) => ids[index] === '');
 }
 
-/** They are never pulled: on Docker Hub these names are not ours. */
+/** Throws unless the engine has the release's images. They are never pulled: on Docker Hub these names are not ours. */
 async function requireReleaseImages(): Promise<void> {
   const missing = await missingImages(APP_IMAGES);
   if (missing.length === 0) return;

@@ -26,7 +26,7 @@ import { keptTries, readTries, secondTriesIn, type SecondTry } from './testing/j
 
 interface Outcome {
   readonly results: readonly TestResult[];
-  /** Of all runs on a candidate. */
+  /** The files that have passed, but not at once, over all runs on a candidate. */
   readonly secondTries?: readonly SecondTry[];
 }
 

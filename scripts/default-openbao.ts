@@ -11,7 +11,7 @@ import { succeeds } from './run.ts';
 const { openbao, nextOpenbao } = CURRENT_OPENBAO;
 
 async function isAvailable(): Promise<boolean> {
-  // There, a registry that fails once must fail the job, and not select an older version.
+  // In GitHub Actions, a registry that fails once must fail the job, and not select an older version.
   if (process.env.GITHUB_ACTIONS === 'true') return true;
   const isLoaded = (await findEngine()) !== undefined && (await succeeds('docker', 'image', 'inspect', openbao));
   return isLoaded || isReachable(registryOf(openbao));

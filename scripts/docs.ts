@@ -53,7 +53,9 @@ const VALUES_FILE = (await readFile('chart/values.yaml', 'utf8')).replace(
 );
 const VALUES = readValues(VALUES_FILE);
 
-/** The template helpers, which contain it too: `helm upgrade --reuse-values` does not add new values. */
+/**
+ * The template helpers, with the default version of OpenBao too: `helm upgrade --reuse-values` does not add new values.
+ */
 const HELPERS = (await readFile('chart/templates/_helpers.tpl', 'utf8')).replace(
   /(?<=default ")[^"]*(?=" \.Values\.openbao\.defaultVersion)/,
   DEFAULT_OPENBAO_VERSION,

@@ -1,6 +1,6 @@
 import { ENDING } from './run.ts';
 
-/** A terminal that is closed sends the last one. */
+/** The signals that interrupt the work. A terminal that is closed sends SIGHUP. */
 const SIGNALS = [...ENDING, 'SIGHUP'] as const;
 
 /**

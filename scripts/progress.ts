@@ -7,7 +7,7 @@ export interface Screen {
   write(text: string): unknown;
 }
 
-/** Redraw interval on a terminal, and the interval of status lines in a log. */
+/** Milliseconds between two redraws on a terminal, and between two status lines in a log. */
 const EVERY = { terminal: 200, log: 30_000 };
 
 /**

@@ -20,11 +20,11 @@ export async function ensurePrometheus(): Promise<Prometheus> {
   if (await isInstalled()) return { prometheus: 'prometheus', promtool: 'promtool' };
   const prometheus = await fromPackage('prometheus');
   const beside = join(prometheus, '../promtool');
-  // Since Debian 13 it is a package of its own.
+  // Since Debian 13, promtool is a package of its own.
   return { prometheus, promtool: existsSync(beside) ? beside : await fromPackage('promtool') };
 }
 
-/** Whether {@link ensurePrometheus} has a way to get it. */
+/** Whether {@link ensurePrometheus} has a way to get Prometheus. */
 export async function isPrometheusAvailable(): Promise<boolean> {
   return (await isInstalled()) || succeeds('apt-get', '--version');
 }

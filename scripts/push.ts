@@ -11,7 +11,7 @@ import { step } from './progress.ts';
 import { succeeds } from './run.ts';
 import { script } from './script.ts';
 
-/** There is no default: the machine that builds says nothing about the nodes. */
+/** The processor that `PLATFORM` names. There is no default: the machine that builds says nothing about the nodes. */
 function chooseArchitecture(platform: string): Architecture {
   const architecture = ARCHITECTURES.find((each) => platform === `linux-${each}`);
   if (architecture !== undefined) return architecture;
@@ -44,9 +44,9 @@ async function buildAndPush(registry: string, architecture: Architecture, signal
   return tag;
 }
 
-/** It also upgrades an installation, which keeps its other values. */
+/** The command that installs the pushed images. It also upgrades an installation, which keeps its other values. */
 function helmCommand(registry: string, tag: string): string {
-  // A digest among those values would take precedence over the tag.
+  // A digest among the kept values would take precedence over the tag.
   const set = (value: string, name: string): string =>
     `--set ${value}.repository=${registry}/${name},${value}.tag=${tag},${value}.digest=`;
   return [

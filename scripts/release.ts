@@ -103,7 +103,10 @@ function notPublished(cause: unknown): never {
   );
 }
 
-/** The chart is pushed last, so if it exists, the release is complete and may already be installed. */
+/**
+ * Throws if the registry has the chart of this version. The chart is pushed last, so if it exists, the release is
+ * complete and may already be installed.
+ */
 async function requireNewRelease(registry: string): Promise<void> {
   const chart = `${registry}/charts/openbao-operator:${version}`;
   const digest = await run(await ensureTool('crane'), ['digest', chart]).catch((cause: unknown) => {

@@ -47,7 +47,10 @@ async function brokenPrograms(job: keyof typeof JOBS): Promise<string[]> {
   return broken;
 }
 
-/** The module is loaded late, since it throws for a tag that is no version. */
+/**
+ * The problem with the chosen versions of OpenBao, if there is one. `versions.ts` is loaded late, since it throws for a
+ * tag that is no version.
+ */
 function versionProblems(): Promise<string[]> {
   return import('../emulators/versions.ts')
     .then(({ requireNewerVersion }) => requireNewerVersion())

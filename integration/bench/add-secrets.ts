@@ -9,7 +9,7 @@ import { rewriteBackup } from '../../src/sandbox/rewrite-backup.ts';
 import { unpackBackup } from '../../src/sandbox/unpack-backup.ts';
 import { addSecrets, type ManySecrets } from '../servers/many-secrets.ts';
 
-/** Its only argument, as JSON. */
+/** The only argument of this program, as JSON. */
 export interface Filling {
   readonly address: string;
   readonly ca: string;

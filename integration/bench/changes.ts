@@ -57,7 +57,7 @@ async function backUp(executor: Executor, secrets: ManySecrets, setup: Setup): P
   }
 }
 
-/** A measured run discards its output, so this one shows that the result is right. */
+/** Runs `changes` once more and checks its result, since a measured run discards its output. */
 async function checkChanges({ path: program }: Executor, path: string, env: Record<string, string>): Promise<void> {
   const output = await run(process.execPath, [program, 'changes', path, '--output=json', '--quiet'], {
     env,

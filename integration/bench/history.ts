@@ -9,8 +9,9 @@ import { type Bench, createSetup, type Executor, measureExecutor } from './setup
 import { realSource } from './sources.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 
-/** The largest is a year of hourly backups. */
+/** The numbers of stored backups to measure with. The largest is a year of hourly backups. */
 const COUNTS = [10, 876, 8_760];
+/** An hour in milliseconds. */
 const HOUR = 3_600_000;
 /** Backups that are seeded at the same time. */
 const CONCURRENCY = 8;
@@ -64,6 +65,7 @@ async function seederOf({ client }: MinioServer, Bucket: string): Promise<(count
   };
   const snapshot = await read(objectKey(original));
   const manifest = JSON.parse((await read(manifestKey(objectKey(original)))).toString()) as object;
+  /** Adds a backup that is `age` hours older than the original. */
   const add = async (age: number): Promise<void> => {
     const time = new Date(original.time.getTime() - age * HOUR);
     const key = objectKey({ ...original, time });

@@ -66,7 +66,7 @@ function readOfProcess(pid: string, file: string): string {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'latin1');
   } catch {
-    // It has just ended.
+    // The process has just ended.
     return '';
   }
 }

@@ -24,13 +24,13 @@ interface TimedRun {
   readonly seconds: number;
   /** From the request for the last fresh snapshot until the cluster serves. */
   readonly finalSeconds: number;
-  /** Of the executor, without its sandbox. */
+  /** The peak memory of the executor, without its sandbox. */
   readonly peakBytes: number;
 }
 
 /** A run mostly waits, so this many servers share the runs beside a writer. */
 const SERVERS = 4;
-/** The pauses of a writer are exponentially distributed, so no moment is safer than another. */
+/** The mean pause of a writer. Pauses are exponentially distributed, so no moment is safer than another. */
 const MEAN_PAUSE_MS = 400;
 
 /** Runs the rows that are selected. */
@@ -57,6 +57,7 @@ async function timed({ executors }: Bench, env: NodeJS.ProcessEnv, ...args: read
   return { report, seconds, finalSeconds: (times.serving - times.fresh) / 1_000, peakBytes };
 }
 
+/** The length of a run's window, in milliseconds. */
 const windowOf = ({ report: { partial } }: TimedRun): number =>
   Date.parse(partial?.window?.until ?? '') - Date.parse(partial?.window?.from ?? '');
 

@@ -31,7 +31,7 @@ const CONTENTS: Readonly<Record<string, ManySecrets>> = {
 
 /** Secrets that differ between the two backups. */
 const CHANGED = 10;
-/** The rows that the others are compared with. The first always runs. */
+/** The rows that the others are compared with. `VERIFY` always runs. */
 const [VERIFY, PLAIN_RESTORE] = ['verify', 'bao restore'];
 const SANDBOX = 'sandbox';
 const ROUNDS = { fast: 5, slow: 1 };
@@ -43,9 +43,9 @@ interface Pair {
   /** Object keys. */
   readonly older: string;
   readonly newer: string;
-  /** Size of the newer one. */
+  /** Size of the newer backup. */
   readonly bytes: number;
-  /** For an executor that opens them. */
+  /** The variables for an executor that opens both backups. */
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -137,7 +137,7 @@ async function recoverOne(executor: Executor, command: string, { secrets, setup,
   return usage;
 }
 
-/** A measured run discards its output, so this one shows that the comparison is right. */
+/** Runs `compare` once more and checks its result, since a measured run discards its output. */
 async function checkComparison({ path }: Executor, { secrets, older, newer, env }: Pair): Promise<void> {
   const output = await run(process.execPath, [path, 'compare', older, newer, '--output=json'], {
     env,
@@ -158,7 +158,7 @@ async function keep({ setup, older, newer }: Pair, { client }: MinioServer, fold
   }
 }
 
-/** Of the median times; empty if the other row did not run. */
+/** The ratio of the median times of two rows; empty if the other row did not run. */
 function ratio(usages: readonly Usage[], other: readonly Usage[] | undefined): string {
   return other === undefined ? '' : (median(usages, 'seconds') / median(other, 'seconds')).toFixed(2);
 }

@@ -35,9 +35,9 @@ export interface Setup {
   readonly source: Source;
   readonly store: StoreServer;
   readonly bucket: string;
-  /** For temporary files. Its folder `store` has the store's credentials. */
+  /** A folder for temporary files. Its folder `store` has the store's credentials. */
   readonly folder: string;
-  /** For the executor and `bao`. */
+  /** The variables for the executor and `bao`. */
   readonly env: Readonly<Record<string, string> & { BAO_CACERT: string }>;
 }
 

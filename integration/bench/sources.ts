@@ -23,9 +23,9 @@ export const CANARY = { name: 'canary', value: 'original' } as const;
 
 /** Bytes of an entry, as real servers have them on average. */
 const ENTRY_BYTES = 750;
-/** Bytes of a value that makes such an entry in KV version 1, with its key and its encryption. */
+/** Bytes of a value that makes an entry of {@link ENTRY_BYTES} in KV version 1, with its key and its encryption. */
 const VALUE_BYTES = 635;
-/** Milliseconds in which a server has to load them. */
+/** Milliseconds in which a server has to load the added secrets. */
 const LOAD_TIMEOUT_MS = 300_000;
 /** How many of the added secrets a server has to read back. */
 const SAMPLE_SIZE = 100;
@@ -35,7 +35,7 @@ export function secretsOfSize(bytes: number): ManySecrets {
   return { engine: 1, mount: 'secret/', count: Math.round(bytes / ENTRY_BYTES), valueBytes: VALUE_BYTES };
 }
 
-/** Secrets with such values in a KV engine of version 2. */
+/** Secrets with values of about {@link VALUE_BYTES} in a KV engine of version 2. */
 export function versionedSecrets(count: number): ManySecrets {
   return { engine: 2, mount: 'versioned/', count, valueBytes: VALUE_BYTES };
 }

@@ -10,7 +10,7 @@ export const CLUSTER = 'tested';
 
 /** What may differ from run to run. */
 export interface HarnessOptions extends Pick<RunOptions, 'program' | 'typed'> {
-  /** In place of the cluster's own addresses: those of a proxy. */
+  /** Addresses in place of the cluster's own: those of a proxy. */
   readonly addresses?: readonly string[];
   readonly target?: Partial<TargetInput>;
   readonly credentials?: Readonly<Record<string, string>>;
@@ -82,12 +82,12 @@ export class ExecutorHarness {
     }
   }
 
-  /** The keys of those objects. */
+  /** The keys of all objects in the bucket. */
   async keys(): Promise<string[]> {
     return (await this.objects()).map(({ key }) => key);
   }
 
-  /** The keys of the snapshots among those objects. */
+  /** The keys of the snapshots in the bucket. */
   async snapshotKeys(): Promise<string[]> {
     return (await this.keys()).filter((key) => key.endsWith('.snap'));
   }

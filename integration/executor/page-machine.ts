@@ -25,7 +25,7 @@ const [PREPARATION = ''] = scriptsUnder(PREPARATION_SECTION);
 
 /** The heading of the blocks that end each restore. */
 export const LOGINS_SECTION = 'Prove both logins';
-/** Those blocks: the login of an administrator, and a run of the service. */
+/** The blocks under {@link LOGINS_SECTION}: the login of an administrator, and a run of the service. */
 export const LOGIN_PROOFS = scriptsUnder(LOGINS_SECTION);
 
 const STORE_PORT = 9000;
@@ -39,7 +39,7 @@ export type Values = Readonly<Record<string, string>>;
 
 const CONSENT: Values = { 'Type yes': 'yes', 'Type "restore"': 'restore' };
 
-/** See the top of this file. */
+/** A container with `backup-executor` and a stand-in for `systemctl`, for the commands of docs/servers. */
 export class PageMachine implements AsyncDisposable {
   readonly container: ExecutorContainer;
   readonly #folder: string;
@@ -49,7 +49,7 @@ export class PageMachine implements AsyncDisposable {
     this.#folder = folder;
   }
 
-  /** @param folder one of this machine, which it shares */
+  /** @param folder a folder of this machine, which the container shares */
   static async start(folder: string, program: ServerProgram = 'bao'): Promise<PageMachine> {
     const machine = new PageMachine(await ExecutorContainer.startWith(program, folder), folder);
     await machine.write('/usr/local/bin/backup-executor', `#!/bin/sh\nexec ${pinnedNode()} ${EXECUTOR} "$@"\n`);

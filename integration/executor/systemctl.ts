@@ -30,7 +30,7 @@ const starts = readdirSync(FOLDER)
   .filter((unit) => unit.endsWith('.service'))
   .map((service) => `'start ${service}') env -i PATH=/usr/local/bin:/usr/bin sh -ac '${scriptOf(service)}' ;;`);
 
-/** The script. The output of a service goes to the file `journal`. */
+/** The script that stands in for `systemctl`. The output of a service goes to the file `journal`. */
 export const SYSTEMCTL = `#!/bin/sh
 case "$*" in
   ${starts.join('\n  ')}

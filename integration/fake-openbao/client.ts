@@ -33,8 +33,8 @@ export class Client {
   readonly tokens: string[] = [];
   readonly snapshots: { readonly archive: Buffer; readonly index: number }[] = [];
   /**
-   * In the order of initialization. The administrator's token is older than each snapshot, so it is valid after a
-   * restore.
+   * The ID and the administrator's token of each cluster, in the order of initialization. The token is older than each
+   * snapshot, so it is valid after a restore.
    */
   readonly #clusters: { readonly id: unknown; readonly token: string }[] = [];
 
@@ -94,7 +94,7 @@ export class Client {
     return this.servers.send(at, { ...request, token: (await this.health(at)).token });
   }
 
-  /** False if a minute passes first. */
+  /** Waits until a server is active, or until it is not. Returns false if a minute passes first. */
   async #until(at: Name, isActive: boolean): Promise<boolean> {
     for (let waited = 0; waited < 60_000; waited += 100) {
       if (((await this.health(at)).status === 200) === isActive) return true;
@@ -151,8 +151,8 @@ export class Client {
   }
 
   /**
-   * Logs in first, as the executor does: whether a standby has applied anything since its start must not depend on
-   * chance.
+   * Takes a snapshot. It logs in first, as the executor does: whether a standby has applied anything since its start
+   * must not depend on chance.
    */
   async #snapshot(at: Name): Promise<Outcome> {
     await this.#logIn(at, 'jwt', true);

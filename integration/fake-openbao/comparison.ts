@@ -16,7 +16,7 @@ export type ActionGroup = readonly Action[];
 export interface Replay {
   readonly servers: FakeServers;
   readonly client: Client;
-  /** Those of the last step. */
+  /** The outcomes of the last step. */
   readonly outcomes: readonly Outcome[];
   readonly facts: Facts;
   /**
@@ -43,7 +43,7 @@ const TOLERANCE = 2;
 const OLDER_ENTRIES = isOlder(VERSIONS.openbao, '2.6.0') ? 3 : 0;
 /** Milliseconds that real servers get to arrive at the facts of the fake. */
 const TIMEOUT_MS = 40_000;
-/** Milliseconds between two looks at them. */
+/** Milliseconds between two looks at the real servers. */
 const POLL_MS = 250;
 /**
  * Milliseconds for which a real server has to stay sealed, or without a leader, since each one that starts passes
@@ -105,7 +105,10 @@ export class Comparison {
     await this.#real[Symbol.asyncDispose]();
   }
 
-  /** Chance decides real elections, so the fake replays the history with each leader that is seen as its favorite. */
+  /**
+   * Waits until the real servers show the facts of the fake. Chance decides real elections, so the fake replays the
+   * history with each leader that is seen as its favorite.
+   */
   async #untilEqual(step: ActionGroup): Promise<void> {
     const replays = new Map<Name | undefined, Replay>();
     const begun = performance.now();
@@ -128,7 +131,10 @@ export class Comparison {
     }
   }
 
-  /** The states come first, since they take one request for each server. */
+  /**
+   * Describes the first difference between the real servers and the fake, if there is one. The states come first, since
+   * they take one request for each server.
+   */
   async #differenceTo(fake: Replay, states: States): Promise<string | undefined> {
     const other = NAMES.find((name) => states[name] !== fake.facts[name].state);
     if (other !== undefined) return sideBySide(`the state of ${other}`, states[other], fake.facts[other].state);
@@ -141,15 +147,18 @@ export class Comparison {
     return name && sideBySide(name, facts[name], fake.facts[name]);
   }
 
-  /** Each server that follows in the fake has to reach the index of its real leader, and to forward requests to it. */
+  /**
+   * Describes the first server that follows in the fake, but has not reached the index of its real leader or does not
+   * forward requests to it.
+   */
   async #lagOfFollowers({ servers, unpredictable }: Replay): Promise<string | undefined> {
     for (const name of MEMBERS) {
       const { leader, replica, isLeader } = servers.at(name) ?? {};
       if (leader === undefined || replica === undefined || isLeader) continue;
       const needed = await this.#client.index(leader.settings.host as Name);
-      // One that lacks an encryption key shows no index once it has caught up.
+      // A follower that lacks an encryption key shows no index once it has caught up.
       if ((await this.#client.index(name)) < needed) return `${name} follows only in the fake`;
-      // After a restore, it takes a real one some seconds to connect again.
+      // After a restore, it takes a real follower some seconds to connect again.
       const { status } = await this.#real.send(name, { method: 'GET', path: 'secret/a', token: 's.unknown' });
       if (status !== 403 && !unpredictable.includes(name)) return `${name} does not forward: status ${status}`;
     }
@@ -196,6 +205,7 @@ async function replay(history: readonly Played[]): Promise<Replay> {
   return { servers, client, outcomes, unpredictable, facts: await readFacts(client) };
 }
 
+/** Milliseconds for which the real servers have to keep showing the facts of the fake after a step. */
 function timeToStay(step: ActionGroup, { servers, facts }: Replay): number {
   const times = step.map((action) => {
     if (action.type !== 'start') return 0;

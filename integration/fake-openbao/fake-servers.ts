@@ -17,7 +17,7 @@ export class FakeServers implements Servers {
   readonly #disks = new Map<Name, Disk>();
   readonly #copies = new Map<Name, Disk>();
 
-  /** Undefined while it is stopped. */
+  /** The server of a name; undefined while it is stopped. */
   at(name: Name): Server | undefined {
     return this.#openbao.raft.at(name);
   }

@@ -33,7 +33,7 @@ interface Kind {
   readonly weight: number;
   /** About how long real servers take for it. */
   readonly seconds: number;
-  /** Empty if the situation does not allow it. */
+  /** Returns the actions of the step; none if the situation does not allow it. */
   readonly plan: (situation: Situation) => ActionGroup;
 }
 

@@ -6,7 +6,7 @@ import { selfInit, testTrust } from '../servers/openbao-config.ts';
 export const MEMBERS = ['node-0', 'node-1', 'node-2'] as const;
 /** The server of a second cluster. */
 export const OTHER = 'other';
-/** Each is a Raft ID and a host. */
+/** The names of all servers. Each is a Raft ID and a host. */
 export const NAMES = [...MEMBERS, OTHER] as const;
 /** The name of a server. */
 export type Name = (typeof NAMES)[number];
@@ -31,7 +31,7 @@ export interface Servers {
   /** Ends a server, by SIGTERM if `isOrderly`. */
   stop(name: Name, isOrderly: boolean): Promise<void>;
   changeDisk(name: Name, change: DiskChange): Promise<void>;
-  /** The status is 0 if the server does not respond. */
+  /** Sends a request to a server. The status is 0 if the server does not respond. */
   send(name: Name, request: Request): Promise<Response>;
   /** Lets milliseconds pass. */
   pass(milliseconds: number): Promise<void>;

@@ -27,7 +27,7 @@ export interface SeenRequest {
 
 /** What goes wrong, and with which requests. */
 export interface Fault {
-  /** All requests unless given. */
+  /** Selects the requests that it hits; all requests unless given. */
   readonly when?: (request: SeenRequest) => boolean;
   /** How many requests it hits; all of them unless given. */
   readonly times?: number;
@@ -37,7 +37,7 @@ export interface Fault {
   readonly request?: BodyFault;
   /** Happens to the server's response. */
   readonly response?: BodyFault;
-  /** Replace those of the server's response. Names are in lower case. */
+  /** Headers that replace those of the server's response. Names are in lower case. */
   readonly responseHeaders?: http.IncomingHttpHeaders;
   /** Is sent instead of the response of the server, which never sees the request. */
   readonly respondWith?: {
@@ -77,12 +77,12 @@ export class FaultProxy implements AsyncDisposable {
     return proxy;
   }
 
-  /** To be used instead of the server's address. */
+  /** The proxy's address, to be used instead of the server's. */
   get address(): string {
     return this.#server?.address ?? '';
   }
 
-  /** From now on, until {@link heal}. Where several faults fit a request, the first one happens. */
+  /** Applies a fault from now on, until {@link heal}. Where several faults fit a request, the first one happens. */
   inject(fault: Fault): void {
     this.#faults.push({ fault, left: fault.times ?? Infinity });
   }
@@ -96,7 +96,10 @@ export class FaultProxy implements AsyncDisposable {
     await this.#server?.[Symbol.asyncDispose]();
   }
 
-  /** Never rejects: whatever breaks ends the client's connection, which is all that a client can see of it. */
+  /**
+   * Handles one request, and never rejects: whatever breaks ends the client's connection, which is all that a client
+   * can see of it.
+   */
   async #serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const seen = this.#record(request);
     const gone = new AbortController();
@@ -185,7 +188,7 @@ async function giveBack(
   // Goes off with the first bytes of the body: a fault before them loses the whole response.
   response.statusCode = upstream.statusCode ?? 502;
   for (const [name, value] of Object.entries(upstream.headers)) {
-    // That connection is for one request; the client keeps its own.
+    // The connection to the server is for one request; the client keeps its own.
     if (value !== undefined && name !== 'connection') response.setHeader(name, value);
   }
   const count = (bytes: number): number => (seen.received += bytes);

@@ -15,7 +15,7 @@ export interface Series {
   readonly values: readonly (readonly [time: number, value: string])[];
 }
 
-/** A span of time, in seconds since 1970, and the distance between two values. */
+/** A span of time, in seconds since 1970, and the seconds between two values. */
 export interface Span {
   readonly start: number;
   readonly end: number;

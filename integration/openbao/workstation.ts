@@ -37,7 +37,7 @@ type Response = Record<'auth' | 'data' | 'wrap_info', Record<string, string>>;
  * agent, a gateway, a proxy, and a Vault. They are processes, since clients need their sockets and files.
  */
 export class Workstation implements AsyncDisposable {
-  /** By the name of a listener. */
+  /** Addresses, by the name of a listener. */
   readonly at: Record<string, string> = {};
   readonly #folder: string;
   readonly #resources = new AsyncDisposableStack();

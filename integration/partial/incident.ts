@@ -45,7 +45,7 @@ const SET_UP_NAMESPACE = `
   TEAM_TOKEN=$(bao token create -namespace=team -orphan -policy=default -field=token)`;
 const KEPT = ['CIPHER', 'ISSUER', 'SSH_CA', 'ENTITY', 'SECRET_ID', 'ROBOT', 'REVOKED', 'TEAM_TOKEN'];
 
-/** Each is a script that succeeds. */
+/** Scripts that have to succeed, by what they show. */
 const CHECKS = {
   'an old KV version reads': 'bao kv get -version=1 -field=value kv/app | grep first',
   'old ciphertext decrypts': 'bao write transit/decrypt/app ciphertext=$CIPHER | grep a2VwdA==',

@@ -21,7 +21,7 @@ export interface Site extends AsyncDisposable {
   readonly execute: (...args: readonly string[]) => Promise<CommandResult>;
   /** As `execute`, with a script at one moment: see `interrupt.ts`. */
   readonly interrupted: (when: string, script: string, ...args: readonly string[]) => Promise<CommandResult>;
-  /** Returns the key. */
+  /** Makes a backup, and returns its key. */
   readonly backUp: () => Promise<string>;
 }
 

@@ -11,20 +11,20 @@ import { pathOf } from '../../src/reader/testing/reading.ts';
 const RESULTS = 'test-results/reader.jsonl';
 
 /**
- * The reader lacks these fields. Three describe the running program of a mount, and the last is Vault's record of who
- * wrote a secret.
+ * Fields that the reader lacks. `last_updated_by` is Vault's record of who wrote a secret, and the others describe the
+ * running program of a mount.
  */
 const NOT_READ = ['deprecation_status', 'running_plugin_version', 'running_sha256', 'last_updated_by'];
 /** Only some versions have these fields, and a snapshot does not show which. So `false` equals their absence. */
 const ONLY_IF_SET = ['case_sensitive_alias'];
 /** Fields whose keys are the user's. Their order counts, since the product compares them as text. */
 const ORDERED = ['data', 'custom_metadata'];
-/** More differences than these have the same cause. */
+/** How many differences a failure shows. Further ones have the same cause. */
 const SHOWN = 8;
 
 /** The cases of one server. */
 export class Agreement {
-  /** By the names of the methods and functions. */
+  /** The number of cases, by the names of the methods and functions. */
   readonly #cases: Record<string, number> = {};
   #differences: string[] = [];
 

@@ -32,7 +32,7 @@ export function asTheApiShows(backup: OpenedBackup, server: ServerHealth): Opene
   };
 }
 
-/** The reader has OpenBao's own fields for Vault too, with their defaults. */
+/** For Vault, removes OpenBao's own fields where they have their defaults: the reader has them for Vault too. */
 function withFieldsOf<T extends object>({ product }: ServerHealth, stored: T): T {
   if (product === 'openbao') return stored;
   const defaults: Record<string, unknown> = { metadata_cas_required: false, current_metadata_version: 0 };
@@ -44,8 +44,8 @@ function inWholeSeconds(metadata: Metadata): Metadata {
 }
 
 /**
- * KV 2 stores the digits that were written, but returns each number as a float. Go and JavaScript print those alike,
- * but for -0.
+ * Rounds the numbers of a secret to floats. KV 2 stores the digits that were written, but returns each number as a
+ * float. Go and JavaScript print those alike, but for -0.
  */
 function withFloats(values: Values): Values {
   const keepSign = (_key: string, value: unknown): unknown => (Object.is(value, -0) ? parseExactJson('-0') : value);

@@ -5,9 +5,9 @@ import { forEachConcurrently } from '../../src/base/concurrently.ts';
 
 /** All that a server lists. */
 export interface Inventory {
-  /** Those that are open, with the root namespace. */
+  /** The namespaces that are open, with the root namespace. */
   readonly namespaces: string[];
-  /** With those that are whole engines. */
+  /** The folders of all KV engines, with the top folder of each. */
   readonly folders: SecretLocation[];
   readonly secrets: { readonly secret: SecretLocation; readonly metadata: Metadata | undefined }[];
 }

@@ -26,7 +26,7 @@ export class KvEngine {
     this.#version = version;
   }
 
-  /** KV 2 refuses requests until it has set up or upgraded its storage. */
+  /** Waits until the engine takes requests. KV 2 refuses them until it has set up or upgraded its storage. */
   async untilReady(): Promise<void> {
     if (this.#version === 1) return;
     await until(`${this.path} is ready`, () => this.#server.request('GET', `${this.path}/config`));
@@ -55,7 +55,7 @@ export class KvEngine {
     this.#versions.delete(name);
   }
 
-  /** Makes so many random changes, to new secrets and to those of earlier calls. */
+  /** Makes `count` random changes, to new secrets and to those of earlier calls. */
   async change(count: number): Promise<void> {
     const random = this.#random;
     for (let done = 0; done < count; done++) {

@@ -26,7 +26,10 @@ const { signal } = new AbortController();
 const STATIC_KEY = '5e'.repeat(32);
 const SHARES = { secret_shares: 5, secret_threshold: 3 };
 
-/** OpenBao takes audit devices from its configuration, and stores them with another mark than those from the API. */
+/**
+ * Settings that declare an audit device, and let the API create others. OpenBao stores the devices from its
+ * configuration with another mark than those from the API.
+ */
 const AUDIT = {
   unsafe_allow_api_audit_creation: true,
   audit: [{ file: { declared: { description: 'from the file', options: { file_path: 'discard' } } } }],

@@ -34,9 +34,9 @@ const passwordPolicy = (length: number): string =>
 export class UntidyServer {
   readonly #server: OracleServer;
   readonly #random: Random;
-  /** Those that can be written to. */
+  /** The engines that can be written to. */
   readonly #engines = new Set<KvEngine>();
-  /** Vault has namespaces only in its Enterprise edition. */
+  /** Whether the server is OpenBao. Vault has namespaces only in its Enterprise edition. */
   readonly #isOpenBao: boolean;
 
   constructor(server: OracleServer, random: Random) {

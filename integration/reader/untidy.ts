@@ -25,10 +25,13 @@ const CHARACTERS = [
 
 const KEYS = ['password', 'Password', '', ' ', '10', '9', 'data', 'keys', 'ttl', 'lease', 'constructor'];
 
-/** Go writes each of these in another way than it is given. */
+/** Durations that Go writes in another way than they are given. */
 const DURATIONS = ['90m', '3601s', '720h', '100000h'];
 
-/** Keeps folders below the 1,024 bytes from which the reader leaves KV 2 to a sandbox. */
+/**
+ * The longest name that another is derived from. It keeps folders below the 1,024 bytes from which the reader leaves KV
+ * 2 to a sandbox.
+ */
 const MAX_PARENT_LENGTH = 300;
 
 /** A name of a secret. It may be below one of the others, the folder of one, or begin like one. */

@@ -123,7 +123,7 @@ export class PkiEngine {
     return issued;
   }
 
-  /** A root, the role `any`, and so many revoked certificates. */
+  /** Makes a root, the role `any`, and `revocations` revoked certificates. */
   async fillSimply(revocations: number): Promise<Issued> {
     const root = await this.root('root');
     await this.write('roles/any', { allow_any_name: true, key_type: 'ec' });
@@ -223,7 +223,9 @@ export class PkiEngine {
     return openssl('verify -crl_download -crl_check -CAfile root leaf', { leaf, root });
   }
 
-  /** One that the issuer `root` has signed. With `exported`, the engine gets only the certificate. */
+  /**
+   * Makes an intermediate CA that the issuer `root` has signed. With `exported`, the engine gets only the certificate.
+   */
   async intermediate(name: string, key: 'internal' | 'exported', settings: object = {}): Promise<Issued> {
     const request = { common_name: name, key_type: 'ed25519', key_name: name };
     const { csr } = await this.write<{ csr: string }>(`intermediate/generate/${key}`, request);
@@ -265,7 +267,7 @@ export class PkiEngine {
   }
 }
 
-/** What it prints, whatever its exit code. */
+/** Runs `openssl` in a folder with these files, and returns what it prints, whatever its exit code. */
 async function openssl(line: string, files: Readonly<Record<string, string>>): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), 'openssl-'));
   try {

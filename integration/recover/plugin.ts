@@ -28,7 +28,7 @@ export interface PluginResult {
   readonly report?: RecoveryEnd['report'];
 }
 
-/** See the top of this file. */
+/** Runs the code of `kubectl openbao recover` against a real server, without Kubernetes. */
 export async function runPlugin(
   { address, token }: { readonly address: string; readonly token: string },
   source: ClusterBackups,

@@ -37,11 +37,11 @@ export interface Programs {
   readonly plugin: (path: string, run: PluginRun & { readonly token?: string }) => Promise<PluginResult>;
   /** The folder of the store. */
   readonly bucket: string;
-  /** That of the first backup. */
+  /** The key of the first backup. */
   readonly key: string;
 }
 
-/** See {@link Helpers}. */
+/** The {@link Helpers} for a server. */
 export function helpersFor(server: () => OracleServer): Helpers {
   const put = (path: string, v: string) => server().write(path, { data: { v } });
   const read = (path: string) => server().request<Record<string, unknown> | undefined>('GET', path);

@@ -20,7 +20,7 @@ export interface SealedServers {
   readonly envFor: (harness: ExecutorHarness) => Promise<Record<string, string>>;
 }
 
-/** Starts them for all tests of a file. */
+/** Starts the {@link SealedServers} for all tests of a file. */
 export function sealedServers(): SealedServers {
   const folder = shared(() => Folder.start());
   const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));

@@ -28,7 +28,7 @@ export interface Made {
 
 /** One transit engine, used with the root token. */
 export class TransitEngine {
-  /** By the names of the keys. */
+  /** What each key has made, by its name. */
   readonly made = new Map<string, Made[]>();
   readonly #server: OracleServer;
   readonly #path: string;

@@ -48,7 +48,7 @@ export class ExecutorContainer implements AsyncDisposable {
   }
 
   /**
-   * Starts one with `/openbao/bao`.
+   * Starts a container with `/openbao/bao`.
    * @param folders of this machine that it sees under their own paths
    */
   static start(...folders: readonly string[]): Promise<ExecutorContainer> {

@@ -42,8 +42,8 @@ export class OwnServer implements AsyncDisposable {
   }
 
   /**
-   * Starts and initializes one, with a KV engine of version 1 at `secret/`.
-   * @param folder one that the machine sees
+   * Starts and initializes a server, with a KV engine of version 1 at `secret/`.
+   * @param folder a folder that the machine sees
    */
   static async start(machine: ExecutorContainer, folder: string, options: OwnServerOptions): Promise<OwnServer> {
     const server = await OwnServer.startEmpty(machine, folder, options);
@@ -62,7 +62,7 @@ export class OwnServer implements AsyncDisposable {
     return server;
   }
 
-  /** Starts one that is not initialized. */
+  /** Starts a server that is not initialized. */
   static async startEmpty(machine: ExecutorContainer, folder: string, options: OwnServerOptions): Promise<OwnServer> {
     const server = new OwnServer(machine, folder, options);
     await server.restart();

@@ -23,6 +23,7 @@ export interface HttpResponse {
   readonly body: Buffer;
 }
 
+/** The options of the shared connections. `timeout` is in milliseconds. */
 const POOL = { keepAlive: true, timeout: 10_000 };
 const AGENTS = { http: new http.Agent(POOL), https: new https.Agent(POOL) };
 

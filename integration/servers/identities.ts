@@ -3,9 +3,9 @@ import { type JWTPayload, SignJWT } from 'jose';
 
 /** Signs tokens as the API server of a Kubernetes cluster does for its ServiceAccounts. */
 export class TokenIssuer {
-  /** PEM, for servers that are given the key itself. */
+  /** The public key as PEM, for servers that are given the key itself. */
   readonly publicKey: string;
-  /** For servers that fetch it. */
+  /** The public key as a JWK, for servers that fetch it. */
   readonly jwk: JsonWebKey & { readonly kid: string };
   readonly #key: KeyObject;
 

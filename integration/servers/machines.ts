@@ -28,7 +28,7 @@ export class Machines implements AsyncDisposable {
     this.#resources = resources;
   }
 
-  /** Initializes the first, and unseals all. */
+  /** Starts the nodes, initializes the first, and unseals all. */
   static async start(count: 1 | 3): Promise<Machines> {
     await using resources = new AsyncDisposableStack();
     const network = count > 1 ? resources.use(await new Network().start()) : undefined;
@@ -51,7 +51,7 @@ export class Machines implements AsyncDisposable {
     return machines;
   }
 
-  /** The first takes the lead; the others join it and are its standbys. */
+  /** Unseals all nodes. The first takes the lead; the others join it and are its standbys. */
   async unsealAll(key = this.key): Promise<void> {
     for (const node of this.nodes) {
       await until(`${node.name} is sealed`, async () => (await node.state()) === 'sealed');

@@ -6,7 +6,7 @@ import { until } from './until.ts';
 /** `sys/health` of a node, in a word. */
 export type NodeState = 'active' | 'standby' | 'sealed' | 'uninitialized' | 'down';
 
-/** The words for its statuses. */
+/** The state of a node, by the HTTP status of `sys/health`. */
 export const STATES: Readonly<Record<number, NodeState>> = {
   200: 'active',
   429: 'standby',
@@ -36,7 +36,7 @@ export interface Peer {
 
 /** How an {@link OpenBaoClient} reaches its cluster. */
 export interface OpenBaoAccess {
-  /** Of each node, without a slash at the end. */
+  /** The address of each node, without a slash at the end. */
   readonly addresses: readonly string[];
   /** The authority to trust, as PEM; undefined without TLS. */
   readonly ca: string | undefined;

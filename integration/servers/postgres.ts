@@ -3,7 +3,7 @@ import { IMAGES } from '../../emulators/images.ts';
 import { container } from './container.ts';
 
 const PORT = 5432;
-/** Of the user `postgres`, who may do everything. */
+/** The password of the user `postgres`, who may do everything. */
 const PASSWORD = 'test-root';
 
 /** A real PostgreSQL. */

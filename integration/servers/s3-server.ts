@@ -16,7 +16,7 @@ export class S3Server implements StoreServer {
   readonly name: string;
   readonly address: string;
   readonly credentials: Readonly<Record<string, string>>;
-  /** May do everything: to look at what the server really has. */
+  /** A client that may do everything, to look at what the server really has. */
   readonly client: S3Client;
   readonly #resource: AsyncDisposable;
 

@@ -11,7 +11,10 @@ export const neverAborted = new AbortController().signal;
 /** A key filter that accepts all keys. */
 export const anyKey = (): boolean => true;
 
-/** Opens a store as the executor does, from a user's input. */
+/**
+ * Opens a store as the executor does, from a user's input.
+ * @param timeout milliseconds without data after which a request fails
+ */
 export function openFor(
   target: TargetInput,
   credentials: Readonly<Record<string, string>>,
@@ -20,7 +23,10 @@ export function openFor(
   return openStore(parseTarget(target), { credentials, timeout });
 }
 
-/** {@link openFor} with as many retries, but short pauses between them: for faults that a test injects. */
+/**
+ * {@link openFor} with as many retries, but short pauses between them: for faults that a test injects.
+ * @param timeout milliseconds without data after which a request fails
+ */
 export function openWithFastRetries(
   target: TargetInput,
   credentials: Readonly<Record<string, string>>,

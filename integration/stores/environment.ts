@@ -15,7 +15,7 @@ export function freshEnvironment(): void {
   });
 }
 
-/** Of the test that is running. */
+/** The temporary folders of the test that is running. */
 const folders: string[] = [];
 
 /** Writes a file that is there until the test has ended, and gives its path. */

@@ -74,7 +74,10 @@ export const bucketsInMemory: NewTestBucket = (protection) => {
   });
 };
 
-/** MinIO's admin API takes S3's signature, so the SDK sends the request as if it wrote an object. */
+/**
+ * Sets the quota of a bucket. MinIO's admin API takes S3's signature, so the SDK sends the request as if it wrote an
+ * object.
+ */
 async function setQuota({ client }: MinioServer, bucket: string, bytes: number): Promise<void> {
   const Body = JSON.stringify({ quota: bytes, size: bytes, quotatype: 'hard' });
   const command = new PutObjectCommand({ Bucket: 'minio', Key: 'admin/v3/set-bucket-quota', Body });

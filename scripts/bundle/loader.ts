@@ -42,7 +42,9 @@ function readCache(file: string): Buffer | undefined {
   }
 }
 
-/** Some libraries try packages that are not bundled, and expect Node's error if these are missing. */
+/**
+ * Loads a package that is not bundled. Some libraries try such packages, and expect Node's error if these are missing.
+ */
 function requireOptional(name: string): unknown {
   return process.getBuiltinModule('node:module').createRequire(import.meta.url)(name);
 }

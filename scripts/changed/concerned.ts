@@ -6,11 +6,11 @@ export type Checks = Readonly<Record<string, readonly [string, ...string[]]>>;
 
 const SOURCE = /^src\/(?!.*\.test\.ts$)/;
 
-/** Jest follows only imports. These tests read a changed file, or run it as a program. */
+/** The tests that read a changed file, or run it as a program. Jest follows only imports. */
 const BEYOND_IMPORTS: readonly { readonly changed: RegExp; readonly tests: RegExp }[] = [
-  // They hold the manual, the workflows and the lists of promises and of slow files to the whole tree.
+  // These tests hold the manual, the workflows and the lists of promises and of slow files to the whole tree.
   { changed: /./, tests: /^scripts\/(docs\/|ci\/|conformance\/|testing\/selection\.)/ },
-  // They scan the source as text.
+  // These tests scan the source as text.
   { changed: SOURCE, tests: /^scripts\/(exported-names|import-cycles)\./ },
   // The cases run the programs as bundles, with the files that no unit test imports.
   { changed: SOURCE, tests: /^simulation\/tests\/cases\./ },
@@ -23,8 +23,8 @@ const BEYOND_IMPORTS: readonly { readonly changed: RegExp; readonly tests: RegEx
 ];
 
 /**
- * Types and generated files are checked as a whole. Lint and format take minutes that way, so they get the changed
- * files.
+ * The checks that a change needs. Types and generated files are checked as a whole. Lint and format take minutes that
+ * way, so they get the changed files.
  */
 export function checksFor({ present }: Changes): Checks {
   const filesFor = (settings: readonly string[], pattern: RegExp): string[] =>

@@ -15,7 +15,7 @@ export interface Row {
   readonly id: string;
   readonly says: string;
   readonly verdict: PromiseState;
-  /** Those that were run. */
+  /** Its tests that were run. */
   readonly tests: readonly TestResult[];
   /** Files with tests of it that were not run. */
   readonly missing: readonly string[];

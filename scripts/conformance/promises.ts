@@ -9,7 +9,7 @@ export type Promises = Readonly<Record<string, string>>;
 
 /** Ids at the beginning of a name, such as S3-1, SELF-5 and then a colon. */
 const IDS = /^((?:[A-Z][A-Z0-9]*-\d+, )*[A-Z][A-Z0-9]*-\d+): /;
-/** The same where a name begins in the source of a test. */
+/** Matches {@link IDS} where a name begins in the source of a test. */
 const IDS_IN_SOURCE = new RegExp(`['"\`]${IDS.source.slice(1)}`, 'g');
 
 /** Reads the list of promises. */

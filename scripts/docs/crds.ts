@@ -49,7 +49,10 @@ function compactYaml(value: object): string {
   return document.toString({ lineWidth: 0, indentSeq: false, flowCollectionPadding: false });
 }
 
-/** The version of OpenBao is the one default that an installation may choose. */
+/**
+ * Makes a CRD take its default version of OpenBao from the chart's values. That is the one default that an installation
+ * may choose.
+ */
 function chosenDefaults(text: string): string {
   const chosen = 'include "openbao-operator.defaultVersion" .';
   // Members report their version without a variant such as `-ubi`.

@@ -39,7 +39,10 @@ function causeOf({ alert, expr }: Alert): string {
     );
   return `label_replace(group by (namespace, name) (${chosen}), "type", "${alert}", "", "")`;
 }
-/** Conditions alone are not enough: those in a metrics file stay as they are when its timer stops. */
+/**
+ * The query for clusters whose backups need attention, by their conditions or by the cause of an alert. Conditions
+ * alone are not enough: those in a metrics file stay as they are when its timer stops.
+ */
 const ATTENTION =
   `${each(ALARMS, 'namespace, name, type, reason')} or on (namespace, ` +
   `name) (${alerts(BACKUP_GROUP).map(causeOf).join(' or ')})`;
@@ -210,7 +213,7 @@ export const PANELS: Readonly<Record<string, readonly Panel[]>> = {
   ],
 };
 
-/** Grafana's grid has 24 columns; three panels fill a row. */
+/** The columns of one panel. Grafana's grid has 24 columns; three panels fill a row. */
 const WIDTH = 8;
 const HEIGHT = { now: 4, overTime: 8 };
 

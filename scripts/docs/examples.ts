@@ -137,7 +137,7 @@ export interface AssignedExamples {
   left(): string[];
 }
 
-/** @param testFile the absolute path of the test that types them */
+/** @param testFile the absolute path of the test that types the examples */
 export function examplesFor(testFile: string): AssignedExamples {
   const path = relative(ROOT, testFile);
   const left = new Set(USER_PAGES.flatMap(examplesIn).filter(({ typedBy }) => typedBy === path));

@@ -28,7 +28,7 @@ export async function missingFor(planned: readonly Planned[], tools: readonly To
   return missing;
 }
 
-/** @throws with all of them, unless there is none */
+/** @throws with every sentence of `missing`, unless there is none */
 export function requireAll(missing: readonly string[]): void {
   if (missing.length === 0) return;
   throw new Error(['This machine lacks what is needed:', ...missing].join('\n- '));
@@ -42,7 +42,9 @@ function unavailable({ key, name, because }: Planned): string {
   );
 }
 
-/** From 1.21 on, Go fetches the newer version that a module asks for. */
+/**
+ * Reports a Go that is missing or older than 1.21. From 1.21 on, Go fetches the newer version that a module asks for.
+ */
 async function missingGo(): Promise<string[]> {
   const version = await run('go', ['version']).catch(() => '');
   const minor = /go1\.(\d+)/.exec(version)?.[1];
@@ -51,7 +53,10 @@ async function missingGo(): Promise<string[]> {
   return [`Go ${found}, and 1.21 or newer is needed to compile kind and other tools: https://go.dev/dl`];
 }
 
-/** Go's caches are in the home folder, builds in the temporary one, and images where the engine keeps them. */
+/**
+ * Reports each folder with too little free space for a first run. Go's caches are in the home folder, builds in the
+ * temporary one, and images where the engine keeps them.
+ */
 async function missingSpace(needed: number): Promise<string[]> {
   const engine = await run('docker', ['info', '--format={{.DockerRootDir}}']).catch(() => '');
   await mkdir(cacheFolder(), { recursive: true });

@@ -111,7 +111,7 @@ async function notOn(node: string, names: readonly string[]): Promise<string[]> 
 export async function isHealthy({ nodes, kubeconfig, kubectl }: Cluster): Promise<boolean> {
   const inspect = (...what: string[]): Promise<string> => run('docker', what);
   try {
-    // kind writes it last.
+    // kind writes the kubeconfig last.
     await access(kubeconfig);
     const running = await inspect('container', 'inspect', '--format={{.Image}} {{.State.Status}}', ...nodes);
     const current = await inspect('image', 'inspect', '--format={{.Id}}', IMAGES.kindNode);
@@ -164,7 +164,10 @@ async function writeConfiguration({ nodes, kubeconfig }: Cluster): Promise<strin
   return path;
 }
 
-/** Tests stop workers, which must take neither DNS nor the provisioner of volumes with them. */
+/**
+ * Moves all Deployments to the control plane. Tests stop workers, which must take neither DNS nor the provisioner of
+ * volumes with them.
+ */
 async function keepSystemOnControlPlane({ kubectl, kubeconfig }: Cluster): Promise<void> {
   const access = `--kubeconfig=${kubeconfig}`;
   const input = await run(kubectl, [access, 'get', 'deployments', '--all-namespaces', '--output=json']);

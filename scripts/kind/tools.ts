@@ -14,7 +14,7 @@ export interface Tools {
   readonly helm: string;
 }
 
-/** Those that do not come with the node. */
+/** The programs for a cluster that do not come with the node's image. */
 export const CLUSTER_TOOLS = ['kind', 'helm'] as const;
 
 /** Where the programs are or will be: other pins lead to another folder. */

@@ -35,7 +35,7 @@ export interface FoundServer extends Omit<Source, 'provide'> {
 
 const IMAGE = process.env[OPENBAO_VARIABLES.openbao] || CURRENT_OPENBAO.openbao;
 
-/** The quickest first. */
+/** The ways to get a server, the quickest first. */
 const SOURCES: readonly Source[] = [
   { name: 'bao', origin: 'from the PATH', provide: () => requireInstalled('bao') },
   { name: 'vault', origin: 'from the PATH', provide: () => requireInstalled('vault') },

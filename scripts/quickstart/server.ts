@@ -44,7 +44,10 @@ export async function startServer(workspace: Workspace, name: ServerName, port?:
   return Object.assign(resources.move(), { address, access });
 }
 
-/** Waits for the server's log, and not for its port: whatever else listens there must get no request. */
+/**
+ * Starts the server's process. It waits for the server's log, and not for its port: whatever else listens there must
+ * get no request.
+ */
 async function launch(
   { folder, env, signal }: Workspace,
   name: ServerName,

@@ -25,7 +25,7 @@ export class Workspace implements AsyncDisposable {
     this.signal = signal;
   }
 
-  /** Creates one in which `backup-executor` is that of this checkout. */
+  /** Creates a workspace in which `backup-executor` is that of this checkout. */
   static async create(signal: AbortSignal): Promise<Workspace> {
     const workspace = new Workspace(await mkdtemp(join(tmpdir(), 'quickstart-')), signal);
     await mkdir(workspace.bin);

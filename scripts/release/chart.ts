@@ -10,7 +10,7 @@ export const IMAGES_NEEDED = { ...APP_IMAGES, openbao: `openbao/openbao:${DEFAUL
 /** Where the values name each of our images. */
 const IMAGE_VALUES = { 'openbao-operator': ['image'], 'backup-executor': ['executor', 'image'] } as const;
 
-/** Artifact Hub takes lists as YAML inside of a string. */
+/** Formats a list for Artifact Hub, which takes lists as YAML inside of a string. */
 const list = (value: unknown): string => stringify(value, { lineWidth: 0 });
 
 function annotate(chart: string, annotations: Readonly<Record<string, string>>): Document {

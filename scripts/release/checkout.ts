@@ -16,7 +16,7 @@ export interface Checkout {
 export async function readCheckout(): Promise<Checkout> {
   const commit = await readRevision();
   if (commit === '') return { commit, clean: false };
-  // The option overrides a status.showUntrackedFiles that would hide them.
+  // The option overrides a status.showUntrackedFiles that would hide untracked files.
   const changes = await run('git', ['-C', ROOT, 'status', '--porcelain', '--untracked-files=normal']);
   return { commit, clean: changes === '' };
 }

@@ -17,7 +17,7 @@ export class ReleasedSource implements AsyncDisposable {
     this.folder = folder;
   }
 
-  /** Takes them from the history of this clone: all, or those below some paths. */
+  /** Takes the files of a release from the history of this clone: all, or those below some paths. */
   static async of({ version, commit }: Release, ...paths: readonly string[]): Promise<ReleasedSource> {
     const source = new ReleasedSource(await mkdtemp(join(tmpdir(), `release-${version}-`)));
     const archive = join(source.folder, 'source.tar');
@@ -56,8 +56,8 @@ export async function ensureReleasedImages(release: Release): Promise<AppImages>
 }
 
 /**
- * The Dockerfiles of 0.1.0 copy CA certificates from Debian's slim image, which has none. They get those of today's
- * images.
+ * Gives a Dockerfile of 0.1.0 the CA certificates of today's images. It would copy them from Debian's slim image, which
+ * has none.
  */
 async function replaceCaBundle(folder: string): Promise<void> {
   const path = join(folder, 'Dockerfile');

@@ -14,7 +14,7 @@ import {
 import type { Checkout } from './checkout.ts';
 import { describeStandIns, type StandIn, standInSchema } from './stand-ins.ts';
 
-/** The verdict is stored with its candidate: the next bundle clears `dist/`. */
+/** The file of the verdict. It is stored with its candidate: the next bundle clears `dist/`. */
 export const VERDICT_FILE = 'verdict.json';
 
 const verdictSchema = z.object({
@@ -24,7 +24,7 @@ const verdictSchema = z.object({
   clean: z.boolean(),
   chartDigest: z.string().optional(),
   imageIds: z.record(z.string(), z.string().optional()).optional(),
-  /** With any, the verdict is good for a local registry only. */
+  /** The images that tests ran in place of published ones. With any, the verdict is good for a local registry only. */
   standIns: z.array(standInSchema),
   /** Every test that failed at any try of the last run, whether or not it shows a promise. */
   failures: z.array(z.string()),

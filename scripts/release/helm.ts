@@ -18,7 +18,7 @@ const helm = async (...args: readonly string[]): Promise<string> => run(await en
 
 const chartIn = (registry: string): string => `oci://${registry}/charts/openbao-operator`;
 
-/** A registry on this machine uses http, for which Helm 4 needs a flag. */
+/** Helm's options for a registry. A registry on this machine uses http, for which Helm 4 needs a flag. */
 const registryOptions = (registry: string): string[] => (isLocalRegistry(registry) ? ['--plain-http'] : []);
 
 /** What people run to install the chart from a registry, or from a file that they have to name. */
@@ -85,7 +85,7 @@ export async function renderManifests(chart: string): Promise<Record<'crds.yaml'
 export async function pushChart(chart: string, registry: string): Promise<string> {
   const program = await ensureTool('helm');
   let digest = '';
-  // Helm prints it among other things, some versions not on the standard output.
+  // Helm prints the digest among other things, some versions not on the standard output.
   const onLine = (line: string): void => void (digest = /^Digest: (.+)$/.exec(line)?.[1] ?? digest);
   const target = `oci://${registry}/charts`;
   await step(`Push ${chartIn(registry)}`, () =>

@@ -13,7 +13,10 @@ import type { Candidate } from './candidate.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-/** Read at the start, before the tree is checked: an edit during publishing must not reach the images. */
+/**
+ * The files that the images need besides `dist/`, with their contents. They are read at the start, before the tree is
+ * checked: an edit during publishing must not reach the images.
+ */
 const BUILD_FILES = ['Dockerfile', 'LICENSE'].map((name) => [name, readFileSync(join(ROOT, name))] as const);
 
 /**

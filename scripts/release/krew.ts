@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import type { Platform } from '../platform.ts';
 
-/** krew takes the name of a plugin from that of its manifest. */
+/** The file name of the manifest for krew, which takes the name of a plugin from it. */
 export const KREW_FILE = 'openbao.yaml';
 
 /** An archive with the plugin. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { ProgramFailure, run } from '../run.ts';
 
-/** Without a key cosign asks the person, or uses the identity of the CI job. */
+/** The option that gives cosign its key. Without a key cosign asks the person, or uses the identity of the CI job. */
 const KEY = process.env.COSIGN_KEY ? [`--key=${process.env.COSIGN_KEY}`] : [];
 
 const signBlob = (path: string): string[] => ['sign-blob', '--yes', ...KEY, `--bundle=${path}.sigstore.json`, path];

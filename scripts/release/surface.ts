@@ -83,7 +83,7 @@ export async function readSurface(): Promise<string[]> {
   ];
 }
 
-/** The same for one kind. */
+/** The lines of the public surface for one kind: its names, columns and fields. */
 export function surfaceOfCrd({ spec: { names, versions } }: Crd): string[] {
   const { kind, plural, shortNames = [] } = names;
   return [
@@ -93,7 +93,10 @@ export function surfaceOfCrd({ spec: { names, versions } }: Crd): string[] {
   ];
 }
 
-/** Scripts read columns by their positions. The first is the name. */
+/**
+ * A line for each column of `kubectl get` with its position, since scripts read columns by their positions. The first
+ * column is the name.
+ */
 function columnsOf(plural: string, version: Crd['spec']['versions'][number]): string[] {
   const wide = version.additionalPrinterColumns ?? [];
   const tables = { [plural]: wide.filter(({ priority = 0 }) => priority === 0), [`${plural} -o wide`]: wide };

@@ -87,7 +87,10 @@ export async function listTests(args: readonly string[]): Promise<string[]> {
   return (JSON.parse(listed) as string[]).map((path) => relative(process.cwd(), path));
 }
 
-/** Paths as arguments would do the same, but Jest ends its output with all of them. */
+/**
+ * Writes a filter that limits Jest to these test files, and returns its path. Paths as arguments would do the same, but
+ * Jest ends its output with all of them.
+ */
 async function writeFilter(folder: string, paths: readonly string[]): Promise<string> {
   const filter = join(folder, 'filter.cjs');
   const filtered = paths.map((path) => resolve(path));
@@ -104,7 +107,10 @@ async function readReport(path: string): Promise<readonly FileReport[]> {
   }
 }
 
-/** A file that could not even be loaded, or whose preparation failed, counts as one failed test at least. */
+/**
+ * Turns Jest's report of a file into its results. A file that could not even be loaded, or whose preparation failed,
+ * counts as one failed test at least.
+ */
 export function fileRunOf(report: FileReport): FileRun {
   const file = relative(process.cwd(), report.name);
   const results = report.assertionResults.map((test): TestResult => {

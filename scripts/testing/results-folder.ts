@@ -6,7 +6,7 @@ import { formatResults, parseResults } from '../conformance/results.ts';
 import { tierAsJunit } from './junit.ts';
 import { failedTier, type TierRun } from './tier.ts';
 
-/** Its path from the working directory. */
+/** The path of the results folder, from the working directory. */
 const RESULTS_FOLDER = 'test-results';
 
 /**

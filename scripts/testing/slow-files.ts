@@ -1,4 +1,4 @@
-/** The long files are split into these, and `.ci/run` takes one. */
+/** The turns that the long files are split into. `.ci/run` takes one. */
 export const TURNS = [1, 2, 3, 4, 5, 6, 7, 8] as const;
 
 /** One of {@link TURNS}. */

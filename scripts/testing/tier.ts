@@ -18,7 +18,7 @@ export interface TierRun {
 
 /** How {@link runTier} runs a tier. */
 export interface TierOptions {
-  /** Those of {@link filesOf} that run. */
+  /** The files to run, out of those that {@link filesOf} gives. */
   readonly files: readonly string[];
   /** Measures coverage, and writes it into this folder. */
   readonly coverageFolder?: string;
@@ -35,10 +35,10 @@ export const IN_MEMORY: ReadonlySet<string> = new Set(['unit', 'simulation']);
  * How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project.
  */
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
-  // Both wait for servers much of the time. These keep two cores busy; with more, deadlines are missed.
+  // Both tiers wait for servers much of the time. These numbers keep two cores busy; with more, deadlines are missed.
   integration: ['--maxWorkers=3'],
   e2e: ['--maxWorkers=4'],
-  // What one file of these does to the whole cluster would be felt by another.
+  // What one file of these two tiers does to the whole cluster would be felt by another.
   disruption: ['--runInBand'],
   nodes: ['--runInBand'],
 };

@@ -4,7 +4,10 @@ import { ProgramFailure, run, type RunOptions } from '../run.ts';
 /** What Go prints when a download broke off. It never retries by itself. */
 const BROKEN_OFF = /stream error|unexpected EOF|connection (reset|refused)|timeout|\b50[0-4] /i;
 
-/** Without inlining the compiler takes half the time, and the program runs slightly slower. */
+/**
+ * The flag of `go build` for a quick build. Without inlining the compiler takes half the time, and the program runs
+ * slightly slower.
+ */
 export const QUICK_BUILD = '-gcflags=all=-l -dwarf=false';
 
 /** Runs `go` for static programs, and retries after network errors. Go's own caches keep the progress. */

@@ -75,7 +75,10 @@ export class BlueGreenCluster {
     return volume;
   }
 
-  /** Loses the namespace, and follows the manual with these disks. Returns when that began. */
+  /**
+   * Loses the namespace, and follows the manual with these disks.
+   * @returns when it began to follow the manual, in milliseconds of `performance.now()`
+   */
   async comeBackWith(...disks: readonly string[]): Promise<number> {
     await loseNamespace(this.#space());
     const started = performance.now();
@@ -84,7 +87,10 @@ export class BlueGreenCluster {
     return started;
   }
 
-  /** What `status` prints. With a scene, it is recorded with the seconds since `started`. */
+  /**
+   * What `status` prints. With a scene, it is recorded with the seconds since `started`.
+   * @param started in milliseconds of `performance.now()`
+   */
   async status(scene?: string, started = 0): Promise<string> {
     const seconds = Math.ceil((performance.now() - started) / 1_000);
     const { output } = await this.#terminal().type('kubectl openbao status');

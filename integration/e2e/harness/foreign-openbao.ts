@@ -29,11 +29,11 @@ export interface ForeignOptions {
  * operated only through `kubectl exec … -- bao …`.
  */
 export class ForeignOpenBao {
-  /** As pods of its namespace reach it. */
+  /** Its address, as pods of its namespace reach it. */
   readonly address: string;
   readonly #space: NamespaceAccess;
   readonly #pod: string;
-  /** Undefined for one that unseals itself. */
+  /** Undefined for a server that unseals itself. */
   readonly unsealKey: string | undefined;
   readonly #rootToken: string;
 
@@ -91,7 +91,7 @@ const TIMEOUT_MS = 300_000;
 const INIT = ['bao', 'operator', 'init', '-key-shares=1', '-key-threshold=1', '-format=json'];
 const INIT_SEALED = ['bao', 'operator', 'init', '-format=json'];
 
-/** What its own chart would make. The operator sees pods with this label. */
+/** The objects that the official chart would make for a server. The operator sees pods with their name label. */
 function objects(name: string, { seal = '', secrets = [] }: ForeignOptions): Desired[] {
   const labels = { 'app.kubernetes.io/name': 'openbao', 'app.kubernetes.io/instance': name };
   const api = `http://${name}-0.${name}-internal:8200`;

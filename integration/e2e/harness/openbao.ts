@@ -22,7 +22,7 @@ import type { PortForward } from './port-forward.ts';
 
 /** Options of a test server. */
 export interface OpenBaoOptions {
-  /** Of the cluster. */
+  /** The name of the cluster. */
   readonly name: string;
   /** 32 bytes; that of another server makes this one able to read its snapshots. */
   readonly sealKey?: Buffer;

@@ -72,7 +72,7 @@ export class SlowBackups implements AsyncDisposable {
     return this.#untilUploading(job, UPLOAD_TIMEOUT_MS, () => this.#create(job));
   }
 
-  /** The same for a run of the schedule, which is set to the next minute of each day. */
+  /** As {@link begin}, for a run of the schedule, which is set to the next minute of each day. */
   beginScheduled(): Promise<Stored<Pod>> {
     const minutes = Math.ceil((Date.now() + 10_000) / 60_000);
     const time = new Date(minutes * 60_000);
@@ -82,6 +82,7 @@ export class SlowBackups implements AsyncDisposable {
     );
   }
 
+  /** @param within timeout in milliseconds */
   async #untilUploading(job: string, within: number, start: () => Promise<void>): Promise<Stored<Pod>> {
     const before = await this.#store.looseParts(this.#bucket);
     await start();

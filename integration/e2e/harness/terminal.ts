@@ -10,7 +10,8 @@ import { run } from '../../../scripts/run.ts';
 import { copyProgram } from '../../servers/program.ts';
 
 /**
- * Node cannot open a pseudo-terminal. When this program is killed, the terminal closes and its processes get SIGHUP.
+ * A Python program that runs its arguments on a pseudo-terminal, which Node cannot open. When this program is killed,
+ * the terminal closes and its processes get SIGHUP.
  */
 const IN_TERMINAL = 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))';
 

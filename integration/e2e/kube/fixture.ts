@@ -20,7 +20,7 @@ export interface KubeFixture extends AsyncDisposable {
   readonly note: (name: string, text: string, labels?: Record<string, string>) => KubeManifest<ConfigMap>;
 }
 
-/** Opens one in the cluster that KUBECONFIG names. */
+/** Opens a fixture in the cluster that KUBECONFIG names. */
 export async function openKubeFixture(): Promise<KubeFixture> {
   const connection = await connectToKubernetes(process.env);
   const client = new KubeClient(connection, { agent: 'workshop' });

@@ -101,7 +101,10 @@ export class Scene implements AsyncDisposable {
     return leader;
   }
 
-  /** Resolves with the output of `status` once that matches, whatever its line breaks. */
+  /**
+   * Resolves with the output of `status` once that matches, whatever its line breaks.
+   * @param within timeout in milliseconds
+   */
   untilStatus(wanted: RegExp, within = 300_000): Promise<string> {
     const check = async (): Promise<string> => {
       const { output } = await this.terminal.type('kubectl openbao status');
@@ -119,7 +122,10 @@ export class Scene implements AsyncDisposable {
     await this.untilStatus(/: healthy .* 3 of 3 ready/);
   }
 
-  /** Records what the client has seen of a fault, with further facts, and returns it. */
+  /**
+   * Records what the client has seen of a fault, with further facts, and returns it.
+   * @param since in milliseconds since 1970
+   */
   async measure(fault: string, since: number, facts: object = {}): Promise<Experience> {
     const experience = await this.writer.experienceSince(since);
     const result = {

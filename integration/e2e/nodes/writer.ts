@@ -12,7 +12,7 @@ import { ON_CONTROL_PLANE } from '../harness/node.ts';
 const NAME = 'writer';
 const SCRIPT = 'write-loop.ts';
 
-/** So many writes in a row have to succeed for the cluster to count as steady: five seconds. */
+/** How many writes in a row have to succeed for the cluster to count as steady: those of five seconds. */
 const STEADY = 20;
 
 /** One line of the writer. Times are milliseconds since 1970. */
@@ -74,7 +74,10 @@ export class Writer {
     await until('all writes succeed', isSteady, 300_000);
   }
 
-  /** Waits until writes succeed again, and checks each acknowledged one against the cluster. */
+  /**
+   * Waits until writes succeed again, and checks each acknowledged one against the cluster.
+   * @param since in milliseconds since 1970
+   */
   async experienceSince(since: number): Promise<Experience> {
     await this.untilSteady();
     const all = await this.#writes();
@@ -105,7 +108,7 @@ export class Writer {
 function podWith(env: Readonly<Record<string, string>>): Pod & { metadata: { name: string } } {
   const container = {
     name: NAME,
-    // For its Node.
+    // This image is used for its Node.
     image: APP_IMAGES['backup-executor'],
     command: ['/app/node', `/writer/${SCRIPT}`],
     env: Object.entries(env).map(([name, value]) => ({ name, value })),

@@ -7,7 +7,7 @@ import type { StoreInCluster } from './store.ts';
 /** The Services of this namespace stand in for the buckets of AWS. */
 const NAMESPACE = 's3-amazonaws-com';
 
-/** Makes CoreDNS look for a bucket of AWS among the Services of that namespace. */
+/** Makes CoreDNS look for a bucket of AWS among the Services of {@link NAMESPACE}. */
 const RULE = `rewrite stop name suffix .${AWS_DOMAIN}. .${NAMESPACE}.svc.cluster.local. answer auto`;
 
 /**
@@ -30,7 +30,7 @@ async function addDnsRule(): Promise<void> {
   if (!corefile.includes(RULE)) {
     const updated = corefile.replace('    errors\n', `    errors\n    ${RULE}\n`);
     await system.apply(desired(ConfigMap, { metadata: { name: 'coredns' }, data: { Corefile: updated } }));
-    // It would see the change by itself, in a minute or two.
+    // CoreDNS would see the change by itself, in a minute or two.
     await system.kubectl('rollout', 'restart', 'deployment/coredns');
   }
   await system.kubectl('rollout', 'status', 'deployment/coredns', '--timeout=300s');

@@ -18,7 +18,7 @@ const FOLDERS = { tls: '/tls', certs: '/certs', proxy: '/proxy', data: '/data' }
 /** The Services of the stores. That of Azurite is named like its account, as at Azure. */
 export const SERVICES = { s3: 'minio', gcs: 'gcs', azure: ACCOUNT } as const;
 
-/** Where their pods, which are called like the Services, listen. */
+/** The ports of the stores' pods, which are called like the Services. */
 export const PORTS = { s3: 9000, gcs: 4444, azure: 10_000 } as const;
 
 /** MinIO also serves this domain: see `aws.ts`. */
@@ -90,7 +90,7 @@ function fakeGcs(): Container {
 function gcsProxy(): Container {
   return {
     name: 'proxy',
-    // For its Node.
+    // This image is used for its Node.
     image: APP_IMAGES['backup-executor'],
     command: ['/app/node', `${FOLDERS.proxy}/serve.ts`, 'http://127.0.0.1:4443', '4444', FOLDERS.tls],
     volumeMounts: [mount('proxy'), mount('tls')],
@@ -135,7 +135,7 @@ function store(provider: keyof typeof SERVICES, containers: readonly Container[]
         containers: containers.map((container, index) => ({
           ...container,
           resources: CPU_SHARE,
-          // The last one is the one that clients talk to.
+          // Clients talk to the last container.
           ...(index === last && { readinessProbe: { tcpSocket: { port }, periodSeconds: 1 } }),
           securityContext: {
             allowPrivilegeEscalation: false,

@@ -21,7 +21,7 @@ import { sharedStores } from './start.ts';
 
 /** The stores in the cluster, by what `spec.backup.target.provider` calls them: for `describe.each`. */
 export const PROVIDERS = ['s3', 'gcs', 'azure'] as const;
-/** One of them. */
+/** One of {@link PROVIDERS}. */
 export type StoreProvider = (typeof PROVIDERS)[number];
 
 /**
