@@ -2,7 +2,10 @@ import { KubernetesSite } from '../world/kubernetes-site.ts';
 import { HOUR } from '../world/world.ts';
 import type { Checker } from './checker.ts';
 
-/** Well before the next nightly run, and twice the longest pause between two tries of a copy. */
+/**
+ * How long an owed backup may take to be tried again: well before the next nightly run, and twice the longest pause
+ * between two tries of a copy.
+ */
 const RETRY_DELAY_MS = 2 * HOUR;
 
 /** A scheduled backup that has failed by an outage of the store is made soon after the outage, without a person. */
@@ -10,7 +13,7 @@ export const backupsResume: Checker = {
   name: 'backups-resume',
   start({ world, site }, violated) {
     if (!(site instanceof KubernetesSite)) return {};
-    /** Since when a backup is owed, and nothing has stood in its way. */
+    /** Since when a backup is owed, and nothing has stood in its way, in milliseconds since the epoch. */
     let owedSince: number | undefined;
     return {
       observe(observation) {

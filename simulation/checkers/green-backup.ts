@@ -5,7 +5,8 @@ import { DAY, MINUTE } from '../world/world.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
 /**
- * Snapshots that something else than our programs has deleted, by their keys: when they were taken, and when deleted.
+ * Snapshots that something else than our programs has deleted, by their keys: when they were taken, and when deleted,
+ * in milliseconds since the epoch.
  */
 type Vanished = Map<string, { readonly taken: number; readonly time: number }>;
 
@@ -40,8 +41,9 @@ export const greenBackup: Checker = {
 };
 
 /**
- * For a day, a manifest that was moved here looks like one whose snapshot is still being copied, whether that vanished
- * before or after.
+ * When the move of a manifest to this bucket counts as over, in milliseconds since the epoch; 0 if it was not moved.
+ * For a day, a moved manifest looks like one whose snapshot is still being copied, whether the snapshot vanished before
+ * or after.
  */
 function endOfMove({ site }: Scene, key: string, taken: number): number {
   const arrived = site.bucket.get(`${key}.json`)?.modified.getTime() ?? 0;
@@ -58,8 +60,8 @@ function noteLoss(scene: Scene, { bucket, change }: Observed<'object'>, vanished
 }
 
 /**
- * Retention deletes the manifest of a backup that has exceeded its limits. A later change of the limits does not bring
- * it back.
+ * Forgets a vanished snapshot when its manifest is deleted while limits are set. Retention deletes the manifest of a
+ * backup that has exceeded its limits, and a later change of the limits does not bring it back.
  */
 function forgetExpired({ site }: Scene, { change }: Observed<'object'>, vanished: Vanished): void {
   if (change.now !== undefined || Object.keys(site.settings.retention).length === 0) return;
@@ -108,12 +110,15 @@ function checkEngines(scene: Scene, { report }: Run, violated: Violated): void {
   violated(kind, `a backup reports success, although it lacks the engine of ${some(missed)}`);
 }
 
-/** Only the present executor is judged, and only if it can read and list the whole bucket. */
+/**
+ * Whether a run could compare its backup with earlier ones. Only the present executor is judged, and only if it can
+ * read and list the whole bucket.
+ */
 export function couldCompare({ world, site }: Scene): boolean {
   return site.settings.release === undefined && listsAll(site.bucket) && world.mayBackups('list', 'read');
 }
 
-/** Without any limit every backup is to be kept. */
+/** Reports backups that vanished from production's folder while no limit is set, since then every one is to be kept. */
 function checkVanished(scene: Scene, keys: readonly string[], violated: Violated): void {
   const { settings } = scene.site;
   const own = keys.filter((key) => key.startsWith(folderOf(settings)));

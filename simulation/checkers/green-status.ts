@@ -4,7 +4,9 @@ import { KubernetesSite } from '../world/kubernetes-site.ts';
 import { MINUTE } from '../world/world.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
-/** An operator that has just started knows nothing, so it has to look at once. */
+/**
+ * How long a new operator may take to notice that there is no backup. It knows nothing yet, so it has to look at once.
+ */
 const START_DELAY_MS = 5 * MINUTE;
 
 /** While `status` is healthy, somebody could restore: a backup exists, its key is there, and no loss is hidden. */

@@ -54,7 +54,7 @@ async function checkStore(scene: Scene, violated: Violated): Promise<void> {
     judge(scene, { ...choice, who: 'restore' }, violated);
 }
 
-/** Data that comes without an order is the choice of `initFrom`. */
+/** Judges a restore that follows a loss of all data without an order: its data is the choice of `initFrom`. */
 function checkFirstData(scene: Scene, { restore }: Observed<'restore'>, violated: Violated): void {
   const { site, model } = scene;
   if (!site.isProduction(restore.leader) || model.isRestoreOrdered || !model.isDataGone) return;
@@ -88,7 +88,10 @@ function judge(
   );
 }
 
-/** A pre-restore backup need not be taken, unless it was restored. The manual's script for a restore relies on that. */
+/**
+ * Whether a backup is a candidate for `latest`. A pre-restore backup need not be taken, unless it was restored. The
+ * manual's script for a restore relies on that.
+ */
 function mayBeLatest({ model }: Scene, { key, snapshot }: Backup): boolean {
   return !key.includes('-pre-restore-') || model.lastRestore?.secrets.symmetricDifference(snapshot.secrets).size === 0;
 }
@@ -126,7 +129,10 @@ function isUnknowable({ model, site }: Scene, chosen: Backup, { kind, better }: 
   return kind === 'discarded-data' && (model.lastRestore?.isRecordable === false || isRestoreUnlisted(site, better));
 }
 
-/** After `--take-over` the servers may be any, so the first backups are taken for theirs. */
+/**
+ * Whether production has made no backup since `--take-over`, apart from pre-restore ones. Until then the servers may be
+ * any, so the first backups are taken for theirs.
+ */
 function awaitsTakeOver(model: Scene['model']): boolean {
   const { takenOverAt } = model;
   return (

@@ -4,7 +4,7 @@ import { MINUTE } from '../world/world.ts';
 import type { Checker } from './checker.ts';
 
 const WINDOW_MS = 5 * MINUTE;
-/** Ten times what it takes to create a cluster. */
+/** The most writes of the operator within {@link WINDOW_MS}: ten times what it takes to create a cluster. */
 const MAX_WRITES = 300;
 
 /** The operator never writes without end. */

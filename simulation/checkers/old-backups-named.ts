@@ -26,7 +26,10 @@ export const oldBackupsNamed: Checker = {
   }),
 };
 
-/** None if the present folder has the secret, or has no backup to search. */
+/**
+ * The prefixes under which backups have a secret; none if the present folder has the secret, or has no backup to
+ * search.
+ */
 function earlierPrefixesWith({ model, site }: Scene, secret: string): string[] {
   const keys = model.allBackups().flatMap(({ key, snapshot }) => (snapshot.secrets.has(secret) ? key : []));
   if (model.backups().length === 0 || keys.some((key) => key.startsWith(folderOf(site.settings)))) return [];

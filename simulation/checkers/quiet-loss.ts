@@ -3,7 +3,10 @@ import type { Scene } from '../model/scene.ts';
 import type { Checker, Violated } from './checker.ts';
 import { couldCompare, isGreen } from './green-backup.ts';
 
-/** With so many secrets before, and less than this share left, half of all data is gone however it is counted. */
+/**
+ * A number of secrets, and a share of them. With at least that number before, and less than that share left, half of
+ * all data is gone however it is counted.
+ */
 const [MANY_SECRETS, FEW_LEFT] = [60, 0.1];
 
 /** No backup reports success after a private key has gone, or nearly all secrets of a backup that is still kept. */

@@ -46,7 +46,10 @@ export const ready: Checker = {
   },
 };
 
-/** An earlier executor cannot read audit devices. The restore then says so, and continues. */
+/**
+ * Whether a restore has left production unable to set up its audit devices, without a warning. An earlier executor
+ * cannot read audit devices. The restore then says so, and continues.
+ */
 function isUnwarnedOutage(site: KubernetesSite, { leader, now }: AppliedRestore): boolean {
   if (!site.isProduction(leader) || setsUpAudit(now, leader.settings.audit)) return false;
   return site.kubernetes.api

@@ -8,7 +8,10 @@ import { COPY_BUCKET, COPY_RETENTION, folderOf, isFirstRelease, type Retention }
 import { DAY } from '../world/world.ts';
 import type { Checker, Violated } from './checker.ts';
 
-/** Milliseconds. A backup's date is the start of its run, a little before its snapshot. */
+/**
+ * Milliseconds by which times may differ and count as the same. A backup's date is the start of its run, a little
+ * before its snapshot.
+ */
 const SAME_MOMENT_MS = 5_000;
 
 /**
@@ -47,12 +50,12 @@ function ruleThatKeeps(scene: Scene, deleted: Backup, bucket: string): string | 
   return pinned.includes(deleted.key) ? 'pin' : brokenRule(scene, own, deleted, left);
 }
 
-/** 0.1.0 knows only count and age, and on servers no operator stands in for it. */
+/** Whether retention knows only count and age: 0.1.0 does, and on servers no operator stands in for it. */
 function knowsOnlyLimits({ site }: Scene): boolean {
   return site instanceof ServerSite && isFirstRelease(site.settings.release);
 }
 
-/** Whichever rule a clone breaks, the cause is the same. */
+/** The kind of a violation: the broken rule, except for a clone, where the cause is the same for every rule. */
 function kindOf(rule: string, { owner, env }: Launch): string {
   if (owner !== 'clone') return rule;
   return env.BACKUP_ORIGIN === undefined ? 'by-clone' : 'by-clone-with-origin';
@@ -80,14 +83,18 @@ function brokenAge(
 }
 
 /**
- * Whatever the limits, the backup that is closest to the live data stays, as far as the store can know which that is.
+ * Whether a deleted backup was closer to the live data than all that are left. Whatever the limits, that backup stays,
+ * as far as the store can know which it is.
  */
 function isLastOfLiveData({ model }: Scene, deleted: Backup, left: readonly Backup[]): boolean {
   if (model.unnoticedDamage > 0 || model.lastRestore?.isRecordable === false) return false;
   return left.every((other) => isBetter(model, deleted.snapshot, other.snapshot));
 }
 
-/** With `keepLostFor`, each store keeps a lost engine for that long, whatever the other has. */
+/**
+ * Whether a deleted backup was the last in its store with a lost secret that has to stay. With `keepLostFor`, each
+ * store keeps a lost engine for that long, whatever the other has.
+ */
 function isLastOfLostEngine({ model, site }: Scene, { snapshot }: Backup, left: readonly Backup[]): boolean {
   const { retention: own, release = snapshot.release } = site.settings;
   if (own.keepLostForDays === undefined || release !== undefined || model.damaged.size > 0) return false;
@@ -96,7 +103,10 @@ function isLastOfLostEngine({ model, site }: Scene, { snapshot }: Backup, left: 
     .some((secret) => snapshot.secrets.has(secret) && !left.some((other) => other.snapshot.secrets.has(secret)));
 }
 
-/** Backups before a restore or an upgrade are no part of the calendar. */
+/**
+ * Whether a deleted backup was the first of one of the last `months` months that have backups. Backups before a restore
+ * or an upgrade are no part of the calendar.
+ */
 function isFirstOfMonth(deleted: Backup, left: readonly Backup[], months: number): boolean {
   const monthOf = ({ snapshot }: Backup): string => new Date(snapshot.taken).toISOString().slice(0, 7);
   const isRegular = ({ key }: Backup): boolean => !key.includes('-pre-');

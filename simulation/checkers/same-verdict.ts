@@ -49,7 +49,8 @@ function compareExitCode({ program, args, exitCode, report }: Run, violated: Vio
 }
 
 /**
- * Two programs may rightly differ while the store is broken, or while the status is behind what others have done to it.
+ * Whether the programs have to agree now. Two programs may rightly differ while the store is broken, or while the
+ * status is behind what others have done to it.
  */
 function isComparable({ site, model }: Scene): boolean {
   const isCurrent = !(site instanceof KubernetesSite) || site.hasListedSince(model.changedOutsideAt);
@@ -70,14 +71,14 @@ async function compareChoices({ ask }: Scene, who: string, other: Choice, violat
 }
 
 /**
- * The cluster may have been created again since a run, and the metrics file of an earlier release has that release's
- * faults.
+ * Whether a run is of the present cluster, and no earlier release is pinned. The cluster may have been created again
+ * since a run, and the metrics file of an earlier release has that release's faults.
  */
 function isOfPresentCluster({ resource, settings }: KubernetesSite, { process }: Run): boolean {
   return process.launch.env.BACKUP_ORIGIN === resource?.metadata.uid && settings.release === undefined;
 }
 
-/** The same run has written a metrics file, and given its report to the operator. */
+/** Compares the health in the metrics file of a run with the condition that the operator made of that run's report. */
 function compareHealth(site: KubernetesSite, { files, report }: Run, violated: Violated): void {
   const [, inFile] = HEALTH_METRIC.exec(String(contentOf(files, MONITORING.BACKUP_METRICS_FILE))) ?? [];
   const condition = site.condition('BackupHealthy');

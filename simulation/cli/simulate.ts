@@ -13,7 +13,7 @@ import { type Player, Threads } from '../run/threads.ts';
 import { describeFindings, describeReach, describeTotals } from './summary.ts';
 
 const FOLDER = 'test-results/violations';
-/** Make passes a variable that is not set as an empty value. */
+/** An option with a text, which is empty by default: Make passes a variable that is not set as an empty value. */
 const TEXT = { type: 'string', default: '' } as const;
 const OPTIONS = {
   seed: TEXT,

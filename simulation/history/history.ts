@@ -35,7 +35,7 @@ export interface Setup {
 /** All that decides a run. It is plain data, so it can be shrunk, saved and replayed. */
 export interface SimulatedHistory {
   readonly site: 'servers' | 'kubernetes';
-  /** Of the world's randomness: IDs, keys and jitter. */
+  /** The seed of the world's randomness: IDs, keys and jitter. */
   readonly seed: number;
   readonly setup: Setup;
   readonly steps: readonly HistoryStep[];
@@ -95,11 +95,14 @@ export function anyHistory({ site, seed, steps }: SimulatedHistory): fc.Arbitrar
   return fc.record(parts, { noNullPrototype: true });
 }
 
-/** An event in Kubernetes takes about nine times as long, so this gives each site half of the time. */
+/**
+ * The share of histories that play in Kubernetes. An event there takes about nine times as long, so this gives each
+ * site half of the time.
+ */
 const KUBERNETES_SHARE = 0.1;
-/** Some people never react. */
+/** The chance that a history uses a kind of step that is a reaction. Some people never react. */
 const REACTION_SHARE = 0.75;
-/** Without these, nothing happens. */
+/** The kinds of steps that every history may use. Without them, nothing happens. */
 const ALWAYS = new Set(['write', 'backUp']);
 
 /**

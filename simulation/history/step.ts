@@ -14,7 +14,7 @@ type Told = string | undefined;
 /** A kind of event. */
 export interface StepKind<S extends Site = Site> {
   readonly name: string;
-  /** Ordinary life must raise no alarm. */
+  /** Whether it is part of ordinary life, which must raise no alarm. */
   readonly isOrdinary: boolean;
   /** Whether it does nothing unless another step has given it a cause. Every history may have it. */
   readonly isReaction: boolean;

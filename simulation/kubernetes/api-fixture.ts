@@ -18,9 +18,9 @@ import { Watches } from './watches.ts';
 const MANAGER = 'fixture';
 const NOW = new Date('2026-12-18T10:00:00Z');
 const EARLIER = '2026-12-18T09:00:00Z';
-/** Shared, since keys and signatures take time. */
+/** The signer of tokens. All fixtures share it, since keys and signatures take time. */
 const TOKENS = new TokenSigner({ now: () => NOW.getTime() });
-/** It never runs, so a watch reports nothing. */
+/** The clock of watches. It never runs, so a watch reports nothing. */
 const WATCH_CLOCK = new SimulatedClock(0);
 
 /**
@@ -41,7 +41,7 @@ export class ApiFixture {
   now = (): Date => NOW;
   readonly #plane: ControlPlane;
 
-  /** @param namespace that of objects that name none */
+  /** @param namespace the namespace of objects that name none */
   constructor(namespace = 'team') {
     const clock = { now: () => this.now().getTime() };
     this.api = new ApiServer(clock, new Random(1));

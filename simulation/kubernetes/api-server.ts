@@ -41,7 +41,7 @@ export class ApiServer {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #random: Random;
   readonly #objects = new Map<string, Map<string, AnyObject>>();
-  /** By UID. */
+  /** Who owns which fields of each object, by the object's UID. */
   readonly #owners = new Map<string, readonly Ownership[]>();
   readonly #listeners = new Set<(change: Change) => void>();
 

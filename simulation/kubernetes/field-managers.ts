@@ -16,7 +16,7 @@ export interface Ownership extends Writer {
 
 const SEPARATOR = '\n';
 const FINALIZERS = `metadata${SEPARATOR}finalizers`;
-/** What identifies an object belongs to no writer. */
+/** Matches the fields that identify an object, which belong to no writer. */
 const UNOWNED = /^(apiVersion|kind|metadata\n(name|namespace|uid|resourceVersion|generation|creationTimestamp))$/;
 
 const isWriter = (one: Writer, other: Writer): boolean =>

@@ -40,7 +40,7 @@ export function isOwnedBy({ metadata }: Stored<KubeObject>, owner: Stored<KubeOb
   return metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid) === true;
 }
 
-/** Whether another object is the controller of one. */
+/** Whether `owner` is the controller of an object. */
 export function isControlledBy({ metadata }: Stored<KubeObject>, owner: Stored<KubeObject>): boolean {
   return metadata.ownerReferences?.find(({ controller }) => controller)?.uid === owner.metadata.uid;
 }

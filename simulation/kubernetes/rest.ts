@@ -41,7 +41,7 @@ interface Call {
 }
 
 const PATH = /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/(?=.))?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/;
-/** Most objects are read far more often than they change. */
+/** The JSON text of each object that was served. Most objects are read far more often than they change. */
 const TEXTS = new WeakMap<object, { readonly owners: object; readonly text: string }>();
 const MIN_TOKEN_SECONDS = 600;
 const EVERYTHING = [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }];
@@ -139,7 +139,7 @@ function readAll({ api, watches }: ControlPlane, { kind, ref, query }: Call, cli
   return { metadata: { resourceVersion: String(api.version) }, items: api.list(kind, selection) };
 }
 
-/** The older API of events has other names for their fields. */
+/** Lists events as the older API does, which has other names for their fields. */
 function readCoreEvents({ api }: ControlPlane, { ref: { namespace }, query }: Call): unknown {
   const items = api.list(KubeEvent, { namespace, labels: query.labelSelector }).map((event) => {
     const { regarding: involvedObject, note: message, deprecatedLastTimestamp: lastTimestamp, ...same } = event;

@@ -10,7 +10,7 @@ interface Requirement {
   readonly isNegated: boolean;
 }
 
-/** The same few selectors are applied to each object and each change. */
+/** Parsed selectors by their texts. The same few are applied to each object and each change. */
 const PARSED = new Map<string, readonly Requirement[]>();
 const REQUIREMENT = /(!?)([\w./-]+)\s*(?:(!=|==?)\s*([^,]*)|(in|notin)\s*\(([^)]*)\))?/g;
 /** The fields by which a kind can be selected, besides name and namespace. */

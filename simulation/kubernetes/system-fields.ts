@@ -20,7 +20,7 @@ export function withSystemFields(given: Metadata, own: Partial<Metadata>): Metad
   return merged({}, { ...given, ...fields, deletionGracePeriodSeconds, managedFields: undefined }) as Metadata;
 }
 
-/** A write to the status changes nothing else, and any other leaves the status. */
+/** An object after a write: a write to the status changes nothing else, and any other leaves the status. */
 export function withinResource(before: AnyObject | undefined, object: AnyObject, subresource?: 'status'): AnyObject {
   if (PLAIN.has(object.kind)) return object;
   if (subresource === undefined) return { ...object, status: before?.status };
@@ -58,7 +58,7 @@ function finalizersAtDeletion({ kind, metadata }: AnyObject, dependents: DeleteO
   return [...new Set([...(metadata.finalizers ?? []), ...added])];
 }
 
-/** Only a pod on a node has to be stopped first. */
+/** The seconds that an object gets before it is removed. Only a pod on a node has to be stopped first. */
 function gracePeriodOf(object: AnyObject, requested: number | undefined): number {
   const { spec } = object as Pod;
   if (object.kind !== 'Pod' || spec?.nodeName === undefined || hasStopped(object)) return 0;

@@ -8,7 +8,10 @@ import type { Json } from './json.ts';
 /** The issuer of tokens, and the audience of the API server. */
 export const ISSUER = 'https://kubernetes.default.svc.cluster.local';
 
-/** Derived instead of generated: its public half ends up in snapshots, which have to be the same in each run. */
+/**
+ * The key that signs tokens. It is derived instead of generated: its public half ends up in snapshots, which have to be
+ * the same in each run.
+ */
 const KEY = recoveryKey(Buffer.from('the key of the API server'));
 const PUBLIC_KEY = createPublicKey(KEY);
 

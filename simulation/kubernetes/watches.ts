@@ -58,7 +58,7 @@ export class Watches {
   }
 }
 
-/** An object that leaves the selection is reported as deleted. */
+/** The event that a watch reports for a change, if any. An object that leaves the selection is reported as deleted. */
 function eventOf({ before, now, version }: Change, selection: ObjectSelection): object | undefined {
   const wasSelected = before !== undefined && isSelected(before, selection);
   if (now !== undefined && isSelected(now, selection)) return { type: wasSelected ? 'MODIFIED' : 'ADDED', object: now };

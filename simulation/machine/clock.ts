@@ -2,6 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '../../src/kube/clock.ts';
 
 interface Timer {
+  /** Milliseconds since the epoch. */
   readonly at: number;
   readonly run: () => void;
   readonly mayBeLate: boolean;
@@ -12,7 +13,7 @@ export class SimulatedClock implements Clock {
   /** Is called before each timer. What it throws ends {@link run}. */
   beforeTimer: (() => void) | undefined;
   #now: number;
-  /** The next one last. Of two with the same time, the older one runs first. */
+  /** The pending timers, with the next one last. Of two with the same time, the older one runs first. */
   readonly #timers: Timer[] = [];
   /** Work of Node's thread pool, in the order in which it was begun. */
   readonly #pending: Promise<() => void>[] = [];
@@ -25,7 +26,7 @@ export class SimulatedClock implements Clock {
     return this.#now;
   }
 
-  /** @param mayBeLate whether {@link skipTo} may pass over it, as over the idle polls of the operator */
+  /** @param mayBeLate whether {@link skipTo} may pass over the timer, as over the idle polls of the operator */
   after(milliseconds: number, run: () => void, mayBeLate = false): () => void {
     const timer = { at: this.#now + Math.max(0, milliseconds), run, mayBeLate };
     this.#timers.splice(this.#timers.findLastIndex(({ at }) => at > timer.at) + 1, 0, timer);

@@ -3,7 +3,7 @@ import { createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 type Claims = Readonly<Record<string, unknown>>;
 
 const ENCODING = 'ieee-p1363';
-/** Parsing a key takes longer than verifying with it. */
+/** Parsed public keys by their PEM texts. Parsing a key takes longer than verifying with it. */
 const PARSED = new Map<string, KeyObject>();
 
 /** A token with these claims, signed with ES256. */

@@ -26,7 +26,10 @@ export interface Launch {
 export const KILLED = 137;
 
 const DEFAULT_LATENCY = 4;
-/** Milliseconds. A daemon that waits no longer is at work: a jump of the clock would end that work at its deadline. */
+/**
+ * The longest pause, in milliseconds, during which a daemon counts as at work. A jump of the clock would end that work
+ * at its deadline.
+ */
 const SHORT_PAUSE_MS = 1_000;
 
 /** One process: its timers, requests and output. Once it has ended, nothing that it began continues. */
@@ -34,6 +37,7 @@ export class SimulatedProcess {
   readonly launch: Launch;
   /** Gets the signals that the program listens to. */
   readonly signals = new EventEmitter();
+  /** When it was started, in milliseconds since the epoch by the world's clock. */
   readonly started: number;
   stdout = '';
   stderr = '';

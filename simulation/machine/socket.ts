@@ -52,14 +52,14 @@ export class MemorySocket extends Duplex implements Duplex {
     done(error);
   }
 
-  /** Options of TCP have no effect in memory. */
+  /** Does nothing: options of TCP have no effect in memory. */
   readonly setNoDelay = (): this => this;
   readonly setKeepAlive = this.setNoDelay;
   readonly setTimeout = (): this => this;
   readonly ref = this.setNoDelay;
   readonly unref = this.setNoDelay;
 
-  /** The whole latency lies on the way to the server. */
+  /** Passes bytes, or the end of the stream, to the peer. The whole latency lies on the way to the server. */
   #send(bytes: Buffer | null): void {
     const deliver = (): void => {
       if (this.#peer?.destroyed === false) this.#peer.push(bytes);

@@ -9,7 +9,7 @@ import type { Bucket } from '../store/bucket.ts';
 
 /** What the model knows of a snapshot that a server has handed out. */
 export interface Snapshot {
-  /** By the true clock. */
+  /** When it was taken, in milliseconds since the epoch by the true clock. */
   readonly taken: number;
   readonly isOfProduction: boolean;
   /** Whether production had lost its data, and ran empty. */

@@ -25,7 +25,10 @@ export function bestOf(model: Model, backups: readonly Backup[]): Backup | undef
   return own.findLast(({ snapshot }) => !own.some((other) => isBetter(model, other.snapshot, snapshot)));
 }
 
-/** Better is: no live secret less, no unwanted secret more, and at least one difference. */
+/**
+ * Whether `one` is closer to the live data than `other`. It has to be of production, and have no unwanted secret and
+ * every live secret of `other`, while `other` has fewer live secrets or an unwanted one.
+ */
 export function isBetter(model: Model, one: Snapshot, other: Snapshot): boolean {
   // A secret that was recovered counts only in snapshots from after that.
   const liveIn = ({ secrets, taken }: Snapshot): Set<string> =>

@@ -8,7 +8,7 @@ import type { Snapshot } from './backups.ts';
 const SLACK_MS = 4 * HOUR;
 /** A snapshot with less than this share of the entries before it has lost more than half, however they are counted. */
 const WHOLE_CLUSTER = 0.4;
-/** A secret has its metadata, and one version. */
+/** The storage entries of one secret: its metadata, and one version. */
 const ENTRIES_OF_SECRET = 2;
 
 /** What `keepLostFor` means for the secrets of lost engines. */
@@ -25,7 +25,7 @@ export class KeptLosses {
 
   /**
    * Notes a snapshot of production.
-   * @param previous that of the backup before it
+   * @param previous the snapshot of the backup before it
    */
   noteSnapshot(lost: ReadonlySet<string>, { taken, entries }: Snapshot, previous: Snapshot | undefined): void {
     for (const secret of this.#missed.keys()) if (!lost.has(secret)) this.#missed.delete(secret);
@@ -41,7 +41,7 @@ export class KeptLosses {
     return this.#days !== undefined && this.#missed.get(secret)?.isWhole !== true;
   }
 
-  /** Whether retention may delete the last copy of a lost secret by now. */
+  /** Whether retention may delete the last copy of a lost secret by `now`, in milliseconds since the epoch. */
   hasExpired(secret: string, now: number): boolean {
     const { time = Infinity } = this.#missed.get(secret) ?? {};
     return this.covers(secret) && now + SLACK_MS >= time + (this.#days ?? Infinity) * DAY;

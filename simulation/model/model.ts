@@ -10,7 +10,7 @@ import { KeptLosses } from './kept-losses.ts';
 
 /**
  * What the users of production believe about their data. Each write creates a secret with a new name, so a set of names
- * is a state.
+ * is a state. All times are in milliseconds since the epoch.
  */
 export class Model {
   readonly snapshots = new Snapshots();
@@ -58,7 +58,7 @@ export class Model {
   changedOutsideAt = 0;
   /** The Raft log that last had the live data. */
   #liveLog: string | undefined;
-  /** The ID that OpenBao had then. A restore keeps it, but begins another log. */
+  /** The cluster ID that OpenBao had when it last had the live data. A restore keeps it, but begins another log. */
   #liveClusterId: string | undefined;
   /** The Raft log that a person has given up in favour of kept disks. */
   #givenUpLog: string | undefined;
@@ -93,14 +93,14 @@ export class Model {
     return this.snapshots.backupsIn(this.#world.buckets.get(bucket), folderOf(this.#site.settings));
   }
 
-  /** The one of them that was truly made last. */
+  /** The backup in production's folder that was truly made last. */
   newestBackup(): Backup | undefined {
     return this.backups()
       .sort((a, b) => a.snapshot.taken - b.snapshot.taken)
       .at(-1);
   }
 
-  /** Those in all buckets and folders. */
+  /** The backups in all buckets and folders that could be restored. */
   allBackups(): Backup[] {
     return [...this.#world.buckets.values()].flatMap((bucket) => this.snapshots.backupsIn(bucket));
   }
@@ -226,7 +226,10 @@ export class Model {
     if (!this.isDataGone) [this.#liveLog, this.#liveClusterId] = [log, clusterIdIn(entries)];
   }
 
-  /** Nothing shows a program that a person has freed older disks by mistake, unless a backup is ahead of them. */
+  /**
+   * Whether a disk counts as a person's choice of data. Nothing shows a program that a person has freed older disks by
+   * mistake, unless a backup is ahead of them.
+   */
   #isChosen(disk: Disk): boolean {
     if (this.#givenUpLog !== undefined) return true;
     return this.isOld(disk) && (this.acceptsOldDisk || this.missedBy(disk).length === 0);

@@ -55,7 +55,7 @@ const NO_AUDIT: AuditSettings = { devices: {}, writable: [] };
 /** The stanza `audit`, as the operator writes it. */
 export type AuditStanza = readonly Readonly<Record<string, AuditTable>>[];
 
-/** The devices of that stanza. */
+/** The devices of a stanza `audit`. */
 export function auditDevicesIn(stanza: AuditStanza = []): AuditTable {
   const devices = stanza
     .flatMap((block) => Object.entries(block))

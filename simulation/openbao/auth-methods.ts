@@ -91,7 +91,10 @@ function tokenProblem(claims: Fields, role: Role, issuer: unknown, now: number):
   return problem && `error validating token: ${problem}`;
 }
 
-/** The name of a bound claim is a JSON pointer if it begins with a slash. */
+/**
+ * Why claims do not match the bound claims of a role; undefined if they do. The name of a bound claim is a JSON pointer
+ * if it begins with a slash.
+ */
 function claimsProblem(claims: Fields, role: Role): string | undefined {
   for (const [name, allowed] of Object.entries(role.bound_claims ?? {})) {
     const parts = name.startsWith('/') ? name.split('/').slice(1) : [name];
@@ -114,14 +117,20 @@ function issue(login: Login, role: Role, name: unknown): Response {
   return loggedIn(login, { path: `auth/${login.mount.path}login`, policies, expires, period: 0 });
 }
 
-/** Its size matters: a backup tells a bucket with an entity from an empty one only by that. */
+/**
+ * The entity of a user, as it is stored. Its size matters: a backup tells a bucket with an entity from an empty one
+ * only by that.
+ */
 function entityOf({ mount, now }: Login, name: unknown): Fields {
   const time = new Date(now).toISOString();
   const alias = { name, mount_accessor: mount.accessor, mount_type: mount.type, creation_time: time };
   return { name, aliases: [alias], creation_time: time, last_update_time: time, namespace_id: 'root' };
 }
 
-/** OpenBao creates an entity at the first login of a user, in one of 256 entries. */
+/**
+ * The entry that has a user's entity, with its key and the user's alias. OpenBao creates an entity at the first login
+ * of a user, in one of 256 entries.
+ */
 function bucketOf({ storage }: Call, accessor: unknown, name: unknown): { key: string; alias: string; bucket: Fields } {
   const identity = mountsIn(storage.entries, 'mounts').find(({ type }) => type === 'identity');
   const alias = `${String(accessor)}-${String(name)}`;

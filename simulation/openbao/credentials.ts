@@ -10,7 +10,7 @@ type Context = Pick<Call, 'storage' | 'random'>;
 /** The type of the mount that issues them: secret IDs of AppRole, or one-time passwords of SSH. */
 export type CredentialType = 'approle' | 'ssh';
 
-/** Names are salted hashes, with SHA-256. */
+/** A random name that stands for a salted hash with SHA-256. */
 const hash = ({ random }: Context): string => random.bytes(32).toString('hex');
 
 /** The HMAC of a role's name, under which its secret IDs are stored. */

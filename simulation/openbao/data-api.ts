@@ -22,7 +22,7 @@ export type Route = readonly [RegExp, (call: Call, rest: string, token: Token) =
 
 const NEEDS_SUDO = /^sys\/(auth\/|rotate(\/keyring|\/root)?$|leases\/revoke-prefix\/|step-down)/;
 const OPERATIONS: Readonly<Record<string, string>> = { GET: 'read', LIST: 'list', DELETE: 'delete' };
-/** Every valid token may read it. */
+/** The path that every valid token may read. */
 const UI_MOUNTS = 'sys/internal/ui/mounts';
 
 const ROUTES: readonly Route[] = [

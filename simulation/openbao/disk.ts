@@ -21,13 +21,13 @@ export interface Replica {
   readonly index: number;
   readonly term: number;
   readonly peers: readonly Peer[];
-  /** The entry that last changed them; absent if it is the first. */
+  /** The index of the entry that last changed the peers; absent if it is the first. */
   readonly peersIndex?: number;
   /** Names the initialization that began this log. Unlike the cluster ID, a restore keeps it. */
   readonly log?: string;
   /** Counts the snapshots that were restored in this log. */
   readonly restores?: number;
-  /** Of the last active server, which may be gone. */
+  /** The advertisement of the last active server, which may be gone. */
   readonly advertised?: Advertisement | undefined;
 }
 

@@ -38,7 +38,7 @@ const MAX_VERSIONS = 10;
 
 const isVersioned = ({ options }: Mount): boolean => options?.version === '2';
 
-/** Version 2 stores everything below a second UUID. */
+/** The prefix of the keys of an engine. Version 2 stores everything below a second UUID. */
 function dataFolder(mount: Mount): string {
   return folderOf('mounts', mount) + (isVersioned(mount) ? `${mount.uuid}/` : '');
 }

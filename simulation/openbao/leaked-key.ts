@@ -5,7 +5,10 @@ import { below, type Entries } from './storage.ts';
 /** What a former seal key is worth to someone who also gets every backup. */
 export class LeakedKey {
   readonly #key: SealKey;
-  /** Each has given away its root key and its encryption keys, since each of both is stored under the other. */
+  /**
+   * The data that the holder has opened. Each has given away its root key and its encryption keys, since each of both
+   * is stored under the other.
+   */
   readonly #opened: Entries[];
 
   /** @param first data from the time of that key */

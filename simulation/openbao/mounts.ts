@@ -13,7 +13,7 @@ export interface Mount {
   readonly options: Readonly<Record<string, string>> | null;
 }
 
-/** `local-mounts` has only the cubbyhole. */
+/** A table of mounts. `local-mounts` has only the cubbyhole. */
 export type Table = 'mounts' | 'local-mounts' | 'auth';
 
 /** The mounts of a table. */

@@ -102,7 +102,10 @@ export class OpenBao {
     return storage.writes > 0;
   }
 
-  /** Undefined if a standby leaves the request to the active server, because it writes or has an unknown token. */
+  /**
+   * Handles a request with a server's own data. Returns undefined if a standby leaves the request to the active server,
+   * because it writes or has an unknown token.
+   */
   #handle(server: Server, replica: Replica, request: Request): Response | undefined {
     const { isLeader, missedRestore } = server;
     if (!isLeader && !isTriedAtStandby(missedRestore, request)) return undefined;
@@ -117,7 +120,10 @@ export class OpenBao {
     return response;
   }
 
-  /** Forwarding has a connection of its own, so it also works for a standby that Raft has lost. */
+  /**
+   * Forwards a request of a standby to the active server, or redirects it. Forwarding has a connection of its own, so
+   * it also works for a standby that Raft has lost.
+   */
   #forward({ advertised }: Server, request: Request): Response {
     if (advertised === undefined) return NO_LEADER;
     const active = this.raft.at(advertised.host);
@@ -162,8 +168,8 @@ export class OpenBao {
   }
 
   /**
-   * A server responds before it applies a snapshot, so one that stops in between keeps its data. A standby fails, and
-   * seals itself.
+   * Handles the restore of a snapshot. A server responds before it applies the snapshot, so one that stops in between
+   * keeps its data. A standby fails, and seals itself.
    */
   #restore(server: Server, upload: Buffer, isForced: boolean): Response {
     const snapshot = readArchive(upload);
@@ -183,7 +189,7 @@ export class OpenBao {
     return DONE;
   }
 
-  /** The peers stay those of the target, and the index moves past both. */
+  /** Replaces a leader's data by a snapshot. The peers stay those of the target, and the index moves past both. */
   #apply(leader: Server, { entries, index }: SnapshotContents): void {
     const { replica } = leader;
     if (replica === undefined || !leader.isLeader) return;

@@ -3,7 +3,7 @@ import { type Call, DONE, failure, found, readOrWrite, type Response } from './m
 import type { Raft } from './raft.ts';
 import type { Server } from './server.ts';
 
-/** Its settings are stored, but have no effect. */
+/** The key of autopilot's settings, which are stored, but have no effect. */
 const AUTOPILOT = 'core/raft/autopilot/configuration';
 
 /** The paths by which a leader shows and changes its peers. A standby serves only its own list of them. */

@@ -222,7 +222,10 @@ export class Raft {
     return hasMajority(candidate, votes);
   }
 
-  /** A join succeeds even if the server then cannot unseal, or gets another TLS key than the leader uses. */
+  /**
+   * Lets a server join the cluster at one of its hosts. A join succeeds even if the server then cannot unseal, or gets
+   * another TLS key than the leader uses.
+   */
   #join(server: Server): void {
     const { id, host, keys, joins = [], joinsAsNonVoter = false } = server.settings;
     const leader = joins.map((other) => this.at(other)?.leader).find((one) => one !== undefined);

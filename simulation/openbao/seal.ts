@@ -68,7 +68,10 @@ export function hasNewestKey(inMemory: Entries, other: Entries): boolean {
   return keyringIn(inMemory).includes(keyringIn(other).at(-1) ?? '');
 }
 
-/** Whether it has that key, or links lead there from its own. It then needs no seal key to open the data. */
+/**
+ * Whether a server has the newest encryption key of other data, or links lead there from its own. It then needs no seal
+ * key to open the data.
+ */
 export function keyringOpens(inMemory: Entries, other: Entries): boolean {
   const [known, needed] = [keyringIn(inMemory), keyringIn(other)];
   let term = needed.length;

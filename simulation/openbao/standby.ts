@@ -10,7 +10,7 @@ export interface MissedRestore {
   readonly now: Entries;
 }
 
-/** A standby redirects these requests instead of forwarding them. */
+/** Matches the paths of snapshots. A standby redirects these requests instead of forwarding them. */
 export const SNAPSHOT_PATH = /^sys\/storage\/raft\/snapshot(-force)?$/;
 
 /** The keys that a server has in memory. */

@@ -3,7 +3,7 @@ export type Entries = ReadonlyMap<string, unknown>;
 
 /** The changes of one request. The entries that it began with stay as they are. */
 export class Transaction {
-  /** Each write is one entry of the Raft log. */
+  /** The number of writes so far. Each is one entry of the Raft log. */
   writes = 0;
   #entries: Entries;
   #own: Map<string, unknown> | undefined;

@@ -66,12 +66,15 @@ export function wantedBackup({ site, model }: InKubernetes): string | undefined 
   )?.key;
 }
 
-/** Partial restores are a step of their own. */
+/** Whether a command restores a whole backup. Partial restores are a step of their own. */
 function isWholeRestore(_scene: InKubernetes, command: string): boolean {
   return !command.includes('--only');
 }
 
-/** Without a key, the command lists the candidates, and the person runs it again with one. */
+/**
+ * The flag that names the backup to restore. Without a key, the command lists the candidates, and the person runs it
+ * again with one.
+ */
 function withSource(scene: InKubernetes, words: readonly string[]): string[] {
   return [words.find((word) => word.startsWith('--backup=')) ?? `--backup=${wantedBackup(scene) ?? ''}`];
 }
@@ -117,7 +120,7 @@ function claimsIn(command: string): PersistentVolumeClaim[] {
   return (command.match(/\{"apiVersion"[^' ]+/g) ?? []).map((text) => JSON.parse(text) as PersistentVolumeClaim);
 }
 
-/** A person starts from unused disks only if they have the data that is missing. */
+/** Whether a command claims no unused disks, or only those with the missing data. A person starts from no others. */
 function leadsToLiveData({ site, model }: InKubernetes, command: string): boolean {
   const disks = claimsIn(command).map(({ spec }) => site.diskOf(spec?.volumeName ?? ''));
   return disks.length === 0 || (model.isDataGone && disks.every((disk) => model.isOn(disk)));
@@ -162,7 +165,7 @@ function deleteJob({ site: { kubernetes } }: InKubernetes, [name = '']: readonly
   return undefined;
 }
 
-/** `NAME && kubectl delete pod PODS` */
+/** Deletes the pods if the Secret exists, given the words `NAME && kubectl delete pod PODS`. */
 function restartSealed({ site: { kubernetes } }: InKubernetes, words: readonly string[]): undefined {
   const { api } = kubernetes;
   if (api.get(Secret, { namespace: NAMESPACE, name: words[0] ?? '' }) === undefined) return undefined;

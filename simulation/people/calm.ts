@@ -15,7 +15,10 @@ import { CONSENT, restoreByExecutor } from './restores.ts';
 /** Begins the next sentence of the story. */
 type Tell = (sentence: string) => void;
 
-/** How long a person waits after each look at `status`. Vanished backups are reported for a day, whatever is done. */
+/**
+ * Milliseconds that a person waits after each look at `status`. Vanished backups are reported for a day, whatever is
+ * done.
+ */
 const PAUSES = [MINUTE, MINUTE, 15 * MINUTE, DAY + HOUR, DAY + HOUR];
 /** How often a person looks, and acts on what is printed. */
 const ROUNDS = PAUSES.length;
@@ -97,7 +100,7 @@ function isQuorumLost(scene: Scene<KubernetesSite>): boolean {
   return site.leader() === undefined && replicas.some(lacksMajority);
 }
 
-/** Kept disks show under many reasons. */
+/** Names what keeps a cluster from being healthy. Kept disks get one name, since they show under many reasons. */
 function causeOfStall({ site, model }: Scene<KubernetesSite>): string {
   return model.hasKeptDisks && site.leader() === undefined ? 'kept-disks' : obstacleIn(site);
 }
@@ -110,7 +113,7 @@ function obstacleIn(site: KubernetesSite): string {
   );
 }
 
-/** A person who has kept disks with the live data follows the note about them. */
+/** The commands of the note about kept disks, which a person follows if those disks have the live data. */
 function forKeptDisks(
   { site, model }: Scene<KubernetesSite>,
   status: Status | undefined,
@@ -119,7 +122,7 @@ function forKeptDisks(
   return status?.hints.find(({ commands }) => commands[0]?.startsWith(REMOVE_INIT_FROM))?.commands;
 }
 
-/** A person whose files do not open the disks takes the way without them. */
+/** The command that goes on without the disks, which a person takes if the keys at hand do not open them. */
 function forLostKey({ site }: Scene<KubernetesSite>, status: Status | undefined): readonly string[] | undefined {
   const keys = site.keys.atHand();
   const needed = site.attachableDisks().flatMap(({ replica }) => (replica ? rootKeyIn(replica.entries).digest : []));

@@ -100,7 +100,7 @@ function inRelease(source: string, file: string): string {
   return join(source, existsSync(join(source, file)) ? file : file.replace(/^archive\//, 'snapshot/'));
 }
 
-/** An entry point runs once, when it is loaded. As a function it can run for each process. */
+/** Wraps an entry point in the function `main`, so that it can run for each process and not only when it is loaded. */
 function asFunction(text: string): string {
   const imports = /^import\b[^;]*;/gm;
   const body = text.replace(/^#!.*/, '').replace(imports, '');

@@ -79,7 +79,10 @@ interface ConnectOptions {
   readonly onread?: net.OnReadOpts;
 }
 
-/** Earlier releases leave connecting to Node's agents, which would ask the real resolver and the real network. */
+/**
+ * A class of agents that connect with `connect`. Earlier releases leave connecting to Node's agents, which would ask
+ * the real resolver and the real network.
+ */
 function connecting(Agent: typeof http.Agent, connect: (options: ConnectOptions) => MemorySocket): typeof http.Agent {
   return class extends Agent {
     override createConnection(options: http.ClientRequestArgs): MemorySocket {
@@ -109,7 +112,7 @@ function spawn({ process, outside }: Host, command: string, args: readonly strin
   return child;
 }
 
-/** A stream of zlib works in the thread pool, which the clock has to wait for. */
+/** Makes the clock wait for a stream of zlib, which works in the thread pool. */
 function inOrder(stream: zlib.InflateRaw, clock: SimulatedClock): zlib.InflateRaw {
   const transform = stream._transform.bind(stream);
   stream._transform = (chunk, encoding, done) => {

@@ -53,6 +53,7 @@ class Instance {
     return last?.clock !== clock || (last.process.hasEnded && clock.now() > this.#ended);
   }
 
+  /** When the last process ended, in milliseconds since the epoch. */
   #ended = 0;
 
   start(run: Run): void {

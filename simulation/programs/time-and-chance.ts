@@ -79,8 +79,8 @@ export function timeGlobals(sources: Sources): Record<string, unknown> {
 const FOLLOWERS = new WeakMap<AbortSignal, AbortController[]>();
 
 /**
- * Node's own keeps each signal with a listener alive until it is aborted. Those of a killed process never are, and
- * would keep its world.
+ * Takes the place of `AbortSignal.any`. Node's own keeps each signal with a listener alive until it is aborted. Those
+ * of a killed process never are, and would keep its world.
  */
 function anySignal(sources: readonly AbortSignal[]): AbortSignal {
   const controller = new AbortController();
@@ -101,7 +101,10 @@ function followersOf(source: AbortSignal): AbortController[] {
 }
 
 const FORMATS = new Map<string, Intl.DateTimeFormat>();
-/** Each reconcile checks time zones, and creating their formats would be a tenth of its work. */
+/**
+ * `Intl` with a cache of date formats. Each reconcile checks time zones, and creating their formats would be a tenth of
+ * its work.
+ */
 const SHARED_FORMATS = Object.assign(Object.create(Intl) as object, {
   DateTimeFormat: new Proxy(Intl.DateTimeFormat, {
     construct(real, args) {
@@ -115,7 +118,7 @@ const SHARED_FORMATS = Object.assign(Object.create(Intl) as object, {
 
 const TIMED_OUT = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
 
-/** The modules of Node that do the same. */
+/** The modules of Node by which a program reads a clock, waits, or draws a number. */
 export function timeModules(sources: Sources): Record<string, unknown> {
   return {
     'timers/promises': {
@@ -145,7 +148,7 @@ export function timeModules(sources: Sources): Record<string, unknown> {
   };
 }
 
-/** Web Crypto works in the thread pool, which the clock has to wait for. */
+/** Web Crypto with seeded random values. The clock waits for its work, which is done in the thread pool. */
 function orderedWebCrypto(sources: Sources): object {
   const { subtle } = crypto.webcrypto;
   const ordered =

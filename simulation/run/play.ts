@@ -56,7 +56,10 @@ export interface PlayOptions {
  * rotation, have about 3,000. It is a count and no time, so that a replay ends at the same point.
  */
 const MAX_TIMERS = 20_000;
-/** So many more for each simulated hour. While a store is down, the hourly retries of an operator take about 300. */
+/**
+ * Timers that a step may run beyond {@link MAX_TIMERS} for each simulated hour. While a store is down, the hourly
+ * retries of an operator take about 300.
+ */
 const TIMERS_PER_HOUR = 500;
 
 /** Ends a step that has run {@link MAX_TIMERS}. */

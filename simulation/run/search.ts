@@ -30,11 +30,11 @@ export interface Finding {
 export interface SearchResult {
   histories: number;
   events: number;
-  /** By their IDs. One that no known case excuses has NEW after it. */
+  /** The findings by the IDs of their violations. An ID that no known case excuses has NEW after it. */
   readonly findings: Map<string, Finding>;
   /** How often each step and situation occurred. */
   readonly counts: Map<string, number>;
-  /** Of all histories together. The same seeds give the same. */
+  /** A hash of all histories together. The same seeds give the same hash. */
   fingerprint: string;
 }
 

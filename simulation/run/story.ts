@@ -3,7 +3,7 @@ import { PROBE } from '../model/probes.ts';
 import type { Run } from '../world/observations.ts';
 import { START } from '../world/world.ts';
 
-/** Runs of more than this many are summarized. */
+/** The most lines of detail that are shown for a step. Of more, only the first and the last few are. */
 const SHOWN_RUNS = 6;
 
 /** What happens in a history, for a person to follow: each step, and below it what the programs did. */
@@ -32,7 +32,7 @@ export class Story {
     this.#details.push(detail);
   }
 
-  /** Ends a step with its sentence. */
+  /** Ends a step with its sentence. `time` is in milliseconds since the epoch. */
   tell(time: number, sentence: string): void {
     const all = this.#details;
     const half = SHOWN_RUNS / 2;

@@ -14,7 +14,10 @@ export interface Player {
   play(history: SimulatedHistory, options?: PlayOptions): Promise<Outcome>;
 }
 
-/** Milliseconds of real time. A timer takes about one, and the start of a thread some seconds on a busy machine. */
+/**
+ * Milliseconds of real time without a simulated timer, after which a history counts as hung. A timer takes about one,
+ * and the start of a thread some seconds on a busy machine.
+ */
 const STANDSTILL_MS = 30_000;
 
 /** Plays histories in one thread for each core. Only from outside can a program be stopped that never yields. */
@@ -77,7 +80,7 @@ export class Threads implements Player, AsyncDisposable {
   }
 }
 
-/** All else that the history had shown is lost with its thread. */
+/** The outcome of a history that hangs. All else that the history had shown is lost with its thread. */
 function hung({ steps }: SimulatedHistory, milliseconds: number): Outcome {
   const [id, says] = ['ends/hangs', `the simulated clock has stood still for ${milliseconds / 1_000} s of real time`];
   return {

@@ -20,9 +20,9 @@ export type Right = 'list' | 'read' | 'write' | 'delete';
 
 /** How a client reaches a bucket. */
 export interface StoreClient {
-  /** For messages. */
+  /** Where the store is, for messages. */
   readonly location?: string;
-  /** The default is all. */
+  /** What the credentials may do. The default is all. */
   readonly rights?: readonly Right[];
   /** Bytes of each part of an upload. The default is that of a target, 10 MiB. */
   readonly partSize?: number;
@@ -204,7 +204,7 @@ export class MemoryStore implements ObjectStore {
     return bodyOf(body, signal);
   }
 
-  /** Where HEAD is denied, the S3 client looks for the key in a listing. */
+  /** Finds an object as the S3 client does: where HEAD is denied, it looks for the key in a listing. */
   #find(key: string): ObjectInfo | undefined {
     if (this.#isDenied(key)) {
       this.#needBucket();
@@ -216,7 +216,7 @@ export class MemoryStore implements ObjectStore {
     return found && { key, bytes: found.bytes, modified: new Date(new Date(found.modified).setMilliseconds(0)) };
   }
 
-  /** The S3 client asks for the key before it writes. */
+  /** Refuses a key that exists, if the client may read. The S3 client asks for the key before it writes. */
   #refuseExisting(key: string): void {
     if (this.#may('read') && this.bucket.get(key)) throw exists(key);
   }

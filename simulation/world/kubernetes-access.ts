@@ -79,7 +79,7 @@ export class Access implements KubernetesAccess {
   }
 }
 
-/** There is no shell. The one script that is known prints the seal keys of a member. */
+/** Runs the one script that is known, which prints the seal keys of a member. There is no shell. */
 function runScript({ files }: ContainerStart, script: string): ChildResult {
   if (!script.startsWith(`cd ${SEAL_FOLDER} `)) throw new Error(`the simulation lacks the script ${script}`);
   const names = files.readdirSync(SEAL_FOLDER) as string[];

@@ -59,7 +59,7 @@ export class KubernetesSite implements Site {
   /** Undefined while it is switched off. */
   operator: SimulatedProcess | undefined;
   readonly #world: World;
-  /** By the names of their PersistentVolumes. */
+  /** The disks, by the names of their PersistentVolumes. */
   readonly #disks = new Map<string, Disk>();
 
   constructor(world: World, settings: BackupSettings, cluster: ClusterSettings) {
@@ -105,7 +105,10 @@ export class KubernetesSite implements Site {
     return findCondition(this.resource?.status?.conditions, type);
   }
 
-  /** Whether the operator has had the time that it may take to notice what others did to the bucket at `time`. */
+  /**
+   * Whether the operator has had the time that it may take to notice what others did to the bucket at `time`, in
+   * milliseconds since the epoch.
+   */
   hasListedSince(time: number): boolean {
     const isLate = this.#world.clock.now() - time > LISTING_DELAY_MS;
     return isLate && this.operator !== undefined && !this.bucket.isDown && this.#world.mayBackups('list', 'read');

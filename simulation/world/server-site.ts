@@ -24,7 +24,7 @@ export interface Installation {
   readonly owner: 'production' | 'clone' | 'scratch';
   servers: Server[];
   origin?: string | undefined;
-  /** Undefined where it has that of production. */
+  /** Its own limits; undefined where it has those of production. */
   retention?: Retention | undefined;
   readonly files: Launch['files'];
 }

@@ -10,7 +10,7 @@ export interface Retention {
   readonly maxAgeDays?: number;
   readonly minAgeDays?: number;
   readonly monthly?: number;
-  /** Only beside a limit. It also applies to the copy. */
+  /** How long the last backup of a lost engine is kept. It is set only beside a limit, and also applies to the copy. */
   readonly keepLostForDays?: number;
 }
 

@@ -15,7 +15,7 @@ import type { Right } from '../store/memory-store.ts';
 import type { Observation, Report, Run } from './observations.ts';
 import { openSandbox } from './sandbox.ts';
 
-/** When every world begins. */
+/** When every world begins, in milliseconds since the epoch. */
 export const START = Date.parse('2027-01-04T09:00:00Z');
 /** Milliseconds. */
 export const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];

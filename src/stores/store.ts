@@ -25,7 +25,7 @@ export interface ObjectStore extends AsyncDisposable {
   readonly location: string;
   /** How many parts are really sent at the same time, and why if that differs from the target. */
   readonly parallel: { readonly parts: number; readonly because?: string };
-  /** Only S3 has them. */
+  /** The versions of the bucket's objects. Only S3 has them. */
   readonly versions?: Versions;
   /** For people: why this store would one day list only a part of a folder. Known after the first requests. */
   readonly listingLimit?: string | undefined;

@@ -53,7 +53,10 @@ export const HOUSEKEEPING_STEPS = [
   }),
 ];
 
-/** Only for servers: a rehearsal in Kubernetes would send requests into the namespace. */
+/**
+ * Steps that create and remove empty namespaces. They are only for servers: a rehearsal in Kubernetes would send
+ * requests into the namespace.
+ */
 export const NAMESPACE_STEPS = [
   step('addEmptyNamespace', {
     isOrdinary: true,

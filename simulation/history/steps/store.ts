@@ -6,7 +6,7 @@ import { oneOf, stepsFor } from '../step.ts';
 
 const step = stepsFor<Site>();
 const ALL_RIGHTS: readonly Right[] = ['list', 'read', 'write', 'delete'];
-/** Manifests, marks and the index are smaller, and snapshots larger. */
+/** The size from which an object counts as a snapshot. Manifests, marks and the index are smaller. */
 const SNAPSHOT_BYTES = 5_000;
 
 /** What goes wrong with a store. A fault lasts until the same step comes again, or `repairStore`. */

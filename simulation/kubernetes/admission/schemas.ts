@@ -30,7 +30,7 @@ export interface Fault {
   readonly cause: 'unknown field' | 'wrong type' | 'Required value' | 'Invalid value' | 'Duplicate value';
 }
 
-/** Made at their first use: each takes tens of milliseconds. */
+/** The schemas by their kinds. Each is made at its first use, since that takes tens of milliseconds. */
 const SCHEMAS = new Map<string, Schema>();
 const ANYTHING: Schema = { 'x-kubernetes-preserve-unknown-fields': true };
 const DATE_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;

@@ -10,7 +10,7 @@ import { VALIDATION } from './validation.ts';
 import { WATCHES } from './watches.ts';
 import { WRITES } from './writes.ts';
 
-/** Those that wait longest come first. */
+/** The groups of scenarios. Those that wait longest come first. */
 const SCENARIOS = [STATEFUL_SETS, PODS, JOBS, CRON_JOBS, DELETION, WATCHES, VALIDATION, APPLY, WRITES];
 
 /**

@@ -7,7 +7,7 @@ import type { Kind, KubeObject, Ref, Stored } from '../../../src/kube/object.ts'
 /** A Kubernetes that is held to the contract: a real one, or the simulated one. */
 export interface Subject {
   readonly connection: KubeConnection;
-  /** It exists, and scenarios may share it. */
+  /** A namespace that exists. Scenarios may share it. */
   readonly namespace: string;
   /** Lets milliseconds pass on the clock of the cluster. */
   readonly pause: (milliseconds: number) => Promise<unknown>;
@@ -36,7 +36,7 @@ export class Stage implements Disposable {
   readonly #pause: Subject['pause'];
   readonly #stop = new AbortController();
 
-  /** @param name that of no other scenario */
+  /** @param name a name that no other scenario has */
   constructor({ connection, namespace, pause }: Subject, name: string) {
     this.client = new KubeClient(connection, { agent: 'contract' });
     this.other = new KubeClient(connection, { agent: 'other' });

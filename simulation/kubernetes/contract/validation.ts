@@ -19,11 +19,11 @@ import { merged } from '../json.ts';
 import { type Scenarios, type Stage, verdictOn } from './stage.ts';
 import { CLAIM, jobOf, podOf, podSpec, statefulSetOf } from './workloads.ts';
 
-/** A real operator creates nothing for a paused cluster. */
+/** The scenario's OpenBaoCluster. It is paused, so a real operator creates nothing for it. */
 const clusterOf = ({ ref }: Stage, spec: object = {}): KubeManifest<OpenBaoCluster> =>
   ({ metadata: ref, spec: { paused: true, ...spec } }) as OpenBaoCluster;
 
-/** Nor for a restore of a cluster that does not exist. */
+/** The scenario's OpenBaoRestore. Its cluster does not exist, so a real operator creates nothing for it. */
 const restoreOf = ({ ref }: Stage, spec: object = {}): KubeManifest<OpenBaoRestore> =>
   ({ metadata: ref, spec: { cluster: 'missing', ...spec } }) as OpenBaoRestore;
 

@@ -9,7 +9,7 @@ import { tryToCreatePod } from './pods.ts';
 
 type Pods = readonly Stored<Pod>[];
 
-/** How a Job has ended, and when; undefined while it runs. */
+/** How a Job has ended, and when, in milliseconds since the epoch; undefined while it runs. */
 export function endOf({
   status,
 }: Stored<Job>): { readonly type: JobCondition['type']; readonly time: number } | undefined {
@@ -69,7 +69,7 @@ function failureOf(
   return started && isDue(context, Date.parse(started), spec.activeDeadlineSeconds) ? 'DeadlineExceeded' : undefined;
 }
 
-/** A Job has failed only when all its pods have stopped. */
+/** Deletes the running pods of a Job that fails, and reports the failure. It is `Failed` only when all have stopped. */
 function fail(context: ControllerContext, job: Stored<Job>, pods: Pods, reason: string): void {
   const running = pods.filter((pod) => !hasStopped(pod));
   for (const { metadata } of running) context.api.delete(Pod, metadata);

@@ -43,8 +43,8 @@ function sync(context: ControllerContext, set: Stored<StatefulSet>, spec: Spec):
 }
 
 /**
- * Kubernetes tries to add a missing claim to a pod, fails, and gives up. It may still reach others of the same batch,
- * but need not.
+ * The members that the controller gets to: all up to the first whose pod lacks a claim. Kubernetes tries to add the
+ * missing claim to that pod, fails, and gives up. It may still reach others of the same batch, but need not.
  */
 function reachable(members: readonly string[], pods: readonly Stored<Pod>[], spec: Spec): readonly string[] {
   const failing = pods.filter((pod) => lacksClaim(pod, spec)).map(({ metadata }) => metadata.name);
@@ -90,7 +90,7 @@ function syncMember(context: ControllerContext, set: Stored<StatefulSet>, spec: 
   );
 }
 
-/** A claim is deleted with its StatefulSet by being owned by it. */
+/** Makes a StatefulSet the owner of a claim, or no longer, as its policy says. An owned claim is deleted with it. */
 function applyRetention(api: ApiServer, set: Stored<StatefulSet>, claim: Stored<PersistentVolumeClaim>): void {
   const isToBeOwned = set.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
   if (isToBeOwned === isOwnedBy(claim, set)) return;

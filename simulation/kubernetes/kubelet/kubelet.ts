@@ -8,9 +8,9 @@ import type { Container } from './runtime.ts';
 /** The one node of a cluster, with its scheduler. */
 export class Kubelet {
   readonly #context: Omit<NodeContext, 'secret'>;
-  /** By the UID of their pods. */
+  /** The workers, by the UIDs of their pods. */
   readonly #workers = new Map<string, PodWorker>();
-  /** A kubelet does not read an immutable Secret again while any of its pods mounts that name. */
+  /** The immutable Secrets that were read. A kubelet does not read one again while any of its pods mounts that name. */
   readonly #immutable = new Map<string, Stored<Secret>>();
 
   constructor(context: Omit<NodeContext, 'secret'>) {

@@ -18,7 +18,7 @@ const PROBE_PERIOD_MS = 2_000;
 /** Milliseconds until Kubernetes notices a dead node, and from then until it deletes its pods. */
 const [NODE_GRACE, TOLERATION] = [50_000, 300_000];
 const RESTART_BACKOFF = { first: 10_000, longest: 300_000 };
-/** The kubelet keeps the end of a longer termination message. */
+/** The most bytes of a termination message. The kubelet keeps the end of a longer one. */
 const MESSAGE_BYTES = 4_096;
 const LOG_MESSAGE_BYTES = 2_048;
 const LATE = {
@@ -127,7 +127,10 @@ export class PodWorker {
     });
   }
 
-  /** A container ends when its image is changed, and none starts from an invalid name. */
+  /**
+   * Ends the container and reports an invalid image: a container ends when its image is changed, and none starts from
+   * an invalid name.
+   */
   #refuseImage(): void {
     if (this.#state === 'ended') return;
     this.end();
@@ -205,7 +208,7 @@ export class PodWorker {
   }
 }
 
-/** The name of a repository has no capitals. */
+/** Whether the image of a pod has capitals in the name of its repository, which is invalid. */
 function hasInvalidImage({ spec }: Stored<Pod>): boolean {
   return /^[^/:@]*[A-Z][^/:@]*$/.test(spec?.containers[0]?.image ?? '');
 }

@@ -12,7 +12,7 @@ export class HttpClient {
     });
   }
 
-  /** There is no connection to close. */
+  /** Does nothing: there is no connection to close. */
   close(): void {
     // Watches end with their process.
   }

@@ -4,7 +4,7 @@ export class ProxyProcess {
   readonly socket = '/tmp/proxy.sock';
   readonly hasEnded = false;
 
-  /** There is no process to stop. */
+  /** Does nothing: there is no process to stop. */
   stop(): void {
     // Requests go to the fake without it.
   }

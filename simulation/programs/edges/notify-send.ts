@@ -1,6 +1,6 @@
 import { host } from './host.ts';
 
-/** There are no retries to time. */
+/** Takes the place of the timing of retries. It is empty, since there are none. */
 export const TIMING = {};
 
 /** Takes the place of the request to a URL for success or failure. */

@@ -3,7 +3,7 @@ export function serveTelemetry(): Promise<{ close: () => void }> {
   return Promise.resolve({ close: () => undefined });
 }
 
-/** There is no port. */
+/** Returns 0, since there is no port. */
 export function telemetryPort(): number {
   return 0;
 }

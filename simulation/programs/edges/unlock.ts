@@ -7,7 +7,10 @@ interface Surveyed {
   readonly survey: SnapshotSurvey;
 }
 
-/** It has every public method, so the type checker notices a new one although the private fields need a cast. */
+/**
+ * A keyring that does not encrypt. It has every public method, so the type checker notices a new one although the
+ * private fields need a cast.
+ */
 const UNENCRYPTED: Pick<Keyring, keyof Keyring> = {
   decrypt: (_key, value) => value,
   encrypt: (_key, plaintext) => plaintext,

@@ -59,7 +59,9 @@ function principalIn(secret: StoreCredentials): ServicePrincipal | undefined {
   });
 }
 
-/** The signature is as the portal shows it, with or without its question mark. */
+/**
+ * An account that logs in with a shared access signature, as the portal shows it, with or without its question mark.
+ */
 function withSignature(service: string, text: string, field: string): Account {
   const signature = text.trim().replace(/^\?/, '');
   if (new URLSearchParams(signature).has('sig')) {
@@ -192,7 +194,10 @@ interface Hints {
   readonly refusal: Words;
 }
 
-/** Tokens of a source that is created when the first one is needed, with errors that name what failed. */
+/**
+ * Tokens of a source that is created when the first one is needed, with errors that name what failed.
+ * @param timeout milliseconds to wait for a token
+ */
 function lazyTokenSource(make: () => Promise<TokenSource>, timeout: number, hints: Hints): TokenSource {
   let source: Promise<TokenSource> | undefined;
   const late = (): Failure =>

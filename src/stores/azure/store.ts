@@ -169,7 +169,8 @@ export class AzureStore implements ObjectStore {
   }
 
   /**
-   * The Blob service reports neither the period of an immutability policy, nor whether it is locked, nor versioning.
+   * Finds what protects the container. The Blob service reports neither the period of an immutability policy, nor
+   * whether it is locked, nor versioning.
    */
   async protection(signal: AbortSignal): Promise<Protection> {
     const options = { abortSignal: signal };
@@ -243,8 +244,8 @@ export class AzureStore implements ObjectStore {
 }
 
 /**
- * Azure would refuse them only after the whole upload. Reading needs no tags, so this is not checked when the store
- * opens.
+ * Refuses tags that contain `@`, which Azure would refuse only after the whole upload. Reading needs no tags, so this
+ * is not checked when the store opens.
  */
 function refuseInvalidTags({ tags = {} }: BlobMarks): void {
   const [name] = Object.entries(tags).find((pair) => pair.join().includes('@')) ?? [];
@@ -258,7 +259,10 @@ function refuseInvalidTags({ tags = {} }: BlobMarks): void {
   );
 }
 
-/** Only where the target has tags: writing them needs a role that other credentials may lack. */
+/**
+ * Adds {@link SNAPSHOT_TAG} if there is room, and only where the target has tags: writing tags needs a role that other
+ * credentials may lack.
+ */
 function withSnapshotTag(marks: BlobMarks): BlobMarks {
   const count = Object.keys(marks.tags ?? {}).length;
   return count === 0 || count >= MAX_TAGS ? marks : { ...marks, tags: { ...SNAPSHOT_TAG, ...marks.tags } };

@@ -25,7 +25,7 @@ export const FULL = {
   ),
 } as const;
 
-/** How MinIO, Ceph and Backblaze say that. Others use status 507. */
+/** How MinIO, Ceph and Backblaze say that they have no room. Others use status 507. */
 const NO_ROOM = /StorageFull|QuotaExceeded|storage cap exceeded/i;
 
 /** Whether a response means that the store has no room. */
@@ -80,7 +80,7 @@ export interface RequestSubject {
   readonly subject: string;
   /** The permission that the request needs, by the store's name. */
   readonly permission?: string | undefined;
-  /** Those of the store, so that a message can name the one that failed. */
+  /** The proxies of the store, so that a message can name the one that failed. */
   readonly proxies?: Proxies;
 }
 
@@ -96,7 +96,10 @@ export interface Dialect {
   readonly special?: (error: unknown, about: RequestSubject) => Meaning | OwnFailure | undefined;
 }
 
-/** Any error as a failure that names the bucket or object, the cause and the fix. */
+/**
+ * Any error as a failure that names the bucket or object, the cause and the fix.
+ * @param now milliseconds since the epoch
+ */
 export function storeFailure(error: unknown, dialect: Dialect, about: RequestSubject, now = Date.now()): Failure {
   if (error instanceof Failure) return error;
   const { location, subject } = about;
@@ -122,7 +125,9 @@ function meaningOf(response: ErrorResponse, { names }: Dialect, now: number): Me
   return known === undefined ? quoted(response) : (wrongClock(response, known, now) ?? known);
 }
 
-/** A status alone leaves open why a login is refused, so the store's words stay. */
+/**
+ * What the status of a response means. A status alone leaves open why a login is refused, so the store's words stay.
+ */
 function byStatus({ status, message }: ErrorResponse, names: Dialect['names']): Meaning | OwnFailure | undefined {
   const known = names[status] ?? STATUSES[status];
   if (typeof known !== 'object' || known.code !== 'store-login' || message === '') return known;
@@ -136,7 +141,10 @@ function quoted(response: ErrorResponse): Meaning {
   return { code, description: `responded with status ${status}: ${text}`, ...(lacksRoom(response) && FULL) };
 }
 
-/** Whether valid credentials were refused only because of this machine's clock. */
+/**
+ * The meaning of a login that was refused while this machine's clock is too far off; undefined in any other case.
+ * @param now milliseconds since the epoch
+ */
 function wrongClock({ date }: ErrorResponse, known: Meaning | OwnFailure, now: number): Meaning | undefined {
   if (typeof known === 'function' || known.code !== 'store-login') return undefined;
   const skew = clockSkew(date, now);
@@ -208,6 +216,7 @@ const TOLERATED_SKEW_MS = 5 * 60_000;
 /**
  * How far this machine's clock is from a server's, as text, if that is enough for a store to refuse good credentials.
  * @param date the `Date` header of the server's response
+ * @param now milliseconds since the epoch
  */
 export function clockSkew(date: string | undefined, now: number): string | undefined {
   const off = now - Date.parse(date ?? '');

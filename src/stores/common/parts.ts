@@ -23,7 +23,10 @@ export interface PartWriterOptions {
   readonly send: (part: UploadPart) => Promise<void>;
 }
 
-/** The rest of a snapshot may compress less than its beginning. */
+/**
+ * The factor by which an object may exceed its expected size: the rest of a snapshot may compress less than its
+ * beginning.
+ */
 const SIZE_MARGIN = 1.5;
 const MEBIBYTE = 2 ** 20;
 

@@ -64,14 +64,17 @@ function toIPv4(number: number): string {
   return [24, 16, 8, 0].map((shift) => (number >>> shift) & 255).join('.');
 }
 
-/** Node would ignore a proxy of another kind, and connect to the store directly. */
+/**
+ * The URL of an HTTP or HTTPS proxy. Any other kind is refused: Node would ignore it, and connect to the store
+ * directly.
+ */
 function httpProxy(address: string, name: Words): string {
   const url = checked(address, name);
   if (/^https?:/.test(url)) return url;
   throw unusable(name);
 }
 
-/** `http://` can be omitted. */
+/** The address of a proxy as a valid URL; throws `config` if it is none. `http://` can be omitted. */
 function checked(address: string, name: Words): string {
   const whole = withPlainScheme(address.includes('://') ? address : `http://${address}`);
   const url = /\s/.test(whole) ? null : URL.parse(whole);

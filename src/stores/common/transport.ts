@@ -27,7 +27,7 @@ export class StoreTransport {
   readonly #onDelivered: (() => void) | undefined;
   readonly #environment: NodeJS.ProcessEnv;
   readonly #certificates: readonly string[];
-  /** By protocol and proxy. */
+  /** The agents, by protocol and proxy. */
   readonly #agents = new Map<string, http.Agent>();
   #context: tls.SecureContext | undefined;
 

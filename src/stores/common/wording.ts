@@ -6,7 +6,7 @@ export const CREDENTIALS = byPlace({
   machine: flag('credentials-dir'),
 });
 
-/** The same at the beginning of a sentence. */
+/** Where the bucket credentials are, for the beginning of a sentence. */
 export const THE_SECRET = byPlace({ kubernetes: 'The Secret', machine: flag('credentials-dir') });
 
 /** What a cloud gives an identity to, for a login without bucket credentials. */

@@ -95,7 +95,7 @@ export class FileStore implements ObjectStore {
     return { ended, finished: [] };
   }
 
-  /** Nothing is kept open. */
+  /** Does nothing, since nothing is kept open. */
   close(): void {
     return;
   }

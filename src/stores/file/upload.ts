@@ -77,7 +77,7 @@ export class FileUpload implements UploadSteps<unknown> {
     return untilAborted(() => this.#completing as Promise<void>, signal);
   }
 
-  /** Was done before the file got its name. */
+  /** Only says how the file was verified, which was done before it got its name. */
   verify(): Promise<string> {
     return Promise.resolve('crc32 of the file, read again after it was written to disk');
   }
@@ -115,7 +115,10 @@ export class FileUpload implements UploadSteps<unknown> {
     }
   }
 
-  /** Linux reports a failed write to one sync only, so each result is awaited: here, or at the end. */
+  /**
+   * Starts to write the file to disk. Linux reports a failed write to one sync only, so each result is awaited: here,
+   * or at the end.
+   */
   async #startFlush(): Promise<void> {
     await this.#flushing;
     this.#unflushed = 0;
@@ -184,8 +187,8 @@ async function nameOnce(partial: string, path: string): Promise<void> {
 }
 
 /**
- * For file systems without hard links (SMB, some FUSE). Another file could get the name between the check and the
- * rename.
+ * Renames a file unless the name is taken, for file systems without hard links (SMB, some FUSE). Another file could get
+ * the name between the check and the rename.
  */
 async function renameOnce(partial: string, path: string, cause: unknown): Promise<void> {
   if (!NO_LINKS.has(codeOf(cause) ?? '')) throw cause;

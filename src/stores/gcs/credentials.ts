@@ -92,7 +92,7 @@ async function defaultAccount(store: URL | undefined): Promise<AuthClient> {
   return routeKey(client, (auth.jsonContent as { token_uri?: string } | null)?.token_uri, store);
 }
 
-/** Token services can be silent for ever, so the store's timeout applies to them too. */
+/** An identity that waits for its source no longer than the store's timeout: token services can be silent for ever. */
 function bounded(source: Source, { timeout, transport }: StoreContext): GcsIdentity {
   const late = (): Failure =>
     new Failure('store-login', `no Google credentials: no response for ${formatDuration(timeout)}`, {

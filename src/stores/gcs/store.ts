@@ -26,9 +26,9 @@ export class GcsStore implements ObjectStore {
   readonly parallel: ObjectStore['parallel'];
   readonly #requests: GcsRequests;
   readonly #timeout: number;
-  /** That of the target, rounded down to a multiple of {@link CHUNK_UNIT}. */
+  /** The part size of the target, rounded down to a multiple of {@link CHUNK_UNIT}. */
   readonly #partSize: number;
-  /** Of snapshots; the bucket's own if undefined. */
+  /** The storage class of snapshots; the bucket's own if undefined. */
   readonly #storageClass: string | undefined;
 
   /**

@@ -7,7 +7,7 @@ import { UploadLost } from '../failures.ts';
 import { type GcsObject, type GcsRequests, GOOGLE, INCOMPLETE } from './client.ts';
 import { GcsErrorResponse, gcsStatusOf, isObjectExisting, isSessionGone } from './failure.ts';
 
-/** Its responses to a request that ends a session: done, or it was gone already. */
+/** The statuses of Google's responses to a request that ends a session: done, or it was gone already. */
 const ENDED = [499, 200, 204, 404, 410];
 
 /** How far the store is: the bytes that it has saved, and the object once it is complete. */
@@ -26,7 +26,7 @@ interface Progress {
 export class GcsUpload implements UploadSteps<GcsObject | undefined> {
   readonly #requests: GcsRequests;
   readonly #key: string;
-  /** Its address. */
+  /** The address of the upload's session. */
   readonly #session: string;
   #crc = 0;
   /** Whether the last chunk was sent, so that the object may exist whatever the response was. */
@@ -75,7 +75,7 @@ export class GcsUpload implements UploadSteps<GcsObject | undefined> {
     }
   }
 
-  /** The last chunk has created the object already. */
+  /** Returns the object, which the last chunk has created already. */
   complete(): Promise<GcsObject | undefined> {
     return Promise.resolve(this.#stored);
   }

@@ -18,7 +18,7 @@ export interface S3Identity {
   readonly keys: AccessKey | undefined;
   /** Assumed with the pod's web identity. */
   readonly roleArn: string | undefined;
-  /** Assumed with the credentials that the others give. */
+  /** The role to assume with the keys, or else with `roleArn` or the credentials that the SDK finds. */
   readonly assumeRole: Target['assumeRole'];
   readonly region: string;
   /** For STS and SSO. The SDK reaches the metadata services of nodes and containers with agents of its own. */

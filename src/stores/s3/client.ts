@@ -25,7 +25,7 @@ export class S3Requests extends Requests {
   readonly bucket: string;
   /** Whether a response so far has come from SeaweedFS. */
   isSeaweedFs = false;
-  /** Whether that is of a version whose lists end early. */
+  /** Whether the store is a version of SeaweedFS whose lists end early. */
   endsListsEarly = false;
   readonly #seen: { hasWritten: boolean };
   readonly #secure: boolean;
@@ -218,7 +218,9 @@ function addTargetOptions(target: Target): Plugin {
   };
 }
 
-/** Not `URLSearchParams`: it writes a space as `+`, which Ceph stores as it is. */
+/**
+ * The tags of a target as a request has them. `URLSearchParams` would write a space as `+`, which Ceph stores as it is.
+ */
 function taggingOf({ tags }: Target): object {
   if (tags === undefined) return {};
   return {

@@ -60,8 +60,8 @@ function staticKeys(secret: StoreCredentials): AccessKey | undefined {
 }
 
 /**
- * Loaded on demand: with keys in a Secret, most processes never need it. It is a module of ours because the bundle has
- * no names for a CommonJS package that is imported dynamically.
+ * Loads `ambient.ts` on demand, and returns its provider: with keys in a Secret, most processes never need it. It is a
+ * module of ours because the bundle has no names for a CommonJS package that is imported dynamically.
  */
 async function providerFor(identity: S3Identity): Promise<CredentialsProvider> {
   return (await import('./ambient.ts')).providerFor(identity);

@@ -36,7 +36,10 @@ function describeEncryption({ ServerSideEncryption, SSEKMSKeyId }: Encryption): 
   return `${ServerSideEncryption ?? 'no encryption'}${SSEKMSKeyId ? ` with key ${SSEKMSKeyId}` : ''}`;
 }
 
-/** Stores report a key by its ARN. Only the key service can resolve an alias, so any key passes for one. */
+/**
+ * Whether a reported key may be the requested one. Stores report a key by its ARN. Only the key service can resolve an
+ * alias, so any key passes for an alias.
+ */
 function mayBeSameKey(requested: string | undefined, reported: string | undefined): boolean {
   if (requested === undefined || !reported || /(^|:)alias\//.test(requested)) return true;
   const idOf = (key: string): string | undefined => key.split(/[:/]/).at(-1);

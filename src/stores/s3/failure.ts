@@ -143,7 +143,8 @@ export function s3StatusOf(error: unknown): number | undefined {
 }
 
 /**
- * For `catch` after a request that credentials with only `s3:PutObject` may not send. Other errors are thrown again.
+ * Ignores a denied access, and throws other errors again. It is for `catch` after a request that credentials with only
+ * `s3:PutObject` may not send.
  */
 export function ignoreAccessDenied(error: unknown): undefined {
   if (s3StatusOf(error) !== 403 && asFailure(error).code !== 'store-forbidden') throw error;
@@ -189,15 +190,15 @@ function wrongRegion({ Region, $response }: SdkError, region: string): Meaning |
   };
 }
 
-/** Another reason why writes are refused. */
+/** A hint for a refused write: a policy may require encryption. */
 const ENCRYPTION = joinWords([
   'If a policy requires encryption, ',
   words`set ${field('target.serverSideEncryption')} or ${field('target.kmsKey')} accordingly.`,
 ]);
 
 /**
- * AWS names the missing permission, which can be one for the key of an encrypted bucket, or the kind of policy that
- * denies the request. A response to HEAD names nothing.
+ * The meaning of a denied access; undefined for any other error. AWS names the missing permission, which can be one for
+ * the key of an encrypted bucket, or the kind of policy that denies the request. A response to HEAD names nothing.
  */
 function refusal(error: unknown, { permission: requested = '' }: RequestSubject): Meaning | undefined {
   const { name = '' } = error as SdkError;
@@ -210,8 +211,9 @@ function refusal(error: unknown, { permission: requested = '' }: RequestSubject)
 }
 
 /**
- * After a write the bucket exists and the key is valid, so a store that says otherwise refuses a permission: Oracle
- * hides a bucket behind 404, and gateways use 401 or 405.
+ * The meaning of a denied access that has another status than 403. After a write the bucket exists and the key is
+ * valid, so a store that says otherwise refuses a permission: Oracle hides a bucket behind 404, and gateways use 401 or
+ * 405.
  */
 function disguisedRefusal(error: unknown, { permission = '' }: RequestSubject): Meaning | undefined {
   const response = responseIn(error);
@@ -232,7 +234,10 @@ function isRefusal({ status, name }: ErrorResponse, permission: string): boolean
 /** Messages that add nothing to our description. */
 const PLAIN_DENIAL = /^(Access ?Denied\.?|UnknownError|)$|not authorized to perform/i;
 
-/** Some stores give the same name to other causes, as Backblaze does to a cap on downloads. */
+/**
+ * A denied access, with the store's message if that adds anything. Some stores give the same name to other causes, as
+ * Backblaze does to a cap on downloads.
+ */
 function deniedWith(message: string, permission: string): Denial {
   const denied = accessDenied(permission);
   if (PLAIN_DENIAL.test(message)) return denied;

@@ -6,7 +6,7 @@ import type { S3Requests } from './client.ts';
 
 interface ObjectRead {
   readonly key: string;
-  /** The default is the current version. */
+  /** The version to read. The default is the current one. */
   readonly versionId?: string;
   /** Finds its size for a gateway that sends no `Content-Length`; undefined if the object is gone. */
   readonly size: () => Promise<number | undefined>;
@@ -37,7 +37,10 @@ export async function readObject(
   return { bytes, chunks, versionId: first.VersionId };
 }
 
-/** Without its size, an object that was cut off could pass for a whole one. */
+/**
+ * Finds the size of an object whose response names none. Without it, an object that was cut off could pass for a whole
+ * one.
+ */
 async function sizeBeside(body: Readable, uri: string, size: ObjectRead['size']): Promise<number> {
   // An error that comes meanwhile is thrown when the body is read.
   body.on('error', () => undefined);

@@ -6,7 +6,7 @@ import type { S3Client } from '@aws-sdk/client-s3';
  */
 export const LARGE_PAGE = 65_000;
 
-/** What remains of that fault. */
+/** Tells people where lists of SeaweedFS before 4.39 still end early, in spite of {@link LARGE_PAGE}. */
 export const LISTING_LIMIT =
   'Before 4.39, SeaweedFS with versions lists only 65,000 keys of a folder, deleted ones included: ' +
   'about three years of hourly backups. Upgrade it before then';
@@ -23,7 +23,7 @@ export function beforeRelatedKeys(key = '', previous = ''): string | undefined {
   return stem !== key && stem > previous ? stem : undefined;
 }
 
-/** Whether a header `Server`, such as `SeaweedFS 30GB 4.18`, names a version with that fault, or none. */
+/** Whether a header `Server`, such as `SeaweedFS 30GB 4.18`, names a version whose lists end early, or no version. */
 export function endsListsEarly(server: string): boolean {
   const [, major = '0', minor = '0'] = /\b(\d+)\.(\d+)\b/.exec(server) ?? [];
   return Number(major) < 4 || (Number(major) === 4 && Number(minor) < 39);

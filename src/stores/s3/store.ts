@@ -140,8 +140,8 @@ export class S3Store implements ObjectStore {
   }
 
   /**
-   * AWS responds with 403 instead of 404 without permission to list the whole bucket, so a list has to show whether a
-   * key exists.
+   * Finds an object in a list. Without permission to list the whole bucket, AWS responds with 403 instead of 404, so a
+   * list has to show whether a key exists.
    */
   async #findListed(key: string, signal: AbortSignal): Promise<ObjectInfo | undefined> {
     const findIn = async (query: ListQuery): Promise<ObjectInfo | undefined> => {
@@ -278,7 +278,8 @@ export class S3Store implements ObjectStore {
   }
 
   /**
-   * MinIO lists uploads only for an exact key or for the whole bucket: if none are found, the whole bucket is listed.
+   * Lists the uploads below a prefix, or if there are none, those of the whole bucket: MinIO lists uploads only for an
+   * exact key or for the whole bucket.
    */
   async #findUploads(prefix: string, signal: AbortSignal): Promise<MultipartUpload[]> {
     const below = await this.#listUploads(prefix, signal);

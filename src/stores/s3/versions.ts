@@ -65,7 +65,10 @@ export class S3Versions implements Versions {
     return readObject(this.#requests, { key, versionId: id, signal, size: () => Promise.resolve(bytes) });
   }
 
-  /** A lock counts only if the bucket puts it on every new object: we set none. */
+  /**
+   * Finds whether a lock or versions protect the bucket. A lock counts only if the bucket puts it on every new object:
+   * we set none.
+   */
   async protection(signal: AbortSignal): Promise<Protection> {
     const needs: string[] = [];
     const unlessForbidden = <T>(reading: Promise<T>, permission: string): Promise<T | undefined> =>
@@ -117,7 +120,10 @@ export class S3Versions implements Versions {
     });
   }
 
-  /** An incomplete list would hide the newest backups, so it fails. */
+  /**
+   * Where the next page begins; undefined after the last. An incomplete list would hide the newest backups, so it
+   * fails.
+   */
   #nextMarker(page: Page, previous: Marker): Marker | undefined {
     const { IsTruncated, NextKeyMarker: KeyMarker, NextVersionIdMarker: VersionIdMarker } = page;
     if (IsTruncated !== true) return undefined;
@@ -139,7 +145,10 @@ function entryOf(listed: Listed): Entry {
   return { ...infoOf(listed), id: listed.VersionId ?? NO_VERSION, isLatest: listed.IsLatest === true };
 }
 
-/** Within one second, a marker is taken to precede a version: that is how a sidecar is replaced. */
+/**
+ * Orders versions, the oldest first. Within one second, a marker is taken to precede a version: that is how a sidecar
+ * is replaced.
+ */
 function byAge(a: Entry, b: Entry): number {
   return (
     Number(a.isLatest) - Number(b.isLatest) ||
