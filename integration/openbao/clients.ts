@@ -29,7 +29,7 @@ export class Clients implements AsyncDisposable {
     return this.#successes;
   }
 
-  /** Ends the clients, and gives what was written last to the secret `pulse`: no later value than that may be lost. */
+  /** Ends the clients, and returns the last value that came through: the secret `pulse` must be at least that. */
   async end(): Promise<number> {
     await this[Symbol.asyncDispose]();
     return this.#written;
