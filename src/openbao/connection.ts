@@ -85,7 +85,7 @@ export class Connection {
       agent: this.#agent,
     };
     const request = url.startsWith('https:') ? https.request(url, options) : http.request(url, options);
-    // Once the response has begun, it emits errors too. Without a listener it would end the process.
+    // Once the response has begun, the request emits errors too. Without a listener, they would end the process.
     request.on('error', () => undefined);
     if (sameConnection) {
       request.on('socket', () => {

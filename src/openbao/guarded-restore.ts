@@ -13,13 +13,18 @@ import { eraseMarker, leaveMarker, type RestoreMarker } from './restore-marker.t
 /** A snapshot whose end can be held back. */
 export interface GuardedSnapshot {
   readonly bytes: number;
-  /** `beforeEnd` is awaited before the checksums, without which a server discards the upload. */
+  /**
+   * Yields the bytes of the snapshot. `beforeEnd` is awaited before the checksums, without which a server discards the
+   * upload.
+   */
   readonly chunks: (beforeEnd: () => Promise<void>) => AsyncIterable<Buffer>;
   /** The last entry of the Raft log that it has. */
   readonly index: number;
 }
 
-/** Each of its checks gets the number of later entries, and throws to abort. */
+/**
+ * The checks for writes since the snapshot was made. Each gets the number of later log entries, and throws to abort.
+ */
 export interface WriteGuard {
   /** Runs before the upload. */
   readonly checkEarly: (laterEntries: number) => void;
@@ -50,12 +55,20 @@ export interface ReleasedSnapshot extends PostedSnapshot {
 
 /** Milliseconds for the server to take in what is still in buffers. That time would otherwise follow the last check. */
 const DRAIN_MS = 100;
-/** Another restore or a step-down waits for our upload, and all requests wait for that. So we give way soon. */
+/**
+ * The timeout for reading the last index, and for erasing the mark. It is short, since another restore or a step-down
+ * waits for our upload, and all requests wait for that.
+ */
 const CHECK_TIMEOUT_MS = 3_000;
-/** The server's own write that follows our mark may come only during the first examination. */
+/**
+ * How often later entries are examined at most. The server's own write that follows our mark may come only during the
+ * first examination.
+ */
 const EXAMINATIONS = 2;
 
-/** Despite its name, this index is the last of the log, with entries that are not committed yet. */
+/**
+ * Reads the last index of the leader's log. Despite its name, the field includes entries that are not committed yet.
+ */
 const lastIndexSchema = z.object({ is_self: z.literal(true), raft_committed_index: z.int().positive() });
 
 /**

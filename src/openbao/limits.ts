@@ -50,7 +50,10 @@ export interface SnapshotProgress {
   readonly isFromStandby: boolean;
 }
 
-/** The first limit that is exceeded at the time `now`, as a failure that names its setting. */
+/**
+ * The first limit that is exceeded, as a failure that names its setting.
+ * @param now in milliseconds of the clock of `progress`
+ */
 export function exceededLimit(
   server: string,
   limits: SnapshotLimits,

@@ -164,7 +164,10 @@ const loginSchema = z.object({
     client_token: z.string().optional(),
     /** Requests that the token is good for; 0 is any number. */
     num_uses: z.number().optional(),
-    /** In place of a token. Its constraints have the names of the login enforcements that apply. */
+    /**
+     * The demand for a second factor, in place of a token. Its constraints have the names of the login enforcements
+     * that apply.
+     */
     mfa_requirement: z.object({ mfa_constraints: z.record(z.string(), z.unknown()).nullish() }).nullish(),
   }),
 });

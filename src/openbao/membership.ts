@@ -39,9 +39,9 @@ const TIMEOUT_MS = 5_000;
 
 /** The given servers that do not get the leader's data. */
 export interface Absentees {
-  /** Addresses of those that are shown to be no members. */
+  /** Addresses of the servers that are shown to be no members. */
   readonly notMembers: readonly string[];
-  /** The others, which may come back. */
+  /** The absent servers that may still be members, and so may come back. */
   readonly awaited: readonly Pick<ServerState, 'address' | 'role' | 'description'>[];
   /** Whether the leader's members were needed, and could not be read. */
   readonly isUnchecked: boolean;

@@ -61,9 +61,12 @@ export const healthSchema = z
     version: versionSchema,
     cluster_id: labelSchema.optional(),
     cluster_name: labelSchema.optional(),
-    /** Only Vault reports whether it is that edition, from 1.16 on. */
+    /** Whether the server is Vault Enterprise. Only Vault reports this, from 1.16 on. */
     enterprise: z.boolean().optional(),
-    /** Only Vault reports it, from 1.19 on. Such a server is sealed, and cannot be unsealed. */
+    /**
+     * Whether the server was removed from its cluster. Only Vault reports this, from 1.19 on. Such a server is sealed,
+     * and cannot be unsealed.
+     */
     removed_from_cluster: z.boolean().optional().catch(undefined),
   })
   .refine(({ initialized, sealed }) => initialized || sealed) // One that is not initialized reports being sealed.
@@ -126,7 +129,7 @@ const sealSchema = z
   })
   .transform(({ storage_type: storage, recovery_seal: hasRecoveryKeys, t, n, ...body }) => ({
     ...body,
-    /** Only a server that unseals itself has them. */
+    /** Whether the server has recovery keys. Only a server that unseals itself has them. */
     hasRecoveryKeys: hasRecoveryKeys === true,
     /** Threshold and number of its unseal or recovery keys, as in `3/5`. */
     shares: t && n ? `${t}/${n}` : undefined,
@@ -155,8 +158,8 @@ export interface RequestOptions {
 }
 
 /**
- * Gives status 200 in every state, so that the state is read from the body alone. The last two states are known to
- * Vault from 1.19 on.
+ * The query that makes `sys/health` give status 200 in every state, so that the state is read from the body alone.
+ * Vault knows `haunhealthycode` and `removedcode` from 1.19 on.
  */
 const HEALTH_QUERY = {
   standbyok: 'true',

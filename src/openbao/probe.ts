@@ -8,7 +8,10 @@ import type { ClusterAccess, OpenBaoNode } from './node.ts';
 import { Refused } from './refusal.ts';
 import { readState } from './state.ts';
 
-/** It passes the audit devices and the router like any request, but needs no token and writes nothing. */
+/**
+ * The path that a probe reads. It passes the audit devices and the router like any request, but needs no token and
+ * writes nothing.
+ */
 export const PROBE_PATH = 'sys/internal/ui/mounts';
 
 /** Milliseconds for the whole probe. It has to end before the timeout of its single requests. */

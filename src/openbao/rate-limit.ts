@@ -1,7 +1,10 @@
 import { sleep } from '../base/time.ts';
 import { shortText } from './short-text.ts';
 
-/** Quotas count per second by default. All waits together stay below the shortest timeout of a request. */
+/**
+ * The wait before a rejected request is repeated. Quotas count per second by default. All waits together stay below the
+ * shortest timeout of a request.
+ */
 const DELAY_MS = 1_000;
 const RETRIES = 3;
 

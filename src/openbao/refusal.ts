@@ -223,7 +223,7 @@ function addressHint(text: string): Words {
   return /HTTP request .*HTTPS/i.test(text) ? 'Begin the address with https://.' : CHECK_ADDRESS;
 }
 
-/** Every server reports its own state. Standbys may forward all other requests. */
+/** Matches the paths at which every server reports its own state. Standbys may forward all other requests. */
 export const STATE_PATH = /^sys\/(health|leader|seal-status)\b/;
 
 function redirected({ path, location: given = 'none' }: Refusal): Meaning {

@@ -26,7 +26,7 @@ export interface SnapshotToRestore {
 export interface PostOptions {
   /** Restore even if the snapshot was taken under another seal key, which seals the cluster unless it has that key. */
   readonly force: boolean;
-  /** Of the cluster that was backed up, as far as that is known. */
+  /** The type of seal of the cluster that was backed up, as far as that is known. */
   readonly sealType?: string | undefined;
   readonly signal: AbortSignal;
 }
@@ -40,7 +40,7 @@ export interface PostedSnapshot {
 /** What OpenBao gives a request to arrive, unless its listener sets another timeout. */
 export const DEFAULT_READ_TIMEOUT_MS = 30_000;
 
-/** The fix for an upload that takes longer. */
+/** The fix for an upload that takes longer than the listener's read timeout. */
 export const RAISE_READ_TIMEOUT =
   'Copy the backup nearer first, or set http_read_timeout = "60m" in the listener of each server, ' +
   'restart the servers and unseal them.';
@@ -204,7 +204,10 @@ async function upload(connection: OpenBaoNode, { path, token, snapshot, signal }
   return Promise.race([response, sent]);
 }
 
-/** Unlike `pipeline`, this requests a chunk only when the one before it has left the process. */
+/**
+ * Sends the chunks as the body of a request, and ends it. Unlike `pipeline`, this requests a chunk only when the one
+ * before it has left the process.
+ */
 async function sendBody(request: ClientRequest, chunks: AsyncIterable<Buffer>): Promise<void> {
   try {
     for await (const chunk of chunks) {
@@ -225,7 +228,10 @@ async function sendBody(request: ClientRequest, chunks: AsyncIterable<Buffer>): 
   }
 }
 
-/** A restore can do without its mark, unless nothing reaches the server. */
+/**
+ * For `catch` after leaving a mark: returns undefined, since a restore can do without its mark. Errors other than
+ * `server-failed`, `no-leader` and `server-sealed` are thrown again.
+ */
 export function withoutMarker(error: unknown): undefined {
   if (error instanceof Failure && ['server-failed', 'no-leader', 'server-sealed'].includes(error.code))
     return undefined;
@@ -266,7 +272,10 @@ function restoreRefused(refusal: Refusal, sealType: string | undefined): Failure
   return failure.with({ code: 'restore-refused', hint });
 }
 
-/** A proxy that times out does not know whether the server has received the whole snapshot. */
+/**
+ * The failure for an upload that a proxy has refused. From status 500 on, the snapshot may be applied: a proxy that
+ * times out does not know whether the server has received all of it.
+ */
 function refusedByProxy(failure: Failure, status: number): Failure {
   if (status >= 500) return failure.with(MAY_BE_APPLIED);
   return failure.with({

@@ -9,7 +9,10 @@ const stateSchema = z.object({ started: z.boolean(), required: z.int().positive(
 const attemptSchema = z.object({ nonce: z.string(), otp: z.string() });
 const tokenSchema = z.object({ encoded_token: z.string() });
 
-/** Where the endpoints are closed, Vault asks for a token, and OpenBao has a path without operations. */
+/**
+ * The HTTP statuses of an endpoint that is closed. Vault then asks for a token, and OpenBao has a path without
+ * operations.
+ */
 const CLOSED: ReadonlySet<number | undefined> = new Set([403, 404, 405]);
 
 /**

@@ -30,7 +30,7 @@ export interface SnapshotRequest extends Pick<ReadOptions, 'lastDelivery' | 'lik
   readonly sealType: string;
   readonly token: string;
   readonly limits: SnapshotLimits;
-  /** Whether a standby may give it. */
+  /** Whether a standby may give the snapshot. */
   readonly standbys: boolean;
   /** Gets lines of progress, and one when the chosen standby fails to send the snapshot. */
   readonly log: (line: Words) => void;

@@ -22,7 +22,7 @@ export interface Watched {
   readonly role: ServerRole;
 }
 
-/** When a server last confirmed its role. */
+/** When a server last confirmed its role, in milliseconds of `performance.now()`. */
 interface Sign {
   readonly of: string;
   at: number;
@@ -50,9 +50,9 @@ export class SnapshotWatchdog {
   readerIsBehind = false;
 
   /**
-   * @param server its address
-   * @param watched first the server itself
-   * @param lastDelivery when the reader last passed bytes on
+   * @param server the address of the server that sends the snapshot
+   * @param watched the servers that have to keep their roles, beginning with the one that sends
+   * @param lastDelivery when the reader last passed bytes on, in milliseconds of `performance.now()`
    */
   constructor(server: string, watched: readonly Watched[], limits: SnapshotLimits, lastDelivery = (): number => 0) {
     this.#lastDelivery = lastDelivery;

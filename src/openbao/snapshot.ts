@@ -32,7 +32,7 @@ export interface SnapshotStream {
 
 /** What matters when a standby gives the snapshot. */
 export interface StandbyOptions {
-  /** What it has to be when it begins. */
+  /** The role that the standby has to have when the snapshot begins. */
   readonly role: ServerRole;
   /**
    * The active server. When it goes, the reader does too: the standby may be the one that is elected. Absent if there
@@ -43,15 +43,21 @@ export interface StandbyOptions {
 
 /** How a snapshot is read. */
 export interface ReadOptions extends SnapshotLimits {
-  /** Absent when the active server gives it. */
+  /** Set when a standby gives the snapshot; absent when the active server does. */
   readonly standby?: StandbyOptions;
   /** Another route to the same server, on which the watchdog's requests do not wait behind the snapshot. */
   readonly watchAt?: OpenBaoNode;
-  /** When the consumer last passed bytes on, by `performance.now()`. While it does, its pauses are no stall. */
+  /**
+   * When the consumer last passed bytes on, in milliseconds of `performance.now()`. While it does, its pauses are no
+   * stall.
+   */
   readonly lastDelivery?: (() => number) | undefined;
   /** Gets lines of progress while the snapshot is long in coming. */
   readonly log?: ((line: string) => void) | undefined;
-  /** For an estimate in those lines: the server names the size only afterwards. It is called only in a long wait. */
+  /**
+   * The likely size of the snapshot, for an estimate in the lines of progress: the server names the size only
+   * afterwards. It is called only in a long wait.
+   */
   readonly likelyBytes?: ((signal: AbortSignal) => Promise<number> | number) | undefined;
 }
 

@@ -11,16 +11,19 @@ export interface ServerState {
   readonly role: 'active' | 'standby' | 'sealed' | 'uninitialized' | 'unknown';
   /** For messages, such as `is sealed`. */
   readonly description: string;
-  /** Only of an active one, a standby or a sealed member. */
+  /** Set only for an active server, a standby or a sealed member. */
   readonly product?: ServerHealth['product'];
-  /** The active server that it knows; only of an active one or a standby, as all below. */
+  /**
+   * The active server that this server knows. Like `version`, `clusterId` and `appliedIndex`, it is set only for an
+   * active server or a standby.
+   */
   readonly leaderAddress?: string;
   readonly version?: string;
   readonly clusterId?: string | undefined;
   readonly appliedIndex?: number;
-  /** Only of a sealed one, and undefined if it does not report it. */
+  /** Set only for a sealed server, and undefined if the server does not report its seal. */
   readonly seal?: SealStatus | undefined;
-  /** Only of a sealed one that reports being no member any more. */
+  /** Set only for a sealed server that reports being no member any more. */
   readonly isRemoved?: boolean;
   /** Why nothing is known. */
   readonly failure?: Failure;
@@ -59,7 +62,10 @@ export async function readState(node: OpenBaoNode, signal: AbortSignal): Promise
   }
 }
 
-/** Raft counts its entries from 1, so only a server that has just joined a cluster, or has other storage, is at 0. */
+/**
+ * Refuses a server whose storage is not Raft. It is called for an applied index of 0: Raft counts its entries from 1,
+ * so only a server that has just joined a cluster, or has other storage, is at 0.
+ */
 async function requireRaft(node: OpenBaoNode, signal: AbortSignal): Promise<void> {
   const failure = storageFailure(node.address, (await node.sealStatus(signal)).storage);
   if (failure !== undefined) throw failure;

@@ -28,7 +28,7 @@ export async function findSurvivor(
 }
 
 /**
- * Begins to read its snapshot. No leader can confirm that it is recent.
+ * Begins to read the snapshot of a standby without a leader. No leader can confirm that it is recent.
  * @throws {Failure} as {@link readSnapshot}
  */
 export async function openSurvivorSnapshot(

@@ -16,7 +16,10 @@ export function tlsOptionsFor(host: string, options: ClientOptions): tls.Connect
   };
 }
 
-/** As for curl, an intermediate CA is enough without its root, and so is the certificate of the server itself. */
+/**
+ * The TLS options for the trusted CAs and the client certificate. As for curl, an intermediate CA is enough without its
+ * root, and so is the certificate of the server itself.
+ */
 function contextOf({ ca, extraCas, clientCertificate, secureContext }: ClientOptions): tls.ConnectionOptions {
   if (ca !== undefined) return { ...clientCertificate, ca, allowPartialTrustChain: true };
   if (extraCas === undefined) return { ...clientCertificate };
@@ -48,12 +51,14 @@ export interface TlsProblem {
   readonly hint: Words;
 }
 
-/** The plugin has no flags for these, only the variables of `bao`. */
+/**
+ * The settings of the client certificate, for hints. The plugin has no flags for these, only the variables of `bao`.
+ */
 const CLIENT_SETTINGS = byPlace({
   kubernetes: '--client-cert and --client-key (BAO_CLIENT_CERT, BAO_CLIENT_KEY)',
   machine: words`${flag('client-cert')} and ${flag('client-key')}`,
 });
-/** Only external servers have a field for another name. */
+/** The hint for a certificate that lacks the server's name. Only external servers have a field for another name. */
 const NAME_HINT = byPlace({
   kubernetes:
     'Add that name to the certificate. ' +

@@ -16,7 +16,10 @@ export interface GivenToken {
   readonly isReplaceable?: boolean;
 }
 
-/** `sys/` is listed only for a token with a permission there, such as that for snapshots. */
+/**
+ * Matches a list of mounts that has `sys/`. That is listed only for a token with a permission there, such as that for
+ * snapshots.
+ */
 const seesSysSchema = z.object({ data: z.object({ secret: z.object({ 'sys/': z.object({}) }) }) });
 
 /**
@@ -91,14 +94,14 @@ function refusal(node: OpenBaoNode, { token, source }: GivenToken, cause: Failur
   });
 }
 
-/** Tokens of all namespaces but the root end with the ID of theirs. */
+/** Whether a token belongs to a namespace other than the root. Such a token ends with the ID of its namespace. */
 const isOfNamespace = (token: string): boolean => /^[a-z]+\.[^.]+\.[^.]+$/.test(token);
 
 const tokenSchema = z.object({
   data: z.object({
     /** Null for a token that never expires. */
     expire_time: z.iso.datetime({ offset: true }).nullish(),
-    /** Seconds. */
+    /** In seconds, as are `period` and `explicit_max_ttl`. */
     ttl: z.number(),
     period: z.number().default(0),
     explicit_max_ttl: z.number().default(0),
@@ -141,7 +144,10 @@ export async function renewToken(
   };
 }
 
-/** An agent gets its tokens from the login of a machine, and logs in again before they expire. */
+/**
+ * Whether a token seems to be an agent's. An agent gets its tokens from the login of a machine, and logs in again
+ * before they expire.
+ */
 function isOfAgent({ path, meta }: TokenData): boolean {
   return path.endsWith('/login') && meta?.username === undefined;
 }

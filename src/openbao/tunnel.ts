@@ -13,7 +13,7 @@ export interface Tunnel {
   readonly open: () => net.Socket;
   /** The server as `host:port`. */
   readonly target: string;
-  /** Of the connection to the server. */
+  /** The TLS options of the connection to the server. */
   readonly options: tls.ConnectionOptions;
   readonly onread: net.OnReadOpts | undefined;
 }
@@ -44,7 +44,7 @@ export function connectThrough({ proxy, open, target, options, onread }: Tunnel)
   return socket.on('close', () => connection.destroy());
 }
 
-/** Node ignores `onread` for TLS over a stream. Returns whether the reader wants more. */
+/** Passes a chunk to `onread`, which Node ignores for TLS over a stream. Returns whether the reader wants more. */
 function deliver(chunk: Buffer, onread: net.OnReadOpts): boolean {
   const { buffer } = onread;
   let wantsMore = true;

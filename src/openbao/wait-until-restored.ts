@@ -92,7 +92,7 @@ async function pollUntilRestored(
     const missing =
       whatIsMissing(states) ?? dataProblem(markerState, hasBegun) ?? (await findLagging(cluster, options));
     if (missing === undefined) return settled(states, markerState === 'gone', wereSealed);
-    // From then on a server that took the snapshot is silent or has other data, unless it crashed.
+    // Once `hasBegun`, a server that took the snapshot is silent or has other data, unless it crashed.
     if ((missing === OLD_DATA && hasBegun) || elapsed > timeout) {
       throw unsettled(states, missing, waited + elapsed, steps);
     }
@@ -174,12 +174,16 @@ export function whatIsMissing(states: readonly ServerState[]): string | undefine
   return undefined;
 }
 
-/** A standby that has not got the snapshot yet is well, and few entries behind: it lacks all of the new data. */
+/**
+ * Names a member that lags behind; undefined if none does. A standby that has not got the snapshot yet is well, and few
+ * entries behind: it lacks all of the new data.
+ */
 async function findLagging(cluster: ClusterAccess, { notMembers, signal }: RestoreWait): Promise<string | undefined> {
   const [behind] = membersAmong(await readLagging(cluster, signal), notMembers);
   return behind && `${behind.address} is not up to date`;
 }
 
+/** @param elapsed milliseconds since the snapshot was sent */
 function unsettled(
   states: readonly ServerState[],
   missing: string,

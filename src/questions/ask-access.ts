@@ -10,9 +10,9 @@ import type { TokenRecipe } from './callers.ts';
 
 /** Begins the names of all that is written here. */
 const OWN = 'backup-executor-rehearsal';
-/** A server takes 1,000 strings in a request, and each question has two. */
+/** The most questions in one request. A server takes 1,000 strings in a request, and each question has two. */
 const QUESTIONS_PER_REQUEST = 200;
-/** A server adds a slash to the path of these requests, and to no other. */
+/** The capabilities for folders. A server adds a slash to the path of these requests, and to no other. */
 const OF_FOLDERS = ['list', 'scan'];
 
 /** For a list of which only the refusal matters. */
@@ -53,7 +53,10 @@ export async function askAccess(
   return answers;
 }
 
-/** A server parses the policy `default` anew for each path, so a token has it only for the paths that it covers. */
+/**
+ * Groups questions by the token that asks them. A server parses the policy `default` anew for each path, so a token has
+ * it only for the paths that it covers.
+ */
 function byToken(paths: readonly PathQuestion[]): (readonly [TokenRecipe, PathQuestion[]])[] {
   return [...Map.groupBy(paths, ({ asker }) => asker)].flatMap(([asker, own]) => {
     const without = { ...asker, tokenPolicies: asker.tokenPolicies.filter((name) => name !== 'default') };
@@ -62,8 +65,9 @@ function byToken(paths: readonly PathQuestion[]): (readonly [TokenRecipe, PathQu
 }
 
 /**
- * Versions differ in which rule decides about listing a folder. Where nothing can be listed that changes nobody's
- * access, so there the answer of the old server stands.
+ * Corrects `after` where the answers differ only in listing a path that cannot be listed. Versions differ in which rule
+ * decides about listing a folder. Where nothing can be listed that changes nobody's access, so there the answer of the
+ * old server stands.
  */
 export async function ignoreUnlistable(
   sandbox: SandboxLogin,
@@ -101,7 +105,10 @@ async function readCapabilities(
   ];
 }
 
-/** A request to a path without a mount gets 404 only after the policy has allowed it. */
+/**
+ * Sends the requests of a trial, and returns the names of those that are allowed. A request to a path without a mount
+ * gets 404 only after the policy has allowed it.
+ */
 async function sendTrial(
   sandbox: SandboxLogin,
   { asker, path, requests, restriction }: TrialQuestion,
@@ -114,7 +121,10 @@ async function sendTrial(
   return allowed;
 }
 
-/** A token belongs to an entity if a role of the token store creates it for an alias of that entity. */
+/**
+ * Returns a function that creates the token for a recipe. A token belongs to an entity if a role of the token store
+ * creates it for an alias of that entity.
+ */
 function tokenMaker(
   sandbox: SandboxLogin,
   mounts: readonly MountInSandbox[],

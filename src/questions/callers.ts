@@ -15,7 +15,7 @@ export interface TokenRecipe {
 /** An entity after one of its logins, a role, or a token with one policy. */
 export interface Caller extends TokenRecipe {
   readonly label: string;
-  /** Those of its token and of its entity, each after the path of its namespace. */
+  /** The policies of its token and of its entity, each after the path of its namespace. */
   readonly policies: readonly string[];
 }
 

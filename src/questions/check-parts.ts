@@ -65,8 +65,9 @@ function outcomeOf({ refused }: Answer): Outcome {
 }
 
 /**
- * Every plugin gives help, and changes nothing for it. The help of a whole mount takes it long, so this asks for that
- * of one path. Only a plugin that runs can say that it lacks this path.
+ * Finds out whether the plugin of a mount runs, by asking for help: every plugin gives help, and changes nothing for
+ * it. The help of a whole mount takes long, so this asks for that of one path. Only a plugin that runs can say that it
+ * lacks this path.
  */
 async function askMount(sandbox: SandboxLogin, mount: MountInSandbox, plugins: readonly string[]): Promise<Outcome> {
   const { refused } = await askSandbox(sandbox, 'HELP', `${mount.path}config`);
@@ -80,7 +81,10 @@ async function askMount(sandbox: SandboxLogin, mount: MountInSandbox, plugins: r
   return { problem: isDead ? `its plugin ${mount.type} does not run` : reasonGiven(refused) };
 }
 
-/** A connection can be read without its plugin, so the catalog is asked for that. */
+/**
+ * Checks the connections of a database engine. A connection can be read without its plugin, so the catalog is asked for
+ * the plugin.
+ */
 function checkConnections(
   sandbox: SandboxLogin,
   { path }: MountInSandbox,

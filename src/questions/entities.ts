@@ -22,9 +22,9 @@ export interface ActiveEntity extends Named {
   readonly label: string;
   readonly namespace: string;
   readonly aliases: readonly EntityAlias[];
-  /** Also those that it is in through others. */
+  /** Its groups, also those that it is in through other groups. */
   readonly groups: readonly Named[];
-  /** Its own and those of its groups, each after the path of its namespace. */
+  /** Its own policies and those of its groups, each after the path of its namespace. */
   readonly policies: readonly string[];
 }
 
@@ -53,7 +53,10 @@ export function activeEntitiesAmong(items: readonly StoredItem[]): ActiveEntity[
     });
 }
 
-/** A login gives a new entity a random name. The name of an AppRole's alias is its role ID, which is not shown. */
+/**
+ * The name by which an entity logs in, in parentheses; empty if the entity needs none or none may be shown. A login
+ * gives a new entity a random name. The name of an AppRole's alias is its role ID, which is not shown.
+ */
 function loginNameOf({ name }: Named, [alias]: readonly EntityAlias[]): string {
   if (alias === undefined || !name.startsWith('entity_')) return '';
   const known = alias.metadata?.role_name ?? alias.metadata?.service_account_name;

@@ -35,7 +35,9 @@ export const NEVER_ASKED: readonly string[] = [
   "the servers' configuration, and several servers together",
 ];
 
-/** Each version writes its own text into these policies, and no token can be given them. */
+/**
+ * The policies that belong to the server. Each version writes its own text into them, and no token can be given them.
+ */
 export const POLICIES_OF_THE_SERVER: readonly string[] = ['root', 'response-wrapping', 'control-group'];
 
 /** Makes the questions, and asks the old server. */
@@ -93,14 +95,20 @@ function workingMounts(parts: readonly CheckedPart[]): NonNullable<CheckedPart['
   return parts.filter(isWorking).flatMap(({ mount }) => mount ?? []);
 }
 
-/** A token with a policy that does not parse gets no answer at all, also not for its other policies. */
+/**
+ * Deletes the policies that do not work from a sandbox, and returns their names. A token with a policy that does not
+ * parse gets no answer at all, also not for its other policies.
+ */
 async function removeBrokenPolicies(sandbox: SandboxLogin, parts: readonly CheckedPart[]): Promise<string[]> {
   const broken = parts.flatMap((part) => (isWorking(part) ? [] : (part.policy ?? [])));
   for (const { namespace, name } of broken) await askSandbox(sandbox, 'DELETE', `${namespace}sys/policies/acl/${name}`);
   return broken.map(({ namespace, name }) => namespace + name);
 }
 
-/** A server can keep its unseal or recovery keys, encrypted with PGP. It refuses these requests if it has none. */
+/**
+ * Reads the backups of unseal or recovery keys that a server can keep, encrypted with PGP. The server refuses these
+ * requests if it has none.
+ */
 function readKeyBackups(sandbox: SandboxLogin): Promise<CheckedPart[]> {
   return Promise.all(
     ['sys/rekey/backup', 'sys/rekey/recovery-key-backup', 'sys/rotate/root/backup', 'sys/rotate/recovery/backup'].map(

@@ -23,7 +23,10 @@ interface OpenQuestion extends PathQuestion {
   readonly hasTemplate: boolean;
 }
 
-/** Each token of an entity costs both sandboxes a write, and each path two evaluations of its policies. */
+/**
+ * The most tokens and paths that are asked about. Each token of an entity costs both sandboxes a write, and each path
+ * two evaluations of its policies.
+ */
 const LIMITS = { tokens: 2_000, paths: 50_000 };
 
 /** The questions that cover each rule of each caller, and each pair of its rules that meet. */
@@ -119,7 +122,10 @@ function pathsOf(family: readonly FilledRule[]): Set<string> {
   return new Set([...family.flatMap(({ pattern }) => samplePathsOf(pattern)), ...shared]);
 }
 
-/** Versions differ most in templates, so those questions come first. */
+/**
+ * Keeps the questions that fit the limits, and says what is left out. Versions differ most in templates, so questions
+ * with a template come first.
+ */
 function withinLimits(all: OpenQuestion[], limits: typeof LIMITS): ReturnType<typeof choosePathQuestions> {
   all.sort((one, other) => Number(other.hasTemplate) - Number(one.hasTemplate));
   const askers = new Set([...new Set(all.map(({ asker }) => asker))].slice(0, limits.tokens));

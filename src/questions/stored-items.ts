@@ -73,7 +73,7 @@ export interface ItemToRead {
 /** An item as one server has read it. */
 export interface StoredItem extends ItemToRead {
   readonly fields: Readonly<Record<string, unknown>>;
-  /** Why it has none. */
+  /** Why it has no fields. */
   readonly problem: string | undefined;
 }
 

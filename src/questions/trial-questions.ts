@@ -7,7 +7,7 @@ import { coversPath } from './path-patterns.ts';
 import type { PolicyRule, RulesByPolicy } from './policy-rules.ts';
 import { labelOfItem, type StoredItem } from './stored-items.ts';
 
-/** A trial costs a policy, a token, and for PKI a new key. */
+/** The most trials in one rehearsal. A trial costs a policy, a token, and for PKI a new key. */
 const MAX_TRIALS = 500;
 
 /** Chooses the requests to try. */
@@ -29,7 +29,10 @@ export function chooseTrialQuestions(
   };
 }
 
-/** A copy of the rule is tried at a path without a mount, since a write to the real path could do anything. */
+/**
+ * The trials for the parameters that a rule allows or denies. A copy of the rule is tried at a path without a mount,
+ * since a write to the real path could do anything.
+ */
 function parameterQuestions({ policy, pattern, parameters }: PolicyRule, callers: readonly Caller[]): TrialQuestion[] {
   return parameters
     .filter(({ name, values }) => name !== '*' && values.length > 0)

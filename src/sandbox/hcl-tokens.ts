@@ -80,7 +80,10 @@ function number(text: string): Scanned | undefined {
   return { ...token, value: Number.isSafeInteger(Number(integer)) ? Number(integer) : String(integer) };
 }
 
-/** `<<-` removes the indentation of the closing marker, if every line has it. */
+/**
+ * Scans a heredoc; undefined if the text does not begin with one. `<<-` removes the indentation of the closing marker,
+ * if every line has it.
+ */
 function heredoc(text: string): Scanned | undefined {
   const [whole, dash, , body = '', indent = ''] = HEREDOC.exec(text) ?? [];
   if (whole === undefined) return undefined;
@@ -103,7 +106,7 @@ function jsonString(text: string, line: number): Scanned {
   }
 }
 
-/** Between `${` and its `}` everything stays as it is written, even quotes and line breaks. */
+/** Scans a quoted string. Between `${` and its `}` everything stays as it is written, even quotes and line breaks. */
 function hclString(text: string, line: number): Scanned {
   const pieces: Buffer[] = [];
   let at = 1;
@@ -129,7 +132,7 @@ function interpolation(text: string): string | undefined {
   return undefined;
 }
 
-/** Octal and `\x` escapes are single bytes of UTF-8. */
+/** The bytes that an escape stands for. Octal and `\x` escapes are single bytes of UTF-8. */
 function unescape(escape: string): Buffer {
   const letter = escape.charAt(1);
   if (letter in ESCAPED) return Buffer.from(ESCAPED[letter as keyof typeof ESCAPED]);

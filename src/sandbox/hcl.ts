@@ -78,7 +78,7 @@ function itemsUntil(end: '}' | 'end', tokens: Tokens): Block {
   return joinItems(items);
 }
 
-/** Each label nests the block once more. */
+/** Reads a block with its labels. Each label nests the block once more. */
 function block(tokens: Tokens): Block {
   const label = tokens.take('name', 'string');
   if (label !== undefined) return { [String(label.value)]: tokens.nested(block) };

@@ -10,10 +10,16 @@ export interface SandboxLogin {
   readonly signal: AbortSignal;
 }
 
-/** The sandbox is our own process, and KV version 1 cannot list in pages. This fits a folder of six million UUIDs. */
+/**
+ * The size limit of a response, which fits a folder of six million UUIDs. The sandbox is our own process, and KV
+ * version 1 cannot list in pages.
+ */
 const MAX_BYTES = 256 * 2 ** 20;
 
-/** A backup from during the upgrade of a KV engine makes the sandbox rewrite each of its secrets. */
+/**
+ * How long a request waits for an engine that sets up its storage. A backup from during the upgrade of a KV engine
+ * makes the sandbox rewrite each of its secrets.
+ */
 const UPGRADE_LIMIT_MS = 10 * 60_000;
 
 /** Sends a request to a sandbox. */

@@ -12,7 +12,7 @@ const PROCESSORS = {
   x64: { arch: 0xc000003e, socket: 41, connect: 42, sendto: 44, sendmsg: 46, sendmmsg: 307 },
   arm64: { arch: 0xc00000b7, socket: 198, connect: 203, sendto: 206, sendmsg: 211, sendmmsg: 269 },
 } as const;
-/** io_uring can open connections without any of the calls above. */
+/** The number of the system call `io_uring_setup`. io_uring can open connections without any call in `PROCESSORS`. */
 const IO_URING_SETUP = 425;
 /** System call numbers from here on belong to the x32 ABI. */
 const X32 = 0x40000000;
@@ -106,7 +106,7 @@ export interface Confinement {
 
 /** Input of {@link confineNetwork}. */
 export interface ConfinementInput {
-  /** For the filter. */
+  /** The folder that gets the file of the filter. */
   readonly folder: string;
   /** The command that repeats the run in our image. */
   readonly containerCommand?: (() => string) | undefined;

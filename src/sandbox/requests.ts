@@ -62,7 +62,10 @@ export async function initializeWithSeal(
 /** Relaxed limits: a slow sandbox blocks no leader change. */
 const SNAPSHOT_LIMITS = { ...DEFAULT_SNAPSHOT_LIMITS, healthSilence: 60_000, floorRate: 0 };
 
-/** Each chunk crosses to zlib's thread and back, which is slow with the default of 16 KiB. */
+/**
+ * The size of the chunks that gzip puts out. Each chunk crosses to zlib's thread and back, which is slow with the
+ * default of 16 KiB.
+ */
 const GZIP_CHUNK_BYTES = 2 ** 18;
 
 /** A snapshot of a server in the sandbox. */

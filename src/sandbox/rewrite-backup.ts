@@ -9,7 +9,7 @@ import { EntryPicker, KEY_ENTRIES } from './core-entries.ts';
 import { bytesOfBreaks, TransactionBreaks } from './transaction-breaks.ts';
 import type { BackupPiece } from './unpack-backup.ts';
 
-/** Rate limits would throttle the reads of a sandbox. */
+/** The storage prefix of rate limits, whose entries are renamed: they would throttle the reads of a sandbox. */
 const RATE_LIMITS = 'sys/quotas/rate-limit/';
 const PLUGIN = /^core\/plugin-catalog\/(?:auth|database|secret)\/([^/]+)/;
 

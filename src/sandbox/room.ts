@@ -5,7 +5,8 @@ import { formatBytes } from '../base/units.ts';
 import { byPlace, flag, words } from '../base/words.ts';
 
 /**
- * A sandbox must not fill a disk that it may share with a running OpenBao.
+ * Refuses a folder that has too little free space. A sandbox must not fill a disk that it may share with a running
+ * OpenBao.
  * @param user what needs the space
  * @throws {Failure} `config`
  */
@@ -30,12 +31,15 @@ export function requireWorkSpace(folder: string, neededBytes: number, user: stri
   });
 }
 
-/** With less, no rehearsal of a large backup has passed: see docs/contributing/benchmarks.md. */
+/**
+ * The memory that a sandbox needs for a large backup. With less, no rehearsal of such a backup has passed: see
+ * docs/contributing/benchmarks.md.
+ */
 const LEAST_MEMORY_MIB = 192;
 const LARGE_BACKUP_BYTES = 100e6;
 
 /**
- * The kernel would end such a run without a message.
+ * Refuses a large backup if this process may use too little memory. The kernel would end such a run without a message.
  * @throws {Failure} `config`
  */
 export function requireSandboxMemory(backupBytes: number): void {

@@ -216,7 +216,10 @@ function auditQuestions(
   };
 }
 
-/** The recovery key of the empty server goes into the data, where it makes a root token. */
+/**
+ * Loads a backup into a server with a static seal. The recovery key of the empty server goes into the data, where it
+ * makes a root token.
+ */
 async function loadWithStaticSeal({ empty, backup, restart }: Loading, input: SandboxInput): Promise<Loaded> {
   const { signal } = input;
   const { token, key, clusterId: initialId, recovery } = await initializeWithSeal(empty, signal);
@@ -235,7 +238,7 @@ async function loadWithStaticSeal({ empty, backup, restart }: Loading, input: Sa
 }
 
 /**
- * Without a migrated seal or unseal keys, the sandbox stays sealed.
+ * Loads a backup into a server with a Shamir seal. Without a migrated seal or unseal keys, the sandbox stays sealed.
  * @param migrated a failure is thrown once it is known that the backup itself is not damaged
  */
 async function loadWithShamir(

@@ -17,14 +17,17 @@ export interface Seal {
 
 const blockSchema = z.record(z.string(), z.unknown());
 
-/** A configuration in JSON has one block as an object, and any number of them as a list. */
+/**
+ * The blocks in a value, as a list. A configuration in JSON has one block as an object, and any number of them as a
+ * list.
+ */
 function blocksIn(value: unknown): z.output<typeof blockSchema>[] {
   return z.array(blockSchema).safeParse([value].flat()).data ?? [];
 }
 
 /** One stanza `seal`. */
 export interface SealStanza extends Pick<Seal, 'type' | 'options'> {
-  /** It is the seal that a migration leaves. */
+  /** Whether the stanza is disabled, as is the seal that a migration leaves. */
   readonly isDisabled: boolean;
 }
 

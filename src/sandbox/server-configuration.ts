@@ -3,7 +3,7 @@ import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 
-/** The servers may have raised these limits, and their data then needs that. */
+/** Raft's size limits in a sandbox, in bytes. The servers may have raised theirs, and their data then needs that. */
 const RAISED_LIMITS = { max_entry_size: String(2 ** 30), max_transaction_size: String(2 ** 30) };
 
 /** The configuration of a server that only its Unix socket gives access to. */

@@ -3,12 +3,15 @@ import type { Readable } from 'node:stream';
 
 /** Errors that a failure quotes. */
 const MAX_QUOTED_ERRORS = 4;
-/** Errors that are kept: enough for those, although a server that retries repeats its errors. */
+/** Errors that are kept: enough for `MAX_QUOTED_ERRORS`, although a server that retries repeats its errors. */
 const MAX_KEPT_ERRORS = 16;
 /** Characters of an error with several lines that a failure quotes. */
 export const MAX_ERROR_LENGTH = 600;
 
-/** A server that cannot unseal itself at its start only warns. */
+/**
+ * Matches a line of the log that reports an error. A server that cannot unseal itself at its start only warns, so that
+ * warning matches too.
+ */
 const ERROR = /\[ERROR\]|^Error|panic:|^fatal error:|failed to unseal core/i;
 /** Harmless errors that every server logs while it is empty, while its data is replaced, or before it leads. */
 const HARMLESS_ERRORS =
@@ -16,16 +19,22 @@ const HARMLESS_ERRORS =
 
 /** What OpenBao logs each time that it cannot load the unsealed data. It retries forever. */
 const SETUP_FAILED = /(post-unseal|cluster) setup failed/;
-/** Causes of that which are a restore that interrupts the setup, or a machine that is too slow or too small. */
+/**
+ * Causes of a failed setup that are not in the data: a restore that interrupts the setup, or a machine that is too slow
+ * or too small.
+ */
 const NOT_OF_THE_DATA =
   /context canceled|deadline exceeded|timed out|leadership lost|not the leader|cannot allocate|too many open files/;
 
-/** A single failure can come from the restore that interrupts the setup. */
+/**
+ * Failed setups after which the data counts as unloadable. A single failure can come from the restore that interrupts
+ * the setup.
+ */
 const SETUP_TRIES = 3;
 
 /** The first line of a crash. The stack that follows means nothing to a user. */
 const CRASH = /^(panic|fatal error):/;
-/** After these, a server ends or seals itself. */
+/** Matches the lines after which a server ends or seals itself. */
 const GAVE_UP = /^panic:|^fatal error: stack overflow|error restoring leases/;
 
 const SETUP_BEGINS = /\[INFO\] +core: post-unseal setup starting/;
@@ -34,7 +43,10 @@ const DELETES_GROUP = /\[WARN\] .*deleting corrupt group.* name="?(.*?)"? expect
 
 /** What the log of a temporary server shows. */
 export class ServerLog {
-  /** A server is active before it has loaded its leases, and shuts down later if one of them is broken. */
+  /**
+   * Whether the server is still loading its leases. It is active before it has loaded them, and shuts down later if one
+   * of them is broken.
+   */
   isLoadingLeases = false;
   readonly deletedGroups = new Set<string>();
   #failedSetups = 0;

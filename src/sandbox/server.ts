@@ -62,12 +62,15 @@ const REQUEST_TIMEOUT_MS = 60_000;
 const UNSEAL_TIMEOUT_MS = 5 * 60_000;
 
 /**
- * A single server needs no autopilot, and OpenBao before 2.5.4 crashes if a restore stops it during one of its rounds
- * (openbao/openbao#3053). Both OpenBao and Vault read this variable.
+ * The variable that turns autopilot off. A single server needs no autopilot, and OpenBao before 2.5.4 crashes if a
+ * restore stops it during one of its rounds (openbao/openbao#3053). Both OpenBao and Vault read this variable.
  */
 const WITHOUT_AUTOPILOT = { VAULT_RAFT_AUTOPILOT_DISABLE: 'true' };
 
-/** Without a stored list of free pages, a server that restarts reads its whole database, page by page, to find them. */
+/**
+ * The variable that makes a server store its list of free pages. Without that list, a server that restarts reads its
+ * whole database, page by page, to find them.
+ */
 const WITH_FREE_LIST = { VAULT_RAFT_FREELIST_SYNC: 'true' };
 
 /** What Raft logs when a snapshot has replaced the database. */
@@ -285,7 +288,7 @@ export async function waitUntilStored(server: Server, before: string, signal: Ab
     throw serverFailure(server, 'did not apply the backup', RESOURCES_HINT);
 }
 
-/** A server that could not store a snapshot seals itself too. */
+/** What a server logs if it could not store a snapshot. It seals itself then too, so only the log shows the failure. */
 const NOT_STORED = /error while restoring raft snapshot/;
 
 const RESOURCES_HINT = 'Check that it has enough memory and disk space, and that its version fits the backup.';
@@ -313,7 +316,7 @@ export function quoteLogOf(server: Server): (error: unknown) => Promise<never> {
   };
 }
 
-/** An upload fails with the error of its socket. */
+/** Whether an error is that of a broken socket, with which an upload fails. */
 function isReset(error: unknown): boolean {
   return ['ECONNRESET', 'EPIPE'].includes(String((error as NodeJS.ErrnoException | undefined)?.code));
 }

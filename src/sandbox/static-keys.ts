@@ -13,7 +13,10 @@ export interface StaticKey {
 
 type Variables = Readonly<Record<string, string>>;
 
-/** The server infers the encoding of a key from its length alone, so it takes no line break after one. */
+/**
+ * The forms of a key as text, each with its encoding. The server infers the encoding of a key from its length alone, so
+ * it takes no line break after one.
+ */
 const ENCODINGS: readonly (readonly [RegExp, BufferEncoding])[] = [
   [/^[0-9a-f]{64}$/i, 'hex'],
   [/^[A-Za-z0-9+/]{43}=$/, 'base64'],

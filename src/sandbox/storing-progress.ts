@@ -16,7 +16,7 @@ export function followStoring(pid: number | undefined, total: number, onBytes: O
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
-/** NaN if the process has ended, or the kernel does not count. */
+/** The bytes that a process has read; NaN if it has ended, or the kernel does not count. */
 function bytesReadBy(pid: number | undefined): number {
   try {
     return Number(/^rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'latin1'))?.[1]);

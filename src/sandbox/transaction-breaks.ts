@@ -2,8 +2,8 @@
  * Keeps the memory of a sandbox from growing with its backup.
  *
  * A server stores a snapshot in transactions of 50,000 entries, and holds each in memory several times over. With large
- * secrets, that is the whole backup. So a sandbox gets as many empty entries after every so many bytes, which ends the
- * transaction. They all have one key, which no server reads.
+ * secrets, that is the whole backup. So a sandbox gets 50,000 empty entries after every `TRANSACTION_BYTES`, which ends
+ * the transaction. They all have one key, which no server reads.
  */
 import { encodeEntry, type StateReader } from '../archive/state.ts';
 

@@ -39,7 +39,8 @@ export async function unsealWith(
 }
 
 /**
- * OpenBao would call the right keys of such a backup wrong.
+ * Refuses a backup without a stored root key, unless the server is Vault. OpenBao would call the right keys of such a
+ * backup wrong.
  * @param stored as in {@link BackupToUnseal}
  * @throws {Failure} `rehearsal-failed`
  */

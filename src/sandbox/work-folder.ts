@@ -7,14 +7,17 @@ import { Failure, messageOf } from '../base/failure.ts';
 import { flag, words } from '../base/words.ts';
 import { FILTER_FILE } from './no-network.ts';
 
-/** Earlier releases use the same prefix, and their folders are swept too. */
+/** Begins the name of each work folder. Earlier releases use the same prefix, and their folders are swept too. */
 const PREFIX = 'copy-';
 const NAME = /^copy-[A-Za-z0-9]{6}$/;
 /** The run that uses a folder listens on this socket. Unlike a process ID, that also works across containers. */
 const OWNER_SOCKET = 'owner.sock';
-/** File with the host name of that run. A socket cannot be probed from another host on a shared volume. */
+/**
+ * File with the host name of the run that uses a folder. A socket cannot be probed from another host on a shared
+ * volume.
+ */
 const HOST_FILE = 'owner.host';
-/** Milliseconds after which a folder of an earlier release, which has no such socket, counts as abandoned. */
+/** Milliseconds after which a folder of an earlier release, which has no `OWNER_SOCKET`, counts as abandoned. */
 const ABANDONED_AFTER_MS = 7 * 86_400_000;
 /** Bytes that Linux allows for the path of a Unix socket. */
 const MAX_SOCKET_PATH = 107;

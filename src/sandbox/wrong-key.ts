@@ -23,7 +23,7 @@ export function keyHint({ sealKeyId, rootKeyId = sealKeyId }: KeyIds): string | 
         'give that as previous_key_id and previous_key of the seal.';
 }
 
-/** The seal has a key with the ID that the backup names, and other bytes. */
+/** The failure for a seal that has a key with the ID that the backup names, and other bytes. */
 export function otherKeyBytes(id: string): Failure {
   return new Failure(
     'rehearsal-failed',

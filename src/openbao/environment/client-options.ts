@@ -22,7 +22,7 @@ interface Given {
 /** What a program has from its own flags. It takes precedence over the environment. */
 export interface GivenOptions {
   readonly addresses: readonly string[];
-  /** With it, neither public CAs nor those of the machine are trusted. */
+  /** The file with the CAs to trust. With it, neither public CAs nor those of the machine are trusted. */
   readonly caFile?: Given | undefined;
   /** PEM certificates to trust as well, unless there is a `caFile`. */
   readonly extraCas?: readonly string[];
@@ -31,7 +31,7 @@ export interface GivenOptions {
   readonly serverName?: string | undefined;
 }
 
-/** Gets a warning, without that word. */
+/** Receives the text of a warning, without the word "warning". */
 export type Warn = (line: string) => void;
 
 /**
@@ -125,7 +125,10 @@ function pemIn(
   return { name: file.name, value: readNamedFile(file.value, file.name, 'pem') };
 }
 
-/** HTTPS_PROXY is for the store: where it is set for that, OpenBao is rarely behind it. */
+/**
+ * The URL of the proxy that the variables of `bao` name. HTTPS_PROXY is ignored: it is for the store, and where it is
+ * set for that, OpenBao is rarely behind it.
+ */
 function proxyIn(env: NodeJS.ProcessEnv): string | undefined {
   const proxy = variableIn(env, 'PROXY_ADDR') ?? variableIn(env, 'HTTP_PROXY');
   if (proxy === undefined) return undefined;
@@ -135,7 +138,7 @@ function proxyIn(env: NodeJS.ProcessEnv): string | undefined {
   });
 }
 
-/** Headers that we set ourselves. `vault` refuses the first kind too. */
+/** Matches the headers that we set ourselves. `vault` also refuses those that begin with `x-vault-`. */
 const RESERVED = /^(x-vault-|(host|content-length|transfer-encoding|connection|expect)$)/;
 
 function headersIn(env: NodeJS.ProcessEnv): Record<string, string> | undefined {

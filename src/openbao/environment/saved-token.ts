@@ -52,7 +52,7 @@ function savedToken(env: NodeJS.ProcessEnv, address: string): Variable | undefin
   return hasContent(file) ? { name: file, value: readNamedFile(file, 'the saved token', 'any') } : undefined;
 }
 
-/** A service may have no home, or no access to it. */
+/** Whether a file exists and is not empty. Any error means no, since a service may have no home, or no access to it. */
 function hasContent(file: string): boolean {
   try {
     const found = statSync(file);
@@ -62,7 +62,7 @@ function hasContent(file: string): boolean {
   }
 }
 
-/** The only setting of the file, in HCL or JSON. */
+/** Matches `token_helper`, the only setting of the client's configuration file, in HCL or JSON. */
 const HELPER = /^[\s{]*"?token_helper"?\s*[=:]\s*("(?:[^"\\\n]|\\.)*")/m;
 
 function helperIn(file: string): string | undefined {

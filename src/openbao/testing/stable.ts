@@ -1,6 +1,8 @@
 import { withoutIds } from './recordings.ts';
 
-/** A real one, since readers compare keys and not texts. */
+/**
+ * The public key that replaces all others in a recording. It is a real one, since readers compare keys and not texts.
+ */
 const PUBLIC_KEY =
   '-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAFIuqjAGpq2kKpH0r8ysAsc71Gu9/piF6o8O7qKtce30=\n' +
   '-----END PUBLIC KEY-----\n';
@@ -19,7 +21,7 @@ const CHANGING: readonly [RegExp, string][] = [
 /** Numbers that grow from one recording to the next, by their fields. */
 const GROWING = /"(raft_committed_index|raft_applied_index|index|server_time_utc)":\d+/g;
 
-/** Times since the servers were started. Older ones are those of a build. */
+/** Replaces each time since the servers were started with a fixed one. Older times are those of a build, and stay. */
 function withoutTimes(text: string, since: Date): string {
   return text.replace(/\b20\d\d-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)/g, (time) =>
     Date.parse(time) >= since.getTime() ? '2026-01-01T00:00:00Z' : time,

@@ -16,8 +16,8 @@ export function endsRestriction(cautions: readonly Caution[]): boolean {
 }
 
 /**
- * `--yes` is given before the cautions are shown.
- * @throws {Failure} `config` if a restriction would end, and neither the flag nor a prompt covers that
+ * Refuses to end a restriction on `--yes` alone, since `--yes` is given before the cautions are shown.
+ * @throws {Failure} `config` if a restriction would end, without a prompt or `--allow-lost-restrictions`
  */
 export function requireConsentToWeaken(cautions: readonly Caution[], flags: Consent): void {
   if (flags.yes !== true || flags.allowLostRestrictions === true || !endsRestriction(cautions)) return;

@@ -33,7 +33,7 @@ interface Doubt {
   readonly other?: readonly [about: string, how: CommandChoice | string] | undefined;
 }
 
-/** For a caller that does not know the user's command. */
+/** Describes a choice by its flags, for a caller that does not know the user's command. */
 export const flagsFor: CommandFor = ({ backup, version, path }) =>
   [
     `the same command${path === undefined ? '' : ` for ${shellWord(path)}`}, without --before, ` +
@@ -177,7 +177,7 @@ function refusal(
   });
 }
 
-/** That the latest version of a secret has no values; undefined if it has. */
+/** Says why the latest version of a secret has no values; undefined if it has some. */
 export function lostLatest({
   destroyedVersion,
   unreadableVersions: [unreadable = 0] = [],

@@ -34,7 +34,7 @@ interface RecoverFlag {
   readonly isForSearch?: true;
 }
 
-/** In the order of the help. */
+/** The flags of `recover`, in the order of the help. */
 export const RECOVER_FLAGS = {
   recursive: {
     flags: '--recursive',

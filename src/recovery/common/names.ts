@@ -5,7 +5,7 @@ import { UNPRINTABLE } from './paths.ts';
 /** Whether a relative name may be shown. */
 export type MaySee = (name: string) => boolean;
 
-/** Names in one line. */
+/** The most names that one line shows by default. */
 const SHOWN_NAMES = 10;
 
 /** A name from a backup, for a terminal. */

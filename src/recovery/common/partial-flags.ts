@@ -3,7 +3,7 @@ import type { PartialSelection } from '../../api/partial-restore.ts';
 import { Failure } from '../../base/failure.ts';
 import { cleanPath } from './paths.ts';
 
-/** Their declarations. */
+/** The declarations of the flags of a partial restore. */
 export const PARTIAL_FLAGS = [
   {
     flags: '--only <path>',
@@ -20,7 +20,7 @@ export const PARTIAL_FLAGS = [
   { flags: '--allow-lost-writes', description: 'continue a partial restore although clients write meanwhile' },
 ] as const;
 
-/** Their values. */
+/** The values of {@link PARTIAL_FLAGS}. */
 export interface PartialFlags {
   readonly only?: readonly string[] | undefined;
   readonly onlyMissing?: boolean | undefined;
@@ -37,7 +37,9 @@ const REFUSED = [
   ['skipBackup', '--skip-backup', 'A partial restore always backs up the current data first.'],
   ['takeOver', '--take-over', 'A partial restore continues the data that the servers have.'],
 ] as const;
-/** Without a selection, these would stand beside a restore of everything. */
+/**
+ * The flags that only a partial restore takes. Without a selection, these would stand beside a restore of everything.
+ */
 const DEPENDENT = [
   ['except', '--except'],
   ['allowLostWrites', '--allow-lost-writes'],

@@ -48,7 +48,7 @@ export async function cautionsOfPlan(
   return [...(grantsAccess && destination.isOwn !== true ? ofTuning : ofTuning.map(onlyNamed)), ...ofItems];
 }
 
-/** What has turned out only at the writes. @param sent the comparison before each */
+/** The cautions that have turned out only at the writes. @param sent the comparison before each write */
 export function laterCautions(
   cautions: readonly Caution[],
   destination: ItemDestination,

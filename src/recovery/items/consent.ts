@@ -31,7 +31,10 @@ export async function requireConsent(
   await confirm({ prompt, expected: 'yes', otherwise: 'nothing was written' }, process, signal);
 }
 
-/** The administrators of that cluster could use a private key from then on, so a typed yes is not enough. */
+/**
+ * Refuses to copy private keys into another or an unknown cluster without `--other-cluster`. The administrators of that
+ * cluster could use a private key from then on, so a typed yes is not enough.
+ */
 function requireSameCluster({ isSame, isOther }: ServerIdentity, { otherCluster }: RecoverFlags): void {
   if (isSame || otherCluster === true) return;
   const where = isOther ? 'another cluster' : 'a server that does not show its cluster in sys/health';

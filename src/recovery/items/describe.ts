@@ -19,7 +19,7 @@ const STATES: Readonly<Record<PlannedItem['state'], string>> = {
   same: 'the same',
 };
 
-/** So many items have their details in the plan, besides those whose write grants access. */
+/** The most items whose details the plan shows, besides those whose write grants access. */
 const SHOWN_DETAILS = 20;
 
 /** The numbers of items by kind, such as `1 issuer, 2 revocations`. */

@@ -18,7 +18,7 @@ import { itemKindOf } from './kind-of.ts';
 
 /** The mount that gets the items. */
 export interface ItemDestination extends Omit<ItemTarget, 'live' | 'log'> {
-  /** From Vault into OpenBao, which lacks some of Vault's fields whatever the user does. */
+  /** Whether the items go from Vault into OpenBao, which lacks some of Vault's fields whatever the user does. */
   readonly isMove?: boolean | undefined;
   readonly type: string;
 
@@ -33,7 +33,7 @@ export interface ItemDestination extends Omit<ItemTarget, 'live' | 'log'> {
 
 const OTHER_NAMESPACE = 'To write to another namespace, use --to.';
 
-/** Below an item are other endpoints, which a name with a slash would reach. */
+/** Matches a name without a slash. Below an item are other endpoints, which a name with a slash would reach. */
 const ONE_SEGMENT = /^[^/]+$/;
 
 /**
@@ -83,12 +83,15 @@ function wantedPlace(
   return { to, ...splitDestination(found, to) };
 }
 
-/** One sort of mount can have two names, as `jwt` and `oidc`. */
+/** Whether a live mount can take the items of a type. One sort of mount can have two names, as `jwt` and `oidc`. */
 function isOfType({ type: live = '' }: LiveEngine, type: string): boolean {
   return kindsOf(type).some(({ types }) => types.includes(live.replace(/^ns_/, '')));
 }
 
-/** A folder keeps its place in the mount, and one item its folder. */
+/**
+ * Splits the path of `--to` into the mount and, for one item, its name. A folder keeps its place in the mount, and one
+ * item its folder.
+ */
 function splitDestination(found: RecoveredItems, to: string): { wantedMount: string; name?: string } {
   const below = found.path.slice((found.namespace + found.mount).length);
   const [item] = [...found.items, ...found.unreadable];
@@ -113,7 +116,10 @@ function formOfPath({ folder, names }: ItemKind): string {
   return `MOUNT/${folder}NAME${names === undefined ? '' : ` with a NAME that matches ${String(names)}`}`;
 }
 
-/** Without `--to`, items must not land in another namespace, or beside an engine that has moved. */
+/**
+ * Refuses a mount that is not where the backup has it. Without `--to`, items must not land in another namespace, or
+ * beside an engine that has moved.
+ */
 async function requireAsInBackup(live: LiveServer, found: RecoveredItems, namespace: string): Promise<void> {
   const { mount } = found;
   if (namespace !== found.namespace) {

@@ -32,7 +32,7 @@ export interface ItemsReport
   readonly written: number;
   /** Items that were to be written, and are not known to be back. */
   readonly left: number;
-  /** Those of them that may be back, but could not be read. */
+  /** The items in `left` that may be back, but could not be read. */
   readonly notChecked?: number;
   /** With `--to`: the destination, from the root namespace. */
   readonly to?: string;
@@ -207,7 +207,10 @@ export function unreadableItemsFailure({ path, unreadable }: RecoveredItems, may
   );
 }
 
-/** A run that wrote nothing must not pass for a recovery if the user's item, or another backup, differs. */
+/**
+ * The failure of a run that wrote nothing, if the user's item, or another backup, differs. Such a run must not pass for
+ * a recovery.
+ */
 function nothingWritten({ found: { path, older, recreated }, plan }: Planned): Failure | undefined {
   if (!path.endsWith('/') && plan[0]?.state === 'changed') {
     return new Failure('object-exists', `${path}: nothing was written, since it has changed since the backup`, {

@@ -74,7 +74,10 @@ function leftovers({ found, plan, maySee }: Planned, writes: ItemWrites): string
   ];
 }
 
-/** An engine that is not the backup's has only what this and earlier runs have brought back. */
+/**
+ * Says how many more items the backup has in an engine that was enabled again. Such an engine has only what this and
+ * earlier runs have brought back.
+ */
 function restOfEngine({ found, destination, userNamespace }: Planned, { written }: ItemWrites): string[] {
   const { others = 0, enable } = found;
   const isSuccessor = enable !== undefined && destination.isOwn !== true && destination.to === undefined;

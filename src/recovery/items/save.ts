@@ -49,7 +49,7 @@ export function saveItems(
   };
 }
 
-/** A kind that this program does not know may have some too. */
+/** Refuses items that have private keys. A kind that this program does not know may have some, so it is refused too. */
 function requireNoPrivateKeys(found: RecoveredItems): void {
   const isHarmless = [...found.items, ...found.unreadable].every((item) => {
     const kind = itemKindOf(found, item);

@@ -74,7 +74,10 @@ function tablePath(place: Place): string {
   return `${place.namespace}sys/${tableOf(place)}`;
 }
 
-/** By their API paths. One that the token may not read is undefined, so the names in it are not shown. */
+/**
+ * Reads the live tables of some mounts, by their API paths. A table that the token may not read is undefined, so the
+ * names in it are not shown.
+ */
 async function readTables(live: LiveServer, mounts: readonly Place[]): Promise<Map<string, LiveEngine[] | undefined>> {
   const tables = new Map<string, LiveEngine[] | undefined>();
   await forEachConcurrently(new Map(mounts.map((each) => [tablePath(each), each])), async ([path, place]) => {

@@ -12,11 +12,12 @@ export interface ItemAccess {
   readonly mayRead: (path: string) => boolean;
 }
 
-/** A user with the seal can read all of a backup. */
+/** The access of a user with the seal, who can read all of a backup. */
 export const ALL_ITEMS: ItemAccess = { maySee: () => true, mayRead: () => true };
 
 /**
- * A token sees the name of an item that it may read, or whose folder it may list.
+ * Finds out which items the user may see and read. A token sees the name of an item that it may read, or whose folder
+ * it may list.
  * @throws {Failure} `server-forbidden` if it sees none. That does not show whether the backup has the path.
  */
 export async function readItemAccess(

@@ -14,7 +14,7 @@ import { ABSENT, pathIn, type PlannedItem } from './plan.ts';
 
 /** What became of the writes of a plan. */
 export interface ItemWrites extends Writes<PlannedItem> {
-  /** Those that turned out to need no write. The plan for an engine that is gone cannot know them. */
+  /** The items that turned out to need no write. The plan for an engine that is gone cannot know them. */
   readonly kept: Set<PlannedItem>;
   /** For each item that was sent, the comparison right before that. */
   readonly sent: Map<PlannedItem, ItemComparison>;
@@ -34,7 +34,7 @@ export interface ItemWriting {
 /** The `reason` of a failure for an item that was left out, since a restriction would not hold. */
 export const WOULD_WEAKEN = 'would-weaken';
 
-/** A failure has so many lines of a comparison. */
+/** The most lines of a comparison that a failure shows. */
 const SHOWN_DETAILS = 10;
 
 /** Carries out a plan as far as it can, one item after the other: later ones refer to earlier ones. Never rejects. */

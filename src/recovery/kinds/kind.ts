@@ -95,7 +95,10 @@ export interface ItemKind<Content = unknown> {
   readonly parts?: readonly string[];
   /** Checks the content that an executor has sent to the plugin. */
   readonly schema: z.ZodType<Content>;
-  /** Such items go only into a live server, and into another cluster only with `--other-cluster`. */
+  /**
+   * Whether such items have private keys. They then go only into a live server, and into another cluster only with
+   * `--other-cluster`.
+   */
   readonly hasPrivateKeys?: boolean;
   /** Whether such an item grants a login or further permissions. */
   readonly grantsAccess?: boolean;

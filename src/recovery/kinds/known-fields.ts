@@ -1,4 +1,7 @@
-/** A server ignores a field that it does not know, so an older one or another product would store a weaker item. */
+/**
+ * Compares only the fields that the live server knows. A server ignores a field that it does not know, so an older one
+ * or another product would store a weaker item.
+ */
 import * as z from 'zod';
 import { valuesSchema } from '../../api/recovered.ts';
 import type { Values } from '../../archive/opened-backup.ts';
@@ -35,7 +38,10 @@ export async function compareKnown(
   return dropped.length === 0 ? comparison : { ...comparison, dropped };
 }
 
-/** Every token may read the help of a path. Without it, the result is empty, and only the read back shows a loss. */
+/**
+ * The fields that the server knows at a path, from its help, which every token may read. Without the help, the result
+ * is empty, and only the read back shows a loss.
+ */
 async function askForFields({ live, namespace, mount }: ItemTarget, path: string): Promise<ReadonlySet<string>> {
   const { node, token, signal } = live;
   const response = await node

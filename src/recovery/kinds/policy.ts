@@ -11,7 +11,7 @@ import { deniesSomething, namesWord } from './policy-text.ts';
 import { ifMissing, requestLive } from './requests.ts';
 
 const policySchema = z.object({ policy: z.string(), ...policySettingsSchema.shape });
-/** OpenBao numbers the writes of an ACL policy. Vault does not. */
+/** A policy of the live server. OpenBao numbers the writes of an ACL policy in `version`. Vault does not. */
 const liveSchema = policySchema.extend({ version: z.int().optional() }).optional();
 
 type Policy = z.output<typeof policySchema>;

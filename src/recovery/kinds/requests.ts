@@ -26,8 +26,8 @@ export function listLive({ live, namespace, mount }: ItemTarget, path: string): 
 }
 
 /**
- * For `catch`: a server responds with an error for a password policy that it does not have, and for an endpoint that it
- * lacks.
+ * For `catch`: turns a 404 into undefined. A server responds with an error for a password policy that it does not have,
+ * and for an endpoint that it lacks.
  */
 export function ifMissing(error: unknown): undefined {
   if (error instanceof Failure && error.httpStatus === 404) return undefined;
@@ -35,8 +35,8 @@ export function ifMissing(error: unknown): undefined {
 }
 
 /**
- * For `catch` after sending a private key. A server quotes the part that it cannot parse, and a proxy may quote the
- * whole request.
+ * For `catch` after sending a private key: removes the server's text from a refusal. A server quotes the part that it
+ * cannot parse, and a proxy may quote the whole request.
  */
 export function hideServerText(error: unknown, instead?: readonly [problem: string, hint: string]): never {
   if (!(error instanceof Refused)) throw error;

@@ -73,7 +73,7 @@ const STATES: Readonly<Record<SecretState, string>> = {
   forbidden: 'not permitted',
 };
 
-/** At an unrelated destination, nothing has happened "since". */
+/** The words for the states at an unrelated destination, where nothing has happened "since". */
 const UNRELATED_STATES: typeof STATES = {
   ...STATES,
   changed: 'with other values there',

@@ -157,7 +157,8 @@ export async function applyEngine(
 }
 
 /**
- * A namespace `team/` with an engine `kv/` serves the same paths as an engine `team/kv/`, but has other administrators.
+ * Refuses an engine whose path now leads into a namespace. A namespace `team/` with an engine `kv/` serves the same
+ * paths as an engine `team/kv/`, but has other administrators.
  * @throws {Failure} `config` if a namespace has taken the beginning of the engine's path
  */
 export async function requireSameNamespace(live: LiveServer, location: KvPath): Promise<void> {

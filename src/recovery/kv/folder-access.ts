@@ -8,7 +8,7 @@ import { hasSettings } from './settings.ts';
 /** What the user's token may do with the secrets of a folder, by their relative names. */
 export interface FolderAccess {
   readonly may: (capability: Capability, name: string) => boolean;
-  /** The same for the metadata, of a secret that has some in the backup. */
+  /** Whether the token has a capability on the metadata of a secret that has some in the backup. */
   readonly mayOnMetadata: (capability: Capability, name: string) => boolean;
   /** Whether the token may list every folder that leads to a name. The empty name stands for the folder itself. */
   readonly maySee: (name: string) => boolean;

@@ -260,7 +260,9 @@ async function readPresent(session: FolderSession, names: ReadonlySet<string>): 
   return present;
 }
 
-/** The failures of requests name their paths. */
+/**
+ * Replaces the failure for a secret whose name the token may not see, since the failures of requests name their paths.
+ */
 export function withoutHiddenName(access: FolderAccess, name: string, error: unknown): unknown {
   if (access.maySee(name) || !(error instanceof Failure) || error.code === 'interrupted') return error;
   const { code, reason, httpStatus } = error;

@@ -60,7 +60,7 @@ export async function writeFolder(
   return writes;
 }
 
-/** @returns false if it had metadata that did not come back */
+/** Writes one secret of a plan. @returns false if it had metadata that did not come back */
 async function writeSecret(
   { live, destination }: FolderSession,
   { secret, current, gap }: PlannedSecret,

@@ -50,7 +50,10 @@ function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): 
   );
 }
 
-/** The live server has later values of these than the backup, so `--overwrite` is the second choice. */
+/**
+ * The failure for secrets that were left out as `changedThenDeleted`. The live server has later values of these than
+ * the backup, so `--overwrite` is the second choice.
+ */
 function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const left = leftAs(plan, 'changedThenDeleted');
   if (left.length === 0) return undefined;

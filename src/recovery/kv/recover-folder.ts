@@ -72,7 +72,7 @@ export interface FolderReport
   readonly written: number;
   /** Secrets that were to be written, and are not known to be back. */
   readonly left: number;
-  /** Those of them that may be back, but could not be read. */
+  /** The secrets in `left` that may be back, but could not be read. */
   readonly notChecked?: number;
   /** Older backups, with the number of further secrets in each. */
   readonly older: readonly { readonly backup: string; readonly count: number }[];

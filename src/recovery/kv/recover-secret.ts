@@ -103,7 +103,10 @@ function isTaken({ isUnrelated }: Target, current: CurrentSecret): boolean {
   return isUnrelated && (hasValues(current) || Boolean(current.version));
 }
 
-/** `--yes` is given before the other secret is shown, which may be in no backup. */
+/**
+ * Refuses to replace another secret on `--yes` alone. That flag is given before the other secret is shown, which may be
+ * in no backup.
+ */
 function requireConsentToReplace(secret: Target, current: CurrentSecret, { yes, overwrite }: Options): void {
   if (!isTaken(secret, current) || yes !== true || overwrite === true) return;
   throw new Failure('config', `${secret.path}: nothing was written: another secret is at this path`, {

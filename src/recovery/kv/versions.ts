@@ -5,7 +5,10 @@ import { lostLatest } from '../common/doubts.ts';
 import { printableName } from '../common/names.ts';
 import { warningsAboutBackup } from '../common/other-backups.ts';
 
-/** A backup that was made after a mistake has the wrong values too. */
+/**
+ * The message for a secret that has the values already. A backup that was made after a mistake has the wrong values
+ * too.
+ */
 export const SAME_VALUES =
   'OpenBao has the values of this backup already. If they are wrong, add --before with a time before the mistake.';
 

@@ -49,12 +49,16 @@ export async function writeAndCheck(live: LiveServer, write: Write): Promise<voi
   }
 }
 
+/** @param sentAt in milliseconds of `performance.now()` */
 async function isWorthWaiting({ node, signal }: LiveServer, sentAt: number, mayBeWritten: boolean): Promise<boolean> {
   if (signal.aborted || performance.now() > sentAt + PATIENCE_MS) return false;
   return (await node.mayBeBehind?.(mayBeWritten ? sentAt : undefined)) === true;
 }
 
-/** After a timeout, a lost leadership or an error of a proxy, a request may have been carried out all the same. */
+/**
+ * Whether a failure shows that the request was not carried out. After a timeout, a lost leadership or an error of a
+ * proxy, it may have been carried out all the same.
+ */
 function isFinal({ code, reason, httpStatus = 500 }: Failure): boolean {
   if (reason !== undefined) return reason !== 'internal-error' && reason !== 'leadership-lost';
   return code === 'config' || code === 'server-forbidden' || (httpStatus >= 400 && httpStatus < 500);

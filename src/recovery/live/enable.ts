@@ -8,8 +8,9 @@ import type { LiveServer, Place } from './server.ts';
 import { compareEnabled } from './tuning.ts';
 
 /**
- * OpenBao refuses a path that is in use. A setting that the server lacks is named, and keeps no data from coming back.
- * @param body that of the request
+ * Enables a secrets engine, and checks that it is there. OpenBao refuses a path that is in use. A setting that the
+ * server lacks is named, and keeps no data from coming back.
+ * @param body the body of the request
  */
 export async function enableEngine(
   live: LiveServer,

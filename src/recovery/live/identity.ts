@@ -5,7 +5,7 @@ import type { LiveServer } from './server.ts';
 
 /** The server that will be written to. */
 export interface ServerIdentity {
-  /** Undefined if it does not show them. */
+  /** The server's product and version; undefined if it does not show them. */
   readonly program: Pick<ServerHealth, 'product' | 'version'> | undefined;
   readonly description: string;
   /** Whether the backup is known to be of another cluster. That is allowed: it may have been rebuilt. */
@@ -14,7 +14,7 @@ export interface ServerIdentity {
   readonly isSame: boolean;
 }
 
-/** Undefined behind a proxy that does not pass `sys/health` on. */
+/** The health of the live server; undefined behind a proxy that does not pass `sys/health` on. */
 export async function readHealth({ node, signal }: LiveServer): Promise<ServerHealth | undefined> {
   const query = { standbyok: 'true', perfstandbyok: 'true' };
   return healthSchema.safeParse(await node.request('GET', 'sys/health', { query, signal }).catch(() => undefined)).data;

@@ -12,14 +12,21 @@ import type { LiveNode } from './server.ts';
 const LAG_MS = 5_000;
 /** How long a cluster may need to elect a leader. */
 const ELECTION_MS = 20_000;
-/** A connection that has rested for longer may have been closed, and opened again to another server. */
+/**
+ * How long a connection may rest before its role is checked again. It may have been closed since, and opened again to
+ * another server.
+ */
 const REST_MS = 1_000;
-/** A proxy that chooses a server for each request shows a standby within so many. */
+/**
+ * How often in a row a connection has to lead to the leader. A proxy that chooses a server for each request shows a
+ * standby within that many requests.
+ */
 const SAMPLES = 6;
 
 /** A connection on which the leader has confirmed its role. */
 interface Pinned {
   readonly connection: OpenBaoNode;
+  /** In milliseconds of `performance.now()`. */
   readonly lastUsed: number;
 }
 

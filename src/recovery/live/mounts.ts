@@ -87,7 +87,7 @@ export async function usableMounts(live: LiveServer, namespace: string): Promise
   return new Set(mounts?.map(({ path }) => namespace + path));
 }
 
-/** A namespace that is deleted, sealed or locked shows no mounts. */
+/** Whether an error is that of a namespace that is deleted, sealed or locked, and so shows no mounts. */
 function isOfClosed(error: unknown, namespace: string): boolean {
   return namespace !== '' && error instanceof Failure && ['server-sealed', 'server-failed'].includes(error.code);
 }

@@ -19,7 +19,7 @@ export interface MovedEngine extends LiveEngine {
 type EngineInBackup = Pick<SecretLocation, 'namespace' | 'mount' | 'mountId'>;
 
 /**
- * Nothing may be written beside an engine that has moved.
+ * Refuses an engine that has moved: nothing may be written beside it.
  * @param engines those of its own namespace
  * @param hintFor says how to write to its new place
  * @throws {Failure} `config` if the live server has the engine at another path

@@ -8,7 +8,10 @@ import { keysIn } from '../common/paths.ts';
 import type { LiveServer } from './server.ts';
 
 const SETUP_LIMIT_MS = 30_000;
-/** OpenBao accepts requests of up to 32 MiB by default, and JSON escapes can make a value longer. */
+/**
+ * The size limit of a response. OpenBao accepts requests of up to 32 MiB by default, and JSON escapes can make a value
+ * longer.
+ */
 const MAX_BYTES = 64 * 2 ** 20;
 
 const responseSchema = z.object({ data: valuesSchema });
@@ -52,7 +55,10 @@ export async function isEmptyFolder(live: LiveServer, path: string): Promise<boo
   return keysIn({ data: await requestServer(live, 'LIST', path) }).length === 0;
 }
 
-/** For `catch`: for a request without whose response a recovery can go on. */
+/**
+ * For `catch`: ignores an error unless the run is aborted. It is for a request without whose response a recovery can go
+ * on.
+ */
 export function unlessAborted({ signal }: LiveServer): () => undefined {
   return () => {
     signal.throwIfAborted();

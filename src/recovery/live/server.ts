@@ -4,7 +4,7 @@ import type { OpenBaoNode } from '../../openbao/node.ts';
 export interface LiveNode extends Pick<OpenBaoNode, 'request' | 'address'> {
   /**
    * After an unexpected response: whether a standby or an election may be its cause, so that it can still change.
-   * @param writtenAt the `performance.now()` of a write that the response should show
+   * @param writtenAt the time of a write that the response should show, in milliseconds of `performance.now()`
    */
   mayBeBehind?(writtenAt?: number): Promise<boolean>;
 }

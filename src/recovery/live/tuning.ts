@@ -16,7 +16,7 @@ const mountSchema = z.looseObject({
   config: z.looseObject({ user_lockout_config: valuesSchema.optional() }).default({}),
 });
 
-/** Only the request that enables a mount sets these. */
+/** The fields that only the request that enables a mount can set. */
 const FIXED = ['local', 'seal_wrap', 'external_entropy_access', 'force_no_cache'];
 const TTLS = ['default_lease_ttl', 'max_lease_ttl'];
 /** The values that mean the same as none. */
@@ -36,11 +36,11 @@ export interface TuningPlan {
   readonly wanted: Values;
   /** The fields that get the backup's values. */
   readonly toWrite: readonly string[];
-  /** Those that would, if the token were permitted. */
+  /** The fields that would get the backup's values, if the token were permitted. */
   readonly forbidden: readonly string[];
   /** The other fields that differ. */
   readonly left: readonly string[];
-  /** Whether a recovery of the whole mount with `--overwrite` would write some of those. */
+  /** Whether a recovery of the whole mount with `--overwrite` would write some of the fields in `left`. */
   readonly canOverwrite: boolean;
 }
 
@@ -55,7 +55,7 @@ export interface TunedMount extends Place {
 }
 
 /**
- * Changes nothing.
+ * Compares the tuning of a live mount with the backup's, and decides what is written. Changes nothing.
  * @param inBackup the request that enables the backup's mount; undefined from an older executor
  * @returns undefined if nothing differs, or the mount is gone
  */
@@ -225,7 +225,10 @@ async function findOtherTuning(
   return lines.length === 0 ? undefined : `it differs from the backup (${lines.join('; ')})`;
 }
 
-/** The lockout is one field of the request, which has other names than a listing. */
+/**
+ * The body of the request that tunes some fields. The lockout is one field of the request, which has other names than a
+ * listing.
+ */
 function bodyFor(result: Values, found: Values, fields: readonly string[]): Values {
   const valueOf = (field: string): unknown => {
     const value = result[field];

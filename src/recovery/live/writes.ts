@@ -11,7 +11,7 @@ const MIN_PROGRESS_STEP = 50;
 
 /** What became of the writes of a plan. */
 export interface Writes<T> {
-  /** Those that were read back, and are as the backup has them. */
+  /** The writes that were read back, and are as the backup has them. */
   readonly written: Set<T>;
   readonly failed: Map<T, Failure>;
   /** Why the remaining writes were not tried. */
@@ -78,7 +78,7 @@ export function failureOfWrites<T>(
   return cause.with({ message, cause, hint: adviceOn(cause) });
 }
 
-/** A second run is advised only where it can end otherwise. */
+/** The hint for a failed write. A second run is advised only where it can end otherwise. */
 function adviceOn({ code, httpStatus = 500, hintWords }: Failure): Words | undefined {
   if (!OF_ONE_WRITE.has(code)) return joinWords([hintWords ?? [], 'The same command writes what is left.'].flat(), ' ');
   if (hintWords !== undefined) return hintWords;

@@ -22,7 +22,7 @@ export interface Browsed extends BrowsedPlace, Pick<Names, 'backup' | 'made' | '
   readonly hidden: boolean;
 }
 
-/** A longer path does not widen the first column. */
+/** The greatest width of the first column, in characters. A longer path does not widen it. */
 const MAX_COLUMN = 56;
 
 const STATES: Readonly<Record<string, string>> = {

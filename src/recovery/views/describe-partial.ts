@@ -125,7 +125,7 @@ function validAgain(items: Items): string[] {
   ];
 }
 
-/** A login that comes back without its entity, groups or MFA can do more than it could before. */
+/** Warns of logins that come back without their entities, groups or MFA: they can do more than they could before. */
 function missingRestrictions({ items, stillMissing }: PartialPlan): string[] {
   const missing = ofKinds(stillMissing, 'policy', 'entity', 'group', 'alias', 'mfa');
   if (missing.length === 0 || ofKinds(items, 'auth', 'entity', 'alias').length === 0) return [];

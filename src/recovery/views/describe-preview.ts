@@ -5,7 +5,7 @@ import { table, wrap } from '../../base/layout.ts';
 import { printableName } from '../common/names.ts';
 import { describeGaps } from './describe-compared.ts';
 
-/** With the counts and the plan of a restore, these fill a screen. */
+/** The most names that a preview shows. With the counts and the plan of a restore, these fill a screen. */
 const MAX_NAMES = 20;
 
 const VERBS: Readonly<Record<Effect, { readonly one: string; readonly many: string }>> = {

@@ -13,7 +13,9 @@ import { cautionsOfMethod } from './dependents.ts';
 import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
 
 const ROLE_ID = '/role-id';
-/** A server refuses this field for a role that exists, even with the value that it has. */
+/**
+ * The field that only a new role takes. A server refuses it for a role that exists, even with the value that it has.
+ */
 const FIXED = 'local_secret_ids';
 
 function storedSettings(stored: Values): Values {
@@ -49,7 +51,7 @@ async function compareRole(target: ItemTarget, item: Item<Values>): Promise<Item
   return { ...comparison, details: [...details, own] };
 }
 
-/** For `catch`. */
+/** For `catch`: explains the refusal of a role ID that another role has. */
 function explainRoleId(error: unknown, name: string): never {
   if (!isRefusedFor(error, 'role-id-in-use')) throw error;
   throw new Failure('config', `another role of the auth method has the role ID of ${name}`, {

@@ -60,7 +60,7 @@ async function ofAliases(succession: Succession, concerns: (alias: string) => bo
   return unreadAliases === 0 ? cautions : [...cautions, unread];
 }
 
-/** One line for all, and one for each that is restricted. */
+/** The cautions about lost aliases: one for all, and one for each alias that has a restriction. */
 function describeLost(
   { target, accessor }: Succession,
   of: IdentityAlias['of'],
@@ -123,7 +123,7 @@ async function ofEnforcements({ target, dependents, accessor }: Succession): Pro
   return cautions;
 }
 
-/** @returns `unknown` if the token may not read it */
+/** Reads a path that is relative to the namespace. @returns `unknown` if the token may not read it */
 function readInNamespace({ live, namespace }: ItemTarget, path: string): Promise<Values | undefined | 'unknown'> {
   return requestServer(live, 'GET', namespace + path).catch((error: unknown) => {
     ignoreForbidden(error);
@@ -131,7 +131,10 @@ function readInNamespace({ live, namespace }: ItemTarget, path: string): Promise
   });
 }
 
-/** For `ItemKind.defectsOf`: an auth method that was enabled again refuses every login until it is configured. */
+/**
+ * For `ItemKind.defectsOf`: reports an auth method that was enabled again and has no config. It refuses every login
+ * until it is configured.
+ */
 export async function defectsOfMethod(target: ItemTarget): Promise<Defect[]> {
   if (target.isOwn === true || target.found?.dependents?.hasConfig === false) return [];
   if ((await requestLive(target, 'GET', 'config')) !== undefined) return [];

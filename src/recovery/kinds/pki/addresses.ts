@@ -21,7 +21,7 @@ export const addressSchema = z.object({
 /** See {@link addressSchema}. */
 export type Address = z.output<typeof addressSchema>;
 
-/** OCSP finds the issuer by its key. */
+/** The settings whose URLs can name an issuer. `ocsp_servers` is not among them: OCSP finds the issuer by its key. */
 const FIELDS = ['crl_distribution_points', 'delta_crl_distribution_points', 'issuing_certificates'];
 const OF_ISSUER = /^(.*)\/issuer\/([^/]+)\/(?:crl(?:\/delta)?(?:\/der|\/pem)?|der|pem|json)$/;
 const OF_DEFAULT = /^(.*?)\/(?:crl(?:\/delta)?(?:\/pem)?|ca(?:\/pem)?|ca_chain|cert\/(?:ca|crl))$/;
@@ -46,7 +46,10 @@ export const storedAddresses = oncePer(async (source: ItemSource): Promise<Map<s
   return addresses;
 });
 
-/** An issuer with any URL of its own uses none of the engine's. One without a key has issued nothing. */
+/**
+ * The URLs that an issuer writes into certificates. An issuer with any URL of its own uses none of the engine's. One
+ * without a key has issued nothing.
+ */
 function urlsOf({ id, keyId, settings }: StoredIssuer, shared: Values): string[] {
   if (keyId === '') return [];
   const hasOwn = [...FIELDS, 'ocsp_servers'].some((field) => !isEmpty(settings[field]));

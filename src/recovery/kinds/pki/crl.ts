@@ -17,7 +17,7 @@ import type { Crl } from './x509.ts';
 
 const schema = z.object({
   certificate: z.string(),
-  /** The serial numbers, each with the time at which its certificate expires. */
+  /** The serial numbers, each with the time at which its certificate expires, in milliseconds since 1970. */
   revoked: z.array(z.tuple([z.string(), z.number()])),
   /** The number of the last complete CRL, and the next one. Delta CRLs have those in between. */
   lastNumber: z.int(),
@@ -33,10 +33,14 @@ const numbersSchema = z.object({
   last_complete_number_map: byCrlSchema,
 });
 
-/** No request sets the number of a CRL: it rises by one for each that is built. So many take about four minutes. */
+/**
+ * The highest CRL number of a backup that a recovery catches up with. No request sets the number: it rises by one for
+ * each CRL that is built, and building 20,000 takes about four minutes.
+ */
 const MAX_NUMBER = 20_000;
 /**
- * Up to this distance, complete CRLs are built. A delta CRL needs other settings, but takes the same time for any size.
+ * The largest gap in the number of a CRL that is closed by building complete CRLs. A delta CRL needs other settings,
+ * but takes the same time for any size.
  */
 const NEAR = 20;
 /** In milliseconds: how far the server's clock may be ahead. It does not revoke a certificate that has expired. */
@@ -115,7 +119,10 @@ function lacking({ serials }: Crl, { revoked }: Expected): string[] {
   return revoked.filter(([serial, expires]) => expires > now && !serials.has(serial)).map(([serial]) => serial);
 }
 
-/** Some clients ignore a CRL whose number is lower than that of one they have. */
+/**
+ * Whether the number of a live CRL is below the backup's, and can be raised to it. Some clients ignore a CRL whose
+ * number is lower than that of one they have.
+ */
 function isBehind({ number }: Crl, { lastNumber }: Expected): boolean {
   return number < lastNumber && lastNumber <= MAX_NUMBER;
 }

@@ -13,7 +13,7 @@ import { subjectKeyIdOf } from './x509.ts';
 const schema = z.object({
   certificate: z.string(),
   followsLatest: z.boolean(),
-  /** Of all issuers. Absent from older executors. */
+  /** The IDs of all issuers. Absent from older executors. */
   ids: z.array(z.string()).optional(),
 });
 
@@ -66,8 +66,9 @@ export const defaultIssuer: ItemKind<z.output<typeof schema>> = {
 };
 
 /**
- * For the import of a key, or of an issuer whose key is there.
- * @throws {Failure} `config` if that could make another issuer the default than that of the backup
+ * Requires that the engine has a default issuer if the backup has one. Call it before the import of a key, or of an
+ * issuer whose key is there.
+ * @throws {Failure} `config` if the import could make another issuer the default than that of the backup
  */
 export async function requireDefault(target: ItemTarget, { hasDefault }: Defaults): Promise<void> {
   if (hasDefault && (await liveDefault(target)).default === '')
@@ -104,7 +105,10 @@ async function hasKey(target: ItemTarget, certificate: string): Promise<boolean>
   return (await liveKeys(target)).some(({ subject_key_id: id = wanted }) => id === wanted);
 }
 
-/** An issuer that the engine has revoked and deleted would be valid again, so it is revoked at once. */
+/**
+ * Imports the certificate of an issuer. An issuer that the engine has revoked and deleted would be valid again, so it
+ * is revoked at once.
+ */
 async function importCertificate(target: ItemTarget, certificate: string): Promise<void> {
   const wasRevoked = await hasRevoked(target, certificate);
   const steadfast = wasRevoked ? uninterrupted(target) : target;

@@ -22,7 +22,10 @@ export const namedIssuerSchema = z.object({
 
 type NamedIssuer = z.output<typeof namedIssuerSchema>;
 
-/** Its name, or else its old ID, so that the addresses, roles and policies that have that ID still reach it. */
+/**
+ * The name that an issuer gets: its own name or its old ID. With that ID as its name, the addresses, roles and policies
+ * that have the ID still reach it.
+ */
 export function nameFor(target: ItemTarget, issuer: NamedIssuer, all: readonly LiveIssuer[]): string {
   const { id, name, addresses } = issuer;
   const live = issuerWith(all, issuer.certificate);
@@ -33,7 +36,7 @@ export function nameFor(target: ItemTarget, issuer: NamedIssuer, all: readonly L
   return (prefersId ? [id, name] : [name, id]).find((each) => each !== '' && !others.includes(each)) ?? '';
 }
 
-/** Addresses lead to the path that the backup has, whatever is done at another. */
+/** Whether the target has the path of the backup's engine. Addresses lead to that path, whatever is done at another. */
 function isInPlaceOfBackup({ found, ...place }: ItemTarget): boolean {
   return found === undefined || isSameMount(found, place);
 }

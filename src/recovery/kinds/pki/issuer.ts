@@ -92,8 +92,9 @@ async function lacksRevocation(target: ItemTarget, content: Issuer, live: LiveIs
 }
 
 /**
- * A server makes no issuer without a key its default, and deletes no key that an issuer uses. So only a recovery that
- * was cut short leaves such an issuer, and a backup from then lacks the key too.
+ * The defects of issuers that have no key, although they are the default or an older backup has their key. A server
+ * makes no issuer without a key its default, and deletes no key that an issuer uses. So only a recovery that was cut
+ * short leaves such an issuer, and a backup from then lacks the key too.
  */
 function lackingKeys(target: ItemTarget, items: readonly Item<Issuer>[], { all, defaultId }: EngineIssuers): Defect[] {
   return items.flatMap(({ name, content }): Defect[] => {
@@ -122,7 +123,7 @@ function wantedOf(content: Issuer, live: LiveIssuer, name: string): Values {
   return { ...content.settings, usage: usage.join(','), issuer_name: name };
 }
 
-/** Whether it was imported again, and has had no write since. */
+/** Whether an issuer was imported again, and has had no write since. */
 function isAsImported({ id }: Issuer, live: LiveIssuer): boolean {
   const unset = ['issuer_name', 'issuing_certificates', 'crl_distribution_points', 'ocsp_servers'];
   return (

@@ -94,7 +94,9 @@ export async function engineIssuers(target: ItemTarget): Promise<EngineIssuers> 
   return { all: await liveIssuers(target), defaultId: (await liveDefault(target)).default };
 }
 
-/** For a request that puts a setting back, which Ctrl-C must not stop. */
+/**
+ * The same target with a signal that never aborts, for a request that puts a setting back: Ctrl-C must not stop that.
+ */
 export function uninterrupted(target: ItemTarget): ItemTarget {
   return { ...target, live: { ...target.live, signal: new AbortController().signal } };
 }

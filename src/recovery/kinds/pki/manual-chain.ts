@@ -8,7 +8,7 @@ import { displayName, requireIntact, storedCa, type StoredIssuer } from './store
 
 const schema = referringSchema.extend({
   certificate: z.string(),
-  /** That of the issuer. Absent from older executors. */
+  /** The ID of the issuer. Absent from older executors. */
   id: z.string().optional(),
 });
 

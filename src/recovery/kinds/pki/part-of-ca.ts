@@ -2,8 +2,8 @@ import type { ItemKind, Right } from '../kind.ts';
 import { guardCrls } from './live-revocations.ts';
 
 /**
- * A token that could bring back a key but not the revocations would make revoked certificates valid, so each part needs
- * all.
+ * The rights that each part of a CA needs, which are those of all parts. A token that could bring back a key but not
+ * the revocations would make revoked certificates valid.
  */
 const RIGHTS: readonly Right[] = [
   ['update', 'issuers/import/cert'],

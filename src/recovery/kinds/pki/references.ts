@@ -15,7 +15,10 @@ const REFERRING = new Set(['manual_chain', 'issuer_ref', 'allowed_issuers']);
 export const referringSchema = z.object({
   fields: valuesSchema,
   issuers: z.record(z.string(), z.string()),
-  /** The same for the names that issuers give up when they come back. Absent if there is none. */
+  /**
+   * The certificates of issuers that the fields name and that give up their names when they come back, by those names.
+   * Absent if there is none.
+   */
   renamed: z.record(z.string(), z.string()).optional(),
 });
 

@@ -14,7 +14,10 @@ import { isSignedBy } from './x509.ts';
 
 const schema = z.object({
   certificate: z.string(),
-  /** Until when it has to be on a CRL. Absent if the engine revokes expired certificates too. */
+  /**
+   * Until when the certificate has to be on a CRL, in milliseconds since 1970. Absent if the engine revokes expired
+   * certificates too.
+   */
   until: z.number().optional(),
   /** Whether the backup has the issuer that signed it. */
   hasSigner: z.boolean(),
@@ -22,7 +25,7 @@ const schema = z.object({
   issuer: z.object({ isRevoked: z.boolean() }).optional(),
 });
 
-/** So many revocations may each rebuild the CRL. */
+/** The most revocations that are written with a rebuild of the CRL after each. */
 const FEW = 20;
 
 /** The revoked certificates of an engine, by serial number. */

@@ -24,7 +24,7 @@ const UNSHARED_DEFAULTS = new Map([
   ['serial_number_source', 'json-csr'],
 ]);
 
-/** Every Vault stores these, and only Vault Enterprise has a use for them. */
+/** The fields of a role that every Vault stores, and that only Vault Enterprise has a use for. */
 const OF_ENTERPRISE = ['no_store_metadata'];
 
 /** The API's names of stored fields, where they differ by more than the ending `_list`. */
@@ -36,7 +36,10 @@ const RENAMED = new Map([
   ['validation_program', 'cel_program'],
 ]);
 
-/** OpenBao 2.4 returns such a field of a role from Vault empty, and refuses that in a write. */
+/**
+ * Whether a field of {@link UNSHARED_DEFAULTS} has its default or is empty. OpenBao 2.4 returns such a field of a role
+ * from Vault empty, and refuses that in a write.
+ */
 function isUnsharedDefault(field: string, value: unknown): boolean {
   return UNSHARED_DEFAULTS.has(field) && (value === '' || value === UNSHARED_DEFAULTS.get(field));
 }
@@ -57,7 +60,7 @@ function withApiNames(stored: Values): Values {
   );
 }
 
-/** A server shows the default of `signature_bits` as 0 or as 256, depending on the issuer. */
+/** Whether a role has the default of `signature_bits`, which a server shows as 0 or as 256, depending on the issuer. */
 function isDefaultBits({ signature_bits: bits }: Values): boolean {
   return bits === 0 || bits === 256;
 }
@@ -73,7 +76,7 @@ const roleSchema = referringSchema.extend({
 
 type Role = z.output<typeof roleSchema>;
 
-/** A CEL role chooses its issuer when it runs. */
+/** What a role calls its issuer; undefined for a CEL role, which chooses its issuer when it runs. */
 function referenceOf({ issuer_ref: reference }: Values): string | undefined {
   return typeof reference === 'string' ? reference || 'default' : undefined;
 }

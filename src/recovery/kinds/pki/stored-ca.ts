@@ -35,7 +35,10 @@ export interface StoredPrivateKey {
   readonly whyAbsent?: string;
 }
 
-/** Issuers and keys are listed by {@link displayName}. One that is damaged is undefined, and listed by its ID. */
+/**
+ * The issuers and keys of an engine, listed by {@link displayName}. One that is damaged is undefined, and listed by its
+ * ID.
+ */
 export interface StoredCa {
   readonly issuers: ReadonlyMap<string, StoredIssuer | undefined>;
   /** The default key is the first. */
@@ -48,9 +51,9 @@ export interface StoredCa {
 
 /** The names of the bits of `usage`, from the second bit on. */
 const USAGES = ['issuing-certificates', 'crl-signing', 'ocsp-signing'];
-/** Only Vault has the last one. */
+/** The names of `not_after_behavior`, by its stored number. Only Vault has `always_enforce_err`. */
 const NOT_AFTER_BEHAVIORS = ['err', 'truncate', 'permit', 'always_enforce_err'];
-/** By the numbers of Go's `x509.SignatureAlgorithm`. */
+/** The names of signature algorithms, by the numbers of Go's `x509.SignatureAlgorithm`. */
 const ALGORITHMS: Readonly<Record<number, string>> = {
   4: 'SHA256WithRSA',
   5: 'SHA384WithRSA',
@@ -155,7 +158,7 @@ export function displayName({ id, name }: { readonly id: string; readonly name: 
   return name === '' ? id : name;
 }
 
-/** @param reference an ID, a name, or `default` */
+/** The issuer of a backup that a reference names. @param reference an ID, a name, or `default` */
 export function storedIssuerAt({ byId, defaultIssuer }: StoredCa, reference: string): StoredIssuer | undefined {
   return reference === 'default'
     ? defaultIssuer
@@ -217,7 +220,10 @@ async function readFolders(storage: MountStorage): Promise<Entries> {
   };
 }
 
-/** Before Vault 1.11, an engine had one CA in one entry. While its CSR is pending, that has only a key. */
+/**
+ * Reads the CA of an engine from before Vault 1.11, which had one CA in one entry. While its CSR is pending, that has
+ * only a key.
+ */
 async function readBundle(storage: MountStorage): Promise<Entries> {
   const id = 'current';
   const bundle = await readEntry(storage, 'config/ca_bundle', bundleSchema);

@@ -62,7 +62,7 @@ export function changedFields(fields: Values): Values {
   return Object.fromEntries(entries.filter(([field, value]) => !isDeepStrictEqual(value, defaults[field])));
 }
 
-/** Durations are stored in nanoseconds. */
+/** Turns a stored setting into the fields of the API that are not defaults. Durations are stored in nanoseconds. */
 function fromStored(stored: Values): Values {
   const toApi = (field: string, value: unknown): unknown => {
     if (field === 'pause_duration') return `${Math.round(Number(value) / 1e6)}ms`;

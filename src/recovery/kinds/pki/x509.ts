@@ -92,7 +92,7 @@ function partsOf(der: Buffer | undefined): Element[] {
   return elementsIn(elementsIn(der)[0]?.body);
 }
 
-/** In hexadecimal digits, without the zero that keeps it positive. */
+/** The first integer in DER, in hexadecimal digits, without the zero that keeps it positive. */
 function firstInteger(der: Buffer | undefined): string {
   return (elementsIn(der)[0]?.body.toString('hex') ?? '00').replace(/^00(?=.)/, '');
 }

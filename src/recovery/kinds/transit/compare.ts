@@ -91,7 +91,10 @@ async function compareLive(pair: Pair): Promise<KeyComparison> {
   return live.soft_deleted ? compareSoftDeleted(pair) : compareVersions(pair, usable);
 }
 
-/** A soft-deleted key verifies nothing. If the backup has it in that state too, no use of it was lost. */
+/**
+ * The comparison for a live key that is soft-deleted, and so verifies nothing. If the backup has it in that state too,
+ * no use of it was lost.
+ */
 function compareSoftDeleted({ target, name, key }: Pair): ItemComparison {
   const details = [
     'The live key is soft-deleted, so it cannot be compared.',
@@ -100,7 +103,10 @@ function compareSoftDeleted({ target, name, key }: Pair): ItemComparison {
   return { state: key.isSoftDeleted ? 'kept' : 'taken', details };
 }
 
-/** A key only gets new versions at its end, so two keys that share a version have had the same earlier ones. */
+/**
+ * Compares the versions of the backup's key with those of the live key. A key only gets new versions at its end, so two
+ * keys that share a version have had the same earlier ones.
+ */
 async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promise<KeyComparison> {
   const { target, name, key, live } = pair;
   const lacking = key.versions.filter(

@@ -12,7 +12,8 @@ import { mapValues } from '../../../base/map-values.ts';
 import type { ServerHealth } from '../../../openbao/node.ts';
 
 /**
- * Both entries as text, since JavaScript would round the numbers of an asymmetric key. An unreadable entry is empty.
+ * The entries `policy/NAME` and `archive/NAME` as text, since JavaScript would round the numbers of an asymmetric key.
+ * An unreadable entry is empty.
  */
 export const entriesSchema = z.object({ policy: z.string(), archive: z.string() });
 /** See {@link entriesSchema}. */
@@ -49,7 +50,7 @@ const policySchema = z.object({
   auto_rotate_period: z.number().default(0),
   Imported: z.boolean().default(false),
   AllowImportedKeyRotation: z.boolean().default(false),
-  /** Every release of OpenBao stores it, and Vault does not. */
+  /** Whether the key is soft-deleted. Every release of OpenBao stores this field, and Vault does not. */
   soft_deleted: z.boolean().optional(),
 });
 
@@ -119,7 +120,10 @@ export function apiFields(text: string): Values | undefined {
   };
 }
 
-/** The HMAC key is random, so it identifies a version. Its private key and its certificates can be added later. */
+/**
+ * A digest that shows whether a version has changed. The HMAC key is random, so it identifies a version. Its private
+ * key and its certificates can be added later.
+ */
 function digestOfVersion(version: StoredVersion): string {
   const hasPrivateKey = Boolean(version.ec_d ?? version.rsa_key);
   const parts = [version.key, version.hmac_key, hasPrivateKey, version.certificate_chain];
@@ -210,7 +214,10 @@ export function restorable(entries: Entries, product: Product): string {
   return Buffer.from(json).toString('base64');
 }
 
-/** A server takes any number: OpenBao would use an HMAC key of Vault as a key for XChaCha20. */
+/**
+ * The number under which a product stores the type of a key. A server takes any number: OpenBao would use an HMAC key
+ * of Vault as a key for XChaCha20.
+ */
 function typeNumberIn(product: Product, policy: Policy): number {
   if (product === productOf(policy)) return policy.type;
   const type = typeOf(policy);

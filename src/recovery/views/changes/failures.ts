@@ -5,10 +5,10 @@ import { nameOf } from '../../../archive/backup-names.ts';
 import { Failure, type FailureCode, FAILURES } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
 
-/** Backups that a failure names. The result has all. */
+/** The most backups that a failure names. The result has all. */
 const NAMED = 3;
 
-/** A path is a folder, a mount or a namespace. */
+/** The failure for a path that is a folder, a mount or a namespace. */
 export function folderRefusal(path: string): Miss['failure'] {
   return {
     code: 'config',
