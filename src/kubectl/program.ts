@@ -28,7 +28,7 @@ import { statusCommand } from './commands/status.ts';
 import { describeTarget, type OpenAccess, openAccess } from './connection/access.ts';
 import { asShellWords, globalFlagsIn, normalizeArguments } from './connection/global-flags.ts';
 
-/** In the order of the help. */
+/** The commands, in the order of the help. */
 const COMMANDS = [
   statusCommand,
   loginCommand,
@@ -119,7 +119,7 @@ export async function runPlugin(process: NodeJS.Process, version: string): Promi
   }
 }
 
-/** `--quiet` must not hide the facts of a question. */
+/** Whether a command may ask a question, whose facts `--quiet` must not hide. */
 function mayAsk(command: Command): boolean {
   return command.options.some(({ long }) => long === '--yes') && command.opts().yes !== true;
 }

@@ -9,7 +9,7 @@ import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
 import { COMMANDS } from '../executor/cli/commands.ts';
 import { ignoreClosedPipe, runCommand } from '../executor/cli/run.ts';
 
-// By then the code is loaded.
+// After a second, the code is loaded.
 setTimeout(limitYoungGeneration, 1_000).unref();
 
 // For the help, which is printed without a run.

@@ -8,8 +8,8 @@ import type { CommandOption } from './options.ts';
 import { versionsHint } from './versions-hint.ts';
 
 /**
- * It has no variable: an older executor would ignore that, and use another backup. It refuses a flag that it does not
- * know.
+ * The option `--as-of`. It has no variable: an older executor would ignore the variable and use another backup, but
+ * refuses a flag that it does not know.
  */
 const AS_OF: CommandOption = {
   flags: '--as-of <time>',
@@ -47,7 +47,7 @@ function isSuspect({ data: { inventory } }: CommandResult, asOf: Date | undefine
   return inventory.count === 0 || (inventory.overwritten ?? inventory.unusable) !== undefined;
 }
 
-/** The new hint comes first, since a report may cut it. */
+/** Adds a hint to a failure. The new hint comes first, since a report may cut the end. */
 function withHint(failure: Failure, first: string | undefined): Failure {
   if (first === undefined) return failure;
   // The advice to check the location would mislead: the versions show that it is right.

@@ -126,7 +126,10 @@ function unusableReason({ data = {}, now }: EndedRun, values: MetricValues): Rea
   return lacksLastBackup(data.inventory, lastBackupStart(values), now) ? 'BackupMissing' : undefined;
 }
 
-/** @param started Unix time of the last backup. One from a clock that was ahead does not count as the newest */
+/**
+ * Whether the bucket lacks the last backup. One from a clock that was ahead does not count as the newest.
+ * @param started when the last backup began, in seconds since 1970
+ */
 function lacksLastBackup({ count, newest = '' }: Inventory, started: number, now: Date): boolean {
   if (started === 0 || started > secondsOf(now)) return false;
   const time = parseObjectKey(newest)?.time;

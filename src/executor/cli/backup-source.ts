@@ -23,7 +23,7 @@ import type { CommandInput } from './command.ts';
 export interface BackupSource extends AsyncDisposable {
   readonly selector: BackupQuery;
   readonly reader: SnapshotReader;
-  /** Undefined for a file. */
+  /** The store's repository; undefined for a file. */
   readonly repository: Repository | undefined;
 }
 

@@ -28,7 +28,7 @@ export function limitYoungGeneration(): void {
   setFlagsFromString('--semi-space-growth-factor=1');
 }
 
-/** Not at startup: once a flag has changed, V8 rejects all cached bytecode. */
+/** Returns V8's `gc` function. Do not call this at startup: once a flag has changed, V8 rejects all cached bytecode. */
 function exposeGc(): NodeJS.GCFunction {
   setFlagsFromString('--expose-gc');
   return runInNewContext('gc') as NodeJS.GCFunction;

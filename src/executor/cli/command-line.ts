@@ -26,7 +26,7 @@ const GENERAL = 'General:';
 /** The kinds of arguments as commander writes them. */
 const ARGUMENT_NAMES = { backup: '[backup]', backups: '[backups...]', path: '[path]' } as const;
 
-/** Only a flag: in a variable or a shared file, it would also mark manual runs. */
+/** The option `--scheduled`. It is only a flag: in a variable or a shared file, it would also mark manual runs. */
 const SCHEDULED: CommandOption = {
   flags: '--scheduled',
   description: 'a timer or cron has started this run, so it reports success',

@@ -44,7 +44,7 @@ export interface CommandInput {
 export interface CommandResult {
   /** The report as data; what matters most comes first, since it may be cut to fit a termination message. */
   readonly data: Unworded<ReportedResult>;
-  /** The same for people. */
+  /** The report as text for people. */
   readonly text: Words;
   /** What `--quiet` prints instead; the default is `text`. */
   readonly brief?: Words;

@@ -60,7 +60,10 @@ function imageVariable(version: string): string {
   return `"\${EXECUTOR_IMAGE:?set it to your image of backup-executor ${version}}"`;
 }
 
-/** Other systems have no program for Linux, and the folders that they share with a container cannot have sockets. */
+/**
+ * The volume with the server's program, and the paths in the container, on systems other than Linux. Those have no
+ * program for Linux, and the folders that they share with a container cannot have sockets.
+ */
 const ELSEWHERE = {
   volume: '--volume=backup-executor-server:/server',
   program: '/server/program',
@@ -81,7 +84,9 @@ function copyProgram({ maker = '' }: SandboxSettings): string {
   return lineOf(['docker', 'run', ...options, `${image}:${version}`, '-c', script]);
 }
 
-/** Unlike `--volume`, this takes the colons of a time in a file name. Its fields are CSV. */
+/**
+ * The `--mount` option for a path. Unlike `--volume`, it takes the colons of a time in a file name. Its fields are CSV.
+ */
 function mount(path: string): string {
   const field = (text: string): string => (/[,"\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
   const source = existsSync(path) ? realpathSync(path) : path;

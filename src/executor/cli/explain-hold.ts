@@ -72,7 +72,10 @@ export function listGivenUp(hold: Hold, settings: Settings, flags: GivenFlags): 
   return words`  Accepting backup ${nameOf(hold.key)} gives up:\n${losses}`;
 }
 
-/** Of other servers, the older backup may be the wrong one, so none is recommended. */
+/**
+ * Says how to get the lost data back. If the backups are of different servers, the older one may be the wrong one, so
+ * none is recommended.
+ */
 function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
   if (reason === 'SnapshotsMissing' || lastGood === undefined)
     return 'If the bucket keeps versions, --as-of reads them';
@@ -81,7 +84,10 @@ function howToGetBack({ reason, lastGood, key, losses }: Hold): string {
   return `If data is missing, restore or recover it from ${isOne ? nameOf(lastGood, key) : 'the last backup with it'}`;
 }
 
-/** The commands leave out the login of this run, since that of a backup may not restore. */
+/**
+ * The lines that offer partial restores. Their commands leave out the login of this run, since the login for backups
+ * may not restore.
+ */
 function offerPartialRestores(hold: Hold, settings: Settings, flags: GivenFlags): string[] {
   const { jobName, cluster } = settings;
   const given = [...flagWords(flagsAmong(flags, ['origin', ...CONNECTION_SETTINGS])), ...openingFlags(settings, flags)];
@@ -112,7 +118,10 @@ function openingFlags({ sealFile, config }: Settings, flags: GivenFlags): string
   return [...flagWords(given), ...seal];
 }
 
-/** With the full name, which keeps its meaning after that backup is deleted. An ID does not. */
+/**
+ * Says how to accept a backup. It gives the full name, which unlike an ID keeps its meaning after that backup is
+ * deleted.
+ */
 function howToAccept(key: string, settings: Settings): string {
   const { config, jobName, cluster = '' } = settings;
   const { flag, env } = SETTINGS.acceptedBackup;

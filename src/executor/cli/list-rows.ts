@@ -102,7 +102,10 @@ export function listNotes(catalogue: Catalogue, viewer: LatestQuery, verdict: La
   ];
 }
 
-/** No column has the product, and after a move to OpenBao only Vault's backups lead back. */
+/**
+ * A note that names Vault's newest backup, if OpenBao has made backups too. No column has the product, and after a move
+ * to OpenBao only Vault's backups lead back.
+ */
 function notesOnProducts(backups: readonly ListedBackup[], viewer: LatestQuery): Words[] {
   if (!backups.some(({ product }) => product === 'openbao')) return [];
   const last = latestForProgram(backups, { product: 'vault' }, viewer.now, viewer);

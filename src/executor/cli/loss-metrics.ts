@@ -5,9 +5,9 @@ import { parseObjectKey } from '../../archive/keys.ts';
 export interface LossMetrics {
   /** Backups in the bucket plus those that `prune` has deleted. Only `backup` may lower it. */
   readonly accounted: number | undefined;
-  /** Unix time in the key of the oldest backup. */
+  /** The time in the key of the oldest backup, in seconds since 1970. */
   readonly oldest?: number | undefined;
-  /** Unix time. */
+  /** When a loss was last noticed, in seconds since 1970. */
   readonly lastLoss: number | undefined;
 }
 

@@ -35,7 +35,7 @@ interface MetricValue {
 export class MetricValues {
   readonly #values = new Map<string, MetricValue>();
 
-  /** In the order in which they were first set. */
+  /** All values, in the order in which they were first set. */
   get all(): MetricValue[] {
     return [...this.#values.values()];
   }

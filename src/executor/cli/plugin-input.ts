@@ -6,7 +6,7 @@ import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 export interface LiveSource extends Disposable {
   /** Takes the snapshot. Call it at most once. */
   readonly snapshot: () => AsyncIterable<Buffer>;
-  /** Present if they come the same way. */
+  /** The unseal keys, if they come the same way as the snapshot. */
   readonly unsealKeys?: UnsealKeySource;
 }
 

@@ -8,7 +8,7 @@ const REDRAW_INTERVAL_MS = 200;
 export class Progress {
   readonly #out: NodeJS.WriteStream;
   readonly #clock: () => number;
-  /** The current step: when it began, and at which count. */
+  /** The current step: when it began, in milliseconds of the clock, and at which count. */
   #start = { time: 0, count: 0 };
   #nextShown = 0;
   #count = 0;

@@ -116,7 +116,7 @@ function withFewerCandidates(whole: ExecutorReport): ExecutorReport[] {
   return [report, ...cut];
 }
 
-/** More losses never fit. */
+/** Most losses to try in a termination message: more never fit. */
 const MAX_LOSSES = 20;
 
 /**
@@ -151,7 +151,7 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
       rehearsal: {
         ...rehearsal,
         why: shortened(rehearsal.why),
-        // A part of them would lead to a wrong verdict.
+        // A part of the audit devices would lead to a wrong verdict.
         auditDevices: sizeOf(rehearsal.auditDevices ?? []) <= half ? rehearsal.auditDevices : undefined,
         faults: firstOf(rehearsal.faults, half),
         damaged: firstOf(rehearsal.damaged, half),
@@ -165,10 +165,13 @@ function withTextLimit(report: ExecutorReport, limit: number): ExecutorReport {
   };
 }
 
-/** More differences never fit. */
+/** Most differences to try in a termination message: more never fit. */
 const MAX_DIFFERENCES = 20;
 
-/** The operator needs the count and the digest. The log has the rest. */
+/**
+ * Shortens the result of an upgrade rehearsal to its first differences. The operator needs the count and the digest.
+ * The log has the rest.
+ */
 function withFirstDifferences(result: UpgradeRehearsal, limit: number): UpgradeRehearsal {
   const short = (text: string): string => truncate(text, Math.max(limit / 4, 80));
   const differences = result.differences.slice(0, MAX_DIFFERENCES).map((each) => ({

@@ -64,7 +64,7 @@ export async function runCommand(command: Command, input: RunInput): Promise<num
   return failure?.exitCode ?? 0;
 }
 
-/** Only the Jobs of the operator have a name. */
+/** Who reads the run's messages: the user of a Job, or of a machine. Only the Jobs of the operator have a `jobName`. */
 function readerOf(
   settings: Settings,
   texts: readonly [SettingName, GivenText][],
@@ -194,8 +194,8 @@ function flagsOfStore({ destinationFile }: Command, { flags, options }: RunInput
 }
 
 /**
- * `head` and pagers close the pipe early (EPIPE), and a terminal can hang up (EIO). Neither changes the work or its
- * exit code.
+ * Ignores the errors of a closed output, and throws all others. `head` and pagers close the pipe early (EPIPE), and a
+ * terminal can hang up (EIO). Neither changes the work or its exit code.
  */
 export function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
@@ -222,7 +222,7 @@ async function writeMetrics({ metrics }: Command, settings: Settings, run: Ended
   }
 }
 
-/** A dropped SSH session sends SIGHUP. */
+/** The signals that stop a run. A dropped SSH session sends SIGHUP. */
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 
 function stopOnSignal(process: NodeJS.Process): Disposable & { readonly signal: AbortSignal } {

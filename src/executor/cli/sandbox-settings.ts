@@ -14,7 +14,7 @@ import { containerCommand } from './container-command.ts';
 export interface KeyOptions {
   /** Whether it asks on a terminal at all. */
   readonly mayAsk?: boolean;
-  /** In place of the file and the terminal. */
+  /** A source of unseal keys to use in place of the file and the terminal. */
   readonly unsealKeys?: UnsealKeySource | undefined;
 }
 

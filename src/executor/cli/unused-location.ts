@@ -33,8 +33,8 @@ export async function reportingUnused(
 }
 
 /**
- * Any object counts as a trace, such as an index or another tool's snapshot. So does a deleted backup that the bucket
- * has versions of.
+ * Whether the location has no trace of a backup. Any object counts as a trace, such as an index or another tool's
+ * snapshot. So does a deleted backup that the bucket has versions of.
  */
 async function isUnused(repository: Repository, signal: AbortSignal): Promise<boolean> {
   const { prefix } = repository;

@@ -71,7 +71,7 @@ function readMap(path: string, option: string): YAMLMap.Parsed {
   return contents;
 }
 
-/** Web pages and old editors put other spaces and line breaks where YAML knows only the plain ones. */
+/** Replaces other spaces and line breaks with the plain ones that YAML knows. Web pages and old editors put them in. */
 function plainSpaces(text: string): string {
   return text.replace(/\r\n?/g, '\n').replace(/[\u00A0\u2007\u202F]/g, ' ');
 }
@@ -93,7 +93,9 @@ function notSingle(node: Node, name: string, { flag, value }: Setting<unknown>):
   });
 }
 
-/** An empty list adds nothing. */
+/**
+ * The items of a list, joined by commas. Undefined for an empty list of a setting that adds up, since it adds nothing.
+ */
 function listText(node: Node, adds: boolean | undefined): string | undefined {
   const text = list(String(node.toJSON())).join();
   return adds && text === '' ? undefined : text;

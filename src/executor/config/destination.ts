@@ -40,7 +40,7 @@ export async function destinationOf(file: string, source: Settings, env: NodeJS.
     address,
     acceptedBackup,
     listingWait,
-    // That of the file may be in its `retention`, which a single setting would override.
+    // The file's `keepLostFor` may be in its `retention`, which a single setting would override.
     ...(own.retention?.keepLostFor === undefined && { keepLostFor }),
     partSize: COPY_PART_SIZE,
   };
@@ -100,7 +100,10 @@ function sharedEndpoint({ provider, endpoint }: Target, env: NodeJS.ProcessEnv):
   });
 }
 
-/** Two buckets of one service may share the identity of the machine, but never keys in the source's variables. */
+/**
+ * The failure if a destination without credentials would get those of the source. Two buckets of one service may share
+ * the identity of the machine, but never keys in the source's variables.
+ */
 function sharedIdentity(from: Target, to: Target, env: NodeJS.ProcessEnv): Failure | undefined {
   if (from.provider !== to.provider) return undefined;
   const variable = KEY_VARIABLES[to.provider].find((name) => env[name]);

@@ -7,7 +7,7 @@ export type SettingSource = 'flag' | 'variable' | 'file';
 
 /** What a run was given. */
 export interface Written {
-  /** Of each setting that was given. */
+  /** The source of each setting that was given. */
   readonly sources: Partial<Record<SettingName, SettingSource>>;
   /** The file of `--config`. */
   readonly config?: string | undefined;
@@ -28,7 +28,7 @@ function settingsOf(ref: SettingRef): typeof ENTRIES {
   return exact.length > 0 ? exact : within;
 }
 
-/** They complete the bucket's name, so one that is missing belongs in the file that has the bucket. */
+/** The settings that complete the bucket's name. One that is missing belongs in the file that has the bucket. */
 const BESIDE_BUCKET: readonly SettingName[] = ['provider', 'pathPrefix'];
 
 /** The reader of a run on a machine. A setting has the name that the user wrote, or else its flag. */

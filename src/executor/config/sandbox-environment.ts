@@ -69,8 +69,8 @@ function usesStore({ bucket, azureContainer, provider = 's3' }: Settings, wanted
 }
 
 /**
- * A token that comes with the address of another server is the login to the live cluster, and must not be sent to the
- * seal.
+ * Whether the token in the environment is the login to this transit seal. A token that comes with the address of
+ * another server is the login to the live cluster, and must not be sent to the seal.
  */
 function isLoginOf({ options }: Seal, settings: Settings, env: NodeJS.ProcessEnv): boolean {
   const prefixed = [`${SERVER_ENV}BAO_TOKEN`, `${SERVER_ENV}VAULT_TOKEN`];

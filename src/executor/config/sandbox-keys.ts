@@ -75,7 +75,10 @@ function neededIds({ type, keyId, rootKeyId }: SealNeeds, current: string): stri
   return [...new Set([keyId ?? current, rootKeyId])].filter((id) => id !== undefined);
 }
 
-/** Older manifests do not name the key of the root key, which may be the previous one. */
+/**
+ * The IDs of the keys to try for a backup. Older manifests do not name the key of the root key, which may be the
+ * previous one.
+ */
 function idsToTry(needs: SealNeeds, { key, previous }: KeyEntries): string[] {
   const { rootKeyId } = needs;
   const needed = neededIds(needs, rootKeyId === undefined || DIGEST.test(rootKeyId) ? digestOf(key) : rootKeyId);
@@ -89,7 +92,9 @@ function staticOptions([current, previous]: readonly KeyOption[]): Seal['options
   };
 }
 
-/** False for a folder or an unreadable file: the reader of configurations handles those. */
+/**
+ * Whether a path is a key file. False for a folder or an unreadable file: the reader of configurations handles those.
+ */
 export function isKeyFile(path: string): boolean {
   try {
     const bytes = readRepeatably(path);

@@ -53,7 +53,7 @@ function filesIn(folder: string): string[] {
   });
 }
 
-/** A file that cannot be read is not known to be blank. */
+/** Whether a file is blank. A file that cannot be read is not known to be blank. */
 function isBlank(file: string): boolean {
   try {
     return readText(readRepeatably(file), file, 'any') === '';
@@ -98,7 +98,10 @@ function requireOneSeal(path: string, configuration: Block): void {
   });
 }
 
-/** The server reads a relative path from its working directory, which is often the folder of its configuration. */
+/**
+ * Resolves those relative paths of a seal that exist only in the folder of its configuration. The server reads a
+ * relative path from its working directory, which is often that folder.
+ */
 function withPaths(seal: Seal, folder: string): Seal {
   const locate = (path: string): string =>
     isAbsolute(path) || existsSync(path) || !existsSync(join(folder, path)) ? path : resolve(folder, path);
@@ -199,7 +202,7 @@ export function requireReferences({ type, options }: Seal, env: Readonly<Record<
   }
 }
 
-/** A variable such as BAO_STATIC_SEAL_CURRENT_KEY replaces its option. */
+/** The name of the variable that replaces a seal's option, such as BAO_STATIC_SEAL_CURRENT_KEY, if one is set. */
 function variableFor(option: string, env: Readonly<Record<string, string>>): string | undefined {
   return Object.keys(env).find((name) => name.endsWith(`_SEAL_${option.toUpperCase()}`));
 }

@@ -55,7 +55,10 @@ export function machineSettings(
   };
 }
 
-/** No backup says which of two seals of one type it needs. */
+/**
+ * The disabled seal of the same type as the enabled one, if the configuration has one. No backup says which of two
+ * seals of one type it needs.
+ */
 function disabledSeal(settings: Settings, env: NodeJS.ProcessEnv, enabled: Seal | undefined): SealSettings['disabled'] {
   const { sealFile } = settings;
   if (enabled === undefined || enabled.replacedBy !== undefined || sealFile === undefined) return undefined;
@@ -65,7 +68,10 @@ function disabledSeal(settings: Settings, env: NodeJS.ProcessEnv, enabled: Seal 
   return seal && { seal, env: sandboxEnvironment(settings, env, seal) };
 }
 
-/** A sandbox has no data to lose, so it tries whatever a restore may force. */
+/**
+ * Fails if the sandbox's program cannot use a backup. A sandbox has no data to lose, so it tries whatever a restore may
+ * force.
+ */
 function requireFit(facts: BackupFacts, { product, version }: ServerHealth): void {
   const [backup, servers] = [sideOf(facts), { product, version }];
   const fit = fitOf(backup, servers, { isForced: true });
@@ -83,7 +89,7 @@ function requireFit(facts: BackupFacts, { product, version }: ServerHealth): voi
   );
 }
 
-/** Prefers the product that made the backup. */
+/** Finds `bao` or `vault` on the PATH, and prefers the product that made the backup. */
 function findProgram(path: string, manifest: BackupFacts | undefined): string {
   const found = (manifest?.product === 'vault' ? ['vault', 'bao'] : ['bao', 'vault'])
     .flatMap((name) => path.split(delimiter).map((folder) => join(folder, name)))

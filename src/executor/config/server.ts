@@ -87,8 +87,8 @@ function requireOneServer(used: Words, env: NodeJS.ProcessEnv): void {
 }
 
 /**
- * A user of `vault` may expect `VAULT_ADDR` to choose the server. It is no error, since it may be the address of a
- * seal.
+ * A warning if `VAULT_ADDR` names another server than the settings, since a user of `vault` may expect it to choose the
+ * server. It is no error, since it may be the address of a seal.
  */
 function overriddenByFile({ address = [], config }: Settings, env: NodeJS.ProcessEnv): string[] {
   const variable = variableIn(env, 'ADDR');
@@ -97,15 +97,18 @@ function overriddenByFile({ address = [], config }: Settings, env: NodeJS.Proces
   return [`VAULT_ADDR names another server, and is not obeyed: --address and ${config} take precedence`];
 }
 
-/** An agent or server that is mistaken for an HTTP proxy ignores the address, and responds for its own cluster. */
+/**
+ * A warning if a proxy is used without TLS. An agent or server that is mistaken for an HTTP proxy ignores the address,
+ * and responds for its own cluster.
+ */
 function unverifiedRoute(addresses: readonly string[], { proxy }: ClientOptions): string[] {
   if (proxy === undefined || !addresses.some((address) => address.startsWith('http:'))) return [];
   return [`the proxy ${new URL(proxy).origin} decides which server is reached: without TLS, that is not verified`];
 }
 
 /**
- * Settings with an address and a login of their own must not get the certificate or proxy of another server, such as
- * that of a seal.
+ * The environment without the `VAULT_` variables of another server's connection, and a warning for each. Settings with
+ * an address and a login of their own must not get the certificate or proxy of another server, such as that of a seal.
  */
 function withoutOtherServer(
   settings: Settings,
@@ -148,7 +151,8 @@ function proxyHint(addresses: readonly string[], env: NodeJS.ProcessEnv): string
 }
 
 /**
- * Without a CA of its own, OpenBao may have a certificate from the store's `caCert`: one company CA often signs both.
+ * The certificates in the store's `caCert`. Without a CA of its own, OpenBao may have a certificate from that CA: one
+ * company CA often signs both.
  */
 function storeCas({ credentialsDir }: Settings): string[] {
   try {

@@ -25,9 +25,9 @@ export type RunSettings = Settings & {
 
 /** The given settings, and the error of the first invalid one. */
 export interface GivenSettings {
-  /** The valid ones. */
+  /** The valid settings. */
   readonly settings: RunSettings;
-  /** `config`, naming the flag, the variable, or the key of the configuration file. */
+  /** A `config` failure that names the flag, the variable, or the key of the configuration file. */
   readonly failure?: Failure;
   /** Set if only retention rules are invalid. Whatever deletes nothing can still be done. */
   readonly onlyRules?: true;
@@ -97,7 +97,8 @@ export async function readSettings(
 }
 
 /**
- * An unset variable in a script leaves a flag empty. These would then fall back to whichever server the shell names.
+ * Refuses an empty `--address` or `--config`, as an unset variable in a script leaves it. The run would fall back to
+ * whichever server the shell names.
  */
 function requireServerFlags(flags: GivenFlags): void {
   const empty = (['address', 'config'] as const).find((name) => flags[name] === '');
@@ -105,7 +106,7 @@ function requireServerFlags(flags: GivenFlags): void {
     throw new Failure('config', `--${empty}: is empty`, { hint: 'Give it a value, or leave it out.' });
 }
 
-/** Pins add up, so those of a `retention` block count even if another block overrides it. */
+/** Adds the pins of overridden `retention` blocks to the settings, since pins add up. */
 function addPins(settings: { pinned?: unknown }, overridden: readonly ConfiguredSetting[]): void {
   const pins = overridden.flatMap(({ text, name }) => SETTINGS.retention.parse(text, name).pinned ?? []);
   if (pins.length > 0) settings.pinned = [settings.pinned ?? [], pins].flat();

@@ -51,7 +51,10 @@ function requireUpgrade({ product, version }: FitSide, next: ProgramVersion): vo
   });
 }
 
-/** The new program is often on the PATH already, and would agree with itself in everything. */
+/**
+ * Finds the old program, and fails if it is not the right one. The new program is often on the PATH already, and would
+ * agree with itself in everything.
+ */
 async function findOld(
   { settings, env, signal }: Given,
   facts: BackupFacts,

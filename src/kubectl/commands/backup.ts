@@ -96,7 +96,7 @@ const LIMITS: readonly string[] = (['maxCount', 'maxAge', 'retention'] as const)
   (name) => RETENTION_SETTINGS[name].env,
 );
 
-/** Retention without limits keeps every backup. */
+/** The Job without its retention limits, so that it keeps every backup. */
 function withoutLimits(job: KubeManifest<Job>): KubeManifest<Job> {
   const env = executorIn(job)?.env?.filter(({ name }) => !LIMITS.includes(name));
   return { ...job, spec: { ...job.spec, template: templateWith(job, { env }) } };
@@ -109,7 +109,10 @@ function warningsBefore(cluster: Stored<OpenBaoCluster>, { typed }: Access): str
   return [...(unapplied ? [unapplied.message] : []), ...(makesNoBackup({ cluster }) ? [waits] : [])];
 }
 
-/** A run that holds retention succeeds, but calls the failure URL. The status does not have its report yet. */
+/**
+ * Advice on a hold in a Job's report. A run that holds retention succeeds, but calls the failure URL. The status does
+ * not have its report yet.
+ */
 function adviceAfter({ report = {} }: JobOutcome, { metadata, status }: Stored<OpenBaoCluster>): Advice[] {
   return adviceOnHold({ ...status?.backup, retentionHeld: retentionHeldIn(report) }, metadata.name);
 }

@@ -85,7 +85,7 @@ export interface Typed {
   readonly access: Pick<Access, 'typed'>;
   /** The name of the OpenBaoCluster. */
   readonly cluster: string;
-  /** That of `BAO_NAMESPACE`. */
+  /** The OpenBao namespace in `BAO_NAMESPACE`. */
   readonly namespace: string;
 }
 
@@ -152,7 +152,7 @@ async function liveReadPath(live: LiveServer, path: string): Promise<string> {
   return mount === undefined ? path : apiPath({ namespace, mount: mount.path, engine: engineOf(mount), name }, 'data');
 }
 
-/** Only a token that may list a folder learns that it is one. */
+/** Whether the token may list the path as a folder. Only such a token learns that the path is a folder. */
 async function mayList(live: LiveServer, permissions: Permissions, followed: Followed): Promise<boolean> {
   const location = followed.locations.at(-1);
   const folder = location ? folderPath(await liveLocation(live, location)) : `${followed.result.path}/`;

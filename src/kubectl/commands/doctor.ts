@@ -81,7 +81,7 @@ export function doctorCommand({ connect, output, process, log, signal }: Context
     );
 }
 
-/** Undefined without `spec.backup`, and if the pod would wait for a Secret forever. */
+/** Runs `check` in a Job. Undefined without `spec.backup`, and if the pod would wait for a Secret forever. */
 async function checkBackups(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
@@ -131,7 +131,10 @@ function exitCodeOf(state: ClusterState, outcome: JobOutcome | undefined): numbe
   return sealKeyProblem(state) !== undefined || hasReason(state.cluster, 'NotApplied') ? FAILURES.config.exit : 0;
 }
 
-/** A copy can fail although its store works, such as for a damaged backup. */
+/**
+ * The exit code for the copies, from their checks and the status. A copy can fail although its store works, such as for
+ * a damaged backup.
+ */
 function exitCodeOfCopies({ cluster }: ClusterState, checks: readonly CopyCheck[]): number {
   const isAnyFailing = cluster.status?.backup?.copies?.some(({ reason }) => isFailing(reason)) === true;
   return checks.find(({ exitCode }) => exitCode !== 0)?.exitCode ?? (isAnyFailing ? FAILURES.config.exit : 0);

@@ -21,7 +21,7 @@ const COMMANDS = new Map<string, Words>([
 
 const IN_SPEC = 'The plugin takes the store and the login from the OpenBaoCluster, which you name as an argument.';
 
-/** The same for the flags of each command. */
+/** For each command, what to do in place of the flags that only `backup-executor` has. */
 const FLAGS: Readonly<Record<string, Readonly<Record<string, Words>>>> = {
   restore: {
     '--force': 'Apply an OpenBaoRestore with spec.force: true.',
@@ -49,7 +49,10 @@ export function refuseExecutorWords(program: Command): void {
   }
 }
 
-/** Commander has no hook between its parsing and its error for an unknown word. */
+/**
+ * Calls `check` once a command has parsed its options. Commander has no hook between its parsing and its error for an
+ * unknown word.
+ */
 function afterParsing(command: Command, check: (parsed: ReturnType<Command['parseOptions']>) => void): void {
   const parseOptions = command.parseOptions.bind(command);
   command.parseOptions = (args) => {

@@ -45,7 +45,7 @@ export function asOfOption(): Option {
 }
 
 /**
- * The same flag for the executor.
+ * `--as-of` as an argument for the executor.
  * @throws {Failure} `config` for a bad time, before a pod is started
  */
 export function executorAsOfFlags({ asOf }: AsOfFlag): string[] {
@@ -59,7 +59,7 @@ export interface BackupFlags {
 }
 
 /**
- * The same flags for the executor.
+ * `--before` and `--backup` as arguments for the executor.
  * @throws {Failure} `config` for a bad time, before a pod is started
  */
 export function executorBackupFlags({ before, backup }: BackupFlags): string[] {
@@ -105,7 +105,7 @@ export interface WaitFlag {
   readonly waitLimit?: number | undefined;
 }
 
-/** No cluster has such a name, since those begin with a letter. */
+/** Matches a duration after `--wait`. No cluster has such a name, since names of clusters begin with a letter. */
 const DURATION = /^(\d[\d.]*(ms|[smhdw]))+$/;
 
 /**

@@ -122,7 +122,7 @@ async function intoItems(run: Run, found: RecoveredItems): Promise<ItemsOutcome>
   return outcome;
 }
 
-/** The offer to accept a loss comes only after what is still missing. */
+/** After an engine is back, shows what is still missing, and only then offers to accept its loss. */
 async function showNextStep(
   { live, source, options, terminal }: Run,
   recovered: RecoveredPart,

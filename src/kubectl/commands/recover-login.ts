@@ -25,7 +25,10 @@ export async function administratorLogin(
   };
 }
 
-/** The hints of `login` name flags that `recover` does not have. */
+/**
+ * Rethrows a failed login of the administrator with another hint. The hints of `login` name flags that `recover` does
+ * not have.
+ */
 function reword(error: unknown, hint: string): never {
   if (!(error instanceof NoAdminLogin)) throw error;
   throw new Failure(error.code, `you have no token for OpenBao, and ${error.message}`, {

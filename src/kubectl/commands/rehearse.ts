@@ -60,7 +60,10 @@ export function rehearseUpgradeCommand({ connect, output, process, log, signal }
     });
 }
 
-/** A version takes the place of the present one in the image of the sandbox. */
+/**
+ * Turns `--upgrade-to` into a function that gives the new image. A version takes the place of the present one in the
+ * image of the sandbox.
+ */
 function imageChoice(given: string | undefined): (image: string) => string {
   if (given === undefined) {
     const start = commandForUser('startJob', { cronJob: 'CLUSTER-rehearsal', prefix: 'rehearse' });

@@ -84,8 +84,8 @@ async function followRestore(
 }
 
 /**
- * The operator's message has commands too, but without the user's flags. The exit code is that of any restore that has
- * failed.
+ * Fails with the candidates if a restore was refused. The operator's message has commands too, but without the user's
+ * flags. The exit code is that of any restore that has failed.
  */
 export function requireNoChoice({ status }: OpenBaoRestore, view: ChoiceView): void {
   if (status?.refusal === undefined) return;

@@ -89,7 +89,10 @@ export function restoreCommand(context: Context): Command {
     });
 }
 
-/** Each candidate gets the user's own command, with that backup in place of whatever selected one. */
+/**
+ * How `restore` shows its candidates. Each gets the user's own command, with that backup in place of whatever selected
+ * one.
+ */
 function viewOf(command: Command, access: Access, cluster: string, flags: SelectionFlags & PartialFlags): ChoiceView {
   const { copy, asOf } = flags;
   return {
@@ -133,14 +136,17 @@ export function readOperands(
   );
 }
 
-/** `latest` is the default, with all of its checks. */
+/** The backup's name, or undefined for `latest`, which is the default, with all of its checks. */
 function unlessLatest(backup: string): string | undefined {
   return backup === 'latest' ? undefined : backup;
 }
 
 const LOCAL_PATH = /^\.{0,2}\//;
 
-/** A path counts, so that its refusal is about files. `obc/bao` does not: it is a mistyped cluster. */
+/**
+ * Whether an operand looks like a backup. A path counts, so that its refusal is about files. `obc/bao` does not: it is
+ * a mistyped cluster.
+ */
 function looksLikeBackup(word: string): boolean {
   return word === 'latest' || isShortId(word) || word.endsWith('.snap') || LOCAL_PATH.test(word);
 }

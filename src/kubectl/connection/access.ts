@@ -15,7 +15,7 @@ export interface Access<Client extends ReadOnlyClient = KubeClient> {
    * Flags for kubectl that lead to the same server, identity and namespace. They may contain a token: never print them.
    */
   readonly flags: readonly string[];
-  /** The same for printed commands: quoted, without secrets, and without what the kubeconfig already has. */
+  /** The flags for printed commands: quoted, without secrets, and without what the kubeconfig already has. */
   readonly typed: readonly string[];
 }
 

@@ -3,12 +3,13 @@ import { asFailure, type Failure } from '../../base/failure.ts';
 
 /** The standard input of a program, of which the larger part is produced only once the program asks for it. */
 export interface CuedInput {
-  /** Sent at once. */
+  /** The part that is sent at once. */
   readonly first: string;
   /** What the program prints, before anything else, when it is ready for the rest. */
   readonly cue: string;
   /**
-   * Each chunk is done with before the next is requested. The signal is aborted when the program has all that it needs.
+   * Produces the rest of the input. Each chunk is done with before the next is requested. The signal is aborted when
+   * the program has all that it needs.
    */
   readonly rest: (signal: AbortSignal) => AsyncIterable<Buffer>;
 }

@@ -15,7 +15,7 @@ const LOGIN_TIMEOUT_MS = 600_000;
 
 /** Sends requests through `kubectl proxy`, so that TLS, proxies and logins are exactly those of kubectl. */
 export class ProxyConnection implements KubeConnection {
-  /** For messages. kubectl adds the server's path. */
+  /** The origin of the API server, for messages. kubectl adds the server's path. */
   readonly server: URL;
   readonly #target: KubeTarget;
   readonly #stop: AbortSignal;
@@ -37,7 +37,7 @@ export class ProxyConnection implements KubeConnection {
     this.#timeout = timeout === undefined ? undefined : parseDuration(timeout, '--request-timeout');
   }
 
-  /** None: kubectl adds them. */
+  /** Returns no credentials: kubectl adds them. */
   credentials(): Promise<KubeCredentials> {
     return Promise.resolve({});
   }
@@ -95,7 +95,10 @@ export class ProxyConnection implements KubeConnection {
   }
 }
 
-/** kubectl reports a failed connection or login as a plain 500. Responses of an API server have an audit ID. */
+/**
+ * Whether a response is an error of the proxy itself. kubectl reports a failed connection or login as a plain 500.
+ * Responses of an API server have an audit ID.
+ */
 function isProxyError({ status, headers }: HttpResponse): boolean {
   const isPlain = headers['content-type']?.startsWith('text/plain') === true;
   return status === 500 && isPlain && headers['audit-id'] === undefined;

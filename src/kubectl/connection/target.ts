@@ -149,7 +149,7 @@ function podIdentity(env: NodeJS.ProcessEnv, folder: string): PodIdentity | unde
   };
 }
 
-/** With one of these, kubectl in a pod goes to localhost:8080 instead of its cluster. */
+/** The flags with which kubectl in a pod goes to localhost:8080 instead of its cluster. */
 const NEED_KUBECONFIG = ['as', 'request-timeout', 'disable-compression'];
 
 function serverOfPod(pod: PodIdentity | undefined, flags: GlobalFlags): string {

@@ -142,7 +142,7 @@ export function attentionIn(state: ClusterState): Advice[] {
   ];
 }
 
-/** The pods show a restart before the condition `Ready` does. */
+/** Whether the pods show that no member leads. They show a restart before the condition `Ready` does. */
 function lacksLeader({ leader, servers }: Pick<Overview, 'leader' | 'servers'>, unseen: readonly string[]): boolean {
   return leader === undefined && servers === undefined && !unseen.includes('pods');
 }

@@ -46,7 +46,7 @@ export function adHocJob(
   return withCommand(jobFromCronJob(cronJob, name), seconds, command);
 }
 
-/** The same from another Job. */
+/** Like {@link adHocJob}, but from another Job instead of a CronJob. */
 export function withCommand(
   job: KubeManifest<Job>,
   seconds: number,

@@ -96,7 +96,7 @@ export async function execInSandboxPod(
   });
 }
 
-/** The rehearsal of an upgrade has a result to show although it fails. */
+/** Whether a run has a result to show. The rehearsal of an upgrade has one even if it fails. */
 function hasResult(code: number, report: ReportedResult | undefined): report is ReportedResult & { ok: boolean } {
   return report !== undefined && (code === 0 || report.upgradeRehearsal !== undefined);
 }
@@ -111,7 +111,10 @@ export function executorStdin(
   return { flag, input: { first: `${keys?.join(' ') ?? ''}\n`, cue, rest: liveSnapshot } };
 }
 
-/** By its variable: older executors always use a sandbox, and ignore that, but would refuse the flag. */
+/**
+ * Makes a Job's executor use a sandbox. It sets the variable: older executors always use a sandbox and ignore the
+ * variable, but would refuse the flag.
+ */
 export function withSandbox(job: KubeManifest<Job>): KubeManifest<Job> {
   const env = [...(executorIn(job)?.env ?? []), { name: SETTINGS.sandbox.env, value: 'true' }];
   return { ...job, spec: { ...job.spec, template: templateWith(job, { env }) } };

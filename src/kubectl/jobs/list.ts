@@ -188,8 +188,8 @@ interface SourceJob {
 }
 
 /**
- * While a cluster waits for `spec.initFrom` it has no CronJob, and only the operator's search knows how to read the
- * backups.
+ * Reads the operator's search Job while a cluster waits for `spec.initFrom`. The cluster then has no CronJob, and only
+ * that Job knows how to read the backups.
  */
 async function readSourceJob(
   { client }: Pick<Access<ReadOnlyClient>, 'client'>,

@@ -50,7 +50,10 @@ const STORE_VARIABLES: ReadonlySet<string> = new Set([
   AWS_TOKEN_FILE,
 ]);
 
-/** A missing Secret of the other store would keep the pod from starting. */
+/**
+ * Whether a volume or mount has the other store's credentials. A missing Secret of that store would keep the pod from
+ * starting.
+ */
 const isOfOtherStore = ({ name }: { readonly name: string }): boolean => name === 'credentials' || name === 'aws';
 
 function withStore(

@@ -21,7 +21,7 @@ export interface Endpoint {
 
 /** How a command uses a port-forward. */
 interface Forwarding {
-  /** Saves the request for it, which needs the connection to Kubernetes. */
+  /** The CA, if it is known already. It saves a request that needs the connection to Kubernetes. */
   readonly knownCa?: string | undefined;
   /** Whether BAO_ADDR is no way around a failure. */
   readonly ignoresAddress?: boolean;
@@ -68,7 +68,10 @@ export async function forwardTo(
   throw forwardFailure(access, name, errors.join('; '), ignoresAddress);
 }
 
-/** While the Service selects no member, a person has to look at the disks in order to choose. */
+/**
+ * What to forward to: the Service, or the leader's pod while the Service selects no member. A person then has to look
+ * at the disks in order to choose.
+ */
 function targetOf({ metadata: { name }, status }: Stored<OpenBaoCluster>): string {
   return awaitsDiskChoice(status?.diskCheck) && status?.leader ? `pod/${status.leader}` : `service/${name}`;
 }

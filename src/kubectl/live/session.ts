@@ -87,7 +87,9 @@ export function loginHint(access: Pick<Access, 'typed'>, cluster: OpenBaoCluster
   return `Set BAO_TOKEN, or repeat the command in the shell of \`${login}\`, which shows how to log in.`;
 }
 
-/** Without BAO_ADDR, nothing says that the token is meant for this cluster. */
+/**
+ * Fails unless the server accepts the token. Without BAO_ADDR, nothing says that the token is meant for this cluster.
+ */
 async function requireAccepted(
   node: OpenBaoNode,
   { token, source, hint }: { readonly token: string; readonly source: string; readonly hint: string },
@@ -113,13 +115,16 @@ async function requireLogin(
   throw new Failure('config', 'you have no token for OpenBao', { hint });
 }
 
-/** If this fails, the token expires unused: no other process has it. */
+/** Revokes a token. If this fails, the token expires unused: no other process has it. */
 async function revoke(node: OpenBaoNode, token: string): Promise<void> {
   const signal = AbortSignal.timeout(REVOKE_TIMEOUT_MS);
   await node.request('POST', 'auth/token/revoke-self', { token, signal }).catch(() => undefined);
 }
 
-/** An agent may lead to any cluster, so it is used only where there is no other way. */
+/**
+ * The address and the token that the environment gives. An agent may lead to any cluster, so it is used only where
+ * there is no other way.
+ */
 function serverIn(
   env: NodeJS.ProcessEnv,
   isExternalCluster: boolean,

@@ -40,12 +40,12 @@ interface Hidden {
   readonly inLogs?: readonly string[];
 }
 
-/** Undefined for a value that is known to be harmless. */
+/** Says how a value is hidden; undefined for a value that is known to be harmless. */
 export type RedactionRule = (leaf: Leaf) => Hidden | undefined;
 
 /**
- * Shorter unknown values are hidden where they are set, but not looked for in logs, where they would match ordinary
- * words.
+ * Fewest characters of an unknown value that is looked for in logs. Shorter values are hidden only where they are set,
+ * since in logs they would match ordinary words.
  */
 const MIN_UNKNOWN_LENGTH = 12;
 const LONG_WORD = new RegExp(`[\\w+~-]{${MIN_UNKNOWN_LENGTH},}`, 'g');
@@ -111,7 +111,10 @@ function argument({ text, previous }: Leaf): Hidden | undefined {
   return { shown, inLogs: typeof previous === 'string' && isSecretName(previous) ? [text] : [] };
 }
 
-/** Not looked for in logs: annotations often repeat the names of clusters and namespaces. */
+/**
+ * The rule for annotations. Their values are not looked for in logs: they often repeat the names of clusters and
+ * namespaces.
+ */
 const annotation: RedactionRule = ({ name }) => (isHarmlessAnnotation(name) ? undefined : {});
 
 /** The names of the fields from the outermost one with this name inwards. */
@@ -122,7 +125,9 @@ function namesFrom(outermost: string, fields: readonly ObjectField[]): string[] 
 
 const each = (rule: RedactionRule, ...names: readonly string[]) => names.map((name) => [name, rule] as const);
 
-/** By the name of the field, which is the same in the spec and in the objects that the operator makes of it. */
+/**
+ * The rules by the name of their field, which is the same in the spec and in the objects that the operator makes of it.
+ */
 const RULES: ReadonlyMap<string, RedactionRule> = new Map([
   ...each(serverSetting, 'configuration'),
   ...each(sealOption, 'unseal'),

@@ -76,7 +76,7 @@ export const OWN_PROBE_PATH = /^\/(healthz|readyz|v1\/sys\/health(\?\w+=(true|\d
 
 /** Annotations of the operator, of Kubernetes, and of the tools whose effect on a cluster we know. */
 const ANNOTATIONS: readonly RegExp[] = [
-  // That one has a copy's target, with its tags.
+  // The annotation `copy-to` has a copy's target, with its tags.
   /^openbao\.org\/(?!copy-to$)/,
   /^(batch|cronjob|deployment|pv|volume|volume\.beta|cluster-autoscaler)\.kubernetes\.io\//,
   /^kubectl\.kubernetes\.io\/(default-container|restartedAt)$/,

@@ -33,7 +33,7 @@ const FORMS: readonly RegExp[] = [
 /** Fields that repeat the whole manifest, or its structure. */
 const LEFT_OUT: ReadonlySet<string> = new Set(['kubectl.kubernetes.io/last-applied-configuration', 'managedFields']);
 
-/** Shorter secrets are words, which logs are full of. */
+/** Fewest characters of a secret that is looked for in logs. Shorter secrets are words, which logs are full of. */
 const MIN_SECRET_LENGTH = 6;
 
 /** The options of a seal, without those that may open it. */
@@ -79,7 +79,7 @@ function formsOf(text: string): string[] {
 interface Place {
   /** The fields that lead to it, the innermost first. */
   readonly fields: readonly ObjectField[];
-  /** That of the outermost free-form field among them. */
+  /** The rule of the outermost free-form field in `fields`. */
   readonly rule?: RedactionRule | undefined;
   /** The item before it in a list. */
   readonly previous?: unknown;

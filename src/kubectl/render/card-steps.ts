@@ -127,7 +127,10 @@ function hasVariables({ type, secret }: CardSeal): boolean {
   return type !== 'static' && secret !== undefined;
 }
 
-/** @param shares what `bao operator init` makes: keys for Shamir, and recovery keys for all other seals */
+/**
+ * The commands that start and initialize an empty server in Docker.
+ * @param shares what `bao operator init` makes: keys for Shamir, and recovery keys for all other seals
+ */
 function startOf({ seal, images }: Card, shares: 'key' | 'recovery'): string[] {
   const variables = hasVariables(seal) ? '--env-file seal.env ' : '';
   return [

@@ -21,7 +21,10 @@ export function describeCard(card: Card, now: Date): string {
   return spaced.split('\n').length <= PAGE ? spaced : linesOf(card, now, []).join('\n');
 }
 
-/** @param gap the blank lines that a full page does without */
+/**
+ * The lines of a card.
+ * @param gap the blank lines that a full page does without
+ */
 function linesOf(card: Card, now: Date, gap: readonly string[]): string[] {
   const { cluster, namespace, clusterId, target, backup, images, rehearsal } = card;
   const part = (label: string, ...lines: readonly Line[]): string[] =>

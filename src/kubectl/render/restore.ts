@@ -17,8 +17,8 @@ import { warningsAbout } from '../state/candidates.ts';
 import { type ChosenBackup, isOfOtherCluster } from '../state/choose-backup.ts';
 
 /**
- * Only the restore itself reads the keys of both sides. It is never forced, so the servers refuse a backup with other
- * unseal keys.
+ * What the question of a restore says about keys. Only the restore itself reads the keys of both sides. It is never
+ * forced, so the servers refuse a backup with other unseal keys.
  */
 const KEYS =
   'if recovery keys, the root key or the encryption key were changed after the backup, the earlier ones come back. ' +
@@ -83,14 +83,17 @@ export function describePreviewCommand(
   return ['', `To see which secrets, policies and keys would change${which}:`, `  ${commandOf(compare, flags)}`];
 }
 
-/** Undefined if only the executor can find the backup: `compare` takes no time. */
+/**
+ * What to call the chosen backup in `compare`. Undefined if only the executor can find the backup, since `compare` does
+ * not take a time.
+ */
 function operandFor({ status }: Stored<OpenBaoCluster>, { source, known }: ChosenBackup): string | undefined {
   const key = source.key ?? known?.key;
   if (key !== undefined) return nameOf(key, status?.backup?.lastSuccess?.key ?? '');
   return source.before === undefined ? 'latest' : undefined;
 }
 
-/** Snapshots of other tools have no ID. */
+/** The line with a backup's ID. Snapshots of other tools have no ID. */
 function describeId(key = ''): string[] {
   return parseObjectKey(key) === undefined ? [] : [wrap(shortId(key), 10, 'ID')];
 }
@@ -109,7 +112,10 @@ function describeLaterDisks(disks: ObservedCluster['disks'], backup: string | un
   return [heading, ...describeUnusedDisks(disks.unused, 10, now)];
 }
 
-/** The restore stays pending, and would replace the data long after the command has ended. */
+/**
+ * A warning if the cluster still waits for `spec.initFrom`. The restore then stays pending, and would replace the data
+ * long after the command has ended.
+ */
 function describeWait(cluster: Stored<OpenBaoCluster>): string[] {
   if (pendingInit({ cluster }) === undefined) return [];
   const warning =

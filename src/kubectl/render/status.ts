@@ -81,7 +81,8 @@ function membersIn({ members, wanted, version, leader, unseen }: Overview): stri
 }
 
 /**
- * OpenBao gives the same labels to a member without data and to one that has not unsealed its data since it started.
+ * The state shown for a member that is sealed and reports no data. OpenBao gives the same labels to a member without
+ * data and to one that has not unsealed its data since it started.
  */
 const UNOPENED = 'empty or cannot unseal';
 
@@ -136,7 +137,10 @@ function lossesIn({ unusable, lastLoss }: Backups, now: Date): string[] {
   ];
 }
 
-/** Stored backups may be of an earlier cluster, or of data that has no leader yet. */
+/**
+ * What is shown in place of the latest backup if there is none. Stored backups may be of an earlier cluster, or of data
+ * that has no leader yet.
+ */
 function withoutLatest({ unusable, count = 0, isAhead }: Backups): string {
   if (unusable) return 'no verified backup';
   return count > 0 || isAhead ? 'none is known to have the present data' : 'no verified backup yet';

@@ -1,7 +1,7 @@
 /**
- * A new claim need not get an empty volume: some storage classes name its folder after the claim. So the other members
- * show their disks before the survivors leave them. Until then, one that starts with its old data is only a member that
- * has returned.
+ * Checks that the other members start empty before the survivors leave them. A new claim need not get an empty volume:
+ * some storage classes name its folder after the claim. Until the survivors have left, a member that starts with its
+ * old data is only a member that has returned.
  */
 import { commandForUser } from '../../advice/actions.ts';
 import { Failure } from '../../base/failure.ts';

@@ -15,15 +15,15 @@ export interface KnownBackup {
   readonly raftIndex: number;
   /** Node IDs of the servers that made it, if there is no manifest to read them from. */
   readonly members?: readonly string[] | undefined;
-  /** Only of the latest, and not from older executors. */
+  /** The manifest. Only the latest backup has it, and older executors do not report it. */
   readonly manifest?: BackupManifest | undefined;
 }
 
 /** What the bucket shows. */
 export interface BucketContents {
-  /** The latest, followed by one that may be newer although its date says otherwise. */
+  /** The latest backup, followed by one that may be newer although its date says otherwise. */
   readonly backups: readonly KnownBackup[];
-  /** Why that may not be all, as a clause; undefined if it is. */
+  /** Why `backups` may be incomplete, as a clause; undefined if it is complete. */
   readonly unknown: string | undefined;
 }
 
@@ -57,7 +57,10 @@ function bucketIn(report: ReportedResult = {}): BucketContents {
   return { backups, unknown: unknownBesides(backups, report.inventory?.unusable) };
 }
 
-/** Older executors have no verdict. */
+/**
+ * The key of the last backup with a Raft index that is no pre-restore backup. It stands in for the verdict, which older
+ * executors lack.
+ */
 function lastOrdinary(rows: readonly BackupRow[]): string | undefined {
   return rows.findLast(({ kind, raftIndex }) => kind !== 'pre-restore' && raftIndex !== undefined)?.key;
 }

@@ -12,7 +12,7 @@ export type Difference = 'Ahead' | 'OtherMembers' | 'OtherCluster' | 'WasAhead';
 
 /** The survivors' disks, held against the backups. */
 export interface DiskComparison {
-  /** One with a difference if there is any, or else the latest; undefined if none is known. */
+  /** A backup with a difference if there is any, or else the latest; undefined if none is known. */
   readonly backup: KnownBackup | undefined;
   readonly difference: Difference | undefined;
   /** Whether members were compared too, and not only the index. */
@@ -79,7 +79,9 @@ function otherOrigin(
   return file && hasOtherMembers(file, backup, mayBeReplaced) ? 'OtherMembers' : undefined;
 }
 
-/** A rebuilt cluster has a new log, with all the data of its backup. */
+/**
+ * Whether the cluster was rebuilt from this backup. A rebuilt cluster has a new log, with all the data of its backup.
+ */
 function wasRebuiltFrom({ status }: Survey['cluster'], { key }: BackupManifest): boolean {
   const { conditions = [], initFrom } = status ?? {};
   return (
@@ -93,8 +95,8 @@ function hasOtherMembers(file: RaftFile, backup: BackupManifest, mayBeReplaced: 
 }
 
 /**
- * A log that is ahead of a backup has that backup's last change of members. This shows an earlier cluster with the same
- * names.
+ * Whether a log has reached a backup's index, yet lacks that backup's last change of members. That shows an earlier
+ * cluster with the same names.
  */
 function hasMissedMembers({ index, membersIndex }: RaftFile, { raft }: BackupManifest): boolean {
   if (index < raft.index || membersIndex === RECOVERED_MEMBERS_INDEX) return false;

@@ -104,7 +104,7 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
   return withData;
 }
 
-/** Such a member is intact, and needs no rescue. Empty if there is none. */
+/** Advice for sealed members that have a peers.json, which are intact and need no rescue. Empty if there are none. */
 function adviceOnPeersFiles(members: readonly SurveyedMember[]): string {
   const blocked = members.filter(({ probe }) => probe.role === 'sealed' && probe.hasPeersFile);
   if (blocked.length === 0) return '';

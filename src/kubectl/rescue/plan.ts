@@ -18,7 +18,7 @@ export interface RescueFlags {
   readonly lost?: readonly string[] | undefined;
   readonly allowBehind?: boolean | undefined;
   readonly skipCopy?: boolean | undefined;
-  /** That members which have not started will get empty volumes. */
+  /** Whether to assume that members which have not started will get empty volumes. */
   readonly assumeEmpty?: boolean | undefined;
 }
 
@@ -38,13 +38,13 @@ export interface LostMember {
   readonly claimUid: string | undefined;
   /** Name of its PersistentVolume. */
   readonly volume: string | undefined;
-  /** The same for its audit volume, which would tie the new pod to the lost node. */
+  /** The claim and the volume for its audit log, which would tie the new pod to the lost node. */
   readonly audit: Pick<LostMember, 'claimUid' | 'volume'> | undefined;
 }
 
 /** What a rescue does. Two plans are equal if nothing that matters has changed between them. */
 export interface RescuePlan {
-  /** The one with the newest data first. */
+  /** The survivors, the one with the newest data first. */
   readonly survivors: readonly Survivor[];
   readonly lost: readonly LostMember[];
   readonly peers: readonly RaftPeer[];
@@ -90,7 +90,9 @@ export function planRescue(survey: Survey, { lost = [], skipCopy }: RescueFlags)
   };
 }
 
-/** A rerun finds the copy of the first run under the same name, and keeps it. */
+/**
+ * The name of the copy of a member's data. A rerun finds the copy of the first run under the same name, and keeps it.
+ */
 function copyOf({ probe }: SurveyedMember): string {
   return `${COPY_PREFIX}${probe.index}`;
 }
@@ -105,8 +107,8 @@ function newestFirst(a: SurveyedMember, b: SurveyedMember): number {
 }
 
 /**
- * A volume from before an earlier rescue must neither lead nor be brought back, whatever its index. `--lost` may
- * replace it.
+ * Fails if a member has a volume from before an earlier rescue. Such a volume must neither lead nor be brought back,
+ * whatever its index. `--lost` may replace it.
  */
 function requireNoOldVolume({ members }: Survey, lost: readonly string[]): void {
   const record = rescueRecordOf(members.flatMap(({ claim }) => claim ?? []));
@@ -192,8 +194,8 @@ function requireSpace(member: SurveyedMember, survivors: number): void {
 }
 
 /**
- * At most two survivors vote, so that none is elected without the newest one. Raft decides between these two, since
- * only it knows the terms of entries that are not applied yet. Autopilot promotes the others.
+ * The entries of peers.json. At most two survivors vote, so that none is elected without the newest one. Raft decides
+ * between these two, since only it knows the terms of entries that are not applied yet. Autopilot promotes the others.
  */
 function peersOf({ cluster }: Survey, survivors: readonly SurveyedMember[]): RaftPeer[] {
   return survivors.map((member, rank) => ({

@@ -15,7 +15,7 @@ export interface RaftFile {
 /** Reads the block with this number from a file that consists of blocks of `size` bytes. */
 export type ReadBlock = (size: number, block: number) => Promise<Buffer>;
 
-/** Covers both meta pages at the largest page size of any platform. */
+/** Bytes to read first: they cover both meta pages at the largest page size of any platform. */
 const META_BYTES = 2 * 65_536;
 const BOLT_MAGIC = 0xed0cdaed;
 /** Offsets in a meta page of bbolt. */

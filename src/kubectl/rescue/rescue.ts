@@ -87,7 +87,7 @@ export async function rescue(
   const last = await verify();
   await replaceLost(ctx, plan.lost);
   const asked = await requireEmptyDisks(ctx, look, plan, flags);
-  // That may have taken minutes too.
+  // Waiting for empty disks may have taken minutes too.
   requireSurvivorsUnseal(asked, asked.members.filter(isSurvivor));
   await recordOldVolumes(ctx, last, plan);
   await Promise.all(plan.survivors.map(({ name, index }) => servers.restartWithPeers(name, index, plan.peers)));
@@ -96,7 +96,8 @@ export async function rescue(
 }
 
 /**
- * A peers.json from a manual attempt would split off its member at the next restart, even if this rescue is refused.
+ * Renames any peers.json that a survivor has. One from a manual attempt would split off its member at the next restart,
+ * even if this rescue is refused.
  */
 async function disableStalePeers({ servers, log }: RescueContext, { members }: Survey): Promise<void> {
   for (const { name } of members.filter((member) => isSurvivor(member) && member.probe.hasPeersFile)) {

@@ -6,7 +6,10 @@
 /** Name of a copy in the data folder, followed by its Raft index. */
 export const COPY_PREFIX = 'before-rescue-';
 
-/** No token is sent, and the certificate may have expired. The pod's variables could point `bao` elsewhere. */
+/**
+ * Prints the server's status. It skips TLS verification, since no token is sent and the certificate may have expired.
+ * It drops the pod's variables, which could point `bao` elsewhere.
+ */
 const STATUS =
   'env -i PATH="$PATH" HOME=/tmp BAO_CLIENT_TIMEOUT=10 BAO_MAX_RETRIES=0 ' +
   'bao status -address=https://127.0.0.1:8200 -tls-skip-verify -format=json';

@@ -34,7 +34,10 @@ export function requireSurvivorsUnseal({ cluster, sealKey }: Survey, survivors: 
   throw new Failure('config', `${outdated.name} has other seal keys than ${secret}`, { hint });
 }
 
-/** A container restarts with the files of its pod, which do not follow an immutable Secret. */
+/**
+ * Whether a member's pod has the keys of the Secret, except retired keys that are not in `ids`. A container restarts
+ * with the files of its pod, which do not follow an immutable Secret.
+ */
 function mountsKeys({ probe }: SurveyedMember, { data = {} }: Secret, ids: readonly string[]): boolean {
   return Object.entries(data)
     .map(([name, key]) => ({ name, id: digestOf(Buffer.from(key, 'base64')) }))

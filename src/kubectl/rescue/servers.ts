@@ -44,7 +44,7 @@ export interface ServerReader {
   probe(pod: string): Promise<MemberProbe>;
 }
 
-/** Also changes them. Each method throws a {@link Failure} if its script fails. */
+/** Reads and changes the servers of a cluster. Each method throws a {@link Failure} if its script fails. */
 export interface RescuedServers extends ServerReader {
   copy(pod: string, folder: string): Promise<void>;
   restartWithPeers(pod: string, index: number, peers: readonly RaftPeer[]): Promise<void>;
@@ -110,7 +110,10 @@ export function serversThrough(exec: Exec, signal: AbortSignal): RescuedServers 
   };
 }
 
-/** A member is not lost because we may not look at it, or its image has no shell. */
+/**
+ * The failure for an error of `kubectl exec`. A missing permission, or an image without a shell, does not mean that the
+ * member is lost.
+ */
 function execFailure(pod: string, error: string): Failure {
   if (error.includes('executable file') && error.includes('not found')) return imageFailure(pod, 'sh');
   if (!/\((Forbidden|Unauthorized)\)|must be logged in/.test(error))

@@ -39,9 +39,9 @@ export interface Survey {
   readonly members: readonly SurveyedMember[];
   /** The Secret of a static seal, if it exists. */
   readonly sealKey: Stored<Secret> | undefined;
-  /** Those that have not ended. */
+  /** The cluster's restores that have not ended. */
   readonly restores: readonly Stored<OpenBaoRestore>[];
-  /** Those that an earlier rescue has left behind count as set aside: they must not come back. */
+  /** The cluster's disks. Those that an earlier rescue has left behind count as set aside: they must not come back. */
   readonly disks: Disks;
   readonly mayListVolumes: boolean;
   readonly now: Date;

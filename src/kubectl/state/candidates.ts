@@ -111,7 +111,10 @@ export function warningsAbout(key: string, status: BackupStatus = {}): string[] 
 /** Losses that are named in a warning. */
 const NAMED_LOSSES = 3;
 
-/** `keepLostFor` lets a restore take the latest backup without a choice, so the question says what that lacks. */
+/**
+ * A warning that names the kept losses of the latest backup. `keepLostFor` lets a restore take that backup without a
+ * choice, so the question says what it lacks.
+ */
 function keptWarnings(key: string, { verdict, keptLosses = {} }: BackupStatus): string[] {
   const lost = key === verdict?.latest ? lossesInOneLine(firstLosses(keptLosses, NAMED_LOSSES)) : '';
   return lost === '' ? [] : [`it lacks what older backups keep for a time: ${lost}`];
@@ -122,7 +125,10 @@ function lastPredecessorWarnings(key: string, { predecessor }: BackupStatus): st
   return [`it is of the last of ${predecessor.clusters} earlier clusters, which may have been created empty`];
 }
 
-/** A backup that appeared while others vanished may be forged. */
+/**
+ * A warning for a backup that appeared while others vanished, since it may be forged.
+ * @param made when the backup was made, in milliseconds since 1970
+ */
 function lossWarnings(made: number, { lastLoss }: BackupStatus): string[] {
   if (lastLoss?.asOf === undefined) return [];
   const { asOf, time } = lastLoss;

@@ -35,8 +35,8 @@ export function backupForCard(
 }
 
 /**
- * The operator's own restores count at once: the verdict has them only from the next listing on, and never one from a
- * copy.
+ * The doubt if another backup was restored after the latest. The operator's own restores count at once: the verdict has
+ * them only from the next listing on, and never one from a copy.
  */
 function restoredSince(
   latest: BackupMade,
@@ -49,7 +49,10 @@ function restoredSince(
   return backupName(alternative) === backupName(latest.key) ? undefined : { reason: 'Restored', alternative };
 }
 
-/** A listing has the seal keys of the latest backup only. */
+/**
+ * Adds the seal keys from the status of `initFrom` to the backup that it names. A listing has the seal keys of the
+ * latest backup only.
+ */
 function withSealKeys(made: BackupMade, initFrom: ClusterStatus['initFrom']): BackupMade {
   if (made.sealKeyId !== undefined || made.key !== initFrom?.backup) return made;
   const [sealKeyId, rootSealKeyId] = initFrom.sealKeyIds ?? [];

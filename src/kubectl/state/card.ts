@@ -127,7 +127,10 @@ export async function readCard(
   };
 }
 
-/** A rotation of the seal key rehearses a backup, also in a cluster without scheduled rehearsals. */
+/**
+ * The newest rehearsal in the status. A rotation of the seal key rehearses a backup, also in a cluster without
+ * scheduled rehearsals.
+ */
 function lastRehearsal({ status }: Stored<OpenBaoCluster>): Card['rehearsal'] {
   const all = [status?.backup?.rehearsal, status?.sealKeyRotation?.rehearsal].filter(
     (each) => each?.time !== undefined,
@@ -135,7 +138,9 @@ function lastRehearsal({ status }: Stored<OpenBaoCluster>): Card['rehearsal'] {
   return all.toSorted((a, b) => Date.parse(a?.time ?? '') - Date.parse(b?.time ?? '')).at(-1);
 }
 
-/** Without it, `latest` would ask again about the backups of a predecessor. */
+/**
+ * The cluster's accepted backup as a setting. Without it, `latest` would ask again about the backups of a predecessor.
+ */
 function acceptedIn({ metadata }: Stored<OpenBaoCluster>): Record<string, string> {
   const accepted = metadata.annotations?.[ACCEPTED];
   return accepted === undefined ? {} : { [SETTINGS.acceptedBackup.flag]: accepted };
@@ -289,7 +294,10 @@ function currentKeyWithId(key: Buffer | undefined, spec: ClusterSpec, id: string
   return id === undefined || id === (given ?? digestOf(key)) ? key : undefined;
 }
 
-/** Older executors do not report the key of the root key, so a configured previous key may be needed. */
+/**
+ * The ID of the earlier seal key that a backup may need too. Older executors do not report the key of the root key, so
+ * a configured previous key may be needed.
+ */
 function previousKeyOf(
   { unseal }: ClusterSpec,
   { sealKeyId, rootSealKeyId, rootKeyRead }: BackupMade,

@@ -88,7 +88,7 @@ export function requireNotDiscarded(
   throw refusal(`the latest backup may have data that was discarded: ${cause}`, { candidates }, view);
 }
 
-/** The status describes the bucket as it is now, so the choice is left to the executor. */
+/** The choice for `--as-of`. It is left to the executor, since the status describes the bucket as it is now. */
 function inPast({ backup, before }: SelectionFlags, asOf: string): ChosenBackup {
   const source = {
     ...(backup !== undefined && { key: backup }),
@@ -98,7 +98,10 @@ function inPast({ backup, before }: SelectionFlags, asOf: string): ChosenBackup 
   return { source, known: undefined };
 }
 
-/** The status describes the first store, so the executor chooses. Only a suspected loss is true of a copy too. */
+/**
+ * The choice for `--copy`. The status describes the first store, so the executor chooses. Only a suspected loss is true
+ * of a copy too.
+ */
 function inCopy(
   cluster: Pick<OpenBaoCluster, 'status' | 'spec'>,
   { backup, before, asOf }: SelectionFlags,
@@ -113,7 +116,10 @@ function inCopy(
   return { source: { ...chooseBackup({}, { backup, before, asOf }, view).source, copy }, known: undefined };
 }
 
-/** With a verdict, a hold alone is no doubt, and the restore's Job judges the copy's own. */
+/**
+ * The message about a suspected loss that applies to a copy. With a verdict, a hold alone is no doubt, and the
+ * restore's Job judges the copy's own hold.
+ */
 function lossOfCopy(status: BackupStatus, copy: string): string | undefined {
   const { verdict, copies } = status;
   if (verdict !== undefined) return verdict.doubt && lossIn(status)?.message;
@@ -134,7 +140,9 @@ function latest(status: BackupStatus, view: ChoiceView): ChosenBackup {
     : { ...byKey(requireUndamaged(key, status, view), status), isLatest: true };
 }
 
-/** An executor before 0.3.0 reports no verdict, so its Job chooses. */
+/**
+ * The choice of the latest backup without a verdict. An executor before 0.3.0 reports no verdict, so its Job chooses.
+ */
 function leftToExecutor(status: BackupStatus, view: ChoiceView): ChosenBackup {
   const { predecessor, lastSuccess } = status;
   if (predecessor !== undefined && (lastSuccess !== undefined || hasSeveralPredecessors(status))) {

@@ -78,7 +78,10 @@ export async function readClusterState(
   return state as ClusterState;
 }
 
-/** The operator does not watch Secrets, so its conditions lag behind a deleted key. */
+/**
+ * Reads the keys of a static seal from their Secret. The operator does not watch Secrets, so its conditions lag behind
+ * a deleted key.
+ */
 async function readSealKeys(
   client: ReadOnlyClient,
   cluster: Stored<OpenBaoCluster>,

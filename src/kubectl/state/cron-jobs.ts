@@ -96,7 +96,10 @@ function staleRetention(access: Access<ReadOnlyClient>, cronJob: string): Failur
   );
 }
 
-/** A CronJob without limits deletes nothing, whatever the spec has. */
+/**
+ * Whether a CronJob has another retention than the spec. A CronJob without limits deletes nothing, whatever the spec
+ * has.
+ */
 function hasStaleRetention({ spec }: Stored<CronJob>, cluster: Stored<OpenBaoCluster>): boolean {
   const { env = [] } = executorIn(spec.jobTemplate) ?? {};
   const { retention, executorImage } = shownSpecOf(cluster).backup ?? {};
@@ -109,7 +112,10 @@ function hasStaleRetention({ spec }: Stored<CronJob>, cluster: Stored<OpenBaoClu
   return limits.some(Boolean) && !isDeepStrictEqual(applied.map(valueOf), wanted.map(valueOf));
 }
 
-/** Another version of the operator may order the fields differently. */
+/**
+ * A setting's text, parsed if it is a JSON object, since another version of the operator may order the fields
+ * differently.
+ */
 function valueOf(text: string | undefined): unknown {
   return text?.startsWith('{') === true ? parseJson(text) : text;
 }

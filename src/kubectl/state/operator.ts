@@ -34,7 +34,10 @@ export async function readOperatorStates(
   };
 }
 
-/** The chart's `nameOverride` changes the label with the name, so the operator is recognized by its variables. */
+/**
+ * Whether a Deployment is an operator that watches a namespace. The chart's `nameOverride` changes the label with the
+ * name, so the operator is recognized by its variables.
+ */
 function isOperatorFor({ spec }: Stored<Deployment>, namespace: string): boolean {
   const variables = spec?.template.spec?.containers.flatMap(({ env = [] }) => env) ?? [];
   const watched = variables.find(({ name }) => name === 'WATCH_NAMESPACES')?.value;

@@ -104,12 +104,15 @@ export const checkCommand: Command = {
   },
 };
 
-/** In a Job these are warnings: the operator would take a failure for a refused login or an unusable store. */
+/**
+ * Turns some findings into warnings, for a Job: the operator would take a failure for a refused login or an unusable
+ * store.
+ */
 function inJob(finding: CheckFinding): CheckFinding {
   return ['seal', 'latest', 'pins', 'age', 'url'].includes(finding.check) ? { ...finding, optional: true } : finding;
 }
 
-/** A warning, since the store may be that of a copy. */
+/** The finding for an archive storage class. It is only a warning, since the store may be that of a copy. */
 function classFindings({ storageClass = '' }: Settings): CheckFinding[] {
   if (!isArchiveClass(storageClass)) return [];
   const message = `${storageClass} is an archive class: copy works with it, but each backup ends with an error`;

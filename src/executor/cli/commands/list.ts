@@ -104,6 +104,7 @@ export const listCommand: Command = {
 const hasRules = (policy: Limits): boolean => hasLimit(policy) || policy.pinned !== undefined;
 
 /**
+ * Notes on what the bucket has besides the cluster's backups.
  * @param isWide whether to look beyond the cluster's folder. A Job's location is not mistyped, and its report must not
  * name other tenants
  */
@@ -120,7 +121,10 @@ async function notesOnFolder(
   ];
 }
 
-/** The plan also knows of missing snapshots, and of a loss that only a later pre-restore backup shows. */
+/**
+ * The note that explains a hold. It prefers the hold of the plan, which also knows of missing snapshots, and of a loss
+ * that only a later pre-restore backup shows.
+ */
 function holdNote(verdict: LatestVerdict, plan: RetentionPlan | undefined, { settings, flags }: CommandInput): Words[] {
   const hold = plan?.held ?? holdIn(verdict);
   const holdsAll = plan?.holdsAll ?? verdict.breaks.some(({ keepsAll }) => keepsAll);

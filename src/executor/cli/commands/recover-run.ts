@@ -9,7 +9,7 @@ import type { WithLiveServer } from '../live-server.ts';
 /** What a run of `recover` works with once its search has found something. */
 export interface RecoverRun {
   readonly input: CommandInput;
-  /** Undefined if the flags ask for no write to a server. */
+  /** Runs work on the live server; undefined if the flags ask for no write to a server. */
   readonly withLive: WithLiveServer | undefined;
   readonly commandFor: CommandFor;
   readonly searchIn: SearchIn;

@@ -60,7 +60,10 @@ async function searchSource(input: CommandInput, opener: BackupOpener, path: str
   return await found.catch(ifUnloadable(source, input));
 }
 
-/** Any version returns the values of a secret. Only its settings could be lost, and a file has none. */
+/**
+ * Whether the path is in a KV engine and goes to `--file`, so that the version of the sandbox does not matter. Any
+ * version returns the values of a secret. Only its settings could be lost, and a file has none.
+ */
 async function isOnlyForFile(backup: OpenedBackup, path: string, { file }: CommandInput['options']): Promise<boolean> {
   return file !== undefined && 'location' in (await locate(backup, path));
 }

@@ -146,7 +146,10 @@ export async function runRecover(
   return handOver({ input: { ...input, options: flags }, withLive, commandFor, searchIn }, found);
 }
 
-/** Only a run that would write asks the live server. If that fails, the miss is still the result. */
+/**
+ * Asks the live server which path the backups have for a mount that was moved since. Only a run that would write asks.
+ * If the request fails, the miss is still the result.
+ */
 async function askForEarlierPath(input: CommandInput, path: string, miss: Miss): Promise<string | undefined> {
   if (miss.mounts === undefined || recoverCommand.asks?.(input.options, input.argument) !== true) return undefined;
   const { liveServerOf } = await import('../live-server.ts');
@@ -167,7 +170,7 @@ async function handOver(run: RecoverRun, found: Found): Promise<CommandResult> {
   throw withPartialRestore(failure, found.miss, run.input.options, namespaceIn(run.input.env));
 }
 
-/** A miss is encrypted too: the plugin decides who may see it. */
+/** Searches, and encrypts the result for the plugin. A miss is encrypted too: the plugin decides who may see it. */
 async function encryptForPlugin(
   key: string,
   options: CommandInput['options'],
@@ -180,7 +183,10 @@ async function encryptForPlugin(
   return { data: { envelope }, text: 'Add --output=json to get the secret.' };
 }
 
-/** Plugins that do not name a format can neither read JWE nor escape the path that they write to. */
+/**
+ * Fails unless the plugin asks for JWE. Plugins that do not name a format can neither read JWE nor escape the path that
+ * they write to.
+ */
 function requireJwe(format: unknown): void {
   if (format === 'jwe') return;
   const isOlder = format === undefined;

@@ -97,14 +97,14 @@ export const rehearseCommand: Command = {
   },
 };
 
-/** Without a backup there is only a failure. */
+/** The outcome of trying to rehearse. Without a backup there is only a failure. */
 type Tried = Pick<RehearsalResult, 'failure' | 'gaveUpAt'> & {
   readonly rehearsal: RehearsalResult['rehearsal'] | undefined;
 };
 
 /**
- * A sandbox that stays sealed passes only if the user has given neither keys nor a secret. Jobs are exempt: the
- * operator reports their level as a condition, while a script sees only the exit code.
+ * Fails a rehearsal whose sandbox stayed sealed, if the user has given keys or a secret. Jobs are exempt: the operator
+ * reports their level as a condition, while a script sees only the exit code.
  */
 function judgeSealed(tried: Tried, { settings, env }: CommandInput): Tried {
   const { rehearsal, failure } = tried;
@@ -163,7 +163,10 @@ function requireNoSecret({ knownSecret, jobName }: Settings, cause: Words): void
   });
 }
 
-/** The metrics, and the success of a scheduled run, depend on whether a named backup is the latest. */
+/**
+ * Whether the run has to list the bucket. The metrics, and the success of a scheduled run, depend on whether a named
+ * backup is the latest.
+ */
 function needsInventory({ wanted }: BackupQuery, { settings, options }: CommandInput): boolean {
   return wanted === LATEST || settings.metricsFile !== undefined || options.scheduled === true;
 }
@@ -188,7 +191,10 @@ const LEVELS = [
   'OpenBao opened the backup, and a known secret was read',
 ] as const;
 
-/** A wrong setting shows nothing about the backup. */
+/**
+ * The result of a run as text. After a wrong setting, which shows nothing about the backup, it says that nothing was
+ * rehearsed.
+ */
 function describeRun(rehearsal: Rehearsal | undefined, failure: Failure | undefined): Words {
   if (rehearsal === undefined || (rehearsal.level === 0 && failure?.code === 'config')) return 'Nothing was rehearsed.';
   const { key, older, damaged = [key] } = rehearsal;

@@ -196,7 +196,10 @@ async function replace(
   }
 }
 
-/** The `--wait` of kubectl openbao takes no value, so a backup may follow it by mistake. */
+/**
+ * Turns `--wait` into a function that gives the timeout in milliseconds for a backup's size. The `--wait` of kubectl
+ * openbao needs no value, so a backup may follow it by mistake.
+ */
 function timeoutOf(wait: string | boolean | undefined): RestoreInput['timeoutFor'] {
   if (typeof wait !== 'string')
     return (bytes) => parseDuration(DEFAULT_WAIT, '--wait') + allowedDataMs(bytes, 'restore');

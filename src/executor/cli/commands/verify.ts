@@ -95,7 +95,10 @@ function verifyOne(input: CommandInput): Promise<CommandResult> {
   });
 }
 
-/** The operator offers these backups if its cluster is too old for the verified one. */
+/**
+ * In a Job, finds the latest backups of earlier versions than the verified backup's. The operator offers them if its
+ * cluster is too old for the verified backup.
+ */
 async function findEarlierVersions(
   { repository }: BackupSource,
   manifest: BackupManifest | undefined,

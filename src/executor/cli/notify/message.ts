@@ -45,7 +45,10 @@ interface Problem {
 /** Characters of a text; it may quote a server. */
 const MAX_TEXT = 1_500;
 
-/** Jobs of a schedule end with the minutes since 1970, and rehearsals that the operator starts with a digest. */
+/**
+ * Whether a timer or a CronJob has started the run. The names of scheduled Jobs end with the minutes since 1970, and
+ * those of rehearsals that the operator starts end with a digest.
+ */
 export function isScheduled({ scheduled, settings: { jobName }, env }: NotifiedRun): boolean {
   const cronJob = env[CRON_JOB_VARIABLE];
   if (scheduled || !cronJob || jobName === undefined) return scheduled;
@@ -76,7 +79,7 @@ export function testFailure(command: string, settings: Settings): Message {
   });
 }
 
-/** @param outcome without a code, it is a success */
+/** Builds the message about a command and its cluster. An outcome without a `code` is a success. */
 function messageAbout(
   command: string,
   { namespace = 'default', cluster }: Settings,
@@ -94,7 +97,7 @@ function messageAbout(
   };
 }
 
-/** Some problems leave the exit code at 0, and still need a person. */
+/** The problem that a run has to report, if any. Some problems leave the exit code at 0, and still need a person. */
 function problemOf(run: NotifiedRun): Problem | undefined {
   const { failure, held, backup, inventory, withoutLeader } = run.report;
   if (failure !== undefined) return { code: failure.code, text: `failed: ${describeFailed(failure)}` };
@@ -107,7 +110,9 @@ function problemOf(run: NotifiedRun): Problem | undefined {
 /** Characters for a problem, which leaves room for the subject. */
 const MAX_PROBLEM = MAX_TEXT - 350;
 
-/** A hint that does not fit is left out: the rest of a command that was cut may do something else. */
+/**
+ * A failure as text. A hint that does not fit is left out: the rest of a command that was cut may do something else.
+ */
 function describeFailed(failure: NonNullable<ExecutorReport['failure']>): string {
   const whole = sentence(failure);
   return whole.length <= MAX_PROBLEM ? whole : sentence({ ...failure, hint: undefined });

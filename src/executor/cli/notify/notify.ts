@@ -88,7 +88,10 @@ export function urlFailure(
   return { failure: new Failure('config', message, { hint }), isDoubt: true };
 }
 
-/** Empty for one that is not set. A Secret made from a file ends with a line break. */
+/**
+ * A command's URLs for success and failure; empty where none is set. They are trimmed, since a Secret made from a file
+ * ends with a line break.
+ */
 export function urlsOf(command: NotifyingCommand, env: NodeJS.ProcessEnv): Record<RunStatus, string> {
   const { success, failure } = NOTIFY_VARIABLES[command];
   return { success: env[success]?.trim() ?? '', failure: env[failure]?.trim() ?? '' };

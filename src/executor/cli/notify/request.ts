@@ -12,7 +12,7 @@ export interface ReceiverRequest {
 
 const UPTIME_KUMA = /\/api\/push\/[^/]+\/?$/;
 const UUID = /\/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\/?$/i;
-/** Uptime Kuma shows its message in one row of a table. */
+/** Most characters of a message in a URL's query. Uptime Kuma shows its message in one row of a table. */
 const MAX_QUERY_TEXT = 250;
 
 /** Discord's own form of a webhook. With `/slack` after it, it takes that of Slack. */
@@ -57,7 +57,7 @@ export function parseUrl(address: string, status: RunStatus, successUrl: string 
   throw new Failure('config', 'the monitor would record the failure as a success', { hint });
 }
 
-/** @returns the fix */
+/** Returns the fix if a failure sent to this URL would count as a success, and otherwise undefined. */
 function whyCountsAsSuccess(url: URL, successUrl: string | undefined): string | undefined {
   if (/\/fail\/?$/.test(url.search + url.hash)) return 'Put /fail at the end of the path, before the ? of the URL.';
   if (isHealthchecksSuccess(url, URL.parse(successUrl ?? ''))) return 'Add /fail to the path of the URL.';
@@ -78,8 +78,8 @@ export function isAmbiguous(url: URL, successUrl: string | undefined): boolean {
 }
 
 /**
- * Discord and Google Chat refuse other fields, and Teams drops a message without a card. The words of a server stay
- * text in each.
+ * The body of a request, in the form that its receiver takes. Discord and Google Chat refuse other fields, and Teams
+ * drops a message without a card. The words of a server stay text in each.
  */
 function bodyFor({ pathname }: URL, message: Message): object {
   const { text } = message;
@@ -98,7 +98,7 @@ function bodyFor({ pathname }: URL, message: Message): object {
   };
 }
 
-/** A server's `<!channel>` or `<url|link>` has to stay text. */
+/** Escapes Slack's markup, since a server's `<!channel>` or `<url|link>` has to stay text. */
 function escapeForSlack(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }

@@ -14,7 +14,10 @@ export interface Timing {
   readonly firstDelay: number;
 }
 
-/** Three attempts take less than 20 s, which fits the 30 s that a pod has after SIGTERM. */
+/**
+ * The default timing, in milliseconds. Three attempts take less than 20 s, which fits the 30 s that a pod has after
+ * SIGTERM.
+ */
 export const TIMING: Timing = { timeout: 5_000, firstDelay: 1_000 };
 
 const EGRESS_HINT = joinWords([
@@ -51,7 +54,7 @@ interface Response {
   readonly start: string;
 }
 
-/** Milliseconds to wait for that piece. A response need not end. */
+/** Milliseconds to wait for the first piece of a response's body. A response need not end. */
 const BODY_WAIT_MS = 500;
 
 function exchange({ url, body }: ReceiverRequest, transport: StoreTransport): Promise<Response> {

@@ -41,7 +41,10 @@ export function refuseLatest(doubts: readonly Doubt[]): Failure {
   });
 }
 
-/** The keys of a restore are those of its backup, and mean nothing to the commands that follow it. */
+/**
+ * The flags without those that open a backup. The keys of a restore are those of its backup, and mean nothing to the
+ * commands that follow it.
+ */
 function withoutKeys(flags: GivenFlags = {}): GivenFlags {
   return { ...flags, ...Object.fromEntries(OPEN_SETTINGS.map((name) => [name, undefined])) };
 }
@@ -114,7 +117,10 @@ export function withNextSteps(failure: Failure, input: Pick<CommandInput, 'setti
   return failure.with({ hint: joinWords([failure.hintWords ?? '', next], '\n') });
 }
 
-/** The flags are repeated only if they lead to the cluster's own store as it is now. */
+/**
+ * The command that makes a backup after the restore. The flags are repeated only if they lead to the cluster's own
+ * store as it is now.
+ */
 function backupCommand(
   { flags, options }: Pick<CommandInput, 'flags' | 'options'>,
   { manifest }: RestorePlan['backup'],

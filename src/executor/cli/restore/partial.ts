@@ -153,7 +153,10 @@ function unchanged(failure: Failure): Failure {
   return failure.with({ message: words`${UNCHANGED}: ${failure.words}`, cause: failure });
 }
 
-/** Other code knows damage and missing keys by their form, so that stays. */
+/**
+ * Rewords a failure to prepare a partial restore. Damage and missing keys keep their form, since other code knows them
+ * by it.
+ */
 function unprepared(failure: Failure): Failure {
   if (failure instanceof NeedsUnsealKeys) return failure;
   if (isDamage(failure)) return failure.with({ hint: sentences('Nothing was restored.', failure.hintWords) });

@@ -12,7 +12,7 @@ import type { CommandResult } from '../command.ts';
 import { reportedFailureOf } from '../report.ts';
 import type { KeyTrial } from './try-keys.ts';
 
-/** For the question of a restore, which takes no preview itself. */
+/** The hint at `--dry-run` for the question of a restore, which takes no preview itself. */
 export const PREVIEW_HINT = '\nWith the keys of the backup, --dry-run names the secrets that would change.';
 
 /** A preview, or why there is none, as a part of a result. */

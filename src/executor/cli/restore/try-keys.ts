@@ -13,7 +13,7 @@ import type { CommandInput } from '../command.ts';
 
 /** What became of the keys of a restore. */
 export interface KeyTrial {
-  /** Present if they open the backup. The opener keeps them, and does not ask again. */
+  /** Present if the keys open the backup. The opener keeps them, and does not ask again. */
   readonly opened?: TriedKeys & { readonly opener: BackupOpener };
   /** Set if a variable or the configuration file names keys that could not be tried. */
   readonly isUnavailable?: true;
@@ -73,7 +73,7 @@ function hasKeyFlag({ flags = {} }: CommandInput): boolean {
   return (flags.sealFile ?? flags.unsealKeysFile) !== undefined;
 }
 
-/** Without any setting, only what was typed at the prompt can be at fault. */
+/** Whether the keys that failed were typed at the prompt. Without any setting, no others can be at fault. */
 function wasEntered({ settings }: CommandInput, { reason }: Failure): boolean {
   return reason !== NO_KEYS && (settings.sealFile ?? settings.unsealKeysFile) === undefined;
 }

@@ -90,7 +90,10 @@ export function splitOperands(
   });
 }
 
-/** In `eval "$(…)"` the shell would wait for input without showing any output. */
+/**
+ * Refuses to start a shell whose output is captured. In `eval "$(…)"` the shell would wait for input without showing
+ * any output.
+ */
 function refuseCapturedShell({ stdin, stdout }: NodeJS.Process): void {
   if (!stdin.isTTY || stdout.isTTY) return;
   throw new Failure('config', 'login starts a shell, and prints no variables', {
@@ -113,7 +116,10 @@ function requireServer(access: Access, cluster: Stored<OpenBaoCluster>): void {
 
 type Options = Flags & { readonly command: readonly string[] };
 
-/** @returns the exit code of the shell or command */
+/**
+ * Opens a tunnel, logs in as the administrator where possible, and runs a shell or command.
+ * @returns the exit code of the shell or command
+ */
 async function login(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
@@ -151,7 +157,10 @@ export function adviceWithoutPassword(access: Pick<Access, 'typed'>, { metadata,
   ];
 }
 
-/** @returns the exit code of the shell or command */
+/**
+ * Runs a shell or command with an emergency token from the operator, and revokes the token afterwards.
+ * @returns the exit code of the shell or command
+ */
 async function emergencyLogin(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
@@ -176,7 +185,7 @@ async function emergencyLogin(
   }
 }
 
-/** The tunnel outlives an interruption, to revoke the token. */
+/** Opens a tunnel to the cluster. The tunnel outlives an interruption, to revoke the token. */
 async function connect(
   access: Access,
   cluster: Stored<OpenBaoCluster>,

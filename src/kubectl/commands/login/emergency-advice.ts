@@ -122,7 +122,10 @@ async function adviceOnEntity(send: SendRequest, accessor: string): Promise<stri
   ];
 }
 
-/** @param targets what an enforcement can name the user by: accessor and type of the auth method, entity, and groups */
+/**
+ * The commands that remove the MFA enforcements which apply to the user, below a heading.
+ * @param targets what an enforcement can name the user by: accessor and type of the auth method, entity, and groups
+ */
 async function adviceOnMfa(send: SendRequest, targets: readonly (string | undefined)[]): Promise<string[]> {
   const list = enforcementsSchema.safeParse(await send('GET', MFA_PATH, undefined, { list: 'true' }));
   const commands = Object.entries(list.data?.data.key_info ?? {})

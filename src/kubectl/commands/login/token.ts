@@ -21,8 +21,8 @@ import type { Endpoint } from '../../live/port-forward.ts';
 /** Milliseconds for the login. */
 const TIMEOUT_MS = 30_000;
 /**
- * Milliseconds between two looks for a Secret that the operator is about to recreate, and their number. It checks once
- * a minute.
+ * Milliseconds between two looks for a Secret that the operator is about to recreate, and their number. The operator
+ * checks once a minute.
  */
 const [POLL_INTERVAL, POLLS] = [2_000, 45];
 
@@ -147,7 +147,10 @@ async function logInOnce({ address, ca }: Endpoint, password: Password, signal: 
   }
 }
 
-/** A wrong password is a bad request. A user who is locked out, or an auth method that is missing, is forbidden. */
+/**
+ * Whether OpenBao has rejected a login. A wrong password is a bad request. A user who is locked out, or an auth method
+ * that is missing, is forbidden.
+ */
 function isRejected(failure: Failure): boolean {
   return ['server-forbidden', 'login-refused'].includes(failure.code) || isRefusedFor(failure, 'wrong-password');
 }

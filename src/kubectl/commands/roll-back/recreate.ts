@@ -22,7 +22,7 @@ type Cluster = Stored<OpenBaoCluster>;
 
 /** A cluster, and the backup that it is to start with. */
 export interface Recreation extends Pick<Access, 'client'> {
-  /** As it was when the user confirmed. */
+  /** The cluster as it was when the user confirmed. */
   readonly cluster: Cluster;
   readonly key: string;
   readonly keepsDisks: boolean;
@@ -63,7 +63,9 @@ export async function recreateCluster(recreation: Recreation): Promise<string[]>
   return disks;
 }
 
-/** Fails if the spec has changed since the user confirmed. */
+/**
+ * Pauses the cluster and sets its deletion policy to `Retain`. Fails if the spec has changed since the user confirmed.
+ */
 async function pause({ client, cluster: { metadata } }: Recreation): Promise<void> {
   const { uid, generation } = (await client.get(OpenBaoClusters, metadata))?.metadata ?? {};
   if (uid !== metadata.uid || generation !== metadata.generation)
@@ -77,8 +79,9 @@ async function pause({ client, cluster: { metadata } }: Recreation): Promise<voi
 }
 
 /**
- * A Service without an owner keeps its address and its load balancer. It selects no member until the operator takes it
- * over, which it does once the data is there.
+ * Sets the disks aside if they are to be kept, and detaches the Services from the cluster. A Service without an owner
+ * keeps its address and its load balancer. It selects no member until the operator takes it over, which it does once
+ * the data is there.
  */
 async function keepDisksAndServices(
   recreation: Recreation,
@@ -103,7 +106,10 @@ async function keepDisksAndServices(
   return { claims, disks };
 }
 
-/** A cluster from Git may lack `initFrom`, and would start empty once its volumes are gone. */
+/**
+ * Fails if the cluster exists again. A cluster from Git may lack `initFrom`, and would start empty once its volumes are
+ * gone.
+ */
 async function requireStillGone({ client, cluster: { metadata } }: Recreation): Promise<void> {
   if ((await client.get(OpenBaoClusters, metadata)) === undefined) return;
   throw new Failure(
@@ -112,7 +118,10 @@ async function requireStillGone({ client, cluster: { metadata } }: Recreation): 
   );
 }
 
-/** The backup is named in an annotation, which unlike `initFrom.source.key` does not outlive this cluster. */
+/**
+ * Creates the cluster again, to start from the backup. The backup is named in an annotation, which unlike
+ * `initFrom.source.key` does not outlive this cluster.
+ */
 async function createWithBackup({ client, cluster, key }: Recreation): Promise<void> {
   const { name, namespace } = cluster.metadata;
   const { labels, annotations, ownerReferences } = (cluster as Stored<KubeObject>).metadata;
@@ -166,7 +175,10 @@ function listClaims(recreation: Recreation): Promise<Stored<PersistentVolumeClai
   return listNamed(recreation, PersistentVolumeClaim, membersOf(recreation.cluster.metadata.name).map(volumeOf));
 }
 
-/** The label tells them from those of a cluster that is called like the second set. */
+/**
+ * Lists the cluster's objects with these names. The instance label tells them from those of a cluster that is called
+ * like the second set of members.
+ */
 async function listNamed<T extends KubeObject>(
   { client, cluster: { metadata } }: Recreation,
   kind: Kind<T>,

@@ -5,7 +5,7 @@ import { sealKeyLoadCommand } from './load.ts';
 import { sealKeyRotateCommand } from './rotate.ts';
 import { sealKeySaveCommand } from './save.ts';
 
-/** In the order of the help. */
+/** The subcommands, in the order of the help. */
 const SUBCOMMANDS = [sealKeySaveCommand, sealKeyLoadCommand, sealKeyRotateCommand];
 
 const HELP: HelpText = {

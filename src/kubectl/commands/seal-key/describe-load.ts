@@ -47,8 +47,8 @@ export function describeLoad(loaded: LoadedKeys, state: SealKeyState, flags: rea
 }
 
 /**
- * The operator re-encrypts restored data with the current key, which it may have generated for a cluster that came back
- * empty.
+ * A warning, with the command that saves the current key, if the loaded keys lack it. The operator re-encrypts restored
+ * data with the current key, which it may have generated for a cluster that came back empty.
  */
 function saveStep(
   { source, unsavedKeyId: id }: LoadedKeys,

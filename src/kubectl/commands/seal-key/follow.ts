@@ -135,7 +135,7 @@ function resultOf(
   return { from, to, unneeded };
 }
 
-/** Only a rotation whose key never reached the Secret is cancelled. */
+/** Says why a rotation can no longer be followed. Only a rotation whose key never reached the Secret is cancelled. */
 function whyNotFollowed(cluster: Cluster, secret: Stored<Secret> | undefined, to: string): string {
   const name = namesOf(cluster).unsealKey;
   if (secret === undefined) return `Secret ${name} is gone, and the data may already need the key ${to}`;
@@ -144,7 +144,7 @@ function whyNotFollowed(cluster: Cluster, secret: Stored<Secret> | undefined, to
     : `the rotation to ${to} was cancelled, or its Secret was changed`;
 }
 
-/** None unless the listing names the keys of all backups. */
+/** The retired keys that no backup needs; none unless the listing names the keys of all backups. */
 function unneededKeys({ status }: Cluster, secret: Stored<Secret>): string[] {
   const { sealKeys, moreSealKeys } = status?.backup ?? {};
   if (sealKeys === undefined || moreSealKeys !== undefined) return [];

@@ -178,7 +178,10 @@ function managerWarnings({ secret, names }: SealKeyState, isChanged: boolean): s
   return [`Secret ${names.unsealKey} is managed by ${manager}, which may undo this: correct its source too`];
 }
 
-/** Nothing shows why a key was replaced, so only the user can know whether the data may stay under it. */
+/**
+ * A warning if later backups need a newer key than the loaded one. Nothing shows why a key was replaced, so only the
+ * user can know whether the data may stay under it.
+ */
 function outdatedWarnings(state: SealKeyState, keys: KeyEntries, source: string): string[] {
   const successor = successorInBackups(state, keys);
   if (successor === undefined) return [];
@@ -195,7 +198,7 @@ function replacedIn({ secret }: SealKeyState, keys: KeyEntries): string | undefi
   return key === undefined || key.equals(keys.key) ? undefined : digestOf(key);
 }
 
-/** The operator also finds the key at its next resync. */
+/** Ignores a refusal to notify the operator, which also finds the key at its next resync. */
 function leaveToResync(error: unknown): void {
   if (!isRefusal(error, 'Forbidden', 'NotFound')) throw error;
 }

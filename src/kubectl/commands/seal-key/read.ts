@@ -75,7 +75,10 @@ function isVolumeOf(cluster: string, { metadata }: Stored<KubeObject>): boolean 
   return isPartOf(cluster, { metadata }) && names.includes(metadata.name);
 }
 
-/** An ID that the user has configured reveals nothing about its key, so a member that serves has to show that. */
+/**
+ * The digests of the keys that the data needs. An ID that the user has configured reveals nothing about its key, so a
+ * member that serves has to show the key.
+ */
 async function neededKeys(
   { spec, members }: Omit<SealKeyState, 'needed'>,
   recorded: readonly string[],

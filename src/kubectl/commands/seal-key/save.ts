@@ -47,7 +47,7 @@ export function sealKeySaveCommand({ connect, output, log, signal }: Context): C
 export interface SavedKeys {
   readonly file: string;
   readonly source: string;
-  /** The current key first. */
+  /** The IDs of the saved keys, the current key first. */
   readonly keyIds: readonly string[];
   /** Whether it is known that the data needs these keys. */
   readonly verified: boolean;

@@ -61,8 +61,8 @@ export async function storeForMembers(client: Client, names: ClusterNames, keys:
 }
 
 /**
- * Applying an earlier file overwrites a mutable Secret, in the running members too. A managed one has to follow its
- * source.
+ * Whether a Secret has to be made immutable. Applying an earlier file overwrites a mutable Secret, in the running
+ * members too. A managed Secret has to follow its source.
  */
 function needsFreezing(secret: Stored<Secret> | undefined): boolean {
   return secret !== undefined && secret.immutable !== true && managerOf(secret.metadata) === undefined;
