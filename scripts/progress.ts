@@ -8,7 +8,7 @@ export interface Screen {
 }
 
 /** Milliseconds between two redraws on a terminal, and between two status lines in a log. */
-const EVERY = { terminal: 200, log: 30_000 };
+const EVERY_MS = { terminal: 200, log: 30_000 };
 
 /**
  * Runs one long step, and shows its title, elapsed time and status. A terminal gets one line that is redrawn; a log
@@ -35,7 +35,7 @@ export async function step<T>(
   };
 
   show();
-  const timer = setInterval(show, screen.isTTY ? EVERY.terminal : EVERY.log);
+  const timer = setInterval(show, screen.isTTY ? EVERY_MS.terminal : EVERY_MS.log);
   try {
     const outcome = await work((text) => (at = text));
     end('✓');

@@ -49,7 +49,7 @@ const POLL_MS = 250;
  * Milliseconds for which a real server has to stay sealed, or without a leader, since each one that starts passes
  * through these states. An election after a start takes up to 6 s, and a join as long.
  */
-const STAYS = { sealed: 1_000, alone: 6_500 };
+const STAYS_MS = { sealed: 1_000, alone: 6_500 };
 
 /** Runs steps on real servers and on the fake, and compares what they show. */
 export class Comparison {
@@ -209,8 +209,8 @@ async function replay(history: readonly Played[]): Promise<Replay> {
 function timeToStay(step: ActionGroup, { servers, facts }: Replay): number {
   const times = step.map((action) => {
     if (action.type !== 'start') return 0;
-    if (facts[action.at].state === 'sealed') return STAYS.sealed;
-    return servers.at(action.at)?.leader === undefined ? STAYS.alone : 0;
+    if (facts[action.at].state === 'sealed') return STAYS_MS.sealed;
+    return servers.at(action.at)?.leader === undefined ? STAYS_MS.alone : 0;
   });
   return Math.max(0, ...times);
 }

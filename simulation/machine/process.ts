@@ -25,7 +25,7 @@ export interface Launch {
 /** The exit code of a process that was killed. */
 export const KILLED = 137;
 
-const DEFAULT_LATENCY = 4;
+const DEFAULT_LATENCY_MS = 4;
 /**
  * The longest pause, in milliseconds, during which a daemon counts as at work. A jump of the clock would end that work
  * at its deadline.
@@ -86,7 +86,7 @@ export class SimulatedProcess {
 
   /** Runs something after the time that a request takes. */
   afterLatency(run: () => void): void {
-    this.after(this.launch.latency ?? DEFAULT_LATENCY, run, false);
+    this.after(this.launch.latency ?? DEFAULT_LATENCY_MS, run, false);
   }
 
   /** Sends a request, which a server handles at once on arrival. It never settles if the process ends first. */

@@ -19,9 +19,9 @@ type Tell = (sentence: string) => void;
  * Milliseconds that a person waits after each look at `status`. Vanished backups are reported for a day, whatever is
  * done.
  */
-const PAUSES = [MINUTE, MINUTE, 15 * MINUTE, DAY + HOUR, DAY + HOUR];
+const PAUSES_MS = [MINUTE, MINUTE, 15 * MINUTE, DAY + HOUR, DAY + HOUR];
 /** How often a person looks, and acts on what is printed. */
-const ROUNDS = PAUSES.length;
+const ROUNDS = PAUSES_MS.length;
 /** The conditions that can keep a cluster from being healthy, causes first, with the status that is bad. */
 const OBSTACLES: readonly (readonly [ConditionType, Condition['status']])[] = [
   ['Initialized', 'False'],
@@ -64,7 +64,7 @@ export async function calmInKubernetes(scene: Scene<KubernetesSite>, tell: Tell)
       tell(`A person runs: ${command}`);
       await runPrinted(scene, command);
     }
-    await world.pass(PAUSES[round] ?? 0);
+    await world.pass(PAUSES_MS[round] ?? 0);
   }
 }
 

@@ -40,7 +40,7 @@ interface Progress {
 /** Called for each change: `now` is undefined if the object was deleted, `before` if it is new. Must return quickly. */
 export type OnChange<T extends KubeObject> = (now: Stored<T> | undefined, before: Stored<T> | undefined) => void;
 
-const PAUSE = { first: 500, longest: 10_000 };
+const PAUSE_MS = { first: 500, longest: 10_000 };
 /** A watch that ends within this many milliseconds counts as failed, to avoid a busy loop. */
 const STEADY_MS = 10_000;
 
@@ -255,7 +255,7 @@ function retryAfterOf(error: unknown): number {
 }
 
 function pauseBefore(failures: number): number {
-  return failures === 0 ? 0 : backoffDelay(failures, PAUSE);
+  return failures === 0 ? 0 : backoffDelay(failures, PAUSE_MS);
 }
 
 /**

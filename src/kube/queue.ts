@@ -15,7 +15,7 @@ export interface QueueOptions {
   readonly random?: () => number;
 }
 
-const BACKOFF = { first: 1_000, longest: 300_000 };
+const BACKOFF_MS = { first: 1_000, longest: 300_000 };
 
 /**
  * A deduplicating work queue. A key is queued at most once and never runs concurrently. If it is added while it runs,
@@ -31,7 +31,7 @@ export class WorkQueue {
   #open = false;
 
   constructor(options: QueueOptions) {
-    this.#options = { backoff: BACKOFF, clock: machineClock, random: Math.random, ...options };
+    this.#options = { backoff: BACKOFF_MS, clock: machineClock, random: Math.random, ...options };
   }
 
   /** How many keys are due and wait for a free worker. */

@@ -21,7 +21,7 @@ export interface TransportOptions {
 
 /** Total attempts for a request with transient errors. */
 const ATTEMPTS = 4;
-const PAUSE = { first: 250, longest: 5_000 };
+const PAUSE_MS = { first: 250, longest: 5_000 };
 /** The longest that a server may make us wait between two attempts, in milliseconds. */
 export const LONGEST_RETRY_AFTER_MS = 30_000;
 /** Milliseconds without data after which a response times out. */
@@ -154,5 +154,5 @@ export function resendDelay(
   if (failure.status === 401 && attempt === 1) return 0;
   if (!failure.retryable || attempt === ATTEMPTS) return undefined;
   if (failure.retryAfter !== undefined) return Math.min(failure.retryAfter, LONGEST_RETRY_AFTER_MS);
-  return httpMethodOf(verb).once ? undefined : backoffDelay(attempt, PAUSE);
+  return httpMethodOf(verb).once ? undefined : backoffDelay(attempt, PAUSE_MS);
 }

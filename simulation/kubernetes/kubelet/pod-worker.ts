@@ -16,8 +16,8 @@ export interface NodeContext extends InputSources {
 /** Milliseconds until a readiness probe notices a change. */
 const PROBE_PERIOD_MS = 2_000;
 /** Milliseconds until Kubernetes notices a dead node, and from then until it deletes its pods. */
-const [NODE_GRACE, TOLERATION] = [50_000, 300_000];
-const RESTART_BACKOFF = { first: 10_000, longest: 300_000 };
+const [NODE_GRACE_MS, TOLERATION_MS] = [50_000, 300_000];
+const RESTART_BACKOFF_MS = { first: 10_000, longest: 300_000 };
 /** The most bytes of a termination message. The kubelet keeps the end of a longer one. */
 const MESSAGE_BYTES = 4_096;
 const LOG_MESSAGE_BYTES = 2_048;
@@ -87,11 +87,11 @@ export class PodWorker {
         const pod = api.get(Pod, metadata);
         if (pod?.metadata.uid === metadata.uid) change(pod);
       });
-    later(NODE_GRACE, ({ status }) => {
+    later(NODE_GRACE_MS, ({ status }) => {
       const ready = { type: 'Ready', status: 'False', lastTransitionTime: api.now() };
       api.patchStatus(Pod, metadata, { conditions: [ready, ...(status?.conditions?.slice(1) ?? [])] });
     });
-    later(NODE_GRACE + TOLERATION, () => api.delete(Pod, metadata));
+    later(NODE_GRACE_MS + TOLERATION_MS, () => api.delete(Pod, metadata));
   }
 
   /** Ends all, since the pod is gone. */
@@ -174,7 +174,7 @@ export class PodWorker {
       return;
     }
     this.#state = 'backoff';
-    const pause = Math.min(RESTART_BACKOFF.first * 2 ** this.#restarts, RESTART_BACKOFF.longest);
+    const pause = Math.min(RESTART_BACKOFF_MS.first * 2 ** this.#restarts, RESTART_BACKOFF_MS.longest);
     this.#restarts += 1;
     const state = { waiting: { reason: 'CrashLoopBackOff' } };
     this.#report({}, { ready: false, state, lastState: { terminated }, restartCount: this.#restarts });

@@ -5,10 +5,10 @@ import type { Operator } from '../model/operator.ts';
 type Reconcile = ControllerOptions['reconcile'];
 
 /**
- * A cluster is polled after `SHARE` of the time for which it has not changed, but at least every `LONGEST`
+ * A cluster is polled after `SHARE` of the time for which it has not changed, but at least every `LONGEST_MS`
  * milliseconds.
  */
-const [SHARE, LONGEST] = [0.1, 2 * 60_000];
+const [SHARE, LONGEST_MS] = [0.1, 2 * 60_000];
 
 /**
  * Polls a cluster less often the longer it stays as it is: whatever it waits for may take days. Changes of watched
@@ -27,6 +27,6 @@ export function slowWhenQuiet({ clusters, now }: Pick<Operator, 'clusters' | 'no
     const last = seen.get(key);
     const since = last?.version === version ? last.since : time;
     seen.set(key, { version, since });
-    return { requeueAfter: Math.max(result.requeueAfter, Math.min((time - since) * SHARE, LONGEST)) };
+    return { requeueAfter: Math.max(result.requeueAfter, Math.min((time - since) * SHARE, LONGEST_MS)) };
   };
 }

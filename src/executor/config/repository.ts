@@ -9,7 +9,7 @@ import { Repository } from '../repository/repository.ts';
 import { readSecretFolder } from './secret-folder.ts';
 import { missingSetting, requireSetting } from './settings.ts';
 
-const STORE_TIMEOUT = parseDuration(SETTINGS.storeTimeout.default, '--store-timeout');
+const STORE_TIMEOUT_MS = parseDuration(SETTINGS.storeTimeout.default, '--store-timeout');
 const LISTING_WAIT = parseDuration(SETTINGS.listingWait.default, '--listing-wait');
 
 /** The settings of a command that reads backups. `asOf` comes only from its flag. */
@@ -17,7 +17,7 @@ export type SourceSettings = Settings & { readonly asOf?: Date | undefined };
 
 /** Opens the repository that the settings name; with `asOf`, a read-only view of its past. */
 export function openRepository(settings: SourceSettings): Promise<Repository> {
-  const { credentialsDir, storeTimeout: timeout = STORE_TIMEOUT, listingWait = LISTING_WAIT, asOf } = settings;
+  const { credentialsDir, storeTimeout: timeout = STORE_TIMEOUT_MS, listingWait = LISTING_WAIT, asOf } = settings;
   const target = targetOf(settings);
   const credentials = credentialsDir === undefined ? {} : readSecretFolder(credentialsDir);
   return Repository.open(target, { credentials, timeout, listingWait, asOf }, () => locationOf(settings));

@@ -26,7 +26,7 @@ const LOGIN_RETRY_INTERVAL_MS = 30_000;
 /**
  * Seconds for which a finished inventory Job stays, at least and at most. One that failed is repeated only after that.
  */
-const [INVENTORY_TTL, MAX_TTL] = [300, 3_600];
+const [INVENTORY_TTL_SECONDS, MAX_TTL_SECONDS] = [300, 3_600];
 
 /**
  * Milliseconds over which the listings after a start of the operator are spread, so that their pods do not all start at
@@ -128,7 +128,7 @@ function retryInterval({ operator, cluster }: ReadContext): number {
   const { lastTransitionTime = '' } =
     cluster.status?.conditions?.find(({ type, status }) => type === BACKUP_LOGIN && status === 'False') ?? {};
   const isOld = operator.now().getTime() - Date.parse(lastTransitionTime) > 3_600_000;
-  return isOld ? INVENTORY_TTL * 1_000 : LOGIN_RETRY_INTERVAL_MS;
+  return isOld ? INVENTORY_TTL_SECONDS * 1_000 : LOGIN_RETRY_INTERVAL_MS;
 }
 
 /** @param command `check` also tries the login */
@@ -145,7 +145,7 @@ function inventoryJob(
       labels: labelsOf(names.cluster, 'inventory'),
       annotations: { [TARGET]: targetUrl(spec.target) },
     },
-    spec: { ...executorJob(executorInput(ctx, spec), command), ttlSecondsAfterFinished: INVENTORY_TTL },
+    spec: { ...executorJob(executorInput(ctx, spec), command), ttlSecondsAfterFinished: INVENTORY_TTL_SECONDS },
   };
   const marked = withDigest(job, secrets.version + (restoredTime(ctx) ?? ''));
   return { ...marked, spec: { ...marked.spec, ttlSecondsAfterFinished: ttlOf(ctx) } };
@@ -158,9 +158,9 @@ function inventoryJob(
 function ttlOf({ operator, cluster }: ReadContext): number {
   const { conditions = [], backup } = cluster.status ?? {};
   const ready = conditions.find(({ type, status }) => type === 'BackupReady' && status === 'False');
-  if (ready === undefined || backup?.targetFailure === undefined) return INVENTORY_TTL;
+  if (ready === undefined || backup?.targetFailure === undefined) return INVENTORY_TTL_SECONDS;
   const seconds = (operator.now().getTime() - Date.parse(ready.lastTransitionTime)) / 1_000;
-  return Math.min(Math.max(INVENTORY_TTL, Math.round(seconds / 4)), MAX_TTL);
+  return Math.min(Math.max(INVENTORY_TTL_SECONDS, Math.round(seconds / 4)), MAX_TTL_SECONDS);
 }
 
 /** Results of a backup that show whether its login works. Other failures, such as a missing leader, are temporary. */

@@ -14,8 +14,8 @@ const RESTORE_RETRY_MS = 15 * 60_000;
 /**
  * Milliseconds after which a failed search is retried: short while users are likely to wait for it, longer afterwards.
  */
-const SEARCH_RETRY = { first: 30_000, later: 5 * 60_000 } as const;
-/** Milliseconds after the creation of a cluster for which {@link SEARCH_RETRY} is short. */
+const SEARCH_RETRY_MS = { first: 30_000, later: 5 * 60_000 } as const;
+/** Milliseconds after the creation of a cluster for which {@link SEARCH_RETRY_MS} is short. */
 const FIRST_HOUR_MS = 60 * 60_000;
 
 /**
@@ -80,8 +80,8 @@ function withoutMember(ctx: ReadContext, seen: ObservedInit): InitPlan {
   const { restore, progress } = seen;
   const ofRestore = afterRestore(seen);
   if (ofRestore !== undefined) {
-    const isOver = restore === undefined || !hasEnded(restore) || isRetryDue(ctx, seen);
-    return isOver ? { act: 'retry', progress: searching('starting over') } : { act: 'search', progress: ofRestore };
+    const startsOver = restore === undefined || !hasEnded(restore) || isRetryDue(ctx, seen);
+    return startsOver ? { act: 'retry', progress: searching('starting over') } : { act: 'search', progress: ofRestore };
   }
   if (progress.reason === 'StartedEmpty') return { act: 'finish', progress };
   return asksDisks(seen) ? startNextSet(ctx, progress) : { act: 'search', progress };
@@ -188,9 +188,10 @@ export function dueSearches(ctx: ReadContext, { searches, restore, progress }: O
   const intervalOf = (search: StoreSearch): number => {
     // Another attempt would only delay the restore, or hide what it waits for.
     if (progress.backup !== undefined && mayFail(ctx, searches[0] ?? search, search)) return Infinity;
-    if (!search.run?.outcome?.succeeded) return isNew && !isUnused(search) ? SEARCH_RETRY.first : SEARCH_RETRY.later;
+    if (!search.run?.outcome?.succeeded)
+      return isNew && !isUnused(search) ? SEARCH_RETRY_MS.first : SEARCH_RETRY_MS.later;
     // The message names the latest backup for the user to choose.
-    return progress.reason === 'SourceInUse' ? SEARCH_RETRY.later : Infinity;
+    return progress.reason === 'SourceInUse' ? SEARCH_RETRY_MS.later : Infinity;
   };
   return searches.filter((search) => {
     const { problem, run } = search;

@@ -24,10 +24,10 @@ const TIMEOUT_MS = 30_000;
  * Milliseconds between two looks for a Secret that the operator is about to recreate, and their number. The operator
  * checks once a minute.
  */
-const [POLL_INTERVAL, POLLS] = [2_000, 45];
+const [POLL_INTERVAL_MS, POLLS] = [2_000, 45];
 
 /** Milliseconds before each further login with a new password. OpenBao locks a user out after five failures. */
-const RETRY_DELAYS = [5_000, 15_000];
+const RETRY_DELAYS_MS = [5_000, 15_000];
 
 const WITHOUT_TOKEN =
   `To log in yourself, add --connect-only and run ${BAO.logIn()}. ` +
@@ -86,7 +86,7 @@ async function untilRecreated(
   for (let poll = 0; poll < POLLS; poll += 1) {
     const secret = await client.get(Secret, { namespace, name });
     // OpenBao gets the password a moment after the Secret.
-    await sleep(POLL_INTERVAL, signal);
+    await sleep(POLL_INTERVAL_MS, signal);
     if (secret !== undefined) return secret;
     const now = await client.get(OpenBaoClusters, cluster.metadata);
     if (now?.status?.awaitsFirstLogin !== true) return undefined;
@@ -107,7 +107,7 @@ export async function logIn(
   endpoint: Endpoint,
   password: Password,
   signal: AbortSignal,
-  delays: readonly number[] = RETRY_DELAYS,
+  delays: readonly number[] = RETRY_DELAYS_MS,
 ): Promise<string> {
   for (const delay of password.isNew === true ? delays : []) {
     try {

@@ -7,8 +7,8 @@ import { oncePer } from '../once-per.ts';
 import { replacedSettings } from './rebuilds.ts';
 import { readEntry } from './stored-ca.ts';
 
-const HOUR = 3_600;
-const DAY = 24 * HOUR;
+const HOUR_SECONDS = 3_600;
+const DAY_SECONDS = 24 * HOUR_SECONDS;
 
 /** The storage key of each setting, in the order of writing: ACME needs the address of the cluster. */
 const KEYS: Readonly<Record<string, string>> = {
@@ -32,17 +32,17 @@ const DEFAULTS: Values = {
   allowed_roles: ['*'],
   default_directory_policy: 'sign-verbatim',
   eab_policy: 'not-required',
-  max_ttl: 90 * DAY,
+  max_ttl: 90 * DAY_SECONDS,
   // auto-tidy
-  interval_duration: 12 * HOUR,
+  interval_duration: 12 * HOUR_SECONDS,
   pause_duration: '0ms',
   page_size: 1_000,
   min_startup_backoff_duration: 300,
   max_startup_backoff_duration: 900,
-  safety_buffer: 3 * DAY,
-  issuer_safety_buffer: 365 * DAY,
-  acme_account_safety_buffer: 30 * DAY,
-  revocation_queue_safety_buffer: 2 * DAY,
+  safety_buffer: 3 * DAY_SECONDS,
+  issuer_safety_buffer: 365 * DAY_SECONDS,
+  acme_account_safety_buffer: 30 * DAY_SECONDS,
+  revocation_queue_safety_buffer: 2 * DAY_SECONDS,
 };
 
 /** The defaults for a setting with these fields. One of them depends on another field. */
