@@ -1,11 +1,14 @@
 import { CODES_OF_PROGRAM, COMMAND_CODES, type CommandCodes, remarksOn } from '../../src/base/exit-codes.ts';
 import { type FailureCode, FAILURES } from '../../src/base/failure.ts';
+import { anchorOf } from './examples.ts';
 
 const CODES = Object.keys(FAILURES) as FailureCode[];
 
 /** The reference of exit codes: their general meanings, and a section for each command. */
 export function exitCodesPage(made: string): string {
   const [executor, plugin] = [CODES_OF_PROGRAM['backup-executor'], CODES_OF_PROGRAM['kubectl openbao']];
+  const commands = COMMAND_CODES.filter(({ isHidden }) => isHidden !== true);
+  const links = commands.map(titleOf).map((title) => `[\`${title}\`](#${anchorOf(title)})`);
   return [
     '# Exit codes',
     made,
@@ -13,6 +16,7 @@ export function exitCodesPage(made: string): string {
       '`help exit-codes COMMAND` prints all codes of one command, in both programs. ' +
       'The report of `backup-executor` (`--output json`, `--report-file`) has the name as `failure.code`. ' +
       '[Failure codes](failure-codes.md) says what to check.',
+    `The commands: ${links.join(', ')}.`,
     '## General meanings',
     `Every command can end with ${numbersOf(executor)}, and every command of \`kubectl openbao\` with ` +
       `${numbersOf(plugin.filter((code) => !executor.includes(code)))} too.`,
@@ -20,12 +24,16 @@ export function exitCodesPage(made: string): string {
       'success',
       CODES.map((code) => [code, FAILURES[code].means]),
     ),
-    ...COMMAND_CODES.filter(({ isHidden }) => isHidden !== true).flatMap(section),
+    ...commands.flatMap(section),
   ].join('\n\n');
 }
 
+function titleOf({ name, only }: CommandCodes): string {
+  return only === undefined ? name : `${only} ${name}`;
+}
+
 function section(command: CommandCodes): string[] {
-  const { name, only, success, general = [], own = {}, also = {} } = command;
+  const { success, general = [], own = {}, also = {} } = command;
   const rows = CODES.flatMap((code): Row[] => {
     const means = own[code] ?? (also[code] && `also: ${also[code]}`);
     return means === undefined ? [] : [[code, means]];
@@ -33,7 +41,7 @@ function section(command: CommandCodes): string[] {
   const others = general.filter((code) => !rows.some(([listed]) => listed === code));
   const remarks = [others.length > 0 && `Other codes: ${numbersOf(others)}.`, remarksOn(command)].filter(Boolean);
   return [
-    `## ${only === undefined ? name : `${only} ${name}`}`,
+    `## ${titleOf(command)}`,
     ...(rows.length === 0
       ? [[`With 0, ${success}.`, ...remarks].join(' ')]
       : [table(success, rows), remarks.join(' ')]),
