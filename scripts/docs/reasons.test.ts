@@ -29,12 +29,39 @@ test('every link to a heading resolves', () => {
   expect(links.filter(({ target, heading }) => !headings(target).includes(heading))).toEqual([]);
 });
 
-test('every section of the manual that a message names exists', () => {
+/** The sections of the manual that messages of released versions name. */
+const RELEASED_SECTIONS = [
+  'A new volume has old data',
+  'All volumes are lost',
+  'An old disk returns',
+  'Change it',
+  'Change the seal key',
+  'Kept disks',
+  'LDAP, Kerberos and RADIUS',
+  'Locked out',
+  'Log in',
+  'Read a kept disk',
+  'Replace the CA',
+  'Servers without the operator',
+  'The Secret holds another seal key',
+  'The cluster came back empty',
+  'The cluster does not come back',
+  'The first backup',
+  'The login of backups',
+  'The survivors are behind',
+  'Undo a rescue',
+  'What a leaked key has given away',
+  'When it refuses',
+  'Where members run',
+];
+
+test('every section of the manual that a message names exists, also those of released versions', () => {
   const code = globSync('src/**/*.ts', { cwd: ROOT }).map(readPage).join('\n');
   const named = [...code.matchAll(/manual[^"\n]* under \\?"(.*?)\\?"/g)];
   expect(named).not.toHaveLength(0);
   const manual = globSync('docs/**/*.md', { cwd: ROOT }).map(readPage).join('\n');
-  for (const [, section = ''] of named) expect(manual).toContain(`# ${section}\n`);
+  const sections = [...named.map(([, section = '']) => section), ...RELEASED_SECTIONS];
+  expect(sections.filter((section) => !manual.includes(`# ${section}\n`))).toEqual([]);
 });
 
 test('the page of failure codes has every cause of failure, and no other', () => {
@@ -47,6 +74,8 @@ test('the page of failure codes has every cause of failure, and no other', () =>
 
 /** What messages of released versions print. The alerts' runbooks have a test of their own. */
 const RELEASED_LINKS = [
+  'docs/back-up/backups.md#change-the-bucket',
+  'docs/back-up/protect-backups.md#google-and-azure',
   'docs/backups.md#change-the-bucket',
   'docs/disasters.md',
   'docs/reference/conditions.md',
