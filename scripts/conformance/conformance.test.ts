@@ -92,6 +92,11 @@ test('every promise has a test, and no test names an unknown promise', () => {
   expect(ids.filter((id) => !tested.has(id))).toEqual([]);
 });
 
+test('every promise but the one about this verdict has a test on real servers', () => {
+  const real = [...testFiles()].filter(([file]) => file.startsWith('integration/')).flatMap(([, ids]) => ids);
+  expect(Object.keys(readPromises()).filter((id) => !real.includes(id))).toEqual(['KIT-3']);
+});
+
 test('a test of a promise in a helper is refused, since it could be left out unnoticed', () => {
   const root = mkdtempSync(join(tmpdir(), 'promises-'));
   try {

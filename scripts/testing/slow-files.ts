@@ -111,6 +111,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/printed/tools.test.ts': 8,
   'integration/monitoring/alerts.test.ts': 2,
 
+  'integration/e2e/operator/rotation-waits.test.ts': 'gate',
   'integration/e2e/kubectl/actions.test.ts': 5,
   'integration/e2e/kubectl/examples.test.ts': 6,
   'integration/e2e/operator/restore.test.ts': 1,
@@ -144,6 +145,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/manual/administration.test.ts': 3,
   'integration/e2e/manual/existing-servers.test.ts': 8,
   'integration/e2e/operator/moving.test.ts': 2,
+  'integration/e2e/operator/source-in-use.test.ts': 6,
   'integration/e2e/operator/last-copy.test.ts': 1,
   'integration/e2e/samples.test.ts': 1,
   'integration/e2e/operator/blue-green.test.ts': 2,
@@ -179,6 +181,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/harness/stores/aws.test.ts': 5,
 
   'integration/e2e/disruption/release.test.ts': 'gate',
+  'integration/e2e/disruption/rotation.test.ts': 8,
   'integration/e2e/disruption/applications.test.ts': 1,
   'integration/e2e/disruption/partial-release.test.ts': 'gate',
   'integration/e2e/disruption/node.test.ts': 8,

@@ -5,7 +5,7 @@ import { shared } from '../../servers/shared.ts';
 import { endOf } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
-import { CONTROLLER, operatorSpace, RELEASE } from '../harness/release.ts';
+import { killOperator, operatorSpace, RELEASE } from '../harness/release.ts';
 import { createRestore, untilPhase } from '../harness/restored.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
@@ -22,17 +22,12 @@ test('an operator that is killed in every phase of a restore ends it, and restor
   await bao.setSecret('greeting', 'later');
 
   await using operator = await operatorSpace();
-  const kill = (): Promise<string> =>
-    operator.kubectl(
-      ...['delete', 'pod', `--selector=${CONTROLLER.labels}`],
-      ...['--grace-period=0', '--force', '--wait=false'],
-    );
   await createRestore(space(), 'once', { cluster: 'bao' });
   const phases: RestoreStatus['phase'][] = ['Preparing', 'Restoring', 'Settling', 'Completed'];
   for (const [index, phase] of phases.entries()) {
     const { status } = await untilPhase(space(), 'once', ...phases.slice(index), 'Failed', 'Unknown');
     expect(phases).toContain(status?.phase);
-    if (status?.phase === phase) await kill();
+    if (status?.phase === phase) await killOperator();
   }
   expect(await bao.secret('greeting')).toBe('backed up');
   await bao.setSecret('greeting', 'since then');

@@ -7,7 +7,7 @@ import { shared } from '../../servers/shared.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { killProgram, nameRelease } from '../harness/node.ts';
-import { CONTROLLER, operatorSpace } from '../harness/release.ts';
+import { killOperator } from '../harness/release.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const space = shared(() => TestNamespace.create('upgrade-kills'));
@@ -20,14 +20,6 @@ const bao = shared(async () => {
     upgrade: { preUpgradeSnapshot: true },
   });
 });
-
-/** Deletes the pod: killing only the process would cause CrashLoopBackOff. */
-async function killOperator(): Promise<void> {
-  await using operator = await operatorSpace();
-  const [pod] = await operator.client.list(Pod, { namespace: operator.name, ...CONTROLLER });
-  if (pod === undefined) throw new Error('there is no operator to kill');
-  await operator.client.delete(Pod, pod.metadata, { gracePeriodSeconds: 0 });
-}
 
 async function killLeader(): Promise<void> {
   const { status } = await bao().until('has a leader', ({ leader }) => leader !== undefined);

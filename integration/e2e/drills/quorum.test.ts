@@ -11,6 +11,7 @@ import { killProgram, nodeOf, onNode } from '../harness/node.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { succeeds, Terminal } from '../harness/terminal.ts';
 import { drill, type ExampleOptions, typeAndConfirm } from './drill.ts';
+import { rescueUntilNewWrite } from './interrupted-rescue.ts';
 
 /** A user that the image does not know, as on OpenShift. */
 const podSecurityContext = { runAsUser: 1_000_680_000, runAsGroup: 0, fsGroup: 1_000_680_000 };
@@ -78,6 +79,27 @@ async function expectSecret(value: string): Promise<void> {
   expect(await bao().secret('newest')).toBe(value);
 }
 
+/** The names of the PersistentVolumes that these members have now. */
+function disksOf(members: readonly string[]): Promise<string[]> {
+  return Promise.all(members.map(async (pod) => (await claimOf(pod))?.spec?.volumeName ?? ''));
+}
+
+/** Expects that these disks of corrupted members have no claim any more, and still have their data. */
+async function expectKept(names: readonly string[]): Promise<void> {
+  const node = nodeOf(await space().until(Pod, 'bao-1', 'exists', () => true));
+  for (const name of names) {
+    const { spec, status } = (await space().client.get(PersistentVolume, { name })) ?? {};
+    expect([status?.phase, spec?.persistentVolumeReclaimPolicy]).toEqual(['Released', 'Retain']);
+    expect(await onNode(node, 'ls', spec?.hostPath?.path ?? '')).toContain('vault.db.intact');
+  }
+}
+
+/** Lets Kubernetes delete disks that a rescue has kept. */
+async function deleteDisks(names: readonly string[]): Promise<void> {
+  const spec = { persistentVolumeReclaimPolicy: 'Delete' };
+  for (const name of names) await space().client.patch(PersistentVolume, { name }, { spec });
+}
+
 test('DRILL-4: a member with a corrupt volume gets a new one, and all the data', async () => {
   await writeToAll('on three volumes');
   const before = await claimOf('bao-2');
@@ -135,23 +157,41 @@ test('a rescue prints what the manual shows, and its undo discards what was writ
   await expectSecret('before the rescue');
 }, 600_000);
 
+test('RESCUE-3: a rescue that is interrupted after each of its writes is finished by running it again', async () => {
+  await writeToAll('before the interruptions');
+  const lost = ['bao-0', 'bao-2'];
+  const kept = await disksOf(lost);
+  await Promise.all(lost.map(corrupt));
+  const args = ['--yes', `--lost=${lost.join(',')}`];
+  // The next write restarts the survivor, and leaves nothing to do.
+  const last = 'patch PersistentVolumeClaim data-bao-1';
+  const writes: string[] = [];
+  while (!writes.includes(last)) writes.push(await rescueUntilNewWrite(space().name, args, writes));
+  expect(writes).toEqual(
+    expect.arrayContaining([
+      'copy',
+      ...kept.map((disk) => `patch PersistentVolume ${disk}`),
+      ...lost.flatMap((pod) => [`delete PersistentVolumeClaim ${volumeOf(pod)}`, `delete Pod ${pod}`]),
+    ]),
+  );
+
+  expect(await terminal().type(`kubectl openbao rescue ${args.join(' ')}`)).toEqual(succeeds());
+  await expectSecret('before the interruptions');
+  await expectKept(kept);
+  await deleteDisks(writes.flatMap((write) => /^patch PersistentVolume (.*)/.exec(write)?.[1] ?? []));
+}, 600_000);
+
 test('RESCUE-2: lost members are detached from their disks, which are kept, also if the terminal closes', async () => {
   await writeToAll('before the crash');
   const lost = ['bao-0', 'bao-2'];
-  disks = await Promise.all(lost.map(async (pod) => (await claimOf(pod))?.spec?.volumeName ?? ''));
+  disks = await disksOf(lost);
   await Promise.all(lost.map(corrupt));
   const { script } = examples.take('docs/outage/quorum.md', 'Members that still have a volume');
   const command = `${script.trim()} --yes`;
   expect(await terminal().type(command, { closeAt: /bao-1: copied/ })).toMatchObject({ code: null });
   expect(await terminal().type(command)).toMatchObject({ code: 0 });
   await expectSecret('before the crash');
-
-  const node = nodeOf(await space().until(Pod, 'bao-1', 'exists', () => true));
-  for (const name of disks) {
-    const { spec, status } = (await space().client.get(PersistentVolume, { name })) ?? {};
-    expect([status?.phase, spec?.persistentVolumeReclaimPolicy]).toEqual(['Released', 'Retain']);
-    expect(await onNode(node, 'ls', spec?.hostPath?.path ?? '')).toContain('vault.db.intact');
-  }
+  await expectKept(disks);
 });
 
 test('RESCUE-6: a member that gets its old disk back is stopped, and status prints the way out', async () => {
@@ -178,8 +218,7 @@ test('RESCUE-6: a member that gets its old disk back is stopped, and status prin
   expect(await terminal().type(wayOut)).toMatchObject({ code: 0 });
   await expectSecret('after the rescue');
   expect(await onNode(node, 'ls', path)).toContain('vault.db');
-  const spec = { persistentVolumeReclaimPolicy: 'Delete' };
-  for (const disk of disks) await space().client.patch(PersistentVolume, { name: disk }, { spec });
+  await deleteDisks(disks);
 });
 
 /**
@@ -214,8 +253,7 @@ test('RESCUE-8: if new volumes have the old data, the survivor is not split off,
   await expectSecret('in the old folders');
   const after = await space().until(Pod, 'bao-1', 'exists', () => true);
   expect(serverContainerStatus(after)?.restartCount).toBe(serverContainerStatus(survivor)?.restartCount);
-  const spec = { persistentVolumeReclaimPolicy: 'Delete' };
-  for (const name of replaced) await space().client.patch(PersistentVolume, { name }, { spec });
+  await deleteDisks(replaced);
 });
 
 test('all examples are typed', () => expect(examples.left()).toEqual([]));

@@ -132,7 +132,7 @@ test('DRILL-8: the bucket is emptied, and a new backup has the secret', async ()
   });
 });
 
-test('DRILL-15: the provider is gone and the volumes are lost, and the copy brings the data back', async () => {
+test('DRILL-15, INIT-6: provider and volumes are lost, the copy brings the data back, and status says that it may be old', async () => {
   const { spec } = await bao().until('is there', () => true);
   const copies = [{ name: 'offsite', target: (await azure().backupFrom(space())).target }];
   await bao().change({ backup: { ...(spec as SpecInput).backup, copies } } as SpecInput);
@@ -151,6 +151,13 @@ test('DRILL-15: the provider is gone and the volumes are lost, and the copy brin
   await drill(terminal(), 'The provider is gone, and the data is lost', {
     verify: () => expectBack('survived'),
   });
+
+  // The doubt outlasts the search, the restore and `initFrom.source`.
+  await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
+  const conditions = (await bao().until('is there', () => true)).status?.conditions;
+  const doubt = new RegExp(`may not be the latest.*s3://${bucket}.* could not be checked for later backups`);
+  expect(conditions?.find(({ type }) => type === 'Initialized')?.message).toMatch(doubt);
+  expect((await status()).replaceAll(/\s+/g, ' ')).toMatch(doubt);
 }, 600_000);
 
 test('DRILL-9: the provider is gone, and a backup in another bucket has the secret', async () => {

@@ -77,3 +77,10 @@ async function installChart(
 export function operatorSpace(): Promise<NamespaceAccess> {
   return NamespaceAccess.to(RELEASE.namespace);
 }
+
+/** Kills the operator by deleting its pod, since killing only the process would cause CrashLoopBackOff. */
+export async function killOperator(): Promise<void> {
+  await using operator = await operatorSpace();
+  const atOnce = ['--grace-period=0', '--force', '--wait=false'];
+  await operator.kubectl('delete', 'pod', `--selector=${CONTROLLER.labels}`, ...atOnce);
+}

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { IMAGES } from '../../../emulators/images.ts';
 import { run } from '../../../scripts/run.ts';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
@@ -28,6 +29,38 @@ test.each([
   const applying = applyCluster(space(), 'refused', { backup } as SpecInput, '--dry-run=server');
   await expect(applying).rejects.toThrow(message);
 });
+
+test('COPY-4: a second store that is down stops neither a backup nor an upgrade, and its copy catches up', async () => {
+  const first = await azure().backupFrom(space());
+  const { target } = await s3().backupFrom(space());
+  await s3().cutOff(target.bucket);
+  const backup = { ...first, copies: [{ name: 'offsite', target }] };
+  const spec = { image: IMAGES.openbao, backup, upgrade: { preUpgradeSnapshot: true } } as SpecInput;
+  await using bao = await ManagedCluster.start(space(), 'bao', spec);
+  await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
+  await space().kubectl('create', 'job', '--from=cronjob/bao-backup', 'while-down');
+  const { key = '' } = (await endOf(space(), 'while-down')).report?.backup ?? {};
+  await untilCondition(space(), 'bao', { type: 'BackupCopied', status: 'False', reason: 'CopyFailed' });
+
+  await bao.change({ image: IMAGES.nextOpenbao });
+  await untilCondition(space(), 'bao', { type: 'Upgraded', status: 'True' });
+  const { status } = await bao.until('has upgraded', ({ upgrade }) => upgrade?.phase === 'Complete');
+  for (const type of ['Ready', 'BackupReady', 'BackupHealthy'] as const)
+    await untilCondition(space(), 'bao', { type, status: 'True' });
+  await untilCondition(space(), 'bao', { type: 'BackupCopied', status: 'False' });
+  expect(await s3().objects(target.bucket)).toEqual([]);
+
+  await s3().connect(target.bucket);
+  await untilCondition(space(), 'bao', { type: 'BackupCopied', status: 'True' });
+  for (const made of [key, status?.upgrade?.snapshot ?? '']) {
+    const [copy, original] = [
+      await s3().content(target.bucket, made),
+      await azure().content(first.target.bucket, made),
+    ];
+    expect(copy.equals(original)).toBe(true);
+  }
+  await space().kubectl('delete', 'openbaocluster', 'bao');
+}, 900_000);
 
 test('COPY-5: the first store is destroyed, and a new cluster is restored from the copy at another provider', async () => {
   const first = await s3().backupFrom(space());
