@@ -7,6 +7,7 @@ import { ensureReleasedImages, ReleasedSource } from '../../../scripts/release/e
 import { run } from '../../../scripts/run.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { retry } from '../../../src/base/time.ts';
+import { Pod } from '../../../src/kube/kinds.ts';
 import { NamespaceAccess } from './access.ts';
 
 /** The operator of all suites, as a user would install it. */
@@ -81,6 +82,7 @@ export function operatorSpace(): Promise<NamespaceAccess> {
 /** Kills the operator by deleting its pod, since killing only the process would cause CrashLoopBackOff. */
 export async function killOperator(): Promise<void> {
   await using operator = await operatorSpace();
-  const atOnce = ['--grace-period=0', '--force', '--wait=false'];
-  await operator.kubectl('delete', 'pod', `--selector=${CONTROLLER.labels}`, ...atOnce);
+  const pods = await operator.client.list(Pod, { namespace: operator.name, ...CONTROLLER });
+  if (pods.length === 0) throw new Error('there is no operator to kill');
+  for (const { metadata } of pods) await operator.client.delete(Pod, metadata, { gracePeriodSeconds: 0 });
 }
