@@ -44,7 +44,7 @@ export async function blameData(
   error: unknown,
 ): Promise<never> {
   return quoteLogOf(server)(error).catch((quoted: unknown) => {
-    if (stage === 'empty' || asFailure(quoted).code === 'interrupted') throw quoted;
+    if (stage === 'empty' || asFailure(quoted).code === 'interrupted' || isUnloadable(quoted)) throw quoted;
     const isBroken = stage === 'loading' && error instanceof Refused && (error.httpStatus ?? 0) >= 500;
     if (!isBroken && !server.log.cannotLoad) throw quoted;
     const errors = (): string => server.errors() || asFailure(error).message;

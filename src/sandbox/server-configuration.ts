@@ -34,6 +34,8 @@ export async function serverConfiguration(data: string, socket: string, stanzas:
     disable_mlock: true,
     // Vault only. Since 2.0 it otherwise requires a token to generate the first one.
     enable_unauthenticated_access: ['generate-root'],
+    // OpenBao from 2.5 on. It otherwise loads the data read-only before it leads, and 2.7 tries that six times.
+    disable_standby_reads: true,
     // For keys that no other endpoint returns. It needs the root token, which only this process has.
     raw_storage_endpoint: true,
     // Only the log shows when a snapshot is stored, and when the leases are loaded.

@@ -17,8 +17,11 @@ const ERROR = /\[ERROR\]|^Error|panic:|^fatal error:|failed to unseal core/i;
 const HARMLESS_ERRORS =
   /none were found|not initialized|cannot find peer|Raft RPC layer closed|to readonly storage|read-only post-unseal/;
 
-/** What OpenBao logs each time that it cannot load the unsealed data. It retries forever. */
-const SETUP_FAILED = /(post-unseal|cluster) setup failed/;
+/**
+ * What OpenBao logs each time that it cannot load the unsealed data. It retries forever. A read-only setup shows
+ * nothing: it also fails on good data that needs a write, such as that of a sandbox, which has no audit table.
+ */
+const SETUP_FAILED = /(?<!read-only )(post-unseal|cluster) setup failed/;
 /**
  * Causes of a failed setup that are not in the data: a restore that interrupts the setup, or a machine that is too slow
  * or too small.

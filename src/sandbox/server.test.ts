@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
 import { ServerFailure } from '../openbao/refusal.ts';
+import { blameData } from './explain.ts';
 import { quoteLogOf, type Server, waitForLeases, waitUntilActive } from './server.ts';
 import { ServerLog } from './server-log.ts';
 import { isUnloadable } from './unloadable.ts';
@@ -50,6 +51,24 @@ test('the data is named as the cause only if the sandbox ran the program that ma
 test('a setup that fails once, or on a slow machine, is waited out', async () => {
   for (const logged of [attempt(), attempt('leadership lost while committing log').repeat(5)])
     expect(await wait(await serverWith(logged, { standby: false }))).toBe('id');
+});
+
+test('the read-only setups with which OpenBao 2.7 starts say nothing about the data', async () => {
+  const asStandby =
+    line('failed to persist audit table: error="cannot write to readonly storage"') +
+    line('read-only post-unseal setup failed: error="failed to setup audit table"');
+  expect(await wait(await serverWith(asStandby.repeat(6), { standby: false }))).toBe('id');
+  expect(isUnloadable(await wait(await serverWith(asStandby.repeat(6) + attempt().repeat(3))))).toBe(true);
+});
+
+test('data that cannot be loaded is blamed once, also if the log has nothing to quote', async () => {
+  const server = await serverWith(attempt('not initialized').repeat(3));
+  const health = await server.node.health(AbortSignal.timeout(2_000));
+  await expect(
+    blameData(server, { stage: 'loading', health, maker: undefined }, await wait(server)),
+  ).rejects.toMatchObject({
+    message: 'the sandbox cannot load the data: it logged no error',
+  });
 });
 
 test('a request that fails quotes the log, and a sandbox that has ended is named as such', async () => {
