@@ -179,7 +179,8 @@ test('RESCUE-3: a rescue that is interrupted after each of its writes is finishe
   await expectSecret('before the interruptions');
   await expectKept(kept);
   await deleteDisks(writes.flatMap((write) => /^patch PersistentVolume (.*)/.exec(write)?.[1] ?? []));
-}, 600_000);
+  // It runs about ten rescues, each with Jobs of its own, and the survivor may wait out a crash back-off.
+}, 1_200_000);
 
 test('RESCUE-2: lost members are detached from their disks, which are kept, also if the terminal closes', async () => {
   await writeToAll('before the crash');
