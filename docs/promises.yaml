@@ -227,7 +227,7 @@ ACCESS-4: An upgrade of the operator adds no rights in existing data; the emerge
 ACCESS-5: An application in another namespace logs in with its ServiceAccount as docs/run/applications.md shows, also after a restore.
 ACCESS-6: The token of kubectl openbao login is revoked when its shell ends, and tokens that were created with it stay valid.
 LOAD-1: A backup that a sandbox cannot load fails at once with the sandbox's error and the backup to try, and is not marked as damaged.
-ASK-1: A rehearsal fails for a mount, a policy, a database connection, the plugin catalog or an audit option that does not work in the sandbox, and names it.
+ASK-1: A rehearsal fails for a namespace, a mount, a policy, a database connection, the plugin catalog or an audit option that does not work in the sandbox, and names it.
 ASK-2: rehearse --upgrade-to lists what a new version answers otherwise, with gained access first, the policy and who is affected, and without a value.
 MEMBER-1: A restore names a server that was removed from its cluster before it sends anything, and waits only for members.
 FILE-1: A file that is no snapshot is named for what it is, and none of it reaches a server.

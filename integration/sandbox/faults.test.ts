@@ -57,11 +57,16 @@ const EMPTIED_NAMESPACE = `
   }
   remove sys/raw/namespaces/$(bao write -force -field=uuid sys/namespaces/team)/`;
 
+const unloadable = (good: string) =>
+  new RegExp(`cannot load the data.*keep them running.*The newest backup that opens is ${shortId(good)}`, 's');
+/** From 2.7 on, a server starts without that namespace. */
+const noNamespace = isOlder(VERSIONS.openbao, '2.7.0') ? unloadable : () => /does not work: namespace team\/: /;
+
 test.concurrent.each([
-  ['a broken lease', 'bao', 8220, BROKEN_LEASE],
-  ['a broken lease', 'vault', 8230, BROKEN_LEASE],
-  ['a namespace without its entries', 'bao', 8240, EMPTIED_NAMESPACE],
-] as const)('LOAD-1: %s in %s gets the warning and the backup to try', async (_what, program, port, damage) => {
+  ['a broken lease', 'bao', { port: 8220, damage: BROKEN_LEASE, why: unloadable }],
+  ['a broken lease', 'vault', { port: 8230, damage: BROKEN_LEASE, why: unloadable }],
+  ['a namespace without its entries', 'bao', { port: 8240, damage: EMPTIED_NAMESPACE, why: noNamespace }],
+] as const)('LOAD-1: %s in %s fails the rehearsal, which says why', async (_what, program, { port, damage, why }) => {
   await using site = await start({ port, program, config: 'raw_storage_endpoint = true' });
   const good = await site.backUp();
   await site.shell(damage);
@@ -69,7 +74,19 @@ test.concurrent.each([
 
   const result = await site.execute('rehearse');
 
-  const advice = `cannot load the data.*keep them running.*The newest backup that opens is ${shortId(good)}`;
-  expect(result).toMatchObject(ended(44, new RegExp(advice, 's')));
+  expect(result).toMatchObject(ended(44, why(good)));
   expect(result.output).not.toMatch(/goroutine|enough memory/);
+});
+
+test.concurrent('ASK-1: a namespace that was being deleted is no fault, and is not called sealed', async () => {
+  await using site = await start({ port: 8250, program: 'bao', config: 'raw_storage_endpoint = true' });
+  await site.shell(`
+    entry=sys/raw/core/namespaces/$(bao write -force -field=uuid sys/namespaces/team)
+    bao read -field=value $entry | sed 's/"tainted":false/"tainted":true/' | bao write $entry value=-`);
+  await site.backUp();
+
+  const result = await site.execute('rehearse');
+
+  expect(result).toMatchObject(ended(0, /not tried: namespaces that were being created or deleted: team\//));
+  expect(result.output).not.toContain('sealed or locked');
 });

@@ -4,6 +4,7 @@ import { knownName } from './schema.ts';
 
 /** What a rehearsal asks for. Each is the noun that people read. */
 export type PartKind =
+  | 'namespace'
   | 'secrets engine'
   | 'auth method'
   | 'policy'

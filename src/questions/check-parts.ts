@@ -3,12 +3,12 @@ import type { PartFault, PartKind } from '../api/faults.ts';
 import { forEachConcurrently } from '../base/concurrently.ts';
 import { printable } from '../base/layout.ts';
 import { isRefusedFor } from '../openbao/refusal.ts';
-import type { MountedEngines, MountInSandbox } from '../sandbox/engines.ts';
+import type { ListedNamespace, MountedEngines, MountInSandbox } from '../sandbox/engines.ts';
 import { rawFolderOf, requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
 import { type Answer, askSandbox, reasonGiven, stringsIn } from './ask.ts';
 
 /** Why a part that does not answer is no fault. */
-export type Excuse = 'ExternalPlugin' | 'NoData' | 'BeingRemoved';
+export type Excuse = 'ExternalPlugin' | 'NoData' | 'BeingRemoved' | 'UnfinishedNamespace';
 
 /** A part of a backup. It works if it has neither a problem nor an excuse. */
 export interface CheckedPart extends Omit<PartFault, 'problem'> {
@@ -31,11 +31,12 @@ const CATALOG = 'sys/plugins/catalog';
  */
 export async function checkParts(
   sandbox: SandboxLogin,
-  { mounts, namespaces }: Pick<MountedEngines, 'mounts' | 'namespaces'>,
+  { mounts, namespaces, deadNamespaces }: MountedEngines,
   plugins: readonly string[],
 ): Promise<CheckedPart[]> {
   const catalog = await askSandbox(sandbox, 'GET', CATALOG);
   const parts: CheckedPart[][] = [[{ kind: 'catalog', name: CATALOG, ...outcomeOf(catalog) }]];
+  parts.push(deadNamespaces.map(deadNamespace));
   await forEachConcurrently(mounts, async (mount) => {
     const outcome = OF_THE_SERVER.test(mount.type) ? {} : await askMount(sandbox, mount, plugins);
     const kind = mount.table === 'auth' ? 'auth method' : 'secrets engine';
@@ -58,6 +59,13 @@ export function faultsAmong(parts: readonly CheckedPart[]): PartFault[] {
   return parts.flatMap(({ kind, name, problem }) =>
     problem === undefined ? [] : { kind, name: printable(name), problem: printable(problem) },
   );
+}
+
+function deadNamespace({ path, isTainted }: ListedNamespace): CheckedPart {
+  const outcome: Outcome = isTainted
+    ? { excuse: 'UnfinishedNamespace' }
+    : { problem: 'the server lists it, but has none of its mounts, not even sys/' };
+  return { kind: 'namespace', name: path, ...outcome };
 }
 
 function outcomeOf({ refused }: Answer): Outcome {

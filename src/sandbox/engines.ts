@@ -4,6 +4,7 @@ import type { StateSummary } from '../archive/state.ts';
 import { Failure } from '../base/failure.ts';
 import { words } from '../base/words.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
+import { Refused } from '../openbao/refusal.ts';
 import { requestSandbox } from './login.ts';
 import { PROGRAM_SETTING } from './server.ts';
 
@@ -27,6 +28,14 @@ export interface MountInSandbox {
   readonly isExternal: boolean;
 }
 
+/** A namespace, as its parent lists it. */
+export interface ListedNamespace {
+  /** From the root namespace. */
+  readonly path: string;
+  /** It is being created or deleted. */
+  readonly isTainted: boolean;
+}
+
 /** What a sandbox has mounted. */
 export interface MountedEngines {
   /** The types of the mounts, by the IDs under which they store their entries. */
@@ -36,6 +45,8 @@ export interface MountedEngines {
   readonly namespaces: readonly string[];
   /** Paths of those that cannot, because they are sealed or locked. */
   readonly closedNamespaces: readonly string[];
+  /** Those that have no mounts at all. */
+  readonly deadNamespaces: readonly ListedNamespace[];
 }
 
 const mountSchema = z.object({
@@ -45,15 +56,21 @@ const mountSchema = z.object({
   plugin_version: z.string().default(''),
 });
 const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
-const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
+const listSchema = z.object({
+  data: z.object({
+    keys: z.array(z.string()),
+    key_info: z.record(z.string(), z.object({ tainted: z.boolean().optional() })).optional(),
+  }),
+});
 
 async function readTable(
   sandbox: SandboxAccess,
   namespace: string,
   table: MountInSandbox['table'],
 ): Promise<MountInSandbox[]> {
-  const { data } = mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`));
-  return Object.entries(data).map(([path, { plugin_version: version, ...mount }]) => ({
+  const response = await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`);
+  if (response === undefined && namespace !== '') return [];
+  return Object.entries(mountsSchema.parse(response).data).map(([path, { plugin_version: version, ...mount }]) => ({
     ...mount,
     namespace,
     table,
@@ -66,26 +83,40 @@ async function readTables(sandbox: SandboxAccess, namespace: string): Promise<Mo
   return (await Promise.all([readTable(sandbox, namespace, 'mounts'), readTable(sandbox, namespace, 'auth')])).flat();
 }
 
+async function listNamespaces({ node, token, signal }: SandboxAccess, parent: string): Promise<ListedNamespace[]> {
+  // Servers without namespaces reject this request.
+  const list = await node
+    .request('GET', `${parent}sys/namespaces`, { query: { list: 'true' }, token, signal })
+    .catch(() => undefined);
+  const { keys = [], key_info: details } = listSchema.safeParse(list).data?.data ?? {};
+  return keys.sort().map((name) => ({ path: parent + name, isTainted: details?.[name]?.tainted === true }));
+}
+
+/** For `catch` after reading a namespace: one that is sealed or locked responds with 503. */
+function ignoreClosed(error: unknown): undefined {
+  if (!(error instanceof Refused) || error.httpStatus !== 503) throw error;
+  return undefined;
+}
+
 /** Reads the mounts of all namespaces. */
 export async function readMountedEngines(sandbox: SandboxAccess): Promise<MountedEngines> {
-  const { node, token, signal } = sandbox;
   const tables = [await readTables(sandbox, '')];
   const namespaces = [''];
   const closedNamespaces: string[] = [];
+  const deadNamespaces: ListedNamespace[] = [];
   for (const parent of namespaces) {
-    // Servers without namespaces reject this request.
-    const list = await node
-      .request('GET', `${parent}sys/namespaces`, { query: { list: 'true' }, token, signal })
-      .catch(() => undefined);
-    for (const name of listSchema.safeParse(list).data?.data.keys.sort() ?? []) {
-      const own = await readTables(sandbox, parent + name).catch(() => undefined);
-      (own === undefined ? closedNamespaces : namespaces).push(parent + name);
+    for (const listed of await listNamespaces(sandbox, parent)) {
+      const own = await readTables(sandbox, listed.path).catch(ignoreClosed);
+      if (own === undefined) closedNamespaces.push(listed.path);
+      else if (own.length === 0) deadNamespaces.push(listed);
+      else namespaces.push(listed.path);
       tables.push(own ?? []);
     }
-    signal.throwIfAborted();
+    sandbox.signal.throwIfAborted();
   }
   const mounts = tables.flat();
-  return { types: new Map(mounts.map(({ uuid, type }) => [uuid, type])), mounts, namespaces, closedNamespaces };
+  const types = new Map(mounts.map(({ uuid, type }) => [uuid, type]));
+  return { types, mounts, namespaces, closedNamespaces, deadNamespaces };
 }
 
 /**

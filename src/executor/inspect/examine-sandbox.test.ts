@@ -15,7 +15,7 @@ const backup = {
 };
 
 function check(program: string, ids: string[], closedNamespaces: string[] = []): string[] {
-  const mounted = { types: new Map(ids.map((id) => [id, 'kv'])), closedNamespaces };
+  const mounted = { types: new Map(ids.map((id) => [id, 'kv'])), closedNamespaces, deadNamespaces: [] };
   return checkEngines(backup, mounted, { manifest: aManifest({ openbao: { version: '2.6.2' } }), program });
 }
 

@@ -119,6 +119,7 @@ const EXCUSES: Readonly<Record<Excuse, string>> = {
   ExternalPlugin: 'what needs an external plugin',
   NoData: 'empty mounts whose plugin the sandbox lacks',
   BeingRemoved: 'mounts that were being disabled or moved',
+  UnfinishedNamespace: 'namespaces that were being created or deleted',
 };
 
 function excusedAmong(parts: readonly CheckedPart[]): string[] {
@@ -150,13 +151,12 @@ async function readKnownSecrets(
  */
 export function checkEngines(
   { engines = [] }: StateSummary,
-  { types, closedNamespaces }: Pick<MountedEngines, 'types' | 'closedNamespaces'>,
+  { types, closedNamespaces, deadNamespaces }: Omit<MountedEngines, 'mounts' | 'namespaces'>,
   { manifest, program, interview }: Pick<Examination, 'manifest' | 'program' | 'interview'>,
 ): string[] {
   const readable = new Set(engines.filter(({ id }) => types.has(id)).map(({ namespace }) => namespace)).add(undefined);
-  const missing = engines.filter(
-    ({ id, namespace }) => !types.has(id) && (closedNamespaces.length === 0 || readable.has(namespace)),
-  );
+  const isAllRead = closedNamespaces.length + deadNamespaces.length === 0;
+  const missing = engines.filter(({ id, namespace }) => !types.has(id) && (isAllRead || readable.has(namespace)));
   const maker = programName(manifest.product, manifest.openbao.version);
   const isMaker = isSameProgram(program, maker);
   if (missing.length > 0 && !isMaker && !isLaterVersion(program, maker))
