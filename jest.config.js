@@ -38,6 +38,8 @@ export default {
   // Real servers on a busy machine; what tests wait for says more than Jest does. It takes no such setting for one
   // project.
   testTimeout: 400_000,
+  // A folded diff hides the end of a failed command's output.
+  expand: true,
   // With --coverage. V8 adds a third to the tests' processor time; Babel's instrumentation more than doubles it.
   coverageProvider: 'v8',
   // Files that no test loads count too.
