@@ -14,7 +14,7 @@ jobs:
   # One job, because what is published are the images on this runner's engine: those that were tested.
   release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360
     permissions:
       contents: write # the GitHub release
       packages: write # images and chart
