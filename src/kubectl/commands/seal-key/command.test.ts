@@ -199,6 +199,21 @@ describe('load', () => {
     expect(keys()).toEqual({ key: newer.key });
   });
 
+  test('KEYFILE-2: a key that the operator has generated in the meantime stays, and the error says what to do', async () => {
+    const { kube, access, keys, load } = scene({ needed: [], status: {} });
+    const create = access.client.create.bind(access.client);
+    access.client.create = (kind, object) => {
+      kube.put(Secret, { metadata: { name: NAME }, immutable: true, data: dataOfKeys({ key: newer.key }) });
+      return create(kind, object);
+    };
+    await expect(load({ key: right.key })).rejects.toMatchObject({
+      code: 'kubernetes-refused',
+      message: `Secret ${NAME} was created while this command ran, so the key was not loaded`,
+      hint: expect.stringContaining('Run this command again'),
+    });
+    expect(keys()).toEqual({ key: newer.key });
+  });
+
   test('a mutable Secret is changed in place', async () => {
     const { kube, keys, load } = scene({});
     const { metadata } = kube.put(Secret, { metadata: { name: NAME }, data: dataOfKeys({ key: wrong.key }) });

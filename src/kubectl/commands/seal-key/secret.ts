@@ -87,7 +87,13 @@ function write(
   };
   const metadata = { namespace, name, labels, annotations, ownerReferences };
   // Like the operator's own, so that applying an earlier file cannot overwrite the key.
-  return client.create(Secret, { metadata, immutable: true, data });
+  return client.create(Secret, { metadata, immutable: true, data }).catch((error: unknown) => {
+    if (!isRefusal(error, 'AlreadyExists')) throw error;
+    throw error.with({
+      message: `Secret ${name} was created while this command ran, so the key was not loaded`,
+      hint: 'The operator generates a key for a new cluster without spec.initFrom. Run this command again.',
+    });
+  });
 }
 
 /** Starts a reconcile by changing an annotation, since Secrets are not watched. */
