@@ -10,7 +10,11 @@ import { Clients } from './clients.ts';
 const cluster = shared(() => OpenBaoServer.start({ nodes: 3 }));
 /** More than the buffers between server and reader take: at the reader's rate it lasts well over a minute. */
 const SNAPSHOT_BYTES = 40_000_000;
-const BYTES_PER_MILLISECOND = 400;
+/**
+ * So slow that one chunk outlasts the silence after which the reader aborts. OpenBao 2.6 closes its connections when it
+ * is stopped, and a faster reader may reach that end first.
+ */
+const BYTES_PER_MILLISECOND = 110;
 
 beforeAll(() => cluster().fill(SNAPSHOT_BYTES));
 
