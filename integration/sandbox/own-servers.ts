@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { enterKey } from '../servers/enter-key.ts';
 import type { ServerProgram } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
 import type { CommandResult, ExecutorContainer } from './executor-container.ts';
@@ -96,7 +97,8 @@ export class OwnServer implements AsyncDisposable {
 
   /** Runs a command once for each key. */
   async enter(command: string, keys: readonly string[]): Promise<void> {
-    for (const key of keys) await this.shell(`${command} ${key}`);
+    const status = (): Promise<string> => this.shell('bao status -format=json');
+    for (const key of keys) await enterKey(() => this.shell(`${command} ${key}`), status);
   }
 
   /** Runs a script with its address, and by default its token. */

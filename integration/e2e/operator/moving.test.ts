@@ -3,6 +3,7 @@ import { beforeAll, expect, test } from '@jest/globals';
 import { desired } from '../../../src/kube/apply.ts';
 import { Secret } from '../../../src/kube/kinds.ts';
 import { OpenBaoRestores } from '../../../src/model/restores.ts';
+import { enterKey } from '../../servers/enter-key.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { ForeignOpenBao } from '../harness/foreign-openbao.ts';
@@ -49,7 +50,10 @@ test('an OpenBao with a Shamir seal moves into a cluster, as the manual describe
   await space().until(OpenBaoRestores, 'move-in', 'asks for the old keys', ({ status }) =>
     Boolean(status?.message?.endsWith(command)),
   );
-  await old.typeAt('bao-0', ['operator', 'unseal', '-migrate', CA, old.unsealKey ?? '']);
+  await enterKey(
+    () => old.typeAt('bao-0', ['operator', 'unseal', '-migrate', CA, old.unsealKey ?? '']),
+    () => old.typeAt('bao-0', ['status', '-format=json', CA]),
+  );
   const { status } = await untilPhase(space(), 'move-in', 'Completed', 'Failed', 'Unknown');
   expect(status).toMatchObject({ phase: 'Completed', message: expect.not.stringContaining('log in.') });
   expect(await old.typeAt('bao-0', GREETING, 'BAO_CACERT=/openbao/tls/ca.crt')).toBe('moved');
