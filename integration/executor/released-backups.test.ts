@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { isOlder, minorOf } from '../../src/base/version.ts';
+import { sites } from '../partial/site.ts';
+import { SEAL } from '../printed/shell.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -57,6 +59,13 @@ function keysOf(commit: string): string[] {
 async function serverFor(commit: string): Promise<OpenBaoServer> {
   const sealKey = await readFile(join(RELEASED, commit, 'seal-key.txt'), 'utf8');
   return OpenBaoServer.start({ sealKey: sealKey.trim() });
+}
+
+/** Writes the seal of a release's backups into a folder, and returns the variable that names the file. */
+async function sealIn({ address }: Folder, commit: string): Promise<Record<string, string>> {
+  const key = (await readFile(join(RELEASED, commit, 'seal-key.txt'), 'utf8')).trim();
+  await writeFile(`${address}/seal.hcl`, `seal "static" { current_key_id = "test-key", current_key = "${key}" }`);
+  return { REHEARSAL_SEAL_FILE: `${address}/seal.hcl` };
 }
 
 /** The path and type of each value in some JSON. */
@@ -207,16 +216,10 @@ describe('HISTORY-6: the store of release 79596cbd, with a loss that keepLostFor
   const [first = '', withEngine, withoutEngine, last = ''] = keysOf(commit);
   const prune = ['prune', '--dry-run', '--max-count=1'];
 
-  async function sealIn({ address }: Folder): Promise<Record<string, string>> {
-    const key = (await readFile(join(RELEASED, commit, 'seal-key.txt'), 'utf8')).trim();
-    await writeFile(`${address}/seal.hcl`, `seal "static" { current_key_id = "test-key", current_key = "${key}" }`);
-    return { REHEARSAL_SEAL_FILE: `${address}/seal.hcl` };
-  }
-
   test.each([['list'], prune, ['browse'], ['changes', 'secret/greeting'], ['compare', first, last]])(
     'the JSON of %s has every field that it had',
     async (...args) => {
-      const { stdout } = await runIn(store(), [...args, '--output=json'], await sealIn(store()));
+      const { stdout } = await runIn(store(), [...args, '--output=json'], await sealIn(store(), commit));
       expect(await fieldsLacking(stdout, commit, args[0])).toEqual([]);
     },
   );
@@ -233,7 +236,11 @@ describe('HISTORY-6: the store of release 79596cbd, with a loss that keepLostFor
   test('a secret and a policy come back, and latest is restored', async () => {
     await using untouched = await copyStore(commit);
     await using fresh = await serverFor(commit);
-    const env = { BAO_ADDR: fresh.addresses.join(), BAO_TOKEN: await fresh.adminToken(), ...(await sealIn(untouched)) };
+    const env = {
+      BAO_ADDR: fresh.addresses.join(),
+      BAO_TOKEN: await fresh.adminToken(),
+      ...(await sealIn(untouched, commit)),
+    };
     const file = `${untouched.address}/greeting.json`;
     await runIn(untouched, ['recover', 'secret/greeting', `--file=${file}`], env);
     expect(await readFile(file, 'utf8')).toContain('number 4');
@@ -241,5 +248,93 @@ describe('HISTORY-6: the store of release 79596cbd, with a loss that keepLostFor
     expect(await fieldsLacking((await runIn(untouched, policy, env)).stdout, commit, 'recover-policy')).toEqual([]);
     // The server may be older than the one that made the backup.
     expect(await runIn(untouched, ['restore', 'latest', '--force'], env)).toMatchObject({ exitCode: 0 });
+  });
+});
+
+describe('HISTORY-6: the store of release 9e7e7688, with a partial restore and a lost transit key', () => {
+  const commit = '9e7e7688';
+  const store = shared(() => copyStore(commit));
+  const keys = keysOf(commit);
+  const [withKey = '', withoutKey = ''] = keys.slice(-2);
+  const prune = ['prune', '--dry-run', '--max-count=1'];
+  /** Manifests know an engine only by the start of its UUID. */
+  const transit = '9a0f766b';
+
+  async function jsonOf(...args: string[]): Promise<unknown> {
+    return JSON.parse((await runIn(store(), [...args, '--output=json'], await sealIn(store(), commit))).stdout);
+  }
+
+  test.each([['list'], prune])('the JSON of %s has every field that it had', async (...args) => {
+    const { stdout } = await runIn(store(), [...args, '--output=json']);
+    expect(await fieldsLacking(stdout, commit, args[0])).toEqual([]);
+  });
+
+  test('the four scheduled backups and the one before the restore are listed and verified', async () => {
+    const kinds = ['scheduled', 'scheduled', 'pre-restore', 'scheduled', 'scheduled'];
+    expect(await jsonOf('list')).toMatchObject({ backups: kinds.map((kind, index) => ({ key: keys[index], kind })) });
+    const { exitCode, stdout } = await runIn(store(), ['verify', '--all', '--output=json']);
+    expect([exitCode, keys.filter((key) => stdout.includes(key))]).toEqual([0, keys]);
+  });
+
+  test('the only alarm is for the key cards, and none is for the engine that came back', async () => {
+    expect(await jsonOf(...prune)).toMatchObject({
+      held: { reason: 'EntriesLost', lastGood: withKey, losses: [{ engine: transit }] },
+      breaks: [{ lastGood: withKey, firstBad: withoutKey, engine: { id: transit, hasVanished: false } }],
+    });
+    expect(await jsonOf('compare', withKey, withoutKey)).toMatchObject({
+      compared: { items: { 'transit keys': { removed: ['transit/keys/cards'] } } },
+    });
+  });
+
+  test('retention keeps the last backup with the key', async () => {
+    const { keep } = (await jsonOf(...prune)) as { keep: { key: string }[] };
+    expect(keep.map(({ key }) => key)).toEqual(expect.arrayContaining([withKey, withoutKey]));
+  });
+
+  test('on a server, the recovered key decrypts, latest is refused, and a named backup is restored', async () => {
+    await using untouched = await copyStore(commit);
+    await using fresh = await serverFor(commit);
+    const access = { BAO_ADDR: fresh.addresses.join(), BAO_TOKEN: await fresh.adminToken() };
+    // The sample has no login that works after a restore, so the key is tried in the fresh server.
+    await fresh.write('sys/mounts/transit', { type: 'transit' });
+    const recover = ['recover', 'transit/keys/cards', `--backup=${withKey}`, '--other-cluster', '--yes'];
+    const seal = await sealIn(untouched, commit);
+    expect(await runIn(untouched, recover, { ...access, ...seal })).toMatchObject({ exitCode: 0 });
+    const ciphertext = 'vault:v1:NazRhST7tn+y+ry4SZ2puf9mmNmgspATrfHWPc7KA9Uy';
+    const { body } = await fresh.request('POST', 'transit/decrypt/cards', { ciphertext });
+    expect(JSON.parse(body.toString())).toMatchObject({ data: { plaintext: btoa('hello') } });
+
+    expect(await runIn(untouched, ['restore', 'latest'], access)).toMatchObject({
+      exitCode: 2,
+      report: { verdict: { doubt: { reason: 'EntriesLost', alternative: withKey } } },
+    });
+    // The server may be older than the one that made the backup.
+    expect(await runIn(untouched, ['restore', withKey, '--force'], access)).toMatchObject({ exitCode: 0 });
+  });
+});
+
+// A partial restore needs the live cluster of its backup, so the losses of the sample are repeated on a new one.
+describe('the commands that came with release 9e7e7688', () => {
+  const start = sites();
+
+  test('the JSON of restore --only and of rehearse --upgrade-to has every field that it had', async () => {
+    await using site = await start({ port: 8200, seal: SEAL });
+    const lacking = async (name: string, ...args: string[]): Promise<string[]> => {
+      const { exitCode, output } = await site.execute(...args, '--output=json', '--quiet');
+      expect({ exitCode, output }).toMatchObject({ exitCode: 0 });
+      return fieldsLacking(output.slice(output.indexOf('{'), output.lastIndexOf('}') + 1), '9e7e7688', name);
+    };
+    await site.shell(`bao secrets enable -path=shop kv; bao write shop/s0 value=0
+      bao secrets enable transit; bao write -force transit/keys/orders; bao write -force transit/keys/cards`);
+    const restore = ['restore', await site.backUp(), '--only=shop'];
+    await site.shell('bao secrets disable shop');
+
+    expect(await lacking('restore-only-dry-run', ...restore, '--dry-run')).toEqual([]);
+    expect(await lacking('restore-only', ...restore)).toEqual([]);
+
+    await site.backUp();
+    await site.shell('bao write transit/keys/cards/config deletion_allowed=true; bao delete transit/keys/cards');
+    await site.backUp();
+    expect(await lacking('rehearse-upgrade', 'rehearse', '--upgrade-to=/openbao/bao')).toEqual([]);
   });
 });

@@ -11,4 +11,5 @@ export const RELEASES: readonly Release[] = [
   { version: '0.2.0', commit: 'f4e0ad1' },
   { version: '0.3.0', commit: '8ef6ae12' },
   { version: '0.4.0', commit: '79596cbd' },
+  { version: '0.5.0', commit: '9e7e7688' },
 ];

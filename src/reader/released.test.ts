@@ -6,15 +6,31 @@ import { BACKUP_TIME, EVERYTHING, historyOf, lent, pathOf, secretsIn } from './t
 
 const RELEASED = join(import.meta.dirname, '../../integration/released');
 const releases = globSync('*/seal-key.txt', { cwd: RELEASED }).map((path) => path.slice(0, path.indexOf('/')));
-/** The numbers in `secret/greeting`, where they are not those of the backups. */
-const GREETINGS: Readonly<Record<string, readonly number[]>> = { f4e0ad1: [1, 2, 3, 4, 5, 7, 8, 9] };
-/** The auth method of a release's backups, where it is not userpass. */
-const AUTH_METHODS: Readonly<Record<string, string>> = { '79596cbd': 'approle' };
+
+/** What the backups of a release contain. */
+interface Contents {
+  /** The numbers in `secret/greeting`, where they are not those of the backups. */
+  readonly greetings: readonly number[];
+  /** The field of that secret. */
+  readonly field: string;
+  /** The type of an auth method. */
+  readonly method: string;
+  /** The name of a policy, and a path in it. */
+  readonly policy: readonly [name: string, path: string];
+}
+
+const USUAL: Contents = { greetings: [], field: 'value', method: 'userpass', policy: ['reader', 'secret/'] };
+const DIFFERENCES: Readonly<Record<string, Partial<Contents>>> = {
+  f4e0ad1: { greetings: [1, 2, 3, 4, 5, 7, 8, 9] },
+  '79596cbd': { method: 'approle' },
+  '9e7e7688': { greetings: [1, 2, 2, 3, 4], field: 'text', policy: ['default', 'cubbyhole/'] },
+};
 
 test.each(releases.sort())('every secret in every backup of release %s is read', async (release) => {
   const text = readFileSync(join(RELEASED, release, 'seal-key.txt'), 'utf8');
   const sealKey = Buffer.from(text, text.includes('=') ? 'base64' : 'hex');
-  const method = AUTH_METHODS[release] ?? 'userpass';
+  const { greetings, field, method, policy } = { ...USUAL, ...DIFFERENCES[release] };
+  const [policyName, policyPath] = policy;
   for (const folder of globSync(join(RELEASED, release, '{store,copy}'))) {
     const files = globSync(join(folder, '**/*.snap')).sort();
     expect(files.length).toBeGreaterThanOrEqual(4);
@@ -33,10 +49,10 @@ test.each(releases.sort())('every secret in every backup of release %s is read',
         latest.set(pathOf(secret), Object.values((await historyOf(backup, secret)) ?? {}).at(-1));
       expect([...latest.values()]).not.toContain(undefined);
       expect(latest.get('secret/greeting')).toEqual({
-        value: `number ${GREETINGS[release]?.[index] ?? index + 1}`,
+        [field]: `number ${greetings[index] ?? index + 1}`,
       });
       expect(readFileSync(`${key}.json`, 'utf8')).toContain(`"${backup.clusterId}"`);
-      expect((await backup.policies('', 'acl')).get('reader')).toContain('secret/');
+      expect((await backup.policies('', 'acl')).get(policyName)).toContain(policyPath);
       expect(new Map(await backup.mounts('', 'auth')).get(`${method}/`)?.type).toBe(method);
     }
   }
