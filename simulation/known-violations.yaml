@@ -227,3 +227,65 @@
       - { do: restoreByExecutor, row: 2, onTerminal: false }
       - { do: backUpWithWrongClock, hours: 3 }
       - { do: loseVolume, member: 2 }
+
+- id: last-before-loss/named
+  says: A partial restore releases the backup that the alarm has named at once.
+  needs: [[restoreOnly, restore, restoreByExecutor, rebuildServers, followStatus]]
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: restoreOnly, isNamed: true, writes: 0, diesAfter: 0 }
+      - { do: backUp }
+
+- id: green-backup/lost-engine
+  says: A partial restore from an older backup ends the alarm, although the newest secret is still lost.
+  needs: [restoreOnly]
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUp }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: restoreOnly, isNamed: true, row: 1, writes: 0, diesAfter: 0 }
+      - { do: backUp }
+
+- id: last-before-loss/with-id
+  says: The last backup with an auth method is deleted by the run that first lacks it.
+  needs: [[disableAuthMethod, removeNamespaces, replacePrivateKey, restore, restoreOnly]]
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addAuthMethod }
+      - { do: backUp }
+      - { do: disableAuthMethod }
+      - { do: backUp }
+
+- id: quiet-loss/private-key
+  says: A key is deleted and another is created, and no alarm follows.
+  needs: [[replacePrivateKey, deletePrivateKey]]
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addPrivateKey, type: transit }
+      - { do: backUp }
+      - { do: replacePrivateKey, type: transit }
+      - { do: backUp }

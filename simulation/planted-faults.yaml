@@ -323,3 +323,16 @@
       - { do: backUp }
       - { do: disableEngine, engine: apps }
       - { do: restoreOnly, isNamed: true, writes: 4, diesAfter: 0 }
+
+- id: last-before-loss/with-id
+  says: An alarm keeps no backup.
+  plant: { file: history/retention.ts, replace: "['LostData', (key) => withData.has(key)],", with: '/* Nothing. */' }
+  history:
+    site: servers
+    seed: 1
+    setup: *keepsOne
+    steps:
+      - { do: addPrivateKey, type: pki }
+      - { do: backUp }
+      - { do: deletePrivateKey, type: pki }
+      - { do: backUp }

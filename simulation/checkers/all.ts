@@ -5,6 +5,7 @@ import { disksNamed } from './disks-named.ts';
 import { fullOffer } from './full-offer.ts';
 import { greenBackup } from './green-backup.ts';
 import { greenStatus } from './green-status.ts';
+import { lastBeforeLoss } from './last-before-loss.ts';
 import { lastCopy } from './last-copy.ts';
 import { lastKey } from './last-key.ts';
 import { latest } from './latest.ts';
@@ -23,6 +24,6 @@ import { sameVerdict } from './same-verdict.ts';
 /** Every invariant. */
 export const CHECKERS: readonly Checker[] = [
   ...[noCrash, noBusyLoop, ready, oneCluster, oldDisk, disksNamed, lastCopy, fullOffer, lastKey, retention],
-  ...[latest, greenBackup, quietLoss, greenStatus, sameVerdict, oldBackupsNamed],
+  ...[lastBeforeLoss, latest, greenBackup, quietLoss, greenStatus, sameVerdict, oldBackupsNamed],
   ...[noAlarm, backupsResume, reachesHealth, comesToRest],
 ];

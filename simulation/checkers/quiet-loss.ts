@@ -32,7 +32,7 @@ export const quietLoss: Checker = {
 
 function compare({ site }: Scene, { key, snapshot }: Backup, own: Snapshot, violated: Violated): void {
   const [had, left] = [snapshot.secrets.size, own.secrets.size];
-  if (own.privateKeys < snapshot.privateKeys && site.settings.retention.keepLostForDays === undefined)
+  if (!own.privateKeys.isSupersetOf(snapshot.privateKeys) && site.settings.retention.keepLostForDays === undefined)
     violated('private-key', `a backup reports success, although it lacks a private key of ${key}`);
   if (had >= MANY_SECRETS && left < had * FEW_LEFT)
     violated('most-secrets', `a backup with ${left} secrets reports success, although ${key} has ${had}`);

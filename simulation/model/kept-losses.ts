@@ -6,6 +6,8 @@ import type { Snapshot } from './backups.ts';
  * by a clock that is behind.
  */
 const SLACK_MS = 4 * HOUR;
+/** For how many days the last backup before a loss stays without `keepLostFor`. */
+const USUAL_DAYS = 30;
 /** A snapshot with less than this share of the entries before it has lost more than half, however they are counted. */
 const WHOLE_CLUSTER = 0.4;
 /** The storage entries of one secret: its metadata, and one version. */
@@ -39,6 +41,11 @@ export class KeptLosses {
   /** Whether the loss of a secret may go without an alarm. */
   covers(secret: string): boolean {
     return this.#days !== undefined && this.#missed.get(secret)?.isWhole !== true;
+  }
+
+  /** Whether the period for which a backup stays is over by `now`. Both times are in milliseconds since the epoch. */
+  isPeriodOver(start: number, now: number): boolean {
+    return now + SLACK_MS >= start + Math.min(this.#days ?? USUAL_DAYS, USUAL_DAYS) * DAY;
   }
 
   /** Whether retention may delete the last copy of a lost secret by `now`, in milliseconds since the epoch. */

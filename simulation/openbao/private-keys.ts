@@ -31,9 +31,9 @@ function keyNames(entries: Entries, type: KeyEngineType): string[] {
   return prefix === undefined ? [] : below(entries, prefix + LAYOUTS[type].folders[0]).map(([name]) => name);
 }
 
-/** The number of private keys in all engines. */
-export function countPrivateKeys(entries: Entries): number {
-  return (Object.keys(LAYOUTS) as KeyEngineType[]).flatMap((type) => keyNames(entries, type)).length;
+/** The names of the private keys in all engines. No name is used twice. */
+export function privateKeysIn(entries: Entries): Set<string> {
+  return new Set((Object.keys(LAYOUTS) as KeyEngineType[]).flatMap((type) => keyNames(entries, type)));
 }
 
 /** Creates a key, and its engine if need be. */

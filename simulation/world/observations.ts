@@ -6,7 +6,7 @@ import type { BucketChange } from '../store/bucket.ts';
 
 /** What a report lists as lost. */
 interface Losses {
-  readonly losses?: readonly { readonly engine?: string; readonly backup?: string }[];
+  readonly losses?: readonly { readonly engine?: string; readonly backup?: string; readonly until?: string }[];
   readonly moreLosses?: number;
 }
 

@@ -81,7 +81,7 @@ export const BACKUP_STEPS = [
   step('pinExecutor', {
     weight: 1,
     // An index into the releases, or -1 for none.
-    parameters: { release: oneOf(0, 1, 2, 3, 4, -1) },
+    parameters: { release: oneOf(0, 1, 2, 3, 4, 5, -1) },
     run({ site, world }, { release: index }) {
       const release = world.releases[index];
       if (release === site.settings.release) return undefined;

@@ -61,13 +61,16 @@ export const NAMESPACE_STEPS = [
   step('addEmptyNamespace', {
     isOrdinary: true,
     weight: 1,
-    run: (scene) => (changeStorage(scene, addNamespace) ? 'A person creates a namespace.' : undefined),
+    run: (scene) =>
+      changeStorage(scene, (context) => addNamespace(context)) ? 'A person creates a namespace.' : undefined,
   }),
   step('removeEmptyNamespaces', {
     isOrdinary: true,
     isReaction: true,
     weight: 1,
     run: (scene) =>
-      changeStorage(scene, removeNamespaces) ? 'A person deletes the namespaces that nobody has used.' : undefined,
+      changeStorage(scene, (context) => removeNamespaces(context))
+        ? 'A person deletes the namespaces that nobody has used.'
+        : undefined,
   }),
 ];

@@ -1,4 +1,5 @@
 import type { Scene } from '../../model/scene.ts';
+import { OLDEST } from '../../people/restores.ts';
 import { servingLeader, writeSecrets } from '../../people/secrets.ts';
 import { KubernetesSite } from '../../world/kubernetes-site.ts';
 import { CLUSTER, type Site } from '../../world/site.ts';
@@ -13,15 +14,16 @@ export const PARTIAL_RESTORE_STEPS = [
     weight: 4,
     parameters: {
       isNamed: oneOf(true, false),
+      row: oneOf(undefined, undefined, 1, 2, OLDEST),
       writes: oneOf(0, 3, 4, 99),
       diesAfter: oneOf(0, 0, 0, 0, 0, 4, 6, 7, 8),
     },
-    async run(scene, { isNamed, writes, diesAfter }) {
+    async run(scene, { isNamed, row, writes, diesAfter }) {
       const { world, site, model } = scene;
       // Other steps lose an engine too rarely.
       const cause = model.lost.size === 0 ? disableEngines(scene, ['apps']) : undefined;
       const [lost = ''] = model.lost;
-      const backup = model.backups().findLast(({ snapshot }) => snapshot.secrets.has(lost))?.key;
+      const backup = backupWith(scene, lost, row);
       if (backup === undefined || servingLeader(scene) === undefined) return cause;
       const flag = isNamed ? `--only=${lost.replace(/\/.*/, '/')}` : '--only-missing';
       const stopWriter = startWriter(scene, writes);
@@ -40,6 +42,12 @@ export const PARTIAL_RESTORE_STEPS = [
     },
   }),
 ];
+
+/** The key of a backup by its row among those with a secret, counted from the newest. */
+function backupWith({ model }: Scene, secret: string, row = 0): string | undefined {
+  const having = model.backups().filter(({ snapshot }) => snapshot.secrets.has(secret));
+  return having.at(-1 - (row % having.length))?.key;
+}
 
 /**
  * Writes right after each of the next snapshots, which is the worst moment that a restore must notice.
