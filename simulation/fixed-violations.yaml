@@ -2435,3 +2435,36 @@
       - { do: repairStore }
       - { do: rotateKey, mislaysFile: false }
       - { do: chooseFirstData }
+
+- id: last-before-loss/named
+  says: A partial restore releases the backup that the alarm has named at once.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 3 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: restoreOnly, isNamed: true, writes: 0, diesAfter: 0 }
+      - { do: backUp }
+
+- id: green-backup/lost-engine
+  says: A partial restore from an older backup ends the alarm, although the newest secret is still lost.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: write, engine: apps, count: 12 }
+      - { do: backUp }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: disableEngine, engine: apps }
+      - { do: backUp }
+      - { do: restoreOnly, isNamed: true, row: 1, writes: 0, diesAfter: 0 }
+      - { do: backUp }

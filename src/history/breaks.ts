@@ -1,5 +1,5 @@
 /**
- * Finds all open breaks of a cluster. identity-breaks.ts and content-breaks.ts find those that the backups show. This
+ * Finds all breaks of a cluster. identity-breaks.ts and content-breaks.ts find those that the backups show. This
  * file adds those that only a mark still shows, because the backups that showed them were deleted.
  */
 import { posix } from 'node:path';
@@ -8,35 +8,19 @@ import { parseObjectKey } from '../archive/keys.ts';
 import { folderOf } from '../base/paths.ts';
 import { isAccepted } from './acceptance.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
-import {
-  breakWithEvidence,
-  type ContentLoss,
-  findLosses,
-  hasReturned,
-  isBack,
-  isFalseAlarm,
-  isUndone,
-} from './content-breaks.ts';
+import { breakWithEvidence, type ContentLoss, findLosses, isFalseAlarm } from './content-breaks.ts';
 import { describeLackedEngine } from './describe-engines.ts';
 import { wasTest } from './earlier-releases.ts';
+import { endOfMarked, endOfShown } from './endings.ts';
 import { type Break, type BreakMark, byScope, type History, type StoredBreak } from './history.ts';
 import { describeLackedData, findIdentityBreaks } from './identity-breaks.ts';
-import {
-  type BackupInLineage,
-  type CallerContext,
-  findLineage,
-  keyJustAfter,
-  type Lineage,
-  type OtherRestore,
-  restoresBefore,
-  sinceTakeOver,
-} from './lineage.ts';
+import { type BackupInLineage, type CallerContext, findLineage, type Lineage, type OtherRestore } from './lineage.ts';
 import { acceptanceContext } from './order.ts';
 import { continues } from './raft-log.ts';
 
 /**
- * Returns the breaks that are open at the backup `newest`. Breaks of the whole cluster come first, and then the losses
- * by size, largest first.
+ * Returns the breaks up to the backup `newest` that no person has accepted, including those that a restore has ended.
+ * Breaks of the whole cluster come first, and then the losses by size, largest first.
  */
 export function findBreaks(history: History, newest: ListedBackup, context: CallerContext): Break[] {
   const lineage = findLineage(history, newest, context);
@@ -44,11 +28,9 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
   const compared = comparableBackups(history, lineage, newest);
   const losses = findLosses(compared);
   const stored = history.marks.flatMap((mark) => storedBreaks(mark, { history, lineage, compared, losses, newest }));
-  const open = losses.filter((loss) => !isUndone(loss, compared)).sort((a, b) => b.size - a.size);
-  const shown = dropEndedTotalLosses(
-    open.map((loss) => breakWithEvidence(loss, compared)),
-    losses.map((loss) => loss.found),
-  );
+  const shown = losses
+    .toSorted((a, b) => b.size - a.size)
+    .map((loss) => ({ ...breakWithEvidence(loss, compared), endedAt: endOfShown(loss, compared) }));
   const found = [...identity, ...shown];
   return [...found, ...stored.filter((each) => !found.some((other) => covers(other, each)))].sort(byScope);
 }
@@ -57,17 +39,11 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
  * Whether a break that the backups show makes a break from a mark redundant. The engine is compared too, because one
  * backup can be the last good one for several engines.
  */
-function covers({ withData, engine, firstBad, isOfOldVersions }: Break, stored: Break): boolean {
+function covers({ withData, engine, firstBad, isOfOldVersions, endedAt }: Break, stored: Break): boolean {
+  if (endedAt !== undefined) return false;
   // An engine that was emptied and filled again seems to lack only versions, once its empty backups are deleted.
   if (isOfOldVersions === true && stored.isOfOldVersions !== true && stored.firstBad !== firstBad) return false;
   return withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id);
-}
-
-/** Drops a loss of the total number of entries once every engine that was lost together with it is back. */
-function dropEndedTotalLosses(open: readonly Break[], all: readonly Break[]): Break[] {
-  const hasEngine = (breaks: readonly Break[], { firstBad }: Break): boolean =>
-    breaks.some((each) => each.firstBad === firstBad && each.engine !== undefined);
-  return open.filter((each) => each.kind !== 'EntriesLost' || hasEngine(open, each) || !hasEngine(all, each));
 }
 
 /**
@@ -118,22 +94,18 @@ interface Findings {
 }
 
 /**
- * Returns the breaks in a mark that are still open. A mark without content, as earlier releases write it, counts as a
- * loss of unknown data, unless the backups show which loss it meant.
+ * Returns the breaks in a mark that no person has accepted. A mark without content, as earlier releases write it,
+ * counts as a loss of unknown data, unless the backups show which loss it meant.
  */
 function storedBreaks({ key, breaks, isOrphan }: BreakMark, findings: Findings): Break[] {
   const { history, losses, newest } = findings;
   if (key === newest.key || (breaks === undefined && losses.some((loss) => loss.found.withData.includes(key))))
     return [];
   const good = history.backups.find((backup) => backup.key === key);
-  const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }]).map((stored) =>
-    breakFromMark(key, good, stored, newest),
-  );
-  const open = dropEndedTotalLosses(
-    all.filter((each) => (good ? isOpen(each, findings) : isOpenWithoutManifest(each, findings))),
-    all,
-  );
-  return isOrphan === true && good === undefined ? open.map(withoutBackup) : open;
+  const all = (breaks ?? [{ kind: 'EntriesLost', keepsAll: false }])
+    .map((stored) => breakFromMark(key, good, stored, newest))
+    .flatMap((each) => (good ? withEnd(each, findings) : withEndWithoutManifest(each, findings)));
+  return isOrphan === true && good === undefined ? all.map(withoutBackup) : all;
 }
 
 /** Turns a break into one whose last good backup has vanished from the store. */
@@ -170,34 +142,36 @@ function breakFromMark(
   };
 }
 
-/** Whether a break from a mark is still open, if the manifest of its last good backup is available. */
-function isOpen(stored: Break, { lineage, compared }: Findings): boolean {
-  const isGood = ({ backup }: BackupInLineage): boolean => backup.key === stored.lastGood;
-  if (stored.kind !== 'EntriesLost') return sinceTakeOver(lineage.compared).slice(0, -1).some(isGood);
-  const at = compared.findIndex(isGood);
-  const good = compared[at]?.backup;
-  if (good === undefined || at === compared.length - 1) return false;
-  if (isFalseAlarm(stored, good, compared.find(({ backup }) => backup.key === stored.firstBad)?.backup)) return false;
-  // The search starts after the first bad backup, because the backups before it still have the engine if the loss was
-  // slow.
-  const before = compared.findLastIndex(({ backup }) => backup.key <= (stored.firstBad ?? ''));
-  return !isBack(stored, good, compared.slice(Math.max(at, before) + 1));
+/**
+ * Adds its end to a break from a mark, if the manifest of its last good backup is available. Returns nothing if that
+ * backup is not compared, as after an acceptance.
+ */
+function withEnd(stored: Break, findings: Findings): Break[] {
+  const compared = stored.kind === 'EntriesLost' ? findings.compared : findings.lineage.compared;
+  const at = compared.findIndex(({ backup }) => backup.key === stored.lastGood);
+  const [good, ...later] = at < 0 ? [] : compared.slice(at);
+  if (good === undefined || later.length === 0) return [];
+  if (stored.kind !== 'EntriesLost')
+    return [{ ...stored, endedAt: later.find(({ takeOver }) => takeOver?.clusterId !== undefined)?.backup.key }];
+  const bad = compared.find(({ backup }) => backup.key === stored.firstBad)?.backup;
+  if (isFalseAlarm(stored, good.backup, bad)) return [{ ...stored, endedAt: stored.firstBad ?? later[0]?.backup.key }];
+  return [{ ...stored, endedAt: endOfMarked(stored, good.backup, afterFirstBad(stored, later)) }];
 }
 
 /**
- * Whether a break from a mark is still open, if its last good backup is archived, damaged or gone. Only the key of that
- * backup is known then.
+ * Like {@link withEnd}, if the last good backup is archived, damaged or gone, so that only its key is known.
  */
-function isOpenWithoutManifest(stored: Break, { lineage, newest }: Findings): boolean {
-  const { lastGood, firstBad = lastGood } = stored;
-  if (newest.key > firstBad && hasReturned(stored, newest)) return false;
-  if (lastGood > newest.key || parseObjectKey(lastGood)?.clusterId !== parseObjectKey(newest.key)?.clusterId)
-    return false;
-  const isRestored = lineage.compared.some(
-    ({ backup, takeOver }) =>
-      backup.key > lastGood && takeOver?.key !== undefined && restoresBefore(takeOver, keyJustAfter(lastGood)),
-  );
-  return !isRestored && !isAccepted(lastGood, acceptanceContext(lineage.backups, lineage.accepted));
+function withEndWithoutManifest(stored: Break, { lineage, newest }: Findings): Break[] {
+  const { lastGood } = stored;
+  const isOwn = lastGood <= newest.key && parseObjectKey(lastGood)?.clusterId === parseObjectKey(newest.key)?.clusterId;
+  if (!isOwn || isAccepted(lastGood, acceptanceContext(lineage.backups, lineage.accepted))) return [];
+  const later = lineage.compared.filter(({ backup }) => backup.key > lastGood);
+  return [{ ...stored, endedAt: endOfMarked(stored, undefined, afterFirstBad(stored, later)) }];
+}
+
+/** Leaves out the backups up to the first bad one, which still have the engine if the loss was slow. */
+function afterFirstBad({ firstBad = '' }: Break, later: readonly BackupInLineage[]): BackupInLineage[] {
+  return later.slice(later.findLastIndex(({ backup }) => backup.key <= firstBad) + 1);
 }
 
 /**

@@ -136,9 +136,19 @@ test.each<[string, Day[]]>([
   ['a restore of the lost data', ['a:9', '', restore('', 0), refilled]],
   ['a restore into scratch servers', [kv(100), { ...restore('', 0), ...SCRATCH }, kv(100)]],
   ['a restore by an earlier release', [kv(100), { kind: 'pre-restore', contents: { entries: 241, mounts: 1 } }, '']],
-  ['a disabled KV engine that is back', [kv(100), '', kv(100)]],
 ])('%s causes no hold', (_what, days) => {
   expect(run(days).held).toBeUndefined();
+});
+
+test('an engine that is back without a record of its restore may be of any backup, so its alarm stays', () => {
+  expect(run([kv(100), '', kv(100)]).held?.lastGood).toBe(dayKey(0));
+});
+
+test('a whole restore ends the alarm, and the backup that it named stays for 30 days from then', () => {
+  const days = ['a:9', ...repeatDay(40, ''), restore('', 0)];
+  expect(run([...days, ...repeatDay(30, refilled)])).toEqual({ kept: [0, 41, 42, 70, 71] });
+  expect(run([...days, ...repeatDay(32, refilled)])).toEqual({ kept: [41, 72, 73] });
+  expect(run([...days, ...repeatDay(4, refilled)], 43).kept).not.toContain(0);
 });
 
 test('a backup that a slow clock dated before the accepted one is still compared', () => {

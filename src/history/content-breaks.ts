@@ -1,6 +1,6 @@
 /**
  * Finds the content breaks: those after which the backups lack a secrets engine, most of its data, or a private key.
- * Only a restore undoes such a loss. A count that grows again does not, because new entries are not the lost ones.
+ * endings.ts decides whether a restore has ended them.
  */
 import { nameOf } from '../archive/backup-names.ts';
 import { MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
@@ -28,7 +28,7 @@ import {
   takeSample,
 } from './engine-changes.ts';
 import { type Break, newestWithData } from './history.ts';
-import { type BackupInLineage, keyJustAfter, type OtherRestore, restoresBefore, type TakeOver } from './lineage.ts';
+import type { BackupInLineage, TakeOver } from './lineage.ts';
 
 /** A count that falls below this share of an earlier count is a loss. */
 const LOST = 0.5;
@@ -236,57 +236,13 @@ export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup
   if (isOfLasting === true) return false;
   if (engine !== undefined && listedEngines(good, 'lasting')?.get(engine.id)?.entries === 0) return true;
   const isComparable = bad !== undefined && commonBasis(good, bad) === 'lasting' && (keepsAll || engine !== undefined);
-  return isComparable && hasDataOf(good, bad, found, LOST);
-}
-
-/**
- * Whether a loss that the backups show was undone later, by a restore of data from before the loss or by the return of
- * a vanished engine. The result must stay true whichever backups are deleted later, so half of the data is enough here.
- * The mark of the loss has to pass the stricter test of {@link isBack}.
- */
-export function isUndone({ found, good, at }: ContentLoss, compared: readonly BackupInLineage[]): boolean {
-  const has = (backup: ListedBackup): boolean => hasDataOf(good, backup, found, LOST);
-  const bringsBack = (restore: TakeOver | undefined): boolean =>
-    restore !== undefined && restoresBefore(restore, found.firstBad ?? '');
-  const hadData = ({ restored }: TakeOver): boolean => restored === undefined || has(restored);
-  return compared.slice(at + 1).some(({ backup, takeOver, restores = [] }) => {
-    if (takeOver !== undefined && bringsBack(takeOver)) return hadData(takeOver);
-    return (hasReturned(found, backup) || covering(found, restores).filter(bringsBack).some(hadData)) && has(backup);
-  });
-}
-
-/**
- * Whether a restore has brought back nearly all data of a break that a mark stores.
- * @param later the compared backups after the first bad one
- */
-export function isBack(found: Break, good: ListedBackup, later: readonly BackupInLineage[]): boolean {
-  const has = (backup: ListedBackup | undefined): boolean =>
-    backup !== undefined && hasDataOf(good, backup, found, REGAINED);
-  const bringsBack = (restore: TakeOver): boolean =>
-    restoresBefore(restore, found.firstBad ?? keyJustAfter(found.lastGood));
-  return later.some(({ backup, takeOver, restores = [] }) => {
-    if (takeOver !== undefined && bringsBack(takeOver)) return has(takeOver.restored ?? backup);
-    const isRestored = covering(found, restores).some(
-      (restore) => restore.isIntoOwnServers && bringsBack(restore) && has(restore.restored ?? backup),
-    );
-    return (isRestored || hasReturned(found, backup)) && has(backup);
-  });
-}
-
-/** Returns the restores that can have brought back the data of a break: whole ones, and those of its engine. */
-function covering({ engine }: Break, restores: readonly OtherRestore[]): OtherRestore[] {
-  return restores.filter(({ engines }) => engines === undefined || engines.some((id) => id === engine?.id));
-}
-
-/** Whether a backup has the engine that had vanished in a break. Only a restore brings an engine's UUID back. */
-export function hasReturned({ engine }: Break, backup: ListedBackup): boolean {
-  return engine?.hasVanished === true && listedEngines(backup)?.has(engine.id) === true;
+  return isComparable && hasDataOf(good, bad, found);
 }
 
 /**
  * Whether a backup has at least a share of the data of the good backup: of the break's engine, or else of all entries.
  */
-function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share: number): boolean {
+export function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share = LOST): boolean {
   if (engine === undefined || listedEngines(good)?.has(engine.id) !== true) return hasTotalOf(good, backup, share);
   const pair = { id: engine.id, older: good, newer: backup };
   return !MEASURES.some((measure) => fallsBelow(changeOfEngine(pair, measure), share, measure));
@@ -302,7 +258,7 @@ export function breakWithEvidence(loss: ContentLoss, compared: readonly BackupIn
   const id = found.engine?.id;
   if (id === undefined || measure === undefined) return { ...found, evidence: found.firstBad };
   const since = compared.slice(at).map(({ backup }) => backup);
-  const end = since.findIndex((backup, position) => position > 0 && hasDataOf(good, backup, found, LOST));
+  const end = since.findIndex((backup, position) => position > 0 && hasDataOf(good, backup, found));
   const pair = { id, older: good, newer: since.at(end < 0 ? -1 : end - 1) ?? good };
   // A manifest of 0.1.0 lists no engines, and so shows nothing about this one.
   const message = listedEngines(pair.newer) && engineLossMessage(pair, measure, newestWithData(found));

@@ -41,7 +41,12 @@ export interface Break {
   readonly evidence?: string | undefined;
   /** The secrets engine that has lost data. `hasVanished` is true if only a restore can bring that engine back. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
-  /** Set if the loss raises no alarm: the key of the backup at which the period starts, and the period's end. */
+  /**
+   * Set if the break is not reported, because a restore has ended it: the key of the backup that shows this. The break
+   * still keeps its backups for a period from there.
+   */
+  readonly endedAt?: string | undefined;
+  /** Set if the break raises no alarm: the key of the backup at which the period starts, and the period's end. */
   readonly kept?: { readonly since: string; readonly until: Date };
   /**
    * Set if the lasting counts (see counts.ts) show the loss. Earlier releases compare all entries, including those that
@@ -119,7 +124,7 @@ export interface Restore {
   readonly beside?: string | undefined;
 }
 
-/** A restore of some secrets engines. It discards the data of no backup, and can only end the breaks of those. */
+/** A restore of a part of the data. It is never taken for a whole one, and so casts no doubt on `latest`. */
 export interface PartialRestore extends Pick<
   Restore,
   'record' | 'restored' | 'sha256' | 'time' | 'received' | 'copied'

@@ -25,7 +25,8 @@ function backup(day: number, text: string): BackupManifest {
 
 /** The first break of the whole cluster. */
 function findClusterLoss(backups: readonly MarkedBackup[], accepted?: string) {
-  const [found] = findBreaks(historyWithMarks(backups), backups.at(-1) as MarkedBackup, { accepted });
+  const all = findBreaks(historyWithMarks(backups), backups.at(-1) as MarkedBackup, { accepted });
+  const found = all.find(({ endedAt }) => endedAt === undefined);
   return found && { ...found, reason: found.kind };
 }
 

@@ -85,6 +85,24 @@ test('an offer to accept another break lists the kept losses, which it ends too'
   expect(held).toMatchObject({ reason: 'LogWentBack', losses: [{}, { engine: 'branch' }] });
 });
 
+test('a loss that a backup shows with a clock a year behind is kept for the whole time', () => {
+  const on = (key: string, day: number, engines: string, dated = day) => {
+    const time = new Date(dated * DAY_MS);
+    const backup = aManifest({
+      key,
+      raft: { index: day, term: 1 },
+      started: time,
+      finished: time,
+      ...keeping(engines),
+    });
+    return { ...backup, stored: new Date(day * DAY_MS) };
+  };
+  const all = [on('ns/bao/035', 400, ONE, 35), on('ns/bao/390', 390, BOTH), on('ns/bao/401', 401, ONE)];
+  expect(evaluateLatest({ ...EMPTY_PAST, backups: all }, { now: new Date(402 * DAY_MS) }).breaks).toMatchObject([
+    { kept: { until: new Date(405 * DAY_MS) } },
+  ]);
+});
+
 const backups = lostFor(4).map((day, at) => {
   const time = new Date(at * DAY_MS);
   return aManifest({

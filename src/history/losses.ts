@@ -86,8 +86,8 @@ function nameBackups(
   return { backup: nameOf(last, offered.newest.key), ...(older.length > 0 && { older }) };
 }
 
-/** Returns, by key, until when the losses without an alarm keep a backup. Several losses can keep the same one. */
-function endsOfKeeping(breaks: readonly Break[]): Map<string, Date> {
+/** Returns, by key, until when the breaks without an alarm keep a backup. Several losses can keep the same one. */
+export function endsOfKeeping(breaks: readonly Break[]): Map<string, Date> {
   const ends = breaks.flatMap(({ withData, kept }) => (kept ? withData.map((key) => [key, kept.until] as const) : []));
   return new Map(ends.sort(([, a], [, b]) => a.getTime() - b.getTime()));
 }

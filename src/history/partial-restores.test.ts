@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { PartialRestore } from './history.ts';
-import { DAY_MS, dayKey, from, run } from './testing/days.ts';
+import { contentsWith, type Day, DAY_MS, dayKey, from, repeatDay, run } from './testing/days.ts';
 
 /** The engines are lost on day 1, and have entries again from day 3 on. */
 function heldAfter(changes: Partial<PartialRestore>, engines = 'a:90', later = engines) {
@@ -29,4 +29,46 @@ test.each<[string, Partial<PartialRestore>]>([
 
 test('one that was planned, and never applied, ends no break', () => {
   expect(heldAfter({}, 'a:90', '')).toEqual(['a']);
+});
+
+/** Restores engine `a` from the backup of a day, in the night before the backups of `after`. */
+function restored(day: number, before: Day[], after: Day[], more: Partial<PartialRestore> = {}) {
+  const time = new Date((before.length - 0.5) * DAY_MS);
+  const restore = { record: '', restored: dayKey(day), time, received: time, servers: ['here'], engines: ['a'] };
+  const days = [...before, ...after].map((each) => (typeof each === 'string' ? from('here', each) : each));
+  return run(days, undefined, { addresses: ['here'], partialRestores: [{ ...restore, ...more }] });
+}
+
+const [WHOLE, LOST] = ['a:20 b:90', 'b:90'];
+
+test('the backup that the alarm has named stays for 30 days after the restore, and no loss is listed', () => {
+  const before = [WHOLE, ...repeatDay(40, LOST)];
+  expect(restored(0, before, repeatDay(30, WHOLE))).toEqual({ kept: [0, 40, 41, 69, 70] });
+  expect(restored(0, before, repeatDay(32, WHOLE))).toEqual({ kept: [71, 72] });
+});
+
+test('with keepLostFor, that period starts again at the restore', () => {
+  const keeping = (engines: string) => ({ contents: contentsWith(engines), keepLostSeconds: 5 * 86_400 });
+  const before = [keeping(WHOLE), ...repeatDay(4, keeping(LOST))];
+  const after = (days: number) => restored(0, before, repeatDay(days, keeping(WHOLE)));
+  expect([after(5).kept[0], after(5).keptLosses, after(6).kept[0]]).toEqual([0, undefined, 5]);
+});
+
+test('a restore from an older backup with the same counts leaves the alarm, and the newer backup', () => {
+  const { kept, held } = restored(0, [WHOLE, WHOLE, LOST], repeatDay(40, WHOLE));
+  expect([kept[0], held?.lastGood]).toEqual([1, dayKey(1)]);
+});
+
+test('the return of a small engine does not end the alarm for most other data', () => {
+  const withRoles = (engines: string, roles: number): Day => {
+    const contents = contentsWith(engines);
+    return { contents: { ...contents, entries: contents.entries + roles } };
+  };
+  const before = [withRoles('a:3', 60), withRoles('', 0)];
+  const { kept, held } = restored(0, before, repeatDay(3, withRoles('a:3', 0)));
+  expect([kept[0], held?.losses[0]?.what]).toEqual([0, '63 of all 99 entries']);
+  const rolesAreBack = restored(0, [withRoles('a:3', 60), withRoles('a:3', 0)], [withRoles('a:3', 60)], {
+    engines: [],
+  });
+  expect(rolesAreBack.held).toBeUndefined();
 });

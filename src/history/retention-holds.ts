@@ -37,7 +37,7 @@ export interface Hold {
 }
 
 /**
- * Returns the open breaks that hold retention.
+ * Returns the breaks that keep backups, now or for a period.
  * @param doubtful the keys of backups whose manifest may be wrong. The search runs with and without them, because such
  *   a manifest must neither hide a break nor be needed to see one.
  */
@@ -57,7 +57,9 @@ export function holdingBreaks(
     .flatMap((variant) => findBreaks(variant, newest, context))
     .filter(({ isOfPredecessor }) => isOfPredecessor !== true)
     .map((each) => withSoundBackup(each, trusted.backups, newest, doubtful));
-  return [...new Map(breaks.map((each) => [each.message + each.lacks, each])).values()].sort(byScope);
+  return [...new Map(breaks.map((each) => [[each.message, each.lacks, each.endedAt].join(), each])).values()].sort(
+    byScope,
+  );
 }
 
 /**
@@ -157,7 +159,7 @@ export function rulesOfRestores(
   good: ListedBackup | undefined,
   among: readonly { readonly key: string }[],
 ): KeepRule[] {
-  const open = openRestores(history, good);
+  const open = openRestores({ restores: [...history.restores, ...(history.partialRestores ?? [])] }, good);
   const keys = new Set(open.map((restore) => restoredKey(among, restore)));
   return [
     ['Restored', (key) => keys.has(key)],

@@ -30,6 +30,7 @@ const KEEP_REASONS = {
   Held: 'retention is held',
   Verified: 'it was verified in this run',
   LostData: 'it has data that newer backups lack',
+  BeforeLoss: 'it is from just before a loss, and stays until',
   ShowsLoss: 'it shows when data was lost or accepted',
   OtherServer:
     'it is the last one from a server that is not among the given addresses, which may be a clone of this cluster',
@@ -46,8 +47,11 @@ const KEEP_REASONS = {
 /** A reason to keep a backup. */
 export type KeepReason = keyof typeof KEEP_REASONS;
 
-/** A reason to keep backups, with a function that says whether it applies to the backup with a given key. */
-export type KeepRule = readonly [KeepReason, (key: string) => boolean];
+/**
+ * A reason to keep backups, with a function that says whether it applies to the backup with a given key. In place of
+ * true, the function may return the words that follow the reason's text.
+ */
+export type KeepRule = readonly [KeepReason, (key: string) => boolean | string];
 
 /** For each length of period, the reason that keeps the first backup of such a period. */
 export const PERIOD_REASONS = {
@@ -117,6 +121,7 @@ const PLAIN_REASONS: Readonly<Record<KeepReason, string>> = {
   Held: 'retention is held',
   Verified: 'newest',
   LostData: 'needed to get data back',
+  BeforeLoss: 'from before a loss',
   ShowsLoss: 'shows when data was lost',
   OtherServer: 'last of another server',
   OtherMembers: 'of other servers',

@@ -9,13 +9,14 @@ import type { LossList } from '../api/losses.ts';
 import { manifestKey } from '../archive/keys.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { byKey } from '../base/paths.ts';
+import { formatTime } from '../base/units.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { backupsOfStrangers, MAX_OTHER_SERVERS } from './clones.ts';
 import type { Break, History, Past } from './history.ts';
 import { findPredecessors } from './identity-breaks.ts';
-import { backupsDatingLosses, isOpenAt, keepLosses, keepLostForAt } from './kept-losses.ts';
+import { backupsDatingLosses, isOpenAt, keepLosses, keepLostForAt, keepsBackupsAt } from './kept-losses.ts';
 import { findLineage, type Lineage } from './lineage.ts';
-import { listKeptLosses, listLosses } from './losses.ts';
+import { endsOfKeeping, listKeptLosses, listLosses } from './losses.ts';
 import { inOrder, type StoredTimes } from './order.ts';
 import {
   assessLeftovers,
@@ -122,6 +123,8 @@ export interface RetentionPlan {
   readonly holdsAll?: boolean;
   /** The keys of the backups that have data which newer backups lack. */
   readonly withLostData?: readonly string[];
+  /** The keys of the backups that stay for a period, although a restore has ended their breaks. */
+  readonly beforeEndedLosses?: readonly string[];
   /** The pins that name no backup. Nothing is deleted then, because any backup may be the one that was meant. */
   readonly missingPins?: readonly string[];
   /** Set if `maxAge` was probably meant as months. Nothing is deleted then. */
@@ -175,7 +178,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
  * @param missing the keys of missing snapshots that the rules would keep
  */
 function reportFindings(
-  { newest, lineage, breaks, ofStrangers }: RunEvaluation,
+  { newest, lineage, breaks, ended, ofStrangers }: RunEvaluation,
   missing: readonly string[],
   assessed: readonly AssessedBackup[],
 ): Omit<RetentionPlan, 'keep' | 'delete'> {
@@ -195,6 +198,7 @@ function reportFindings(
       breaks,
       withLostData: [...new Set(breaks.flatMap(({ withData }) => withData))],
     }),
+    ...(ended.length > 0 && { beforeEndedLosses: [...endsOfKeeping(ended).keys()] }),
   };
 }
 
@@ -219,6 +223,7 @@ function evaluateRun(stored: StoredBackups, verified: BackupManifest, policy: Li
     older: ordered.slice(0, ordered.indexOf(newest) + 1),
     good: ordered.findLast((backup) => canBeLatest(backup) && !doubtful.has(backup.key)),
     breaks: breaks.filter((each) => isOpenAt(each, now)),
+    ended: breaks.filter((each) => each.endedAt !== undefined && keepsBackupsAt(each, now)),
     datingLosses: backupsDatingLosses(breaks, now),
     ofStrangers: new Set(strangers.map(({ key }) => key)),
   };
@@ -293,6 +298,8 @@ interface RunEvaluation {
   /** The last eligible backup of that origin that is not damaged and has not failed a check. */
   readonly good: ListedBackup | undefined;
   readonly breaks: readonly Break[];
+  /** The breaks that have ended, and whose period has not. */
+  readonly ended: readonly Break[];
   /** See {@link backupsDatingLosses}. */
   readonly datingLosses: ReadonlySet<string>;
   /** The keys of backups that are kept because the verified backup may come from a clone of their servers. */
@@ -306,18 +313,20 @@ function addSafeguards(
   stored: StoredBackups,
   policy: Limits,
 ): AssessedBackup[] {
-  const { history, newest, lineage, older, good, breaks, datingLosses, ofStrangers } = evaluation;
+  const { history, newest, lineage, older, good, breaks, ended, datingLosses, ofStrangers } = evaluation;
   const run = { ...stored, accepted: lineage.accepted };
   const [ofOtherServers, hasNewServers] = [
     lastOfOtherServers(older, newest, run),
     isFirstOfNewServers(older, newest, run),
   ];
   const [unwanted, withData] = [keysWithoutReason(assessed), new Set(breaks.flatMap((each) => each.withData))];
+  const ends = new Map([...endsOfKeeping(ended)].map(([key, until]) => [key, ` ${formatTime(until)}`]));
   const guarded = addReasons(assessed, [
     ['Held', () => breaks[0]?.keepsAll === true],
     ['Verified', (key) => key === newest.key],
     ['LostData', (key) => withData.has(key)],
-    ['ShowsLoss', (key) => datingLosses.has(key) || breaks.some(({ evidence }) => evidence === key)],
+    ['BeforeLoss', (key) => ends.get(key) ?? false],
+    ['ShowsLoss', (key) => datingLosses.has(key) || [...breaks, ...ended].some(({ evidence }) => evidence === key)],
     // The manifest of a vanished backup stays, because deleting it would also delete the mark of the break.
     ['ShowsLoss', (key) => breaks.some(({ isGone, lastGood }) => isGone === true && manifestKey(lastGood) === key)],
     ['OtherServer', (key) => ofOtherServers.has(key)],
@@ -336,8 +345,9 @@ function keysWithoutReason(assessed: readonly AssessedBackup[]): Set<string> {
 
 function addReasons(assessed: readonly AssessedBackup[], rules: readonly KeepRule[]): AssessedBackup[] {
   return assessed.map((assessment) => {
-    const more = rules.filter(([, applies]) => applies(assessment.key)).map(([reason]) => reason);
-    return { ...assessment, reasons: [...assessment.reasons, ...more] };
+    const more = rules.map(([reason, applies]) => [reason, applies(assessment.key)] as const).filter(([, is]) => is);
+    const details = { ...assessment.details, ...Object.fromEntries(more.filter(([, words]) => words !== true)) };
+    return { ...assessment, reasons: [...assessment.reasons, ...more.map(([reason]) => reason)], details };
   });
 }
 

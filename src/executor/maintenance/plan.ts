@@ -38,7 +38,7 @@ export interface CheckedPlan {
   readonly catalogue: Catalogue;
   /** New counts of backups of earlier releases, by key. */
   readonly recounted: ReadonlyMap<string, Recount>;
-  /** Keys of the marked backups whose loss was accepted or restored. */
+  /** Keys of the marked backups whose loss was accepted, or whose period is over. */
   readonly released: readonly string[];
   /** The backup that the settings accept, if the store does not know that yet. */
   readonly accepted: Acceptance | undefined;
@@ -138,12 +138,13 @@ function planOnce(
 }
 
 /**
- * Returns the keys of the marked backups whose breaks have ended. Only a run that made a backup has seen the whole
+ * Returns the keys of the marked backups that no break keeps any more. Only a run that made a backup has seen the whole
  * history, and only that of its own origin.
  */
 function releasedBy(plan: RetentionPlan, { catalogue, made }: Planning): string[] {
   if (made === undefined) return [];
-  const marked = new Set(catalogue.marks.map(({ key }) => key)).difference(new Set(plan.withLostData));
+  const kept = new Set([plan.withLostData, plan.beforeEndedLosses].flat());
+  const marked = new Set(catalogue.marks.map(({ key }) => key)).difference(kept);
   // A run that has overtaken this one may have marked its backup.
   const isOlder = ({ origin, started }: BackupManifest): boolean => origin === made.origin && started < made.started;
   const open = new Set(plan.breaks?.map(({ lastGood }) => lastGood));

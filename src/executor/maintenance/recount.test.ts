@@ -93,16 +93,19 @@ describe.each([
 test.each([
   ['AppRole secret IDs', { keepsAll: true }],
   ['one-time passwords', { engine: { id: 'ssh', hasVanished: false } }],
-] as const)('the mark that an earlier executor has left for %s is removed', async (name, found) => {
-  const store = emptyStore();
-  const good = await add(store, 2, SHORT_LIVED[name], 'old');
-  mark(store, good, await add(store, 1, [], 'old'), found);
-  expect(await alarms(store, await add(store, 0, [], 'new'))).toEqual(NONE);
-  expect([`${good.key}.keep`, `${good.key}.counts`].map((key) => store.bucket.get(key))).toEqual([
-    undefined,
-    undefined,
-  ]);
-});
+] as const)(
+  'the mark that an earlier executor has left for %s raises no alarm, and goes after 30 days',
+  async (name, found) => {
+    const store = emptyStore();
+    const good = await add(store, 32, SHORT_LIVED[name], 'old');
+    mark(store, good, await add(store, 31, [], 'old'), found);
+    expect(await alarms(store, await add(store, 0, [], 'new'))).toEqual(NONE);
+    expect([`${good.key}.keep`, `${good.key}.counts`].map((key) => store.bucket.get(key))).toEqual([
+      undefined,
+      undefined,
+    ]);
+  },
+);
 
 test('a transit engine that has only its settings left has lost its key', async () => {
   const store = emptyStore();

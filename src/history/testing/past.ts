@@ -41,14 +41,10 @@ export function planWithMarks(given: GivenBackups, policy: RetentionPolicy, now:
 
 /** Returns the marks that a store has after a plan was carried out. A mark that exists already is not written again. */
 export function marksAfter(
-  { breaks = [], withLostData = [] }: RetentionPlan,
+  { breaks = [], withLostData = [], beforeEndedLosses = [] }: RetentionPlan,
   before: readonly BreakMark[],
 ): BreakMark[] {
-  return withLostData.map(
-    (key) =>
-      before.find((mark) => mark.key === key) ?? {
-        key,
-        breaks: breaks.filter(({ withData }) => withData.includes(key)),
-      },
-  );
+  const kept = before.filter(({ key }) => withLostData.includes(key) || beforeEndedLosses.includes(key));
+  const added = withLostData.filter((key) => !kept.some((mark) => mark.key === key));
+  return [...kept, ...added.map((key) => ({ key, breaks: breaks.filter(({ withData }) => withData.includes(key)) }))];
 }

@@ -1,6 +1,6 @@
 /**
- * Tells the store which engines a partial restore brings back, so that their breaks end. Backups alone cannot show it:
- * an engine that has returned looks like one that was emptied and filled again.
+ * Tells the store of a partial restore: from which backup, and which engines it brings back. Backups alone cannot show
+ * that, and an alarm ends only after a restore from the backup that it names.
  */
 import { randomBytes } from 'node:crypto';
 import { shortEngineId } from '../../../archive/engine-list.ts';
@@ -24,7 +24,7 @@ export async function recordPartial(
   stage: 'planned' | 'confirmed',
 ): Promise<void> {
   const engines = prepared.engines.filter(({ isGone }) => isGone || stage === 'confirmed');
-  if (destination === undefined || engines.length === 0) return;
+  if (destination === undefined || (engines.length === 0 && stage === 'planned')) return;
   const record: PartialRecord = {
     restored: backup.key,
     sha256: prepared.backup.survey.archive.sha256,

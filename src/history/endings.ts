@@ -1,0 +1,59 @@
+/**
+ * Decides whether a restore has ended a content break. A count that grows again ends none, because new entries are not
+ * the lost ones. An end only stops the report: the backups of the break stay for their period.
+ */
+import type { ListedBackup } from './backup.ts';
+import { type ContentLoss, hasDataOf } from './content-breaks.ts';
+import { listedEngines, REGAINED } from './counts.ts';
+import { hasVanished } from './engine-changes.ts';
+import type { Break } from './history.ts';
+import { type BackupInLineage, keyJustAfter, type OtherRestore, restoresBefore, type TakeOver } from './lineage.ts';
+
+/**
+ * Returns the key of the backup that shows the end of a break which has been reported, and so has a mark. A partial
+ * restore has to be of the marked backup, since an older one may have the same counts and older data. A whole restore
+ * is a person's choice of a backup, so any that has nearly all of the data will do.
+ * @param good the marked backup, if its manifest can be read
+ * @param later the compared backups after the first bad one
+ */
+export function endOfMarked(
+  found: Break,
+  good: ListedBackup | undefined,
+  later: readonly BackupInLineage[],
+): string | undefined {
+  const { lastGood, firstBad = keyJustAfter(lastGood), engine } = found;
+  const has = (backup: ListedBackup, share?: number): boolean =>
+    good ? hasDataOf(good, backup, found, share) : listedEngines(backup)?.has(engine?.id ?? '') === true;
+  const ends = (restore: OtherRestore, next: ListedBackup): boolean => {
+    if (!restore.isIntoOwnServers || !restoresBefore(restore, firstBad) || !covers(restore, found)) return false;
+    if (restore.engines === undefined) return has(restore.restored ?? next, REGAINED) && has(next, REGAINED);
+    return !restoresBefore(restore, lastGood) && has(next);
+  };
+  return later.find(({ backup, takeOver, restores = [] }) =>
+    takeOver !== undefined && restoresBefore(takeOver, firstBad)
+      ? good === undefined || has(takeOver.restored ?? backup, REGAINED)
+      : restores.some((restore) => ends(restore, backup)),
+  )?.backup.key;
+}
+
+/**
+ * Returns the key of the backup that shows the end of a loss, apart from its mark. Without a mark, the loss was never
+ * reported, or has ended long ago and the backup that it named is deleted. So any restore of earlier data counts here,
+ * also one without a record, which the return of an engine's UUID proves.
+ */
+export function endOfShown({ found, good, at }: ContentLoss, compared: readonly BackupInLineage[]): string | undefined {
+  const has = (backup: ListedBackup | undefined): boolean => backup === undefined || hasDataOf(good, backup, found);
+  const isEarlier = (restore: TakeOver): boolean => restoresBefore(restore, found.firstBad ?? '');
+  const ids = found.engine ? [found.engine.id] : [...(listedEngines(good)?.keys() ?? [])];
+  const vanished = ids.filter((id) => hasVanished({ id, older: good, newer: compared[at]?.backup ?? good }));
+  return compared.slice(at + 1).find(({ backup, takeOver, restores = [] }) => {
+    if (takeOver !== undefined && isEarlier(takeOver)) return has(takeOver.restored);
+    const isRestored = restores.some((each) => isEarlier(each) && covers(each, found) && has(each.restored));
+    return (isRestored || vanished.some((id) => listedEngines(backup)?.has(id))) && has(backup);
+  })?.backup.key;
+}
+
+/** Whether a restore can have brought back the data of a break. A partial one names its engines. */
+function covers({ engines }: OtherRestore, { engine }: Break): boolean {
+  return engine === undefined || engines === undefined || engines.includes(engine.id);
+}
