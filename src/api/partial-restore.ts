@@ -94,6 +94,8 @@ export const partialResultSchema = z.object({
   summary: z.string().optional(),
   preRestoreBackup: z.string().optional(),
   window: writeWindowSchema.optional(),
+  /** The key of the backup that the restore has ended with. */
+  closingBackup: z.string().optional(),
 });
 
 /** How a partial restore has ended. It is small enough for a termination message. */

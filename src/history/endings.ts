@@ -2,7 +2,7 @@
  * Decides whether a restore has ended a content break. A count that grows again ends none, because new entries are not
  * the lost ones. An end only stops the report: the backups of the break stay for their period.
  */
-import type { ListedBackup } from './backup.ts';
+import { canBeLatest, type ListedBackup } from './backup.ts';
 import { type ContentLoss, hasDataOf } from './content-breaks.ts';
 import { listedEngines, REGAINED } from './counts.ts';
 import { hasVanished } from './engine-changes.ts';
@@ -40,17 +40,34 @@ export function endOfMarked(
  * Returns the key of the backup that shows the end of a loss, apart from its mark. Without a mark, the loss was never
  * reported, or has ended long ago and the backup that it named is deleted. So any restore of earlier data counts here,
  * also one without a record, which the return of an engine's UUID proves.
+ *
+ * A loss that only pre-restore backups show counts as ended, until another backup shows it too.
  */
 export function endOfShown({ found, good, at }: ContentLoss, compared: readonly BackupInLineage[]): string | undefined {
+  const [bad, ...later] = compared.slice(at);
+  if (bad === undefined) return undefined;
+  if (wasReset(found, good, bad) || ![bad, ...later].some(({ backup }) => canBeLatest(backup))) return bad.backup.key;
   const has = (backup: ListedBackup | undefined): boolean => backup === undefined || hasDataOf(good, backup, found);
   const isEarlier = (restore: TakeOver): boolean => restoresBefore(restore, found.firstBad ?? '');
   const ids = found.engine ? [found.engine.id] : [...(listedEngines(good)?.keys() ?? [])];
-  const vanished = ids.filter((id) => hasVanished({ id, older: good, newer: compared[at]?.backup ?? good }));
-  return compared.slice(at + 1).find(({ backup, takeOver, restores = [] }) => {
+  const vanished = ids.filter((id) => hasVanished({ id, older: good, newer: bad.backup }));
+  return later.find(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && isEarlier(takeOver)) return has(takeOver.restored);
     const isRestored = restores.some((each) => isEarlier(each) && covers(each, found) && has(each.restored));
     return (isRestored || vanished.some((id) => listedEngines(backup)?.has(id))) && has(backup);
   })?.backup.key;
+}
+
+/**
+ * Whether a loss is what a partial restore has discarded on purpose, when it put a mount back to an earlier state. The
+ * total has no such state to be compared with.
+ */
+function wasReset(found: Break, good: ListedBackup, { backup, restores = [] }: BackupInLineage): boolean {
+  return restores.some(({ engines = [], isIntoOwnServers, restored }) => {
+    if (!isIntoOwnServers) return false;
+    if (found.engine === undefined) return engines.some((id) => listedEngines(good)?.has(id));
+    return engines.includes(found.engine.id) && (restored === undefined || hasDataOf(restored, backup, found));
+  });
 }
 
 /** Whether a restore can have brought back the data of a break. A partial one names its engines. */

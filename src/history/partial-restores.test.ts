@@ -1,6 +1,6 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import type { PartialRestore } from './history.ts';
-import { contentsWith, type Day, DAY_MS, dayKey, from, repeatDay, run } from './testing/days.ts';
+import { attempt, contentsWith, type Day, DAY_MS, dayKey, from, repeatDay, run } from './testing/days.ts';
 
 /** The engines are lost on day 1, and have entries again from day 3 on. */
 function heldAfter(changes: Partial<PartialRestore>, engines = 'a:90', later = engines) {
@@ -32,11 +32,11 @@ test('one that was planned, and never applied, ends no break', () => {
 });
 
 /** Restores engine `a` from the backup of a day, in the night before the backups of `after`. */
-function restored(day: number, before: Day[], after: Day[], more: Partial<PartialRestore> = {}) {
+function restored(day: number, before: Day[], after: Day[], { engines = ['a'], pinned = [] as string[] } = {}) {
   const time = new Date((before.length - 0.5) * DAY_MS);
-  const restore = { record: '', restored: dayKey(day), time, received: time, servers: ['here'], engines: ['a'] };
+  const restore = { record: '', restored: dayKey(day), time, received: time, servers: ['here'], engines };
   const days = [...before, ...after].map((each) => (typeof each === 'string' ? from('here', each) : each));
-  return run(days, undefined, { addresses: ['here'], partialRestores: [{ ...restore, ...more }] });
+  return run(days, undefined, { pinned, addresses: ['here'], partialRestores: [restore] });
 }
 
 const [WHOLE, LOST] = ['a:20 b:90', 'b:90'];
@@ -71,4 +71,25 @@ test('the return of a small engine does not end the alarm for most other data', 
     engines: [],
   });
   expect(rolesAreBack.held).toBeUndefined();
+});
+
+describe('a loss that only the pre-restore backup shows', () => {
+  const before = [WHOLE, WHOLE, attempt(LOST)];
+
+  test('raises no alarm until another backup shows it too', () => {
+    expect(run(before)).toEqual({ kept: [0, 1, 2] });
+    expect(run([...before, LOST]).held?.lastGood).toBe(dayKey(1));
+  });
+
+  test.each([0, 1])('raises none after the restore of backup %i, and its last backup stays for 30 days', (day) => {
+    expect(restored(day, before, repeatDay(30, WHOLE))).toEqual({ kept: [1, 2, 3, 31, 32] });
+    expect(restored(day, before, repeatDay(32, WHOLE))).toEqual({ kept: [2, 33, 34] });
+  });
+});
+
+test('entries that a restore has removed on purpose raise no alarm, unlike those that are lost after it', () => {
+  const before = ['a:10', 'a:200', attempt('a:200')];
+  expect(restored(0, before, ['a:10'])).toMatchObject({ held: undefined, keptLosses: undefined });
+  const kept = { pinned: [dayKey(0)] };
+  expect(restored(0, before, ['a:2'], kept).held?.losses).toMatchObject([{ engine: 'a' }]);
 });

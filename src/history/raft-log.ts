@@ -37,7 +37,7 @@ export function hasMemberAt({ raft: { members = [] } }: Logged, address: string)
 }
 
 /** Whether `next` can be a later backup of the same servers as `previous`. */
-export function continues(previous: BackupManifest, next: BackupManifest): boolean {
+export function continues(previous: BackupManifest, next: Pick<BackupManifest, 'cluster' | 'raft'>): boolean {
   return (
     previous.cluster.id === next.cluster.id && next.raft.index >= previous.raft.index && !isOtherLog(previous, next)
   );

@@ -33,7 +33,7 @@ test.each([
       const { latest, doubts, breaks } = evaluateLatest(historyWithMarks(backups, { restores }), {
         now: new Date(2 * DAY_MS),
       });
-      expect([latest?.key, doubts, breaks.length]).toEqual([dayKey(0), [], 1]);
+      expect([latest?.key, doubts, breaks.length]).toEqual([dayKey(0), [], 0]);
     }
   },
 );

@@ -140,7 +140,7 @@ export function isBeingRestored(operator: RestoreSource, names: ClusterPlace): b
 }
 
 /** What a Job of a restore is for; also the suffix of its name. */
-export type JobPurpose = 'check' | 'audit' | 'isolation' | 'plan' | 'snapshot' | 'restore';
+export type JobPurpose = 'check' | 'audit' | 'isolation' | 'plan' | 'snapshot' | 'restore' | 'closing';
 
 /** Name of one of the Jobs of a restore. */
 export function restoreJobName(restore: Stored<OpenBaoRestore>, purpose: JobPurpose): string {

@@ -13,6 +13,7 @@ import { unread } from './audit.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
 import {
   auditJob,
+  closingBackupJob,
   isolationJob,
   loginOf,
   partialJob,
@@ -44,7 +45,10 @@ const ACTS: Readonly<
   Record<Act, (ctx: RestoreContext, seen: RestoreObservation) => Promise<Partial<RestoreObservation> | undefined>>
 > = {
   run: async (ctx, { due }) => {
-    if (due === 'audit') return startReading(ctx);
+    if (due === 'audit') {
+      const refusal = await tryJob(ctx, auditJob(ctx, ctx.restore.status?.key ?? ''));
+      return refusal === undefined ? undefined : { audit: unread(refusal) };
+    }
     if (due === 'check') await ensureJob(ctx, verifyBackupJob(ctx));
     else if (due === 'plan') await ensureJob(ctx, await sendingJob(ctx));
     else await ensureJob(ctx, due === 'isolation' ? isolationJob(ctx) : await preRestoreJob(ctx));
@@ -96,6 +100,13 @@ const ACTS: Readonly<
     if (hasAccess && ctx.wanted.partial === undefined) await repairLogins(ctx);
     return { hasAccess };
   },
+
+  'back up': async (ctx) => {
+    const { backup } = ctx.spec;
+    if (backup === undefined) return { closingRefusal: 'spec.backup was removed from the OpenBaoCluster' };
+    const refusal = await tryJob(ctx, closingBackupJob(ctx, backup));
+    return refusal === undefined ? undefined : { closingRefusal: refusal };
+  },
 };
 
 /** The Job that runs the command `restore`, with a token to log in. */
@@ -106,14 +117,14 @@ async function sendingJob(ctx: RestoreContext): Promise<KubeManifest<Job>> {
   return restoreJob(ctx, restore.status?.key ?? '', loginOf(ctx), await lacksSignatureKey(ctx));
 }
 
-/** Creates the Job that reads the audit devices. A quota or a policy that refuses it does not stop the restore. */
-async function startReading(ctx: RestoreContext): Promise<Partial<RestoreObservation> | undefined> {
+/** Creates a Job that a restore can do without. Returns the message of a quota or a policy that refuses it. */
+async function tryJob(ctx: RestoreContext, job: KubeManifest<Job>): Promise<string | undefined> {
   try {
-    await ensureJob(ctx, auditJob(ctx, ctx.restore.status?.key ?? ''));
+    await ensureJob(ctx, job);
     return undefined;
   } catch (error) {
     if (!isRefusal(error, 'Forbidden', 'Invalid', 'BadRequest')) throw error;
-    return { audit: unread(messageOf(error)) };
+    return messageOf(error);
   }
 }
 

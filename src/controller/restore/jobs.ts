@@ -65,14 +65,23 @@ export function preRestoreBackupJob(
   const login = token === undefined ? {} : { ...CLEARED_LOGIN, tokenSecretRef: token };
   // The first store may be gone, and the restore is recorded beside this backup.
   const { target } = copyOf(ctx, namedSource(ctx)) ?? backup;
+  return backupJob(ctx, 'snapshot', { ...backup, ...login, target });
+}
+
+/** The Job that backs up the result of a partial restore into the cluster's own store, so that `latest` has it. */
+export function closingBackupJob(ctx: RestoreContext, backup: BackupSpec): KubeManifest<Job> {
+  return backupJob(ctx, 'closing', backup);
+}
+
+function backupJob(ctx: RestoreContext, purpose: 'snapshot' | 'closing', backup: BackupSpec): KubeManifest<Job> {
   // It deletes nothing, and every backup records it.
   const retention = { keepLostFor: backup.retention.keepLostFor };
-  const input = withImage(ctx, executorInput(ctx, { ...backup, ...login, target, retention }));
-  return jobOf(ctx, 'snapshot', {
-    spec: executorJob(input, 'backup', '--kind=pre-restore'),
+  const input = withImage(ctx, executorInput(ctx, { ...backup, retention }));
+  return jobOf(ctx, purpose, {
+    spec: executorJob(input, 'backup', `--kind=${purpose === 'snapshot' ? 'pre-restore' : 'manual'}`),
     // It counts as a backup of the cluster, and is in its status.
     component: 'backup',
-    annotations: { [TARGET]: targetUrl(target) },
+    annotations: { [TARGET]: targetUrl(backup.target) },
   });
 }
 

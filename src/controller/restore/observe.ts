@@ -1,4 +1,5 @@
 import { findCondition } from '../../api/condition.ts';
+import { Failure } from '../../base/failure.ts';
 import { withStorageHint } from '../../health/conditions.ts';
 import { mayRun, outcomeOf, podOf } from '../../health/job-outcome.ts';
 import { CronJob, Job } from '../../kube/kinds.ts';
@@ -39,7 +40,8 @@ export async function observeRestore(ctx: RestoreReadContext): Promise<Partial<R
       return { job: await observeRun(ctx), ...serversOf(ctx).observeWhileRestoring(ctx) };
     case 'Settling': {
       const job = await observeRun(ctx);
-      return isOver({ ...knownFacts(ctx), job }) ? { job, ...(await observeServers(ctx)) } : { job };
+      if (!isOver({ ...knownFacts(ctx), job })) return { job };
+      return { job, ...(await observeServers(ctx)), ...(await observeClosing(ctx)) };
     }
   }
 }
@@ -148,6 +150,17 @@ async function observeJob(ctx: RestoreReadContext, purpose: JobPurpose): Promise
   return { ...seen, outcome: { ...outcome, failure: withStorageHint(outcome.failure, storageHint(spec)) } };
 }
 
+/** The Job that ends a partial restore. The data is back by then, so another Job of its name must not stop it. */
+async function observeClosing(ctx: RestoreReadContext): Promise<Partial<RestoreObservation>> {
+  if (ctx.wanted.partial === undefined) return {};
+  try {
+    return { closing: await observeJob(ctx, 'closing') };
+  } catch (error) {
+    if (!(error instanceof Failure) || error.code !== 'config') throw error;
+    return { closingRefusal: error.message };
+  }
+}
+
 /** The one Job that may replace the data. Another one of its name does not count. */
 async function observeRun(ctx: RestoreReadContext): Promise<ObservedJob> {
   const { operator, names, restore, signal } = ctx;
@@ -167,8 +180,9 @@ async function describeJob(ctx: RestoreReadContext, job: NonNullable<ObservedJob
   const pod = podOf(job, pods);
   const outcome = outcomeOf(job, pods, operator.now());
   const problem = pod && startProblemOf(pod);
+  const isRunning = pod?.status?.phase === 'Running';
   const gated = pod && awaitsPermit(pod) ? pod : undefined;
-  return { name: job.metadata.name, job, outcome, problem, gated, isActive: outcome === undefined };
+  return { name: job.metadata.name, job, outcome, problem, gated, isRunning, isActive: outcome === undefined };
 }
 
 /** Whether all servers serve the restored data, and what is left to do. */

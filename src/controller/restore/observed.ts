@@ -18,6 +18,8 @@ export interface ObservedJob {
   readonly problem?: string | undefined;
   /** Its pod, if that waits for its permit. */
   readonly gated?: Stored<Pod> | undefined;
+  /** Whether its pod is running. */
+  readonly isRunning?: boolean;
   /** Whether one of its pods may still be running. */
   readonly isActive: boolean;
 }
@@ -72,4 +74,8 @@ export interface RestoreObservation {
   readonly isTaskUnknown?: boolean;
   /** Whether the operator can log in to the restored data; true if it needs no login. */
   readonly hasAccess?: boolean;
+  /** The Job that backs up the result of a partial restore. */
+  readonly closing?: ObservedJob | undefined;
+  /** Why that Job cannot be created. */
+  readonly closingRefusal?: string | undefined;
 }

@@ -1,4 +1,5 @@
 /** The rows of `phases.ts` that only a partial restore has. Its Job alone knows the result. */
+import { command } from '../../advice/actions.ts';
 import { describeWindow, type PartialResult } from '../../api/partial-restore.ts';
 import type { RestoreStatus } from '../../api/restore.ts';
 import { FAILURES, sentence, withoutStop } from '../../base/failure.ts';
@@ -62,14 +63,46 @@ export const PARTIAL_UNCHANGED: readonly Row[] = [
   { when: (seen) => isPartial(seen) && hasFailedCleanly(seen), next: 'Failed', message: whyFailed },
 ];
 
+/** Milliseconds of the phase `Settling` after which a restore no longer waits for a backup Job that cannot start. */
+const CLOSING_START_MS = 5 * 60_000;
+const BACKING_UP = 'backing up the restored data';
+
+/** Whether the backup that ends a partial restore is still to come. */
+function awaitsClosing(seen: RestoreObservation): boolean {
+  const { closing, closingRefusal, elapsed, restore } = seen;
+  const isStuck = closing?.job !== undefined && closing.isRunning !== true && elapsed > CLOSING_START_MS;
+  const isOver = (closing?.outcome ?? closingRefusal ?? restore.metadata.deletionTimestamp) !== undefined;
+  return resultIn(seen)?.state === 'Restored' && !isOver && !isStuck;
+}
+
+/** Names the backup that has ended a partial restore, or says to make one. */
+function describeClosing(seen: RestoreObservation): string {
+  const { backup, held } = seen.closing?.outcome?.report ?? {};
+  if (backup !== undefined) return `Backed up as ${backup.key}.${held ? ` An alarm stays open: ${held.message}.` : ''}`;
+  const backUp = command('backUp', { cluster: seen.cluster }, seen.restore.metadata.namespace);
+  const cause = whyNotBackedUp(seen);
+  return `The restored data is not backed up (${cause}). Make a backup now, or latest lacks it: ${backUp}`;
+}
+
+function whyNotBackedUp({ closing, closingRefusal }: RestoreObservation): string {
+  return closingRefusal ?? closing?.outcome?.failure?.message ?? closing?.problem ?? 'its Job has left no report';
+}
+
 /** The ends once all members serve. */
 export const PARTIAL_ENDS: readonly Row[] = [
+  { when: (seen) => awaitsClosing(seen) && seen.closing?.job === undefined, act: 'back up', message: () => BACKING_UP },
+  { when: awaitsClosing, message: () => BACKING_UP },
   {
     when: (seen) => resultIn(seen)?.state === 'Restored',
     next: 'Completed',
     message: (seen: RestoreObservation): string => {
       const { summary = '', window } = resultIn(seen) ?? {};
-      return withoutStop(`restored ${summary} from ${keyOf(seen)}.${window ? ` ${describeWindow(window)}` : ''}`);
+      const said = [
+        `restored ${summary} from ${keyOf(seen)}.`,
+        window && describeWindow(window),
+        describeClosing(seen),
+      ];
+      return withoutStop(said.filter(Boolean).join(' '));
     },
   },
   {
@@ -77,6 +110,6 @@ export const PARTIAL_ENDS: readonly Row[] = [
     next: 'Unknown',
     message: (seen) =>
       `${whyFailed(seen)}. The cluster is serving, and is either as it was or as planned: ` +
-      'a dry run of the same restore shows which',
+      'a dry run of the same restore shows which. If it is as planned, make a backup',
   },
 ];

@@ -78,3 +78,20 @@ test('a refusal says what each candidate loses only for a whole restore', () => 
   expect(message).toContain('a.snap');
   expect(message).not.toContain('later writes');
 });
+
+test('a partial restore ends with a backup that is the latest of the cluster, and has no limits', async () => {
+  const kube = await prepare();
+  await kube.until('Completed');
+  expect(kube.status.message).toMatch(/Backed up as \S+-manual-\w+\.snap$/);
+  const job = await kube.operator.client.get(Job, { namespace: kube.namespace, name: 'undo-closing' });
+  expect(job && executorIn(job)?.env?.filter(({ name }) => /MAX_|KEEP_/.test(name))).toEqual([]);
+});
+
+test('if that backup cannot be made, the restore completes, and says to make one', async () => {
+  const kube = await prepare();
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'other', image: 'localhost/other' }] } };
+  const other = { metadata: { namespace: kube.namespace, name: 'undo-closing' }, spec: { suspend: true, template } };
+  await kube.operator.client.create(Job, other);
+  await kube.until('Completed');
+  expect(kube.status.message).toMatch(/is not backed up .*undo-closing.* Make a backup now.*kubectl openbao backup/);
+});

@@ -40,15 +40,14 @@ const INCONCLUSIVE: ReadonlySet<string> = new Set([
 const SENDING = 'verifying the backup once more and sending it to the leader';
 
 /** Status messages for the Jobs that run before the data is replaced. */
-const PREPARATIONS: Readonly<Record<JobPurpose, string>> = {
+const PREPARATIONS: Readonly<Partial<Record<JobPurpose, string>>> = {
   check: 'verifying the backup',
   audit: 'reading the audit devices of the backup',
   isolation: 'checking that the members are isolated',
   plan: 'making the plan, and trying it in a sandbox',
   snapshot: 'backing up the current data',
-  restore: SENDING,
 };
-const preparing = ({ due = 'restore' }: RestoreObservation): string => PREPARATIONS[due];
+const preparing = ({ due = 'restore' }: RestoreObservation): string => PREPARATIONS[due] ?? SENDING;
 const always = (): boolean => true;
 
 /** What a restore waits for before it changes anything. */

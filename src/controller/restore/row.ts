@@ -12,8 +12,9 @@ import type { RestoreObservation } from './observed.ts';
  * - `cancel`: delete it
  * - `restart`: delete the pod of a member, unless it may have the only copy of the data
  * - `log in`: check that the operator can log in, and repair its login if it cannot
+ * - `back up`: create the Job that backs up the result of a partial restore
  */
-export type Act = 'run' | 'create' | 'release' | 'permit' | 'cancel' | 'restart' | 'log in';
+export type Act = 'run' | 'create' | 'release' | 'permit' | 'cancel' | 'restart' | 'log in' | 'back up';
 
 /** The status fields that the verification of the backup sets. */
 export type VerifiedBackup = Pick<

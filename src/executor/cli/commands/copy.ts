@@ -1,14 +1,18 @@
+import { backupsWithLostData } from '../../../api/losses.ts';
 import type { ReportedResult } from '../../../api/report.ts';
+import type { Settings } from '../../../api/settings.ts';
 import { nameOf, objectProblem } from '../../../archive/backup-names.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { formatBytes } from '../../../base/units.ts';
 import { joinWords, note, paragraph, sentences, warning, type Words, words } from '../../../base/words.ts';
 import { latestBackup } from '../../../history/latest.ts';
+import type { Hold } from '../../../history/retention-holds.ts';
 import { destinationOf, withDestinationSettings } from '../../config/destination.ts';
 import { openRepository } from '../../config/repository.ts';
 import { ambiguousAges, policyOf } from '../../config/retention.ts';
 import { copyBackups, type CopyResult } from '../../operations/copy/copy.ts';
 import { isDamage } from '../../repository/object-faults.ts';
+import type { Repository } from '../../repository/repository.ts';
 import { type BackupLine, backupLines } from '../backup-lines.ts';
 import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';
 import { type Command, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
@@ -44,7 +48,7 @@ export const copyCommand: Command = {
     { flags: '--to <FILE>', description: 'file with the settings of the destination, in YAML or JSON' },
     { flags: '--dry-run', description: 'print what would be copied and deleted, and write nothing' },
   ],
-  run: async ({ settings, options, isTerminal = false, env, now, log, progress, signal }) => {
+  run: async ({ settings, options, flags, isTerminal = false, env, now, log, progress, signal }) => {
     if (typeof options.to !== 'string' || options.to === '') {
       throw new Failure('config', '--to is missing (file with the settings of the destination)', {
         hint: 'Write its bucket and credentials-dir into a file of the same form as --config.',
@@ -72,8 +76,10 @@ export const copyCommand: Command = {
     const copy = summarize(done, plan);
     // A loss is accepted for the cluster, so in the source's settings unless the file has its own.
     const accepting = accepted === settings.acceptedBackup ? settings : to;
-    const ofCopy = { config: options.to, namespace: to.namespace, cluster: to.cluster };
-    const hold = done.held === undefined ? [] : [explainHold(done.held, accepting, done.holdsAll, ofCopy)];
+    const ofCopy = { config: options.to, namespace: to.namespace, cluster: to.cluster, address: addressOf(settings) };
+    // Only a restore from the source ends the alarm in both stores.
+    const store = (await hasNamedBackups(source, done.held, signal)) ? flags : ofCopy;
+    const hold = done.held === undefined ? [] : [explainHold(done.held, accepting, done.holdsAll, store)];
     const lines = [
       ...linesOf(done, dryRun, backupLines(isTerminal)),
       ...hold,
@@ -140,4 +146,15 @@ function linesOf(done: CopyResult, dryRun: boolean, line: BackupLine): Words[] {
 function totalOf({ count, bytes, latest }: Summary, url: string, isTerminal: boolean): Words {
   const newest = latest === undefined ? '' : `; the latest is ${isTerminal ? nameOf(latest.key) : latest.key}`;
   return paragraph('', `${url} has ${count} backup(s), ${formatBytes(bytes)}${newest}`);
+}
+
+/** The addresses of the servers, as a flag has them. */
+const addressOf = ({ address }: Settings): string | undefined => address?.join();
+
+/** Whether a store has every backup that a hold names. Never rejects. */
+async function hasNamedBackups(store: Repository, hold: Hold | undefined, signal: AbortSignal): Promise<boolean> {
+  if (hold === undefined) return false;
+  const listing = await store.listObjects(signal).catch(() => undefined);
+  const ids = new Set(listing?.snapshots.map(({ key }) => nameOf(key)));
+  return [nameOf(hold.key), ...backupsWithLostData(hold)].every((id) => ids.has(id));
 }

@@ -16,6 +16,7 @@ import {
 import { machineSettings } from '../../config/sandbox.ts';
 import { missingSetting } from '../../config/settings.ts';
 import { type AppliedPartial, applyPartial, planChanged } from '../../operations/partial-restore/apply.ts';
+import type { ClosingBackup } from '../../operations/partial-restore/closing-backup.ts';
 import type { PartialInput } from '../../operations/partial-restore/input.ts';
 import { ClientsWrite } from '../../operations/partial-restore/later-writes.ts';
 import { type PreparedPartial, preparePartial } from '../../operations/partial-restore/prepare.ts';
@@ -28,6 +29,7 @@ import { repeatWith } from '../choice.ts';
 import type { Command, CommandInput, CommandResult } from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { undoCommand } from './advice.ts';
+import { describeClosingBackup } from './closing-backup.ts';
 import { backUpCurrentData } from './pre-restore.ts';
 import { describeRestoredServers } from './result.ts';
 
@@ -60,6 +62,9 @@ export async function restorePartly(
     ...given,
     allowsLostWrites: options.allowLostWrites === true,
     destination: settings.test === true ? undefined : destination,
+    endsWithBackup: settings.jobName === undefined,
+    origin: settings.origin,
+    version: input.version,
     settingsFor: sandboxSettingsFor(input),
     folder: machineSettings(settings, env).folder,
     now,
@@ -102,11 +107,18 @@ function planText({ restore, prepared: { plan, target, backup, absentees } }: Pl
   return joinWords([describePartialPlan(plan, sides), ...absenteeWarnings(absentees).map(warning)], '\n');
 }
 
-function reported(run: PlannedRun, end: Pick<PartialResult, 'state' | 'window'>): CommandResult['data'] {
+function reported(
+  run: PlannedRun,
+  end: Pick<PartialResult, 'state' | 'window'> & { readonly closing?: ClosingBackup | undefined },
+): CommandResult['data'] {
   const { restore, prepared, preRestoreBackup } = run;
-  const { state, window } = end;
+  const { state, window, closing } = end;
+  const closingBackup = closing?.state === 'Stored' ? closing.key : undefined;
   const summary = summarizePartial(prepared.plan.items);
-  return { partial: { key: restore.backup.key, state, summary, preRestoreBackup, window }, partialPlan: prepared.plan };
+  return {
+    partial: { key: restore.backup.key, state, summary, preRestoreBackup, window, closingBackup },
+    partialPlan: prepared.plan,
+  };
 }
 
 function nothingToRestore(run: PlannedRun): CommandResult {
@@ -120,7 +132,7 @@ function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandRe
   const [data, window] = [reported(run, applied), describeWindow(applied.window)];
   if (applied.state === 'Unknown') {
     const next = 'The cluster is either as it was or as planned: this restore with --dry-run shows which.';
-    const hint = sentences(next, applied.failure.hintWords, `If it is as planned: ${window}`);
+    const hint = sentences(next, applied.failure.hintWords, `If it is as planned, make a backup. ${window}`);
     return { data, text: '', failure: applied.failure.with({ hint }) };
   }
   const undo = undoCommand(preRestoreBackup, input, {}, restore.cluster.addresses);
@@ -131,6 +143,7 @@ function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandRe
     ),
     ...describeRestoredServers(applied.cluster),
     ...[window, ...leftOutOf(prepared.plan)].map((each) => note(each, '  ')),
+    ...(applied.closing ? describeClosingBackup(applied.closing) : []),
     ...(input.settings.jobName === undefined ? [`  to undo this and all later writes: ${undo}`] : []),
   ];
   const { standbysToRestart } = applied.cluster;

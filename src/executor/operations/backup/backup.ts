@@ -170,14 +170,28 @@ type OpenSnapshot = (
   signal: AbortSignal,
 ) => Promise<SourcedSnapshot>;
 
-async function storeBackup(input: Attempt, server: OpenBaoNode, openFrom: OpenSnapshot): Promise<BackupResult> {
+/** What {@link storeBackup} works with. */
+type StoreInput = Pick<
+  BackupInput,
+  'repository' | 'kind' | 'origin' | 'stated' | 'version' | 'now' | 'progress' | 'signal'
+> & {
+  /** When the snapshot was requested, if it was taken earlier. */
+  readonly started?: Date;
+};
+
+/** Verifies and stores a snapshot of a server's cluster, and writes its manifest. */
+export async function storeBackup(
+  input: StoreInput,
+  server: OpenBaoNode,
+  openFrom: OpenSnapshot,
+): Promise<BackupResult> {
   const { repository, kind, origin, progress, signal } = input;
   // One after the other: a second connection costs more than a round trip.
   const health = await server.health(signal);
   const seal = await server.sealStatus(signal);
   const { clusterId } = health;
   if (clusterId === undefined) throw new Failure('server-sealed', `${server.address}: reports no cluster id`);
-  const started = input.now();
+  const { started = input.now() } = input;
   const key = objectKey({ ...repository.location, time: started, kind, clusterId });
   const lastDelivery = (): number => repository.lastDelivery;
   const likelyBytes = async (stop: AbortSignal) => (await repository.listObjects(stop)).snapshots.at(-1)?.bytes ?? 0;

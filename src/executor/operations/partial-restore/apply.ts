@@ -34,13 +34,7 @@ const TRANSIENT: ReadonlySet<FailureCode> = new Set([
  * that of the servers
  */
 export async function applyPartial(input: PartialInput, prepared: PreparedPartial): Promise<AppliedPartial> {
-  await recordPartial(input, prepared, 'planned');
-  const applied = await tryRepeatedly(input, prepared);
-  if (applied.state === 'Restored') await recordPartial(input, prepared, 'confirmed');
-  return applied;
-}
-
-async function tryRepeatedly(input: PartialInput, prepared: PreparedPartial): Promise<AppliedPartial> {
+  await recordPartial(input, prepared);
   const busy = { entries: 0, milliseconds: 0, snapshots: 0 };
   for (let attempt = 1; ; attempt += 1) {
     const result = await tryOnce(input, prepared, attempt === ATTEMPTS).catch(asFailure);

@@ -8,13 +8,15 @@ import type { ReleasedSnapshot } from '../../../openbao/guarded-restore.ts';
 import { type RestoredCluster, waitUntilRestored } from '../../../openbao/wait-until-restored.ts';
 import { summarizePartial } from '../../../recovery/views/describe-partial.ts';
 import { openLeaderSession } from '../restore/leader-session.ts';
-import { takeFresh } from './fresh.ts';
+import { type ClosingBackup, storeClosingBackup } from './closing-backup.ts';
+import { type FreshSnapshot, takeFresh } from './fresh.ts';
 import type { PartialInput } from './input.ts';
 import type { PreparedPartial } from './prepare.ts';
+import { recordPartial } from './record.ts';
 
 /** The cluster is as planned, or that could not be confirmed. */
 export type Confirmation =
-  | { readonly state: 'Restored'; readonly cluster: RestoredCluster }
+  | { readonly state: 'Restored'; readonly cluster: RestoredCluster; readonly closing: ClosingBackup | undefined }
   | { readonly state: 'Unknown'; readonly failure: Failure };
 
 /**
@@ -39,13 +41,13 @@ export async function confirmPartial(
     const cluster = await waitUntilRestored(input.cluster, released, wait);
     log('the cluster serves; reading back what was restored');
     const shouldRetry = (): boolean => !signal.aborted;
-    const missing = await retry(() => notBack(input, prepared), {
+    const { missing, closing } = await retry(() => readBack(input, prepared, released), {
       attempts: 3,
       firstDelay: 2_000,
       shouldRetry,
       signal,
     });
-    if (missing.length === 0) return { state: 'Restored', cluster };
+    if (missing.length === 0) return { state: 'Restored', cluster, closing };
     throw new Failure('restore-unsettled', `the cluster serves, and still lacks ${summarizePartial(missing)}`);
   } catch (error) {
     const failure = causeOfEnd(error, signal);
@@ -56,13 +58,29 @@ export async function confirmPartial(
   }
 }
 
+/** Takes another snapshot. If that has all planned items, the restore is recorded, and the snapshot stored. */
+async function readBack(
+  input: PartialInput,
+  prepared: PreparedPartial,
+  { respondedAt }: ReleasedSnapshot,
+): Promise<{ readonly missing: readonly PartialItem[]; readonly closing?: ClosingBackup | undefined }> {
+  await using session = await openLeaderSession(input);
+  await using fresh = await takeFresh(input, session, prepared.keys);
+  const missing = await notBack(input, prepared, fresh);
+  if (missing.length > 0) return { missing };
+  await recordPartial(input, prepared, respondedAt);
+  return { missing, closing: await storeClosingBackup(input, session.leader, fresh) };
+}
+
 /**
  * Returns the planned items that a fresh snapshot still lacks. Clients may have written to a mount since it was put
  * back, so it counts as back unless it differs exactly as before.
  */
-async function notBack(input: PartialInput, { plan, backup, keys }: PreparedPartial): Promise<PartialItem[]> {
-  await using session = await openLeaderSession(input);
-  await using fresh = await takeFresh(input, session, keys);
+async function notBack(
+  input: PartialInput,
+  { plan, backup }: PreparedPartial,
+  fresh: FreshSnapshot,
+): Promise<PartialItem[]> {
   const sides = { backup: backup.inventory, live: fresh.inventory };
   const { selection, now } = input;
   const { items } = plan.items.some(({ putBack }) => putBack)

@@ -9,7 +9,7 @@ import { differ, fitOf } from '../../../archive/fit.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { words } from '../../../base/words.ts';
 import type { ServerHealth } from '../../../openbao/node.ts';
-import { readSnapshot } from '../../../openbao/snapshot.ts';
+import { readSnapshot, type SnapshotStream } from '../../../openbao/snapshot.ts';
 import type { Keys } from '../../../reader/keys.ts';
 import { readSnapshotFacts } from '../../inspect/snapshot-facts.ts';
 import { isDamage } from '../../repository/object-faults.ts';
@@ -23,6 +23,8 @@ export interface FreshSnapshot extends SpooledSnapshot, UnlockedLive {
   readonly facts: SnapshotFacts;
   /** When the snapshot was requested. It has every write that was acknowledged before this time. */
   readonly requestedAt: Date;
+  /** Milliseconds for which the snapshot blocked a leader change. */
+  readonly leaderBlockedMs: number;
 }
 
 /**
@@ -37,8 +39,11 @@ export async function takeFresh(input: PartialInput, session: LeaderSession, kno
   requireOwnBackup(input, input.side.clusterId, health.clusterId);
   const requestedAt = now();
   await using resources = new AsyncDisposableStack();
-  const read = async () =>
-    (await readSnapshot(leader, token, { ...limits, log, likelyBytes: () => input.facts.bytes }, signal)).chunks;
+  let stream: SnapshotStream | undefined;
+  const read = async () => {
+    stream = await readSnapshot(leader, token, { ...limits, log, likelyBytes: () => input.facts.bytes }, signal);
+    return stream.chunks;
+  };
   // Only the first snapshot is followed by the backup and a sandbox.
   const spaceFor = (bytes: number): number =>
     bytes + (known === undefined ? input.facts.bytes + SPACE_FACTOR * bytes : 0);
@@ -47,7 +52,7 @@ export async function takeFresh(input: PartialInput, session: LeaderSession, kno
   const facts = { ...own, product: health.product };
   const unlocked = await unlockLive(input, snapshot, facts, known).catch(ofLiveData);
   resources.move();
-  return { ...snapshot, ...unlocked, facts, requestedAt };
+  return { ...snapshot, ...unlocked, facts, requestedAt, leaderBlockedMs: stream?.leaderBlockedMs() ?? 0 };
 }
 
 /**

@@ -9,6 +9,11 @@ export interface PartialInput extends RestoreInput {
   readonly allowsLostWrites: boolean;
   /** The store that gets its records. A drill has none. */
   readonly destination: Repository | undefined;
+  /** Whether it ends with a backup. After a Job, the operator makes that. */
+  readonly endsWithBackup: boolean;
+  readonly origin: string | undefined;
+  /** Version of this program, for the manifest of that backup. */
+  readonly version: string;
   readonly settingsFor: SettingsFor<SandboxSettings>;
   /** Where the two snapshots are kept, as encrypted as they come. */
   readonly folder: string;

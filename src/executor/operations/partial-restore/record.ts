@@ -15,20 +15,20 @@ import type { PreparedPartial } from './prepare.ts';
 
 /**
  * Writes one record. Never rejects.
- * @param stage `planned` is for a run that gets killed. It names only the engines that are gone, which no later backup
- * can have unless they were restored.
+ * @param appliedAt when the server took the snapshot, once the result is confirmed. The record before that is for a run
+ * that gets killed. It names only the engines that are gone, which no later backup can have unless they were restored.
  */
 export async function recordPartial(
   { destination, cluster, backup, now, log }: PartialInput,
   prepared: PreparedPartial,
-  stage: 'planned' | 'confirmed',
+  appliedAt?: Date,
 ): Promise<void> {
-  const engines = prepared.engines.filter(({ isGone }) => isGone || stage === 'confirmed');
-  if (destination === undefined || (engines.length === 0 && stage === 'planned')) return;
+  const engines = prepared.engines.filter(({ isGone }) => isGone || appliedAt !== undefined);
+  if (destination === undefined || (engines.length === 0 && appliedAt === undefined)) return;
   const record: PartialRecord = {
     restored: backup.key,
     sha256: prepared.backup.survey.archive.sha256,
-    time: now(),
+    time: appliedAt ?? now(),
     servers: cluster.addresses.map(withoutPassword),
     raftAddress: prepared.target.raftAddress,
     engines: engines.map(({ uuid }) => shortEngineId(uuid)),
