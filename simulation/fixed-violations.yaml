@@ -2468,3 +2468,28 @@
       - { do: backUp }
       - { do: restoreOnly, isNamed: true, row: 1, writes: 0, diesAfter: 0 }
       - { do: backUp }
+
+- id: last-before-loss/with-id
+  says: The last backup with an auth method is deleted by the run that first lacks it.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addAuthMethod }
+      - { do: backUp }
+      - { do: disableAuthMethod }
+      - { do: backUp }
+
+- id: quiet-loss/private-key
+  says: A key is deleted and another is created, and no alarm follows.
+  history:
+    site: servers
+    seed: 1
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addPrivateKey, type: transit }
+      - { do: backUp }
+      - { do: replacePrivateKey, type: transit }
+      - { do: backUp }

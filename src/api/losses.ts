@@ -6,7 +6,10 @@ import { joinWords, paragraph, type Words } from '../base/words.ts';
 
 const lossSchema = z.object({
   what: z.string().describe('What is lost, with its kind and size.'),
-  engine: z.string().optional().describe('Start of the UUID of the secrets engine, if the loss is within one.'),
+  engine: z
+    .string()
+    .optional()
+    .describe('Start of the UUID of the secrets engine, auth method or namespace, if the loss is within one.'),
   backup: z.string().optional().describe('ID of the last backup that has the data, if that still exists.'),
   older: z
     .array(
@@ -80,7 +83,8 @@ export function backupsWithLostData({ losses = [] }: LossList): string[] {
 export function partialRestoresFor(hold: LossList & { readonly reason: string }): { backup: string; only?: string }[] {
   const { reason, losses = [], moreLosses = 0 } = hold;
   if (reason !== 'EntriesLost') return [];
-  const last = new Set(losses.flatMap(({ engine, backup }) => (engine === undefined ? [] : (backup ?? []))));
+  const alarming = losses.filter(({ engine, until }) => engine !== undefined && until === undefined);
+  const last = new Set(alarming.flatMap(({ backup }) => backup ?? []));
   return [...last].map((backup) => (last.size === 1 && moreLosses === 0 ? { backup } : { backup, only: 'PATH/' }));
 }
 

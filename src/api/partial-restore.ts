@@ -60,6 +60,11 @@ const itemSchema = z.object({
 /** One line of a plan. */
 export type PartialItem = Readonly<z.output<typeof itemSchema>>;
 
+const newerSchema = z.object({ backup: z.string(), paths: z.array(z.string()).readonly() });
+
+/** The ID of a backup that is newer than the restored one, with the paths of the planned items that it has. */
+export type NewerBackup = Readonly<z.output<typeof newerSchema>>;
+
 /** Reads a {@link PartialPlan}. */
 export const partialPlanSchema = z.object({
   /** Stands for the backup and the items. A run that is given it carries out no other plan. */
@@ -69,6 +74,7 @@ export const partialPlanSchema = z.object({
   stillMissing: z.array(itemSchema).readonly(),
   /** What was passed over, and why. */
   skipped: z.array(z.string()).readonly(),
+  newer: z.array(newerSchema).readonly().optional(),
   allowsLostWrites: z.boolean(),
 });
 

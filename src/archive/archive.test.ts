@@ -49,6 +49,7 @@ describe('a valid snapshot', () => {
       databaseBytes: 25_336,
       hasAuditDevices: false,
       engines: [expect.objectContaining({ id: 'd5d3d25b-9f6f-4fcc-1b01-2f8bc9df0869', entries: 4 })],
+      ids: { authMethods: ['498c09e1-08d6-9735-b71a-673b4f1b85bd'], namespaces: [] },
       sealableNamespaces: 0,
       rootKeyId: 'k1',
       sealedSums: expect.any(Buffer),

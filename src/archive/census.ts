@@ -26,6 +26,16 @@ export interface StateContents {
   readonly mounts: number;
 }
 
+/** What has an ID besides engines and keys. */
+export const ID_KINDS = ['authMethods', 'namespaces'] as const;
+/** One of {@link ID_KINDS}. */
+export type IdKind = (typeof ID_KINDS)[number];
+
+/** The UUIDs of the auth methods that have stored anything, and of the namespaces with user data. */
+export type StoredIds = Readonly<Record<IdKind, readonly string[]>>;
+
+/** The most auth methods, and namespaces, that are collected. No manifest has room for as many. */
+const MAX_IDS = 10_000;
 /** The most engines that are listed, which bounds memory. Further engines count in the totals only. */
 const MAX_ENGINES = 50_000;
 
@@ -103,12 +113,14 @@ export class Census {
   readonly #engines: EngineContents[] = [];
   readonly #tables = new Map<string, MountTable>();
   readonly #lasting = { entries: 0, mounts: 0 };
+  readonly #ids = { authMethods: new Set<string>(), namespaces: new Set<string>() };
   #entries = 0;
   #mounts = 0;
   #sealableNamespaces = 0;
   #lastSealable: string | undefined;
   /** Prefix of the keys that are counted like the last one. */
   #group: Buffer | undefined;
+  #namespace: string | undefined;
   #engine: EngineCounter | undefined;
   #isData = true;
   #isLasting: LastingTest | undefined;
@@ -131,6 +143,13 @@ export class Census {
     return open ? [...this.#engines, open] : this.#engines;
   }
 
+  /** Auth methods and namespaces so far. */
+  get ids(): StoredIds {
+    const { namespace, lasting = 0 } = this.#engine?.contents ?? {};
+    const open = new Set(lasting > 0 && namespace !== undefined ? [namespace] : []);
+    return { authMethods: [...this.#ids.authMethods], namespaces: [...this.#ids.namespaces.union(open)] };
+  }
+
   /** Namespaces with a seal of their own. */
   get sealableNamespaces(): number {
     return this.#sealableNamespaces;
@@ -145,7 +164,13 @@ export class Census {
     const at = this.#group?.length ?? 0;
     if (this.#engine) this.#engine.add(key, at, bytes);
     else if (this.#isData) this.#entries += 1;
-    if (this.#isLasting?.(key, at)) this.#lasting.entries += 1;
+    if (this.#isLasting?.(key, at) !== true) return;
+    this.#lasting.entries += 1;
+    this.#addId('namespaces', this.#namespace);
+  }
+
+  #addId(kind: IdKind, id: string | undefined): void {
+    if (id !== undefined && this.#ids[kind].size < MAX_IDS && ENGINE_ID.test(id)) this.#ids[kind].add(id);
   }
 
   #beginGroup(key: Buffer): void {
@@ -155,8 +180,9 @@ export class Census {
     this.#group = isFolder && area !== 'core' ? Buffer.from(prefix, 'latin1') : undefined;
     this.#isData = !(isFolder && /^sys\/(expire|token)$/.test(`${area}/${name}`));
     this.#isLasting = lastingTestOf({ area, name, isFolder });
+    this.#namespace = namespace;
     if (area === 'core') this.#readCore(namespace, name, key.toString('latin1', prefix.length, 512));
-    else if (area === 'logical' && isFolder) this.#beginEngine(namespace, name);
+    else if (isFolder) this.#beginMount(area, name);
   }
 
   /**
@@ -172,8 +198,10 @@ export class Census {
     if (isMount && this.#tables.size < MAX_ENGINES) this.#tables.set(rest, name);
   }
 
-  #beginEngine(namespace: string | undefined, id: string): void {
-    if (!ENGINE_ID.test(id)) return;
+  #beginMount(area: string | undefined, id: string): void {
+    if (area === 'auth') this.#addId('authMethods', id);
+    if (area !== 'logical' || !ENGINE_ID.test(id)) return;
+    const namespace = this.#namespace;
     const sealable = namespace !== undefined && namespace === this.#lastSealable;
     const name = { id, ...(namespace !== undefined && { namespace }), sealable };
     this.#engine = new EngineCounter(name, this.#tables.get(id));
@@ -187,6 +215,7 @@ export class Census {
     this.#mounts += 1;
     this.#lasting.entries += engine.lasting;
     this.#lasting.mounts += Math.sign(engine.lasting);
+    if (engine.lasting > 0) this.#addId('namespaces', engine.namespace);
     if (this.#engines.length < MAX_ENGINES) this.#engines.push(engine);
   }
 }

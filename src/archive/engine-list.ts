@@ -16,17 +16,17 @@ export interface EngineCounts {
 export const MAX_LISTED_ENGINES = 1_500;
 
 /**
- * The bytes of all three lists, with which a manifest stays below the 64 KiB that every release reads. With counts of
- * eight digits, an engine needs up to 37 in the first two lists. {@link formatSeparateList} gets the rest.
+ * The bytes of all lists, with which a manifest stays below the 64 KiB that every release reads. With counts of eight
+ * digits, an engine needs up to 37 in the first two lists. {@link formatSeparateList} gets the rest, and then the IDs.
  */
-const MAX_LIST_BYTES = MAX_LISTED_ENGINES * 37;
+export const MAX_LIST_BYTES = MAX_LISTED_ENGINES * 37;
 
 const ID_LENGTH = 8;
 const ITEM = /^([\w-]{1,8}):(\d+)(?::(\d+):(\d+))?$/;
 const LEFT_OUT = /^\+(\d+)(?: |$)/;
 const LASTING_ITEM = /([A-Za-z])(\d*)/gy;
 
-/** The beginning of an engine's UUID, by which manifests and records know it. */
+/** The beginning of the UUID of an engine, auth method or namespace, by which manifests and records know it. */
 export const shortEngineId = (uuid: string): string => uuid.slice(0, ID_LENGTH);
 
 type Listable = Pick<EngineContents, 'id' | 'entries' | 'certificates' | 'secrets' | 'versions'>;

@@ -12,6 +12,7 @@ import {
   WAL_ENTRY,
 } from './engine-layouts.ts';
 import { IdentityCounter, type IdentityCounts } from './identities.ts';
+import { digestOfKeyName, MAX_KEY_DIGESTS } from './key-digests.ts';
 import { KeyPatterns } from './key-patterns.ts';
 
 /** What lasts of one secrets engine. */
@@ -22,6 +23,11 @@ export interface LastingContents {
   readonly lasting: number;
   /** The private keys of a transit, PKI or SSH engine; absent if there are none. */
   readonly keys?: number;
+  /**
+   * The sorted digests of those keys that have names of their own, in one string. Absent without keys, and with more
+   * than {@link MAX_KEY_DIGESTS}.
+   */
+  readonly keyDigests?: string;
   /** Only for an identity store with user data. */
   readonly identities?: IdentityCounts;
 }
@@ -35,6 +41,9 @@ export const UUID_LENGTH = 36;
 const patternsOf = ({ data, settings, uncounted }: Layout): string[] => [...data, ...settings, ...uncounted];
 const ENGINE_KEYS = new KeyPatterns([WAL_ENTRY, ...LAYOUTS.flatMap(patternsOf)]);
 
+/** The patterns of private keys with a name or UUID. The one key at a fixed place gets those in a migration. */
+const NAMED_KEYS = new Set(LAYOUTS.flatMap(({ privateKeys = [] }) => privateKeys.filter((each) => each.includes('<'))));
+
 const KV2_EVIDENCE = ['/upgrading', '/policy/metadata'];
 /** What KV version 2 stores after its UUID, besides secrets. */
 const KV2_OWN = [...KV2_EVIDENCE, '/archive/metadata', '/config', '/salt'];
@@ -47,6 +56,7 @@ const SAMPLED_NAMES = 64;
 export class LastingCounter {
   readonly #matches = new Map<string, number>();
   readonly #archives: string[] = [];
+  readonly #digests = new Map<string, string[]>();
   readonly #identities = new IdentityCounter();
   #pairs = 0;
 
@@ -61,6 +71,7 @@ export class LastingCounter {
     if (IDENTITY_BUCKETS.includes(pattern)) this.#identities.add(pattern, bytes);
     const earlier = this.#count(pattern);
     this.#matches.set(pattern, earlier + 1);
+    if (NAMED_KEYS.has(pattern)) this.#addDigest(pattern, key, at);
     if (earlier >= SAMPLED_NAMES || (pattern !== TRANSIT_ARCHIVE && pattern !== TRANSIT_KEY)) return;
     const name = key.toString('latin1', at + pattern.indexOf('<'));
     if (pattern === TRANSIT_ARCHIVE) this.#archives.push(name);
@@ -81,13 +92,21 @@ export class LastingCounter {
     return this.#contentsOf(layout);
   }
 
+  #addDigest(pattern: string, key: Buffer, at: number): void {
+    const digests = this.#digests.get(pattern) ?? [];
+    if (digests.length < MAX_KEY_DIGESTS) digests.push(digestOfKeyName(key, at));
+    this.#digests.set(pattern, digests);
+  }
+
   #contentsOf({ kind, data, settings, privateKeys = [] }: Layout): LastingContents {
     if (this.#count(...data) === 0) return { kind, lasting: 0 };
     const keys = Math.max(0, ...privateKeys.map((pattern) => this.#count(pattern)));
+    const digests = privateKeys.flatMap((pattern) => this.#digests.get(pattern) ?? []);
     return {
       kind,
       lasting: this.#count(...data, ...settings),
       ...(keys > 0 && { keys }),
+      ...(keys > 0 && keys <= MAX_KEY_DIGESTS && { keyDigests: digests.sort().join('') }),
       ...(kind === 'identity' && {
         identities: { ...this.#identities.counts, oidcEntries: this.#count(...OIDC_DATA) },
       }),

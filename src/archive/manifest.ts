@@ -4,8 +4,10 @@ import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
 import type { VerifiedArchive } from './archive.ts';
 import { about } from './backup-names.ts';
-import { formatEngineList, formatLastingList, formatSeparateList } from './engine-list.ts';
+import { formatEngineList, formatLastingList, formatSeparateList, MAX_LIST_BYTES } from './engine-list.ts';
+import { formatIdLists } from './id-lists.ts';
 import { BACKUP_KINDS } from './keys.ts';
+import type { StateSummary } from './state.ts';
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/, 'is not a SHA-256 in hex');
 const count = z.int().min(0);
@@ -63,6 +65,11 @@ export const manifestSchema = z.object({
         .catch(undefined),
       /** Private keys and identities, as {@link formatSeparateList} writes them; absent in backups before 0.5.0. */
       separate: z.string().optional().catch(undefined),
+      /** Keys, auth methods and namespaces, as {@link formatIdLists} writes them; absent in backups before 0.6.0. */
+      ids: z
+        .object({ keys: z.string().optional(), authMethods: z.string().optional(), namespaces: z.string().optional() })
+        .optional()
+        .catch(undefined),
     })
     .optional()
     .catch(undefined),
@@ -150,38 +157,39 @@ export function describeArchive(
   archive: VerifiedArchive,
   sealType: string,
 ): Pick<BackupManifest, 'bytes' | 'sha256' | 'entries' | 'raft' | 'contents' | 'seal'> {
-  const {
-    bytes,
-    sha256,
-    entries,
-    raft,
-    members,
-    membersIndex,
-    contents,
-    lasting,
-    engines = [],
-    sealKeyId,
-    rootKeyId,
-  } = archive;
+  const { bytes, sha256, entries, raft, members, membersIndex, sealKeyId, rootKeyId } = archive;
   return {
     bytes,
     sha256,
     entries: [...entries],
     raft: { ...raft, members: members.map(({ id, address }) => `${id}@${address}`), membersIndex },
-    contents: contents && {
-      entries: contents.entries,
-      // Earlier releases find no engines in sealable namespaces, and fail a rehearsal that finds fewer than this.
-      mounts: contents.mounts - engines.filter(({ sealable }) => sealable).length,
-      certificates: engines.reduce((sum, { certificates }) => sum + certificates, 0),
-      engines: formatEngineList(engines),
-      ...(lasting && { lasting: { ...lasting, engines: formatLastingList(engines) } }),
-      separate: formatSeparateList(engines),
-    },
+    contents: describeContents(archive),
     seal: {
       type: sealType,
       ...(sealKeyId !== undefined && { keyId: sealKeyId }),
       ...(rootKeyId !== undefined && { rootKeyId }),
     },
+  };
+}
+
+/** The counts and IDs that a manifest has of a snapshot's data; undefined if its format is unknown. */
+export function describeContents({ contents, lasting, engines = [], ids }: StateSummary): BackupManifest['contents'] {
+  if (contents === undefined) return undefined;
+  const [all, ofLasting, separate] = [
+    formatEngineList(engines),
+    formatLastingList(engines),
+    formatSeparateList(engines),
+  ];
+  const room = MAX_LIST_BYTES - all.length - ofLasting.length - separate.length;
+  return {
+    entries: contents.entries,
+    // Earlier releases find no engines in sealable namespaces, and fail a rehearsal that finds fewer than this.
+    mounts: contents.mounts - engines.filter(({ sealable }) => sealable).length,
+    certificates: engines.reduce((sum, { certificates }) => sum + certificates, 0),
+    engines: all,
+    ...(lasting && { lasting: { ...lasting, engines: ofLasting } }),
+    separate,
+    ...(ids && { ids: formatIdLists(engines, ids, room) }),
   };
 }
 

@@ -1,5 +1,7 @@
+import { hash } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { forAll, oracleTimeout, type Random } from '../base/testing/oracle.ts';
+import type { StoredIds } from './census.ts';
 import { sealKeyId } from './seal.ts';
 import { type EngineContents, StateReader, type StateSummary } from './state.ts';
 import { field, stateEntry, varint } from './testing/entries.ts';
@@ -42,6 +44,7 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
   const engines: EngineContents[] = [];
   let sealableNamespaces = 0;
   let policies = 0;
+  const ids = { authMethods: [] as string[], namespaces: new Set<string | undefined>() };
   for (const namespace of [undefined, ...random.list(0, 3, () => uuid(random))]) {
     const base = namespace === undefined ? '' : `namespaces/${namespace}/`;
     const sealable = namespace !== undefined && random.chance();
@@ -49,13 +52,18 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
     sealableNamespaces += Number(sealable);
     const ownPolicies = names(random, `${base}sys/policy/`);
     policies += ownPolicies.length;
-    data.push(...ownPolicies, ...names(random, `${base}auth/${uuid(random)}/`));
+    const method = uuid(random);
+    const ofMethod = names(random, `${base}auth/${method}/`);
+    data.push(...ownPolicies, ...ofMethod);
+    ids.authMethods.push(...ofMethod.slice(0, 1).map(() => method));
+    ownPolicies.forEach(() => ids.namespaces.add(namespace));
     const cubbyhole = `${base}logical/${uuid(random)}/Z${random.text('aB3', 23, 23)}/`;
     transient.push(...[cubbyhole, `${base}sys/token/`, `${base}sys/expire/`].flatMap((each) => names(random, each)));
     for (const id of random.list(0, 3, () => uuid(random))) {
       const { keys, counts } = engineKeys(random);
       data.push(...keys.map((key) => `${base}logical/${id}/${key}`));
       if (random.chance()) data.push(`${base}core/mounts/${id}`);
+      ids.namespaces.add(namespace);
       const none = { certificates: 0, secrets: 0, versions: 0 };
       engines.push({
         id,
@@ -65,6 +73,7 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
         lasting: keys.length,
         ...none,
         ...counts,
+        ...digestsOf(id, keys),
       });
     }
   }
@@ -81,12 +90,23 @@ function generate(random: Random): { state: Buffer; expected: StateSummary } {
       contents,
       lasting,
       engines: byId(engines),
+      ids: sorted({ ...ids, namespaces: [...ids.namespaces].filter((id) => id !== undefined) }),
       sealableNamespaces,
       rootKeyId,
       hasAuditDevices: false,
     },
   };
 }
+
+function digestsOf(id: string, keys: readonly string[]): Partial<EngineContents> {
+  const key = keys.find((each) => each.startsWith('config/key/'));
+  return key === undefined ? {} : { keyDigests: hash('sha256', `logical/${id}/${key}`, 'base64url').slice(0, 6) };
+}
+
+const sorted = ({ authMethods, namespaces }: StoredIds): StoredIds => ({
+  authMethods: authMethods.toSorted(),
+  namespaces: namespaces.toSorted(),
+});
 
 const byId = (engines: readonly EngineContents[]): EngineContents[] =>
   engines.toSorted((a, b) => (a.id < b.id ? -1 : 1));
@@ -98,7 +118,9 @@ function read(chunks: readonly Buffer[]): StateSummary {
   expect(all.length - returned.length).toBeLessThanOrEqual(MAX_BUFFERED);
   expect(returned.equals(all.subarray(0, returned.length))).toBe(true);
   const { summary } = reader;
-  return summary.engines ? { ...summary, engines: byId(summary.engines) } : summary;
+  return summary.engines && summary.ids
+    ? { ...summary, engines: byId(summary.engines), ids: sorted(summary.ids) }
+    : summary;
 }
 
 test(

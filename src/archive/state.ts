@@ -1,5 +1,5 @@
 import { listsAuditDevices } from './audit-tables.ts';
-import { Census, type EngineContents, type StateContents } from './census.ts';
+import { Census, type EngineContents, type StateContents, type StoredIds } from './census.ts';
 import { hasAt } from './key-patterns.ts';
 import { bytesField, varintAt, varintSize, writeVarint } from './protobuf.ts';
 import { sealKeyId } from './seal.ts';
@@ -33,6 +33,7 @@ export interface StateSummary {
   readonly lasting?: StateContents;
   /** Secrets engines that have stored something, in all namespaces, without cubbyholes. */
   readonly engines?: readonly EngineContents[];
+  readonly ids?: StoredIds;
   /** Namespaces with a seal of their own. */
   readonly sealableNamespaces?: number;
   /** The seal key that encrypts the stored root key, if the seal names it. */
@@ -73,12 +74,13 @@ export class StateReader {
   get summary(): StateSummary {
     const { contents } = this;
     if (contents === undefined) return {};
-    const { lasting, engines, sealableNamespaces } = this.#census;
+    const { lasting, engines, ids, sealableNamespaces } = this.#census;
     const rootKeyId = this.#rootKeyId;
     return {
       contents,
       lasting,
       engines,
+      ids,
       sealableNamespaces,
       ...(rootKeyId !== undefined && { rootKeyId }),
       hasAuditDevices: this.#hasAuditDevices,

@@ -30,7 +30,10 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
   const stored = history.marks.flatMap((mark) => storedBreaks(mark, { history, lineage, compared, losses, newest }));
   const shown = losses
     .toSorted((a, b) => b.size - a.size)
-    .map((loss) => ({ ...breakWithEvidence(loss, compared), endedAt: endOfShown(loss, compared) }));
+    .map((loss) => ({
+      ...breakWithEvidence(loss, compared),
+      endedAt: loss.found.endedAt ?? endOfShown(loss, compared),
+    }));
   const found = [...identity, ...shown];
   return [...found, ...stored.filter((each) => !found.some((other) => covers(other, each)))].sort(byScope);
 }
@@ -39,10 +42,10 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
  * Whether a break that the backups show makes a break from a mark redundant. The engine is compared too, because one
  * backup can be the last good one for several engines.
  */
-function covers({ withData, engine, firstBad, isOfOldVersions, endedAt }: Break, stored: Break): boolean {
+function covers({ withData, engine, firstBad, isQuiet, endedAt }: Break, stored: Break): boolean {
   if (endedAt !== undefined) return false;
   // An engine that was emptied and filled again seems to lack only versions, once its empty backups are deleted.
-  if (isOfOldVersions === true && stored.isOfOldVersions !== true && stored.firstBad !== firstBad) return false;
+  if (isQuiet === true && stored.isQuiet !== true && stored.firstBad !== firstBad) return false;
   return withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id);
 }
 
@@ -138,7 +141,7 @@ function breakFromMark(
     withData: [lastGood],
     engine,
     isOfLasting,
-    isOfOldVersions,
+    isQuiet: isOfOldVersions,
   };
 }
 

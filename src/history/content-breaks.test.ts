@@ -91,7 +91,9 @@ test('a pre-restore backup that is too old stays as long as it explains a loss',
     kept: [1, 2, 3, 4, 5, 7, 8],
     held: undefined,
   });
-  expect(run(['', 'a:9', ...rest], undefined, limits)).toEqual({ kept: [5, 7, 8], held: undefined });
+  // The last backup with the engine that the restore has discarded stays for 30 days.
+  expect(run(['', 'a:9', ...rest], undefined, limits)).toEqual({ kept: [2, 3, 5, 7, 8], held: undefined });
+  expect(run(['', 'a:9', ...rest, ...repeatDay(26, '')], undefined, limits).kept).toEqual([5, 33, 34]);
 });
 
 test.each<[string, Day[], number[]]>([

@@ -1,21 +1,24 @@
 /**
- * Finds the content breaks: those after which the backups lack a secrets engine, most of its data, or a private key.
- * endings.ts decides whether a restore has ended them.
+ * Finds the content breaks: those after which the backups lack a secrets engine, most of its data, a private key, an
+ * auth method or a namespace. endings.ts decides whether a restore has ended them.
  */
 import { nameOf } from '../archive/backup-names.ts';
+import { ID_KINDS } from '../archive/census.ts';
 import { MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
 import type { ListedBackup } from './backup.ts';
 import {
   commonBasis,
   comparableTotals,
   type CountChange,
+  hasId,
   hasLostAllEngines,
   keepsShare,
+  kindOfId,
   listedEngines,
   lostOldVersions,
   REGAINED,
 } from './counts.ts';
-import { describeLostEngine, engineLossMessage } from './describe-engines.ts';
+import { describeId, describeLostEngine, engineLossMessage } from './describe-engines.ts';
 import { hasSeparateCounts } from './earlier-releases.ts';
 import {
   changeOfEngine,
@@ -58,23 +61,62 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
   let previous: ListedBackup | undefined;
   /** The peak of the total. */
   let largest: ListedBackup | undefined;
+  /** The last backup that lists IDs, which those of earlier releases do not. */
+  let withIds: ListedBackup | undefined;
   for (const [at, { backup, takeOver }] of compared.entries()) {
     // After a take-over, the comparison starts again from the restored backup. Data that the restore has replaced on
     // purpose is no loss, but data that is lost between the restore and the next backup is one.
     if (takeOver !== undefined) {
+      losses.push(...discardedIds(previous, backup).map((loss) => ({ ...loss, at })));
       previous = takeOver.restored?.cluster.id === backup.cluster.id ? takeOver.restored : undefined;
+      withIds = previous;
       peaks = new Map();
       largest = previous && largerOf(undefined, previous);
       if (previous !== undefined) compareEngines(peaks, undefined, previous);
     }
     const ofTotal = previous ? compareTotals(previous, backup, largest) : [];
     const ofEngines = compareEngines(peaks, previous, backup);
-    const found = [...ofTotal, ...ofEngines, ...enginesOfAttempts(takeOver, backup, ofEngines)];
+    const found = [
+      ...ofTotal,
+      ...ofEngines,
+      ...enginesOfAttempts(takeOver, backup, ofEngines),
+      ...compareIds(withIds, backup),
+    ];
     largest = largerOf(ofTotal.some((loss) => loss.found.keepsAll) ? undefined : largest, backup);
     losses.push(...found.map((loss) => ({ ...loss, at })));
     if (backup.contents !== undefined) previous = backup;
+    if (backup.contents?.ids !== undefined) withIds = backup;
   }
   return losses;
+}
+
+/** Returns the losses of the auth methods and namespaces that only the older backup lists. */
+function compareIds(older: ListedBackup | undefined, backup: ListedBackup): DetectedLoss[] {
+  return ID_KINDS.flatMap((kind) => {
+    const [had, has] = [older, backup].map((each) => each?.contents?.ids?.[kind]);
+    if (older === undefined || !had || has === undefined || had === has) return [];
+    return [...new Set(had.split(' ')).difference(new Set(has.split(' ')))].map((id) => {
+      const lacks = describeId(kind, id);
+      const message = `${lacks} is empty or gone in backup ${nameOf(backup.key)}`;
+      const more = { engine: { id, hasVanished: false }, isQuiet: true, lacks, message };
+      return makeLoss([older, backup], { had: 0, left: 0 }, kind, more);
+    });
+  });
+}
+
+/** Returns the losses of engines between two backups, whatever came before. */
+function compareEnginesOf(older: ListedBackup, backup: ListedBackup): DetectedLoss[] {
+  const peaks = new Map<string, Map<Measure, EngineSample>>();
+  compareEngines(peaks, undefined, older);
+  return compareEngines(peaks, older, backup);
+}
+
+/** Returns what has an ID and was discarded by a take-over. Its last backup stays, without an alarm. */
+function discardedIds(previous: ListedBackup | undefined, backup: ListedBackup): DetectedLoss[] {
+  if (previous === undefined) return [];
+  return [...compareEnginesOf(previous, backup), ...compareIds(previous, backup)]
+    .filter(({ found, measure }) => measure === 'keys' || !hasId(backup, found.engine?.id ?? ''))
+    .map((loss) => ({ ...loss, found: { ...loss.found, endedAt: backup.key } }));
 }
 
 /**
@@ -88,11 +130,7 @@ function enginesOfAttempts(
 ): DetectedLoss[] {
   return (takeOver?.laterAttempts ?? [])
     .filter(({ cluster }) => cluster.id === backup.cluster.id)
-    .flatMap((attempted) => {
-      const peaks = new Map<string, Map<Measure, EngineSample>>();
-      compareEngines(peaks, undefined, attempted);
-      return compareEngines(peaks, attempted, backup);
-    })
+    .flatMap((attempted) => compareEnginesOf(attempted, backup))
     .filter(
       ({ found: { engine } }) =>
         engine?.hasVanished === true && !known.some(({ found }) => found.engine?.id === engine.id),
@@ -178,7 +216,7 @@ function engineLoss(peak: EngineSample, previous: ListedBackup, bad: EngineSampl
     engine: { id, hasVanished: hasVanished(pair) },
     message: engineLossMessage(pair, measure, newest.key),
     lacks: describeLostEngine(pair, measure),
-    ...(measure !== 'secrets' && lostOldVersions(pair) > 0 && { isOfOldVersions: true }),
+    ...(measure !== 'secrets' && lostOldVersions(pair) > 0 && { isQuiet: true }),
   });
   return { ...loss, measure };
 }
@@ -243,6 +281,7 @@ export function isFalseAlarm(found: Break, good: ListedBackup, bad: ListedBackup
  * Whether a backup has at least a share of the data of the good backup: of the break's engine, or else of all entries.
  */
 export function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: Break, share = LOST): boolean {
+  if (engine !== undefined && kindOfId(good, engine.id) !== undefined) return hasId(backup, engine.id);
   if (engine === undefined || listedEngines(good)?.has(engine.id) !== true) return hasTotalOf(good, backup, share);
   const pair = { id: engine.id, older: good, newer: backup };
   return !MEASURES.some((measure) => fallsBelow(changeOfEngine(pair, measure), share, measure));

@@ -5,6 +5,7 @@
  * counts, covers only user data that the server never removes by itself. Two backups are compared by their lasting
  * counts if both have them, and otherwise by all entries.
  */
+import { ID_KINDS, type IdKind } from '../archive/census.ts';
 import {
   type EngineCounts,
   leftOutOfSeparateList,
@@ -13,6 +14,7 @@ import {
   parseSeparateList,
   type SeparateCounts,
 } from '../archive/engine-list.ts';
+import { parseKeyDigests } from '../archive/id-lists.ts';
 import type { ListedBackup } from './backup.ts';
 import { comparableContents } from './earlier-releases.ts';
 
@@ -28,6 +30,7 @@ export const REGAINED = 0.9;
 interface ParsedLists extends Readonly<Record<Basis, Engines | undefined>> {
   readonly separate: ReadonlyMap<string, SeparateCounts> | undefined;
   readonly leftOut: ReadonlySet<string>;
+  readonly keyDigests: ReadonlyMap<string, string>;
 }
 
 const parsed = new WeakMap<ListedBackup, ParsedLists>();
@@ -39,6 +42,7 @@ function listsOf(backup: ListedBackup): ParsedLists {
     lasting: parseLastingList(contents),
     separate: parseSeparateList(contents?.separate),
     leftOut: leftOutOfSeparateList(contents),
+    keyDigests: parseKeyDigests(contents?.ids?.keys),
   };
   parsed.set(backup, lists);
   return lists;
@@ -53,6 +57,21 @@ export function listedEngines(backup: ListedBackup, basis: Basis = 'all'): Engin
 export function separateCountsOf(backup: ListedBackup, id: string): SeparateCounts | undefined {
   const { separate, leftOut } = listsOf(backup);
   return separate === undefined || leftOut.has(id) ? undefined : (separate.get(id) ?? {});
+}
+
+/** Returns the digests of an engine's private keys, if it has any and the manifest lists them. */
+export function keyDigestsOf(backup: ListedBackup, id: string): string | undefined {
+  return listsOf(backup).keyDigests.get(id);
+}
+
+/** Returns whether a short ID is that of an auth method or of a namespace in a backup, if it is either. */
+export function kindOfId({ contents }: ListedBackup, id: string): IdKind | undefined {
+  return ID_KINDS.find((kind) => contents?.ids?.[kind]?.split(' ').includes(id));
+}
+
+/** Whether a backup is known to have the engine, auth method or namespace with this short ID. */
+export function hasId(backup: ListedBackup, id: string): boolean {
+  return listedEngines(backup)?.has(id) === true || kindOfId(backup, id) !== undefined;
 }
 
 /** Returns the best set of counts that all of these backups have. */

@@ -1,8 +1,9 @@
 /** Describes in words how the counts of one secrets engine differ between two backups. */
 import { nameOf } from '../archive/backup-names.ts';
+import type { IdKind } from '../archive/census.ts';
 import { describeEngine } from '../archive/engine-kinds.ts';
 import type { ListedBackup } from './backup.ts';
-import { commonBasis, type EnginePair, listedEngines } from './counts.ts';
+import { commonBasis, type EnginePair, hasId, kindOfId, listedEngines } from './counts.ts';
 import { changeOfEngine, hasVanished, type Measure, MEASURES } from './engine-changes.ts';
 
 /** Returns the words for an engine. Only the lasting counts name kinds, but one that counts secrets is KV version 2. */
@@ -69,8 +70,15 @@ export function engineLossMessage(pair: EnginePair, measure: Measure, last: stri
   return `${lacks} is ${state} in backup ${newer}, but the older ${nameOf(last)} ${has}`;
 }
 
+/** Names an auth method or a namespace, whose path only the keys of a backup would show. */
+export function describeId(kind: IdKind, id: string): string {
+  return `the ${kind === 'authMethods' ? 'auth method' : 'namespace'} with UUID ${id}`;
+}
+
 /** Describes the lost data of an engine, for a break that only a mark shows. */
 export function describeLackedEngine(id: string, good: ListedBackup | undefined): string {
+  const kind = good && kindOfId(good, id);
+  if (kind !== undefined) return describeId(kind, id);
   const pair = good && { id, older: good, newer: good };
   const measure = pair && mainMeasure(pair);
   return `data of ${pair && measure ? describeWhole(pair, measure) : `the secrets engine with UUID ${id}`}`;
@@ -89,6 +97,8 @@ export function describeSurplus(pair: EnginePair): string | undefined {
  * secret has only one version, so its earlier versions are named as lost.
  */
 export function describeRegained(pair: EnginePair): string | undefined {
+  const kind = kindOfId(pair.older, pair.id);
+  if (kind !== undefined && hasId(pair.newer, pair.id)) return `the earlier state of ${describeId(kind, pair.id)}`;
   const main = mainMeasure(pair);
   if (main === undefined) return undefined;
   const { had, left } = changeOfEngine(pair, main);

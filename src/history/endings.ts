@@ -4,7 +4,7 @@
  */
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { type ContentLoss, hasDataOf } from './content-breaks.ts';
-import { listedEngines, REGAINED } from './counts.ts';
+import { hasId, listedEngines, REGAINED } from './counts.ts';
 import { hasVanished } from './engine-changes.ts';
 import type { Break } from './history.ts';
 import { type BackupInLineage, keyJustAfter, type OtherRestore, restoresBefore, type TakeOver } from './lineage.ts';
@@ -23,7 +23,7 @@ export function endOfMarked(
 ): string | undefined {
   const { lastGood, firstBad = keyJustAfter(lastGood), engine } = found;
   const has = (backup: ListedBackup, share?: number): boolean =>
-    good ? hasDataOf(good, backup, found, share) : listedEngines(backup)?.has(engine?.id ?? '') === true;
+    good ? hasDataOf(good, backup, found, share) : engine !== undefined && hasId(backup, engine.id);
   const ends = (restore: OtherRestore, next: ListedBackup): boolean => {
     if (!restore.isIntoOwnServers || !restoresBefore(restore, firstBad) || !covers(restore, found)) return false;
     if (restore.engines === undefined) return has(restore.restored ?? next, REGAINED) && has(next, REGAINED);
@@ -65,7 +65,7 @@ export function endOfShown({ found, good, at }: ContentLoss, compared: readonly 
 function wasReset(found: Break, good: ListedBackup, { backup, restores = [] }: BackupInLineage): boolean {
   return restores.some(({ engines = [], isIntoOwnServers, restored }) => {
     if (!isIntoOwnServers) return false;
-    if (found.engine === undefined) return engines.some((id) => listedEngines(good)?.has(id));
+    if (found.engine === undefined) return engines.some((id) => hasId(good, id));
     return engines.includes(found.engine.id) && (restored === undefined || hasDataOf(restored, backup, found));
   });
 }

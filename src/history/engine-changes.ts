@@ -1,11 +1,13 @@
 /** Compares the counts of one secrets engine in two backups. */
 import { MAX_ESTIMATED_IDENTITIES } from '../archive/identities.ts';
+import { countLostDigests } from '../archive/key-digests.ts';
 import type { ListedBackup } from './backup.ts';
 import {
   type Basis,
   commonBasis,
   type CountChange,
   type EnginePair,
+  keyDigestsOf,
   listedEngines,
   secretsBeforeUpgrade,
   separateCountsOf,
@@ -63,7 +65,15 @@ export function compareSamples(older: EngineSample, newer: EngineSample): CountC
   const basis = commonBasis(older.backup, newer.backup);
   const change = { had: older.counts[basis], left: newer.counts[basis] };
   if (basis === 'all' || change.had === 0) return change;
-  return adjustForKind({ id: older.id, older: older.backup, newer: newer.backup }, older.measure, change);
+  const pair = { id: older.id, older: older.backup, newer: newer.backup };
+  return adjustForKind(pair, older.measure, older.measure === 'keys' ? withoutNewKeys(pair, change) : change);
+}
+
+/** Leaves the new keys out of what is left, if the digests show that others are gone. */
+function withoutNewKeys({ id, older, newer }: EnginePair, change: CountChange): CountChange {
+  const [before, now] = [keyDigestsOf(older, id), keyDigestsOf(newer, id)];
+  const lost = before === undefined || now === undefined ? 0 : countLostDigests(before, now);
+  return lost === 0 ? change : { had: change.had, left: change.had - lost };
 }
 
 /** Corrects lasting counts where the storage keys of a kind of engine mislead. */

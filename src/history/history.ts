@@ -16,7 +16,7 @@ export interface Break {
    * - `OtherServers`: the cluster ID is the same, but the backups come from different Raft logs.
    * - `LogWentBack`: the Raft index has fallen.
    * - `SharedFolder`: another cluster backs up into the same folder.
-   * - `EntriesLost`: a secrets engine, or the data as a whole, has vanished or halved, or a private key is gone.
+   * - `EntriesLost`: an engine or the data as a whole has halved, or something that has an ID is gone.
    */
   readonly kind: (typeof BREAK_KINDS)[number];
   /** A sentence for people that names an affected backup, what it lacks, and the last good backup. */
@@ -39,7 +39,7 @@ export interface Break {
   readonly withData: readonly string[];
   /** The key of the last backup that still shows the loss. Retention keeps it for executors that read no marks. */
   readonly evidence?: string | undefined;
-  /** The secrets engine that has lost data. `hasVanished` is true if only a restore can bring that engine back. */
+  /** The engine, auth method or namespace that has lost data. `hasVanished` is true if it is known to be gone. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
   /**
    * Set if the break is not reported, because a restore has ended it: the key of the backup that shows this. The break
@@ -53,8 +53,8 @@ export interface Break {
    * expire, so their losses may be false alarms.
    */
   readonly isOfLasting?: boolean | undefined;
-  /** Set if a KV engine has lost only old versions of secrets that still exist. That raises no alarm. */
-  readonly isOfOldVersions?: boolean | undefined;
+  /** Set for a loss that raises no alarm: of an auth method, a namespace, or only old versions of secrets. */
+  readonly isQuiet?: boolean | undefined;
   /**
    * Set if only a mark shows the break, and the marked backup has vanished. The break is reported, but there is no
    * backup to keep or to choose.
@@ -78,7 +78,15 @@ export function byScope(a: Break, b: Break): number {
 }
 
 /** The fields of a break that the mark `.keep` stores. */
-export type StoredBreak = Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine' | 'isOfLasting' | 'isOfOldVersions'>;
+export interface StoredBreak extends Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine' | 'isOfLasting'> {
+  /** {@link Break.isQuiet}, under the name for which 0.5.0 raises no alarm either. */
+  readonly isOfOldVersions?: boolean | undefined;
+}
+
+/** Returns what the mark `.keep` stores of a break. */
+export function toStoredBreak({ kind, firstBad, keepsAll, engine, isOfLasting, isQuiet }: Break): StoredBreak {
+  return { kind, firstBad, keepsAll, engine, isOfLasting, isOfOldVersions: isQuiet };
+}
 
 /** A restore that has, or may have, replaced the cluster's data. */
 export interface Restore {
@@ -133,7 +141,7 @@ export interface PartialRestore extends Pick<
   readonly servers: readonly string[];
   /** The address of their leader as a member of Raft. */
   readonly raftAddress?: string | undefined;
-  /** The short IDs of the engines. */
+  /** The short IDs of the engines, auth methods and namespaces. */
   readonly engines: readonly string[];
 }
 

@@ -1,5 +1,5 @@
 /**
- * Gives a period to each break that raises no alarm: one that a restore has ended, a loss of old versions, and with
+ * Gives a period to each break that raises no alarm: one that a restore has ended, one that is quiet, and with
  * `keepLostFor` any loss within single engines. Its backups stay until the period ends. Each backup stores the setting
  * in its manifest, so a restore or a copy on another machine comes to the same result as the backup did.
  */
@@ -51,8 +51,8 @@ export function keepLosses(
     breaks.flatMap(({ keepsAll, endedAt, firstBad }) => (keepsAll && !endedAt ? firstBad : [])),
   );
   return breaks.map((each) => {
-    const { kind, firstBad, isOfOldVersions, endedAt } = each;
-    const isCovered = kind === 'EntriesLost' && (keepLostFor !== undefined || isOfOldVersions === true);
+    const { kind, firstBad, isQuiet, endedAt } = each;
+    const isCovered = kind === 'EntriesLost' && (keepLostFor !== undefined || isQuiet === true);
     // A break without `firstBad` comes from a mark of 0.2.0, which does not say what was lost.
     const from = endedAt ?? (isCovered && !ofCluster.has(firstBad) ? firstBad : undefined);
     const since = from === undefined ? undefined : findStartOfPeriod(from, each, lineage);

@@ -97,7 +97,7 @@ export function listLosses(breaks: readonly Break[], offered: OfferedBackup): Re
   const ends = endsOfKeeping(breaks);
   return groupByEngine(breaks.map((each) => seenFrom(offered.newest, each, offered.lineage))).flatMap((group) => {
     // An earlier loss of old versions must not stand for that of the whole engine.
-    const first = group.find(({ isOfOldVersions }) => isOfOldVersions !== true) ?? group[0];
+    const first = group.find(({ isQuiet }) => isQuiet !== true) ?? group[0];
     if (first === undefined) return [];
     const { engine, kept } = first;
     const keys = keysWithData(group, offered);

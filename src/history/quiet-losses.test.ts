@@ -3,7 +3,9 @@ import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import { Census, type EngineContents } from '../archive/census.ts';
 import { formatEngineList, formatLastingList, formatSeparateList, MAX_LISTED_ENGINES } from '../archive/engine-list.ts';
-import type { BackupManifest } from '../archive/manifest.ts';
+import { describeUnlisted } from '../archive/id-lists.ts';
+import { type BackupManifest, describeContents } from '../archive/manifest.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
 import { dayKey, repeatDay, run } from './testing/days.ts';
 
 /** The size of each entry of an engine, by its storage key. */
@@ -82,6 +84,89 @@ test.each([
 test('a new key does not end the loss of another', () => {
   const { held } = run([2, 1, 2, 2, 2].map((keys) => beside(transit(keys))));
   expect(held).toMatchObject({ lastGood: dayKey(0), losses: [{ what: expect.stringContaining('has 2 keys again') }] });
+});
+
+/** A backup of these storage keys, with all that the present executor writes into a manifest. */
+function withIds(...keys: string[]): Counted {
+  const census = new Census();
+  for (const key of [...some(400, 'logical/large/'), ...keys].sort()) census.add(Buffer.from(key), 100);
+  const { contents, lasting, engines, ids } = census;
+  return { contents: describeContents({ contents, lasting, engines, ids }) };
+}
+
+const keysIn = (id: string, names: readonly string[]): string[] =>
+  names.flatMap((name) => [`logical/${id}/policy/${name}`, `logical/${id}/archive/${name}`]);
+const withKeys = (...names: string[]): Counted => withIds(...keysIn('tested', names));
+const within = (entries: Engine): Counted => withIds(...Object.keys(entries).map((key) => `logical/tested/${key}`));
+const withoutIds = (day: Counted): Counted => ({ contents: day.contents && { ...day.contents, ids: undefined } });
+
+describe('a private key is followed by its name', () => {
+  const otherCa = { ...pki(0), [`config/key/${uuid(7)}`]: 100 };
+
+  test.each([
+    ['another is created', withKeys('cards', 'orders'), withKeys('invoices', 'orders'), '1 of the 2 keys'],
+    ['two are created', withKeys('cards', 'orders'), withKeys('a', 'b', 'orders'), '1 of the 2 keys'],
+    ['a CA is generated again', within(pki(1)), within(otherCa), 'the only key'],
+  ])('its loss raises an alarm although %s', (_what, before, after, what) => {
+    expect(run([before, ...repeatDay(3, after)])).toMatchObject({
+      kept: [0, 2, 3],
+      held: { lastGood: dayKey(0), losses: [{ what: expect.stringContaining(what) }] },
+    });
+  });
+
+  test.each([
+    ['keys are only added', withKeys('b'), withKeys('a', 'b', 'c')],
+    ['a migration moves the key of a CA', within(engine('config/ca_bundle', 'crl')), within(pki(1))],
+    [
+      'its engine moves to a namespace',
+      withKeys('a'),
+      withIds(...keysIn('tested', ['a']).map((key) => `namespaces/n/${key}`)),
+    ],
+    ['the upgrade follows its replacement', withoutIds(withKeys('a')), withKeys('b')],
+  ])('nothing is lost if %s', (_what, before, after) => {
+    expect(run([before, ...repeatDay(3, after)])).toEqual({ kept: [2, 3] });
+  });
+
+  test('50,000 keys are only counted, and those of a smaller engine are still followed', () => {
+    const day = (count: number, name: string) => withIds(...keysIn('many', some(count, '')), ...keysIn('few', [name]));
+    const before = day(50_000, 'a');
+    expect(JSON.stringify(before).length).toBeLessThan(1_000);
+    expect(before.contents && describeUnlisted(before.contents)).toEqual(['50000 private keys']);
+    expect(
+      run([before, day(49_999, 'b')])
+        .held?.losses.map(({ engine: id }) => id)
+        .sort(),
+    ).toEqual(['few', 'many']);
+  });
+
+  test('the last of 5,000 keys is followed, in a manifest that every release reads', () => {
+    const methods = some(9_000, 'auth/').map((folder) => `${folder}/config`);
+    const day = (name: string) => withIds(...keysIn('tested', [...some(4_999, ''), name]), ...methods);
+    expect(JSON.stringify(aManifest(day('a')), undefined, 2).length).toBeLessThan(60_000);
+    expect(run([day('a'), day('b')]).held?.losses).toMatchObject([{ what: expect.stringContaining('1 of the 5000') }]);
+  });
+});
+
+describe.each([
+  ['the auth method with UUID people', 'auth/people/user/ann'],
+  ['the namespace with UUID team', 'namespaces/team/sys/policy/own'],
+])('%s', (what, key) => {
+  const [before, after] = [withIds(key), withIds('auth/other/config')];
+
+  test('keeps its last backup for 30 days once it is gone, without an alarm', () => {
+    const keptLosses = { losses: [expect.objectContaining({ what, backup: dayKey(0) })] };
+    expect(run([before, ...repeatDay(30, after)])).toEqual({ kept: [0, 1, 29, 30], keptLosses });
+    expect(run([before, ...repeatDay(32, after)])).toEqual({ kept: [31, 32] });
+  });
+
+  test('is not lost in the manifest of an earlier release, which does not hide its loss either', () => {
+    expect(run([before, withoutIds(before), before])).toEqual({ kept: [1, 2] });
+    expect(run([before, withoutIds(after), after]).keptLosses?.losses).toMatchObject([{ backup: dayKey(0) }]);
+  });
+});
+
+test('a namespace that was never used is no loss', () => {
+  expect(run([withIds('namespaces/team/sys/policy/default'), withIds(), withIds()])).toEqual({ kept: [1, 2] });
 });
 
 describe('in a manifest that has no room for all counts', () => {

@@ -61,6 +61,7 @@ export const QUIET_LOSS_STEPS = [
     },
   }),
   step('disableAuthMethod', {
+    isOrdinary: true,
     isReaction: true,
     run(scene) {
       const leader = servingLeader(scene);
@@ -78,6 +79,7 @@ export const QUIET_LOSS_STEPS = [
     },
   }),
   step('removeNamespaces', {
+    isOrdinary: true,
     isReaction: true,
     weight: 1,
     run(scene) {

@@ -2,7 +2,7 @@ import { acceptedKey, endedKey, manifestKey, parseObjectKey, restoreTime } from 
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { type Words, words } from '../../base/words.ts';
-import { isAfter, type StoredBreak, timeOfRestore } from '../../history/history.ts';
+import { isAfter, timeOfRestore, toStoredBreak } from '../../history/history.ts';
 import type { PlannedDeletion } from '../../history/retention.ts';
 import { ObjectProtected } from '../../stores/failures.ts';
 import { storeAcceptance } from '../repository/acceptances.ts';
@@ -180,15 +180,7 @@ async function storeFindings(repository: Repository, checked: CheckedPlan, signa
     const mark = { key, kind: 'keep' } as const;
     if (catalogue.sidecars.has(sidecarKey(mark)) || !catalogue.modified.has(key)) continue;
     const own = (plan.breaks ?? []).filter(({ withData }) => withData.includes(key));
-    const breaks = own.map(({ kind, firstBad, keepsAll, engine, isOfLasting, isOfOldVersions }): StoredBreak => ({
-      kind,
-      firstBad,
-      keepsAll,
-      engine,
-      isOfLasting,
-      isOfOldVersions,
-    }));
-    await repository.addSidecar(mark, JSON.stringify({ breaks }), signal);
+    await repository.addSidecar(mark, JSON.stringify({ breaks: own.map(toStoredBreak) }), signal);
   }
   for (const key of released) await repository.removeSidecar({ key, kind: 'keep' }, signal);
   for (const [key, { kind, contents }] of [...recounted].filter(([one]) => plan.keep.some((each) => each.key === one)))

@@ -101,7 +101,7 @@ export class Recounter {
       requireDescribed(manifest, archive);
       const { contents } = describeArchive(archive, manifest.seal.type);
       // A key that was deleted before an upgrade must not open a break after it.
-      return contents && { ...contents, separate: undefined };
+      return contents && { ...contents, separate: undefined, ids: undefined };
     } catch (error) {
       if (await repository.isFaultOfObject(error, key, signal)) return undefined;
       throw error;

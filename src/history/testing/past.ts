@@ -1,7 +1,7 @@
 /** Builds histories and retention plans for tests, from backups that carry the marks of their restores. */
 import type { ListedBackup } from '../backup.ts';
 import { addRestoresOfMarks, type Replaced } from '../earlier-releases.ts';
-import { type BreakMark, EMPTY_PAST, type History, type Past, timeOfRestore } from '../history.ts';
+import { type BreakMark, EMPTY_PAST, type History, type Past, timeOfRestore, toStoredBreak } from '../history.ts';
 import { planRetention, type RetentionPlan, type RetentionPolicy, type StoredBackups } from '../retention.ts';
 
 /** The mark by which 0.2.0 records a restore. */
@@ -46,5 +46,11 @@ export function marksAfter(
 ): BreakMark[] {
   const kept = before.filter(({ key }) => withLostData.includes(key) || beforeEndedLosses.includes(key));
   const added = withLostData.filter((key) => !kept.some((mark) => mark.key === key));
-  return [...kept, ...added.map((key) => ({ key, breaks: breaks.filter(({ withData }) => withData.includes(key)) }))];
+  return [
+    ...kept,
+    ...added.map((key) => ({
+      key,
+      breaks: breaks.filter(({ withData }) => withData.includes(key)).map(toStoredBreak),
+    })),
+  ];
 }

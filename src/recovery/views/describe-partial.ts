@@ -42,7 +42,7 @@ export function describePartialPlan(plan: PartialPlan, sides: readonly string[])
     Back: byKind(items.filter(({ putBack }) => putBack === undefined)).flatMap(describeKind),
     Reset: items.flatMap(describePutBack),
     Valid: [...items.flatMap(validAgainIn).sort(), ...validAgain(items), 'Revoked tokens and leases stay revoked.'],
-    Warning: [...missingRestrictions(plan), ...items.flatMap(outsideOf)],
+    Warning: [...laterStates(plan), ...missingRestrictions(plan), ...items.flatMap(outsideOf)],
     Left: leftOutOf(plan),
     Tried: describeTrial(items),
     Writes: [plan.allowsLostWrites ? WRITES_LOST : WRITES_KEPT],
@@ -123,6 +123,15 @@ function validAgain(items: Items): string[] {
     ...ifAny(ofKinds(items, 'oidc'), 'The client secrets and signing keys of these OIDC settings.'),
     ...ifAny(ofKinds(items, 'namespace'), 'Batch tokens of these namespaces, until they expire.'),
   ];
+}
+
+/** Warns that a newer backup has what comes back. The older state may lack a key's version, or a changed password. */
+function laterStates({ newer = [] }: PartialPlan): string[] {
+  return newer.map(
+    ({ backup, paths }) =>
+      `The newer backup ${backup} has ${firstNames(paths, MAX_NAMES)} too, with any later changes. ` +
+      'Restore that one, unless you want the older data: this restore ends no alarm that names it.',
+  );
 }
 
 /** Warns of logins that come back without their entities, groups or MFA: they can do more than they could before. */

@@ -1,6 +1,7 @@
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
 import type { Settings } from '../../../api/settings.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
+import { describeUnlisted } from '../../../archive/id-lists.ts';
 import { shortId } from '../../../archive/short-id.ts';
 import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { joinWords, note, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
@@ -153,6 +154,12 @@ function dataOf(
   };
 }
 
+/** Says what retention cannot follow by its ID. It is no note, since cron would mail one every night. */
+function unlistedLine({ contents }: BackupResult['manifest']): string[] {
+  const unlisted = contents === undefined ? [] : describeUnlisted(contents);
+  return unlisted.length === 0 ? [] : [`  too many to follow by ID, and only counted: ${unlisted.join(', ')}`];
+}
+
 function textOf(
   { manifest, stored, waited }: BackupResult,
   done: MaintenanceResult,
@@ -176,6 +183,7 @@ function textOf(
       `  verified   ${manifest.provenBy}`,
       `  waited     ${formatDuration(waited.serverSeconds * 1_000)} for the server, ` +
         `${formatDuration(waited.storeSeconds * 1_000)} for the store`,
+      ...unlistedLine(manifest),
       ...count(done.deleted, 'old backups deleted'),
       ...count(done.adopted, 'manifests written for runs that were killed'),
       ...count(done.swept, 'abandoned uploads aborted'),

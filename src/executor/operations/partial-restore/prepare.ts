@@ -18,6 +18,7 @@ import type { RestoreTarget } from '../restore/plan.ts';
 import { type PlannedUpload, requireTimeToUpload } from '../restore/upload-time.ts';
 import { type FreshSnapshot, requireOwnBackup, takeFresh } from './fresh.ts';
 import type { PartialInput } from './input.ts';
+import { findNewerBackups } from './newer-backups.ts';
 import { describeSkipped, refuseObstacles } from './obstacles.ts';
 import { rehearseMerge } from './rehearse-merge.ts';
 import { type SpooledSnapshot, spoolSnapshot } from './spool.ts';
@@ -62,7 +63,8 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const { id, merge, snapshot } = await mergeWith(input, backup, fresh, false);
   const { items } = merge;
   const skipped = merge.skipped.map(describeSkipped);
-  const plan = { id, items, stillMissing: missingBesides(input, merge), skipped, allowsLostWrites };
+  const newer = await findNewerBackups(input, backup.inventory, items);
+  const plan = { id, items, stillMissing: missingBesides(input, merge), skipped, newer, allowsLostWrites };
   if (items.length > 0) {
     await requireTimeToUpload(session, uploadOf(snapshot, [backup, fresh]), input);
     await rehearseMerge(input, fresh, snapshot, items);
