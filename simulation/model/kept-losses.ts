@@ -13,12 +13,27 @@ const WHOLE_CLUSTER = 0.4;
 /** The storage entries of one secret: its metadata, and one version. */
 const ENTRIES_OF_SECRET = 2;
 
-/** What `keepLostFor` means for the secrets of lost engines. */
+/** Which secrets of lost engines need no alarm, and for how long their last copy stays. */
 export class KeptLosses {
   /** The shortest `keepLostFor` so far, in days. What it has covered need not be reported when the setting changes. */
   #days: number | undefined;
   /** When the first snapshot without each lost secret was taken, and whether it shows a break of the whole cluster. */
   readonly #missed = new Map<string, { readonly time: number; readonly isWhole: boolean }>();
+
+  /** The lost secrets that an alarm has reported. */
+  #reported = new Set<string>();
+  /** The lost secrets that a person has left out, by restoring their engine from an older backup before any alarm. */
+  readonly #leftOut = new Set<string>();
+
+  /** Notes an alarm while these secrets are lost. */
+  noteAlarm(lost: ReadonlySet<string>): void {
+    this.#reported = new Set(lost);
+  }
+
+  /** Notes a partial restore of the engine of these lost secrets, which has not brought them back. */
+  noteLeftOut(secrets: readonly string[]): void {
+    for (const secret of secrets) if (!this.#reported.has(secret)) this.#leftOut.add(secret);
+  }
 
   /** Notes the present setting. */
   noteSetting(days: number | undefined): void {
@@ -31,6 +46,7 @@ export class KeptLosses {
    */
   noteSnapshot(lost: ReadonlySet<string>, { taken, entries }: Snapshot, previous: Snapshot | undefined): void {
     for (const secret of this.#missed.keys()) if (!lost.has(secret)) this.#missed.delete(secret);
+    for (const secret of this.#leftOut.difference(lost)) this.#leftOut.delete(secret);
     // The run of an earlier snapshot without them may have failed.
     const fresh = [...lost].filter((secret) => !this.#missed.has(secret) || previous?.secrets.has(secret));
     const gone = fresh.filter((secret) => previous?.secrets.has(secret)).length * ENTRIES_OF_SECRET;
@@ -40,7 +56,7 @@ export class KeptLosses {
 
   /** Whether the loss of a secret may go without an alarm. */
   covers(secret: string): boolean {
-    return this.#days !== undefined && this.#missed.get(secret)?.isWhole !== true;
+    return this.#leftOut.has(secret) || (this.#days !== undefined && this.#missed.get(secret)?.isWhole !== true);
   }
 
   /** Whether the period for which a backup stays is over by `now`. Both times are in milliseconds since the epoch. */
@@ -51,6 +67,6 @@ export class KeptLosses {
   /** Whether retention may delete the last copy of a lost secret by `now`, in milliseconds since the epoch. */
   hasExpired(secret: string, now: number): boolean {
     const { time = Infinity } = this.#missed.get(secret) ?? {};
-    return this.covers(secret) && now + SLACK_MS >= time + (this.#days ?? Infinity) * DAY;
+    return this.covers(secret) && this.isPeriodOver(time, now);
   }
 }

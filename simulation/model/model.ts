@@ -249,10 +249,10 @@ export class Model {
       this.#noteSnapshot(observation);
     } else if (observation.type === 'restore' && this.#site.isProduction(observation.restore.leader)) {
       const secrets = secretsIn(observation.restore.now);
-      if (observation.isPartial) this.acknowledge(secrets.difference(this.live));
+      if (observation.isPartial) this.#bringBack(secrets.difference(this.live));
       else this.#replaceData(secrets);
     } else if (observation.type === 'run') {
-      this.#noteUnlisted(observation.run);
+      this.#noteRun(observation.run);
       // Also if it was killed: its record may have been written.
       if (observation.run.process.launch.env.BACKUP_TAKE_OVER !== undefined) this.takenOverAt = now;
     }
@@ -276,7 +276,14 @@ export class Model {
     this.#givenUp = this.#givenUp.difference(snapshot.secrets);
   }
 
-  #noteUnlisted({ report }: Run): void {
+  #bringBack(secrets: ReadonlySet<string>): void {
+    this.acknowledge(secrets);
+    const engines = new Set([...secrets].map((secret) => secret.split('/')[0]));
+    this.keptLosses.noteLeftOut([...this.lost].filter((secret) => engines.has(secret.split('/')[0])));
+  }
+
+  #noteRun({ args, report }: Run): void {
+    if (args[0] === 'backup' && report?.held !== undefined) this.keptLosses.noteAlarm(this.lost);
     // Credentials that may not delete cannot replace the note of an earlier run.
     if (report?.backup && report.failure?.code === 'backup-unusable' && this.#world.mayBackups('delete'))
       this.unlisted.add(report.backup.key);

@@ -1,4 +1,5 @@
 import type { Scene } from '../../model/scene.ts';
+import { mountAt } from '../../openbao/mounts.ts';
 import { OLDEST } from '../../people/restores.ts';
 import { servingLeader, writeSecrets } from '../../people/secrets.ts';
 import { KubernetesSite } from '../../world/kubernetes-site.ts';
@@ -25,7 +26,7 @@ export const PARTIAL_RESTORE_STEPS = [
       const [lost = ''] = model.lost;
       const backup = backupWith(scene, lost, row);
       if (backup === undefined || servingLeader(scene) === undefined) return cause;
-      const flag = isNamed ? `--only=${lost.replace(/\/.*/, '/')}` : '--only-missing';
+      const flag = selectionFor(scene, backup, isNamed ? lost.replace(/\/.*/, '') : undefined);
       const stopWriter = startWriter(scene, writes);
       const missing = model.lost.size;
       if (site instanceof KubernetesSite) await site.plugin(['restore', CLUSTER, `--backup=${backup}`, flag, '--wait']);
@@ -42,6 +43,18 @@ export const PARTIAL_RESTORE_STEPS = [
     },
   }),
 ];
+
+/** The flag that names an engine, unless it is back already: its reset would lose writes with the person's consent. */
+function selectionFor({ site, model }: Scene, backup: string, path: string | undefined): string {
+  if (path === undefined) return '--only-missing';
+  const id =
+    model
+      .backups()
+      .find(({ key }) => key === backup)
+      ?.snapshot.engines.get(path) ?? '';
+  const live = mountAt(site.leader()?.replica?.entries ?? new Map(), 'mounts', path);
+  return live?.uuid.startsWith(id) === true ? '--only-missing' : `--only=${path}/`;
+}
 
 /** The key of a backup by its row among those with a secret, counted from the newest. */
 function backupWith({ model }: Scene, secret: string, row = 0): string | undefined {
