@@ -41,12 +41,15 @@ RET-5: Retention deletes no pinned backup and none that is younger than minAge, 
 RET-6: An earlier executor deletes nothing that keep, minAge or pinned keep, and a condition reports that it is too old.
 RET-7: With keepLostFor, a loss within an engine needs no acceptance and does not refuse latest, and its last good backup stays for that long, in copies too.
 RET-8: The age 60m is minutes, with a warning, and as maxAge deletes nothing beside a backup of ten times that age.
+RET-9: The last backup with an auth method or a namespace that is gone stays for 30 days, without an alarm.
+RET-10: prune deletes a named backup after a question, never the newest or a pinned one, and monitoring reports no loss for it.
 HISTORY-1: What the server removes by itself opens no break, and neither does an engine or namespace that never had user data.
 HISTORY-2: An offer to accept lists each loss, and after a recovery or restore the break ends or the command that ends it is printed.
 HISTORY-3: Where a person has to choose a backup, each candidate has a command that works as it is printed. A dry run prints dry runs.
 HISTORY-4: A clone that has grown is never latest for production and deletes none of its backups, and a drill with --test opens no break.
 HISTORY-5: A take-over holds although the key holders unseal only after the restore has given up.
 HISTORY-6: The records, acceptances and open breaks that an earlier release has stored keep their meaning.
+HISTORY-7: A partial restore ends an alarm only if it is of the backup that the alarm names, and that backup then stays for 30 days.
 OLD-1: verify --all reads every backup, and one that fails no longer counts as usable.
 OLD-2: Each rehearsal also verifies one older backup in turn, and a damaged one reaches the status.
 OLD-3: The status and the recovery card name the seal keys that the kept backups need.
@@ -188,6 +191,7 @@ PARTIAL-2: A partial restore is not applied if a write comes before its last che
 PARTIAL-3: A partial restore changes a mount that exists only if it is named, and refuses if a private key or a revocation would be lost.
 PARTIAL-4: The plugin and an OpenBaoRestore restore only what was lost, also into external servers.
 PARTIAL-5: An older CRD, operator or executor never runs a partial restore as a whole one.
+PARTIAL-6: A partial restore into the cluster's own servers ends with a backup that is latest, deletes nothing and raises no alarm.
 RECOVER-1: recover --recursive deletes nothing, and overwrites what has changed since the backup only with --overwrite, and never what changes after the plan.
 RECOVER-2: A KV engine is enabled again as it was, and never over another engine.
 RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.

@@ -1,6 +1,7 @@
 /** On real servers: which changes raise an alarm, what its offer lists, and that the printed commands end it. */
 import { readdir } from 'node:fs/promises';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import type { LossList } from '../../src/api/losses.ts';
 import type { ExecutorReport } from '../../src/api/report.ts';
 import { shortId } from '../../src/archive/short-id.ts';
 import { sleep } from '../../src/base/time.ts';
@@ -39,6 +40,10 @@ function printed(output: string, begins: string): string[][] {
   const lines = output.split('\n').map((line) => line.trim());
   return lines.filter((line) => line.startsWith(`backup-executor ${begins}`)).map((line) => line.split(' ').slice(1));
 }
+
+/** The number of losses that are not those of an auth method or a namespace, which raise no alarm. */
+const ofEngines = ({ losses = [] }: LossList = {}): number =>
+  losses.filter(({ what }) => !/^the (auth method|namespace) /.test(what)).length;
 
 const dryRun = (server: OwnServer, cluster: string) => server.execute('restore', '--dry-run', ...storeOf(cluster));
 
@@ -94,6 +99,18 @@ describe('HISTORY-1, RET-7: between two backups', () => {
       true,
     ],
     [
+      'a transit key is deleted and another is created',
+      'bao secrets enable -path=swap transit; bao write -f swap/keys/cards',
+      'bao write swap/keys/cards/config deletion_allowed=true; bao delete swap/keys/cards; bao write -f swap/keys/new',
+      true,
+    ],
+    [
+      'a root CA is generated again',
+      'bao secrets enable -path=again pki; bao write again/root/generate/internal common_name=ca key_type=ec',
+      'bao delete again/root; bao write again/root/generate/internal common_name=ca key_type=ec',
+      true,
+    ],
+    [
       'all entities and groups are deleted',
       repeat(4, 'bao write identity/entity name=e$n; bao write identity/group name=g$n'),
       repeat(4, 'bao delete identity/entity/name/e$n; bao delete identity/group/name/g$n'),
@@ -137,12 +154,33 @@ describe('HISTORY-1, RET-7: between two backups', () => {
     await backUpBoth();
     await server.shell(change);
     const [without, withSetting] = await backUpBoth();
-    expect([without?.held?.losses?.length, (await dryRun(server, plain)).exitCode]).toEqual(
-      isLoss ? [1, 2] : [undefined, 0],
-    );
+    expect([ofEngines(without?.held), (await dryRun(server, plain)).exitCode]).toEqual(isLoss ? [1, 2] : [0, 0]);
     expect([withSetting?.held, (await dryRun(server, routine)).exitCode]).toEqual([undefined, 0]);
-    expect(withSetting?.keptLosses?.losses?.length).toBe(isLoss ? 1 : undefined);
+    expect(ofEngines(withSetting?.keptLosses)).toBe(isLoss ? 1 : 0);
   });
+});
+
+test.each([
+  [
+    'auth method',
+    'bao auth enable userpass; bao write auth/userpass/users/ann password=p',
+    'bao auth disable userpass',
+  ],
+  [
+    'namespace',
+    `bao namespace create rules; echo 'path "a" { policy = "deny" }' | bao policy write -namespace=rules own -`,
+    'bao namespace delete rules; while bao namespace lookup rules; do sleep 0.2; done',
+  ],
+])('RET-9: the last backup with a lost %s stays for 30 days, without an alarm', async (what, before, change) => {
+  const cluster = `lost-${what.replace(' ', '-')}`;
+  await server.shell(before);
+  const good = await backUp(server, cluster);
+  await server.shell(change);
+  await backUp(server, cluster, '--max-count=1');
+  const { held, keptLosses, inventory } = await backUp(server, cluster, '--max-count=1');
+  expect([held, inventory?.oldest, (await dryRun(server, cluster)).exitCode]).toEqual([undefined, good.key, 0]);
+  expect(keptLosses?.losses).toMatchObject([{ what: expect.stringContaining(what), backup: good.id }]);
+  expect(Date.parse(keptLosses?.losses?.[0]?.until ?? '') - Date.now()).toBeGreaterThan(29.9 * 24 * 3_600_000);
 });
 
 test.each([

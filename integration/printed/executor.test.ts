@@ -226,6 +226,22 @@ testCommands(runnerOf(EXECUTOR_COMMANDS, type), {
     await run({ flags }, { completedBy });
     expect(await listThere()).toEqual([pinned, newest]);
   },
+  async deleteBackup(run) {
+    const moved = `--provider=file '--bucket=${BUCKET}' --cluster=moved`;
+    const backUpAs = (origin: string) =>
+      succeed(`backup-executor backup ${moved} --address=${server().address} --max-count=1 --origin=${origin}`);
+    const listThere = async () => (await succeed(`backup-executor list ${moved} --quiet`)).split('\n');
+    await backUpAs('before');
+    const [earlier = ''] = await listThere();
+    const completedBy = await backUpAs('after');
+    expect(await backUpAs('after')).not.toContain('never deletes');
+    const [, newest] = await listThere();
+    await run(
+      { backup: 'ID', flags },
+      { completedBy, fill: { ID: shortId(earlier) }, replies: { 'Type "delete"': 'delete' } },
+    );
+    expect(await listThere()).toEqual([newest]);
+  },
 
   async readVersions(run) {
     const { inBucket } = await emptiedBucket();

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { EMPTY_PAST } from './history.ts';
-import { wantedInCopy } from './retention.ts';
+import { wantedInCopy } from './retention-copy.ts';
 import { contentsWith, type Day, DAY_MS, dayKey, repeatDay, run } from './testing/days.ts';
 import { evaluateLatest } from './verdict.ts';
 

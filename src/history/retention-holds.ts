@@ -16,6 +16,7 @@ import { MAX_OTHER_SERVERS } from './clones.ts';
 import { listedEngines } from './counts.ts';
 import { type Break, byScope, type History, openRestores, restoredKey } from './history.ts';
 import { isAlarm } from './kept-losses.ts';
+import { byFinish } from './latest.ts';
 import type { CallerContext, Lineage } from './lineage.ts';
 import { advisedBackup, listLosses, type OfferedBackup } from './losses.ts';
 import { acceptanceContext, isMisdatedBefore, isOriginalUpload } from './order.ts';
@@ -165,6 +166,19 @@ export function rulesOfRestores(
     ['Restored', (key) => keys.has(key)],
     ['MayBeRestored', () => keys.has(undefined)],
     ['ShowsRestore', (key) => key !== good?.key && !keys.has(key) && open.some(({ beside }) => beside === key)],
+  ];
+}
+
+/**
+ * Returns the rules that keep a backup although a person has chosen it, where limits would never have reached it: the
+ * one that was stored last, and the marked ones of another origin, whose breaks this run does not see.
+ */
+export function rulesOfChoice({ backups, marks }: History, lineage: Lineage): KeepRule[] {
+  const last = backups.toSorted(byFinish).at(-1);
+  const foreign = new Set(marks.map(({ key }) => key)).difference(new Set(lineage.backups.map(({ key }) => key)));
+  return [
+    ['Newest', (key) => key === last?.key],
+    ['LostData', (key) => foreign.has(key)],
   ];
 }
 

@@ -276,8 +276,6 @@ function markOnlyCopy(found: Found): LimitedBackup {
   };
 }
 
-const ADVICE = '. Delete it manually if it is no longer needed';
-
 /**
  * Returns the assessment of a backup that is exempt from the limits, or undefined if it is not exempt. Backups of
  * another cluster ID or origin are exempt, because a cluster that was rebuilt under its old name, or restored
@@ -288,8 +286,8 @@ function findExemption(
   { verified, failedChecks }: LimitScope,
 ): AssessedBackup | undefined {
   if (cluster.id !== verified.cluster.id)
-    return { key, reasons: ['OtherCluster'], details: { OtherCluster: ` (${cluster.id})${ADVICE}` } };
-  if (origin !== verified.origin) return { key, reasons: ['OtherOrigin'], details: { OtherOrigin: ADVICE } };
+    return { key, reasons: ['OtherCluster'], details: { OtherCluster: ` (${cluster.id})` } };
+  if (origin !== verified.origin) return { key, reasons: ['OtherOrigin'] };
   const problem = failedChecks.get(key);
   return problem === undefined
     ? undefined

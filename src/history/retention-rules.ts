@@ -61,6 +61,22 @@ export function applyRules(assessed: readonly AssessedBackup[], limits: Limits, 
 }
 
 /**
+ * Replaces the assessment by a person's choice, if there is one: of the chosen backups only a pinned one stays, and
+ * nothing else is deleted.
+ */
+export function applyChoice(
+  assessed: readonly AssessedBackup[],
+  chosen: ReadonlySet<string> | undefined,
+  verified: { readonly key: string },
+): readonly AssessedBackup[] {
+  if (chosen === undefined) return assessed;
+  return assessed.map(({ key, reasons }): AssessedBackup => {
+    if (!chosen.has(key)) return { key, reasons: ['NotChosen'] };
+    return { key, reasons: reasons.filter((each) => each === 'Pinned'), exceeds: 'was named', newer: verified.key };
+  });
+}
+
+/**
  * Finds the periods that each backup is the first of, both by its own date and by the store's clock. Either can be
  * wrong: clocks jump, and a bucket that was moved has the times of the move. Where the two disagree about the first
  * backup of a period, both backups are kept.

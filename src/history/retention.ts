@@ -30,6 +30,7 @@ import {
   type Leftover,
   lossOfPredecessors,
   lossOfStrangers,
+  rulesOfChoice,
   rulesOfDecisions,
   rulesOfRestores,
   withHeldBackups,
@@ -49,7 +50,7 @@ import {
   type KeepRule,
   periodNames,
 } from './retention-reasons.ts';
-import { applyRules, unmatchedPins } from './retention-rules.ts';
+import { applyChoice, applyRules, unmatchedPins } from './retention-rules.ts';
 
 /** The settings that decide which backups are deleted. */
 export interface RetentionPolicy extends Limits {
@@ -57,6 +58,8 @@ export interface RetentionPolicy extends Limits {
    * The milliseconds after which something unfinished, such as a manifest without its snapshot, counts as abandoned.
    */
   readonly abandonedAfter: number;
+  /** The keys of backups that a person has chosen to delete. They take the place of the limits and the calendar. */
+  readonly chosen?: ReadonlySet<string> | undefined;
 }
 
 /** The input of a plan: what the store has of one cluster, and what the current run knows about it. */
@@ -158,7 +161,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const missingPins = unmatchedPins(policy.pinned ?? [], keys);
   const ageInMonths = findAgeInMonths(policy, keys, now);
   const assessed = addReasons(
-    [...assessLeftovers(withoutObject, missing, grace), ...ruled],
+    applyChoice([...assessLeftovers(withoutObject, missing, grace), ...ruled], policy.chosen, newest),
     [
       ['PinMissing', () => missingPins.length > 0],
       ['AgeInMonths', () => ageInMonths !== undefined],
@@ -311,7 +314,7 @@ function addSafeguards(
   assessed: readonly AssessedBackup[],
   evaluation: RunEvaluation,
   stored: StoredBackups,
-  policy: Limits,
+  policy: RetentionPolicy,
 ): AssessedBackup[] {
   const { history, newest, lineage, older, good, breaks, ended, datingLosses, ofStrangers } = evaluation;
   const run = { ...stored, accepted: lineage.accepted };
@@ -321,6 +324,11 @@ function addSafeguards(
   ];
   const [unwanted, withData] = [keysWithoutReason(assessed), new Set(breaks.flatMap((each) => each.withData))];
   const ends = new Map([...endsOfKeeping(ended)].map(([key, until]) => [key, ` ${formatTime(until)}`]));
+  const againstClones: KeepRule[] = [
+    ['OtherServer', (key) => ofOtherServers.has(key)],
+    ['OtherMembers', (key) => ofStrangers.has(key)],
+    ['NewServers', (key) => hasNewServers && unwanted.has(key)],
+  ];
   const guarded = addReasons(assessed, [
     ['Held', () => breaks[0]?.keepsAll === true],
     ['Verified', (key) => key === newest.key],
@@ -329,12 +337,10 @@ function addSafeguards(
     ['ShowsLoss', (key) => datingLosses.has(key) || [...breaks, ...ended].some(({ evidence }) => evidence === key)],
     // The manifest of a vanished backup stays, because deleting it would also delete the mark of the break.
     ['ShowsLoss', (key) => breaks.some(({ isGone, lastGood }) => isGone === true && manifestKey(lastGood) === key)],
-    ['OtherServer', (key) => ofOtherServers.has(key)],
-    ['OtherMembers', (key) => ofStrangers.has(key)],
-    ['NewServers', (key) => hasNewServers && unwanted.has(key)],
+    ...(policy.chosen === undefined ? againstClones : rulesOfChoice(history, lineage)),
     ...rulesOfRestores(history, good, [...history.backups, ...(stored.archived ?? [])]),
   ]);
-  const isThinned = policy.keep !== undefined || (policy.pinned ?? []).length > 0;
+  const isThinned = (policy.keep ?? policy.chosen) !== undefined || (policy.pinned ?? []).length > 0;
   // These rules come last, because they depend on what the other rules keep.
   return addReasons(guarded, rulesOfDecisions(history, lineage, keysWithoutReason(guarded), isThinned));
 }
@@ -362,33 +368,4 @@ function toPlan(assessed: readonly AssessedBackup[]): RetentionPlan {
     else deletions.push({ key, because, ...(newer !== undefined && { newer }) });
   }
   return { keep, delete: deletions };
-}
-
-/** The backups of a source and of its copy. All are named by the keys that they have, or will have, in the copy. */
-export interface SourceAndCopy {
-  readonly source: readonly ListedBackup[];
-  readonly copy: readonly ListedBackup[];
-  /** The restores, acceptances and marks of both stores. */
-  readonly past: Past;
-  /** The latest backup of the cluster, from either list. Without one, all backups are wanted in the copy. */
-  readonly latest: ListedBackup | undefined;
-  /**
-   * When each backup was first stored. A copy's manifest records this time, so the copy's own retention will come to
-   * the same result.
-   */
-  readonly modified?: StoredTimes | undefined;
-  readonly accepted?: string | undefined;
-  readonly addresses?: readonly string[] | undefined;
-}
-
-/**
- * Returns the backups of the source that the copy lacks, and that the copy's retention would keep if it had them all.
- */
-export function wantedInCopy(lists: SourceAndCopy, policy: RetentionPolicy, now: Date): ListedBackup[] {
-  const { source, copy, past, latest: verified, modified, accepted, addresses } = lists;
-  const present = new Set(copy.map(({ key }) => key));
-  const manifests = [...new Map([...copy, ...source].map((backup) => [backup.key, backup])).values()];
-  const stored = { verified, manifests, past, modified, accepted, addresses, withoutObject: [] };
-  const kept = new Set(planRetention(stored, policy, now).keep.map(({ key }) => key));
-  return source.filter(({ key }) => kept.has(key) && !present.has(key));
 }

@@ -62,6 +62,7 @@ export const EXECUTOR_COMMANDS = {
     return line('restore', [backup ?? []].flat(), sh`${own}`, ...flags);
   },
   prune: ({ flags }: Flagged): string => line('prune', [], ...flags),
+  deleteBackup: ({ backup, flags }: OfBackup): string => line('prune', [backup], ...flags),
 };
 
 /** The purposes for which a run prints its own command line again. */

@@ -20,6 +20,7 @@ import { Unlisted } from '../repository/unlisted.ts';
 import { noteUnlisted } from '../repository/unlisted-note.ts';
 import { adoptOrphans } from './adopt-orphans.ts';
 import { applyPlan, isOnlyProtected } from './apply-plan.ts';
+import { noteOnFirstBackup } from './endless-backups.ts';
 import { planMaintenance } from './plan.ts';
 import { updateIndex } from './plan-checks.ts';
 
@@ -113,7 +114,7 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     done.notes.push(...catalogue.invalid, ...notes);
     const checked = await planMaintenance({ ...input, catalogue });
     ({ plan, catalogue } = checked);
-    done.notes.push(...checked.notes);
+    done.notes.push(...checked.notes, ...noteOnFirstBackup(plan, policy, backups, made));
     const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [], ageInMonths: undefined };
     await applyPlan(
       repository,

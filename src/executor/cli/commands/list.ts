@@ -11,6 +11,7 @@ import { evaluateLatest, type LatestVerdict, mayBeAccepted } from '../../../hist
 import { EXECUTOR_COMMANDS } from '../../../printed/executor.ts';
 import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
+import { noteOnEndless } from '../../maintenance/endless-backups.ts';
 import { planOfHold, previewPlan } from '../../maintenance/plan.ts';
 import { planRefusal } from '../../maintenance/refusals.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
@@ -63,13 +64,12 @@ export const listCommand: Command = {
     const plan = hasRules(policy) ? await previewPlan(planning) : undefined;
     const verdict = evaluateLatest(catalogue, viewer);
     const rows = listRows(catalogue, viewer, verdict, plan);
-    const refusal = plan && planRefusal(plan);
     const keptLosses = keptIn(verdict, plan);
     const notes = [
       ...listNotes(catalogue, viewer, verdict),
       ...holdNote(verdict, plan ?? (await planOfHold(verdict, planning)), input),
       ...explainKeptLosses(keptLosses, verdict.latest?.key ?? '', settings, input.flags),
-      ...(refusal ? [refusal.words] : []),
+      ...notesOnPlan(plan, policy),
       ...(await notesOnFolder(repository, catalogue, rows.length === 0 && settings.jobName === undefined, signal)),
     ];
     const reported = toReportedVerdict(catalogue, viewer, verdict);
@@ -100,6 +100,12 @@ export const listCommand: Command = {
     };
   },
 };
+
+/** Why a plan deletes nothing, and which backups it will never delete. */
+function notesOnPlan(plan: RetentionPlan | undefined, policy: Limits): Words[] {
+  const refusal = plan && planRefusal(plan);
+  return [...(refusal ? [refusal.words] : []), ...(plan ? noteOnEndless(plan, policy) : [])];
+}
 
 const hasRules = (policy: Limits): boolean => hasLimit(policy) || policy.pinned !== undefined;
 

@@ -2,7 +2,8 @@ import { posix } from 'node:path';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { type Past, timeOfRestore } from '../../../history/history.ts';
 import { latestBackup, newestBackup } from '../../../history/latest.ts';
-import { type RetentionPolicy, wantedInCopy } from '../../../history/retention.ts';
+import type { RetentionPolicy } from '../../../history/retention.ts';
+import { wantedInCopy } from '../../../history/retention-copy.ts';
 import { type Catalogue, endOfAges } from '../../repository/catalogue.ts';
 
 /** What decides which backups a destination should have. */

@@ -2,6 +2,7 @@ import { asFailure } from '../../../base/failure.ts';
 import { type Words, words } from '../../../base/words.ts';
 import type { RetentionPlan } from '../../../history/retention.ts';
 import { applyPlan, isOnlyProtected } from '../../maintenance/apply-plan.ts';
+import { noteOnEndless } from '../../maintenance/endless-backups.ts';
 import { planMaintenance, type Planning } from '../../maintenance/plan.ts';
 import { updateIndex } from '../../maintenance/plan-checks.ts';
 import { endOfAges } from '../../repository/catalogue.ts';
@@ -26,7 +27,7 @@ export async function prune(input: PruneInput): Promise<PruneResult> {
   const { repository, dryRun, signal } = input;
   const checked = await planMaintenance({ ...input, catalogue: await repository.list(signal) });
   const { plan, catalogue } = checked;
-  const notes = [...checked.notes];
+  const notes = [...checked.notes, ...noteOnEndless(plan, input.policy)];
   if (dryRun) return { ...plan, notes };
   notes.push(...(await recordPrune(repository, plan, signal)));
   const deleted = new Set<string>();

@@ -122,7 +122,7 @@ function describePlan(
 
 function describeResult({ cluster, version, restored, upgraded, keptDisks }: RolledBack): Words {
   const later = (backup: string): Words[] => [
-    `The backup ${backup} has later writes, until retention deletes it. To list them, and to get secrets back:`,
+    `The backup ${backup} has later writes, and stays until you delete it. To list them, and to get secrets back:`,
     words`  ${commandForUser('compare', { cluster, backups: [nameOf(restored), backup] })}`,
     words`  ${commandForUser('recoverFolder', { cluster, backup })}`,
   ];
