@@ -42,8 +42,8 @@ export function findBreaks(history: History, newest: ListedBackup, context: Call
  * Whether a break that the backups show makes a break from a mark redundant. The engine is compared too, because one
  * backup can be the last good one for several engines.
  */
-function covers({ withData, engine, firstBad, isQuiet, endedAt }: Break, stored: Break): boolean {
-  if (endedAt !== undefined) return false;
+function covers({ withData, engine, firstBad, keepsAll, isQuiet, endedAt }: Break, stored: Break): boolean {
+  if ((endedAt ?? stored.endedAt) !== undefined || (stored.keepsAll && !keepsAll)) return false;
   // An engine that was emptied and filled again seems to lack only versions, once its empty backups are deleted.
   if (isQuiet === true && stored.isQuiet !== true && stored.firstBad !== firstBad) return false;
   return withData.includes(stored.lastGood) && (stored.engine === undefined || stored.engine.id === engine?.id);
@@ -161,9 +161,7 @@ function withEnd(stored: Break, findings: Findings): Break[] {
   return [{ ...stored, endedAt: endOfMarked(stored, good.backup, afterFirstBad(stored, later)) }];
 }
 
-/**
- * Like {@link withEnd}, if the last good backup is archived, damaged or gone, so that only its key is known.
- */
+/** Like {@link withEnd}, if the last good backup is archived, damaged or gone, so that only its key is known. */
 function withEndWithoutManifest(stored: Break, { lineage, newest }: Findings): Break[] {
   const { lastGood } = stored;
   const isOwn = lastGood <= newest.key && parseObjectKey(lastGood)?.clusterId === parseObjectKey(newest.key)?.clusterId;

@@ -25,7 +25,7 @@ export function endOfMarked(
   const has = (backup: ListedBackup, share?: number): boolean =>
     good ? hasDataOf(good, backup, found, share) : engine !== undefined && hasId(backup, engine.id);
   const ends = (restore: OtherRestore, next: ListedBackup): boolean => {
-    if (!restore.isIntoOwnServers || !restoresBefore(restore, firstBad) || !covers(restore, found)) return false;
+    if (!restore.isIntoOwnServers || !restoresBefore(restore, firstBad) || !mayBringBack(restore, found)) return false;
     if (restore.engines === undefined) return has(restore.restored ?? next, REGAINED) && has(next, REGAINED);
     return !restoresBefore(restore, lastGood) && has(next);
   };
@@ -53,7 +53,7 @@ export function endOfShown({ found, good, at }: ContentLoss, compared: readonly 
   const vanished = ids.filter((id) => hasVanished({ id, older: good, newer: bad.backup }));
   return later.find(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && isEarlier(takeOver)) return has(takeOver.restored);
-    const isRestored = restores.some((each) => isEarlier(each) && covers(each, found) && has(each.restored));
+    const isRestored = restores.some((each) => isEarlier(each) && mayBringBack(each, found) && has(each.restored));
     return (isRestored || vanished.some((id) => listedEngines(backup)?.has(id))) && has(backup);
   })?.backup.key;
 }
@@ -71,6 +71,6 @@ function wasReset(found: Break, good: ListedBackup, { backup, restores = [] }: B
 }
 
 /** Whether a restore can have brought back the data of a break. A partial one names its engines. */
-function covers({ engines }: OtherRestore, { engine }: Break): boolean {
+function mayBringBack({ engines }: OtherRestore, { engine }: Break): boolean {
   return engine === undefined || engines === undefined || engines.includes(engine.id);
 }

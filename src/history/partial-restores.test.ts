@@ -93,3 +93,10 @@ test('entries that a restore has removed on purpose raise no alarm, unlike those
   const kept = { pinned: [dayKey(0)] };
   expect(restored(0, before, ['a:2'], kept).held?.losses).toMatchObject([{ engine: 'a' }]);
 });
+
+test('a kept loss does not stand for the alarm of the whole cluster that an older backup has not ended', () => {
+  const keeping = (engines: string) => ({ contents: contentsWith(engines), keepLostSeconds: 86_400 });
+  const before = ['a:900 b:9 c:9', 'a:900 b:9 c:9', 'c:9'].map(keeping);
+  const { held } = restored(0, before, repeatDay(3, keeping('a:900 c:9')));
+  expect(held?.lastGood).toBe(dayKey(1));
+});

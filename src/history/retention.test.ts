@@ -105,7 +105,7 @@ test('a rebuilt cluster leaves the backups of its predecessor alone, and gives t
   expect(plan.keep).toContainEqual({
     key: 'old-1',
     reasons: ['OtherCluster', 'Held', 'LostData'],
-    because: 'belongs to another cluster that had this name (old). Delete it manually if it is no longer needed',
+    because: 'belongs to another cluster that had this name (old)',
   });
 });
 
@@ -114,7 +114,7 @@ test('a cluster that was restored elsewhere rotates out none of the backups of t
   const rehearsed = [backup(41, 1, { origin: 'b' }), backup(42, 0, { origin: 'b' })];
   const plan = planOf({ manifests: [...live, ...rehearsed] }, { maxCount: 1, maxAge: 1 });
   expect(plan.delete.map(({ key }) => key)).toEqual(['41@1']);
-  const because = 'belongs to another origin, which may still exist. Delete it manually if it is no longer needed';
+  const because = 'belongs to another origin, which may still exist';
   expect(plan.keep).toContainEqual({ key: '30@3', because, reasons: ['OtherOrigin'] });
 });
 
