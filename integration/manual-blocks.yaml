@@ -40,6 +40,7 @@ docs/back-up/rehearsals.md:
 docs/back-up/retention.md:
   Try rules before you set them: executor/manual-backups.test.ts
   Ages: executor/manual-backups.test.ts
+  Delete one backup: executor/manual-backups.test.ts
 
 docs/back-up/stores.md:
   Test the bucket:

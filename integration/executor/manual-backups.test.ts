@@ -186,6 +186,13 @@ test('a disabled engine opens a break, which one acceptance ends', async () => {
   expect(await execute('list')).not.toContain('held');
 });
 
+test('prune deletes a named backup', async () => {
+  const [made, newest] = [await backUp(), await backUp()];
+  await type(RETENTION, 'Delete one backup', { args: [shortId(made)] });
+  expect(await execute('list')).not.toContain(shortId(made));
+  expect(await execute('list')).toContain(shortId(newest));
+});
+
 test('latest is refused after the restore of an older backup', async () => {
   const monday = await backUp();
   await bao.shell('bao kv put secret/team/db password=wrong');

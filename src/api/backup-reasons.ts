@@ -128,7 +128,7 @@ export const BACKUP_CONDITIONS = {
       OtherCluster: 'The latest backup is from another OpenBao cluster, or other servers, than one before it.',
       LogWentBack: 'The data of the latest backup is older than that of the one before it.',
       EntriesLost:
-        'The latest backup has lost a secrets engine, most of one, or most of all entries. ' +
+        'The latest backup lacks a secrets engine or a private key, or has far less data than an earlier one. ' +
         'With `retention.keepLostFor`, a loss within single engines holds nothing.',
       SnapshotsMissing: 'Backups that retention keeps have lost their snapshots. Their manifests stay as evidence.',
       ExecutorTooOld:

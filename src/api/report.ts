@@ -292,7 +292,7 @@ const resultSchema = z.looseObject({
   verdict: verdictSchema.optional().catch(undefined),
   /** Why retention deletes nothing until a person accepts what it has seen. */
   held: heldSchema.optional().catch(undefined),
-  /** Losses within single engines whose last good backup `keepLostFor` keeps. They need no person. */
+  /** The losses whose last good backup stays for a period. They need no person. */
   keptLosses: lossListSchema.optional().catch(undefined),
   /** The newest backups, newest first. */
   recent: z.array(backupSchema).readonly().optional().catch(undefined),

@@ -98,7 +98,8 @@ export const SETTINGS_TOPICS: readonly SettingsTopic[] = [
     details:
       'Without a limit or a period, nothing is deleted. ' +
       'If a backup lacks data that an earlier one has, retention is held: the earlier ' +
-      'one stays until you accept the later one with --accepted-backup, or for the time of --keep-lost-for.',
+      'one stays until you accept the later one with --accepted-backup, or for 30 days after you have restored it. ' +
+      'With --keep-lost-for, it stays for that time, without an alarm.',
     settings: [...RETENTION_SETTING_NAMES, 'acceptedBackup', 'abandonedAfter'],
     examples: [
       {

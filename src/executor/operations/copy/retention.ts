@@ -206,7 +206,7 @@ function damageFailure({ destination }: Transfer, damaged: readonly Kept[]): Fai
   if (newest === undefined) return undefined;
   return new Failure('snapshot-unproven', `${newest.key} in ${destination.url} ${newest.because}`, {
     hint:
-      'Verify it there. If it is damaged, delete it with its manifest: ' +
+      'Verify it there. If it is damaged, delete it with prune: ' +
       'the next run copies it again if the source has it.',
   });
 }
