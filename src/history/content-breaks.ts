@@ -19,7 +19,7 @@ import {
   REGAINED,
 } from './counts.ts';
 import { describeId, describeLostEngine, engineLossMessage } from './describe-engines.ts';
-import { hasSeparateCounts } from './earlier-releases.ts';
+import { hasSeparateCounts, listsIds } from './earlier-releases.ts';
 import {
   changeOfEngine,
   compareSamples,
@@ -85,7 +85,7 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
     largest = largerOf(ofTotal.some((loss) => loss.found.keepsAll) ? undefined : largest, backup);
     losses.push(...found.map((loss) => ({ ...loss, at })));
     if (backup.contents !== undefined) previous = backup;
-    if (backup.contents?.ids !== undefined) withIds = backup;
+    if (listsIds(backup)) withIds = backup;
   }
   return losses;
 }

@@ -4,6 +4,7 @@
  * - 0.2.0 names no Raft members, and records a restore by marks beside the backups involved.
  * - 0.2.0 and 0.3.0 count entries that the server removes by itself.
  * - Up to 0.4.0, private keys and identities are not counted separately, and the total is not held against its peak.
+ * - Up to 0.5.0, no IDs are listed but those of engines, and a loss of the total ends when an engine is back.
  */
 import { posix } from 'node:path';
 import * as z from 'zod';
@@ -145,6 +146,11 @@ export function lacksLastingCounts(backup: ListedBackup): boolean {
 /** Whether a backup was counted by 0.5.0 or later. The rules that came with that release compare only such backups. */
 export function hasSeparateCounts({ contents }: ListedBackup): boolean {
   return contents?.separate !== undefined;
+}
+
+/** Whether a backup was made by 0.6.0 or later, and so lists its auth methods, namespaces and keys. */
+export function listsIds({ contents }: ListedBackup): boolean {
+  return contents?.ids !== undefined;
 }
 
 /**

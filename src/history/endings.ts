@@ -5,6 +5,7 @@
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { type ContentLoss, hasDataOf } from './content-breaks.ts';
 import { hasId, listedEngines, REGAINED } from './counts.ts';
+import { listsIds } from './earlier-releases.ts';
 import { hasVanished } from './engine-changes.ts';
 import type { Break } from './history.ts';
 import { type BackupInLineage, keyJustAfter, type OtherRestore, restoresBefore, type TakeOver } from './lineage.ts';
@@ -54,7 +55,10 @@ export function endOfShown({ found, good, at }: ContentLoss, compared: readonly 
   return later.find(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && isEarlier(takeOver)) return has(takeOver.restored);
     const isRestored = restores.some((each) => isEarlier(each) && mayBringBack(each, found) && has(each.restored));
-    return (isRestored || vanished.some((id) => listedEngines(backup)?.has(id))) && has(backup);
+    const isReturned = vanished.some((id) => listedEngines(backup)?.has(id));
+    // The upgrade must not open again what an earlier release has ended with the return of an engine.
+    const wasEnded = found.engine === undefined && !listsIds(backup) && restores.some(({ engines }) => engines?.length);
+    return (isRestored || isReturned) && (wasEnded || has(backup));
   })?.backup.key;
 }
 

@@ -1,6 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import type { PartialRestore } from './history.ts';
+import { aManifest } from '../archive/testing/manifest.ts';
+import { EMPTY_PAST, type PartialRestore } from './history.ts';
 import { attempt, contentsWith, type Day, DAY_MS, dayKey, from, repeatDay, run } from './testing/days.ts';
+import { evaluateLatest } from './verdict.ts';
 
 /** The engines are lost on day 1, and have entries again from day 3 on. */
 function heldAfter(changes: Partial<PartialRestore>, engines = 'a:90', later = engines) {
@@ -62,7 +64,7 @@ test('a restore from an older backup with the same counts leaves the alarm, and 
 test('the return of a small engine does not end the alarm for most other data', () => {
   const withRoles = (engines: string, roles: number): Day => {
     const contents = contentsWith(engines);
-    return { contents: { ...contents, entries: contents.entries + roles } };
+    return { contents: { ...contents, entries: contents.entries + roles, ids: {} } };
   };
   const before = [withRoles('a:3', 60), withRoles('', 0)];
   const { kept, held } = restored(0, before, repeatDay(3, withRoles('a:3', 0)));
@@ -99,4 +101,34 @@ test('a kept loss does not stand for the alarm of the whole cluster that an olde
   const before = ['a:900 b:9 c:9', 'a:900 b:9 c:9', 'c:9'].map(keeping);
   const { held } = restored(0, before, repeatDay(3, keeping('a:900 c:9')));
   expect(held?.lastGood).toBe(dayKey(1));
+});
+
+test('an offer to accept a later loss names the backup that stays for an ended one', () => {
+  const { held } = restored(0, ['a:20 b:90 c:9', 'b:90 c:9'], ['a:20 b:90 c:9', WHOLE]);
+  expect(held?.losses).toMatchObject([{ engine: 'c' }, { what: expect.stringContaining(dayKey(0)) }]);
+});
+
+test.each([
+  ['0.5.0 has ended stays ended', undefined, []],
+  ['no run has marked is open', {}, ['EntriesLost']],
+])('after the return of a small engine, a loss of the total that %s', (_what, ids, reasons) => {
+  const backups = [
+    ['a:3', 60],
+    ['', 0],
+    ['a:3', 0],
+  ].map(([engines, roles], day) => {
+    const [contents, time] = [contentsWith(String(engines)), new Date(day * DAY_MS)];
+    const counted = { ...contents, entries: contents.entries + Number(roles), ids };
+    return aManifest({
+      key: dayKey(day),
+      raft: { index: day, term: 1 },
+      started: time,
+      finished: time,
+      contents: counted,
+    });
+  });
+  const time = new Date(1.5 * DAY_MS);
+  const partialRestores = [{ record: '', restored: dayKey(0), time, received: time, servers: [], engines: ['a'] }];
+  const { doubts } = evaluateLatest({ ...EMPTY_PAST, backups, partialRestores }, { now: new Date(3 * DAY_MS) });
+  expect(doubts.map(({ reason }) => reason)).toEqual(reasons);
 });

@@ -128,13 +128,13 @@ export function lossOfStrangers(kept: ReadonlySet<string>, breaks: readonly Brea
 const NAMED_HELD_BACKUPS = 10;
 
 /**
- * Adds to a hold the backups that stay only because of it, and that none of its losses names. An acceptance releases
- * them too.
+ * Adds to a hold the backups that none of its losses names, and that an acceptance releases too: those that stay only
+ * because of it, and those from before a loss that has ended.
  */
 export function withHeldBackups(hold: Hold, assessed: readonly AssessedBackup[]): Hold {
   const named = backupsWithLostData(hold);
   const ids = assessed
-    .filter(({ reasons, newer }) => reasons[0] === 'Held' && newer !== undefined)
+    .filter(({ reasons, newer }) => reasons.includes('BeforeLoss') || (reasons[0] === 'Held' && newer !== undefined))
     .toSorted((a, b) => byKey(b, a))
     .map(({ key }) => nameOf(key))
     .filter((id) => !named.includes(id));

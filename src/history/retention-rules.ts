@@ -64,7 +64,7 @@ export function applyRules(assessed: readonly AssessedBackup[], limits: Limits, 
  * Replaces the assessment by a person's choice, if there is one: of the chosen backups only a pinned one stays, and
  * nothing else is deleted.
  */
-export function applyChoice(
+export function applyDeletionChoice(
   assessed: readonly AssessedBackup[],
   chosen: ReadonlySet<string> | undefined,
   verified: { readonly key: string },

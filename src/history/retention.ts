@@ -50,7 +50,7 @@ import {
   type KeepRule,
   periodNames,
 } from './retention-reasons.ts';
-import { applyChoice, applyRules, unmatchedPins } from './retention-rules.ts';
+import { applyDeletionChoice, applyRules, unmatchedPins } from './retention-rules.ts';
 
 /** The settings that decide which backups are deleted. */
 export interface RetentionPolicy extends Limits {
@@ -161,7 +161,7 @@ export function planRetention(stored: StoredBackups, policy: RetentionPolicy, no
   const missingPins = unmatchedPins(policy.pinned ?? [], keys);
   const ageInMonths = findAgeInMonths(policy, keys, now);
   const assessed = addReasons(
-    applyChoice([...assessLeftovers(withoutObject, missing, grace), ...ruled], policy.chosen, newest),
+    applyDeletionChoice([...assessLeftovers(withoutObject, missing, grace), ...ruled], policy.chosen, newest),
     [
       ['PinMissing', () => missingPins.length > 0],
       ['AgeInMonths', () => ageInMonths !== undefined],

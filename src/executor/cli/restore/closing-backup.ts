@@ -18,7 +18,7 @@ export function describeClosingBackup(closing: ClosingBackup): Words[] {
     case 'InCopy':
       return [
         warning(`this store is a copy. Make ${MAKE_ONE}`),
-        '  The first store has no record of this restore, so its alarm stays until you accept that backup.',
+        '  The first store has no record of this restore, so an alarm there stays until you accept that backup.',
       ];
     case 'OtherServers':
       return [
