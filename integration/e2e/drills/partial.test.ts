@@ -28,7 +28,7 @@ async function backUp(terminal: Terminal): Promise<string> {
 }
 
 test.concurrent(
-  'PARTIAL-4: the plugin undoes the whole incident with one command',
+  'PARTIAL-4, PARTIAL-6: the plugin undoes the whole incident with one command',
   async () => {
     const { target } = await s3().backupFrom(space());
     await applyCluster(space(), 'bao', { replicas: 3, backup: { schedule: '0 3 1 1 *', target } });
@@ -57,6 +57,12 @@ test.concurrent(
     });
 
     expect(await space().kubectl('get', 'openbaorestores', '--no-headers')).toMatch(/^\S+ +bao +Completed .*$/);
+    // The restore has ended with a backup, so no alarm waits for the next one.
+    const read = (kind: string, path: string) =>
+      space().kubectl('get', kind, `--output=jsonpath={.items[0].status.${path}}`);
+    const [, closing] = /Backed up as (\S+\.snap)/.exec(await read('openbaorestores', 'message')) ?? [];
+    await until('it is the latest', async () => (await read('openbaoclusters', 'backup.verdict.latest')) === closing);
+    await untilCondition(space(), 'bao', { type: 'RetentionHeld', status: 'False' });
     await space().kubectl('delete', 'pod', 'bao-0', 'bao-1', 'bao-2');
     await incident.expectUndone();
     await backUp(terminal);
@@ -120,7 +126,10 @@ test(
     const { output } = await terminal.inLogin('', `bao secrets disable apps; ${recover}`);
     expect(output).toContain('--only=apps/');
     const [offered = 'false'] = /kubectl openbao restore .*--only=.*/.exec(output) ?? [];
-    expect(await terminal.type(`${offered} --yes`)).toEqual(succeeds('1 secrets engine'));
+    expect(await terminal.type(`${offered} --yes`)).toEqual({
+      code: 0,
+      output: expect.stringMatching(/1 secrets engine[^]*Make\s+a\s+backup\s+now/),
+    });
     expect(await terminal.inLogin('', 'bao read -field=v apps/db')).toEqual(succeeds('kept'));
   },
   TIMEOUT_MS,

@@ -11,16 +11,7 @@ import { endSidecars, permitPod } from '../cluster/write-jobs.ts';
 import type { Operator } from '../model/operator.ts';
 import { unread } from './audit.ts';
 import { requireOwned, type RestoreContext } from './context.ts';
-import {
-  auditJob,
-  closingBackupJob,
-  isolationJob,
-  loginOf,
-  partialJob,
-  preRestoreBackupJob,
-  restoreJob,
-  verifyBackupJob,
-} from './jobs.ts';
+import { auditJob, isolationJob, loginOf, partialJob, restoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
 import { repairLogins } from './logins.ts';
 import type { RestoreObservation } from './observed.ts';
 import type { Act } from './row.ts';
@@ -41,6 +32,8 @@ export function perform(
   return ACTS[act](ctx, seen);
 }
 
+const NO_BACKUPS = 'spec.backup was removed from the OpenBaoCluster';
+
 const ACTS: Readonly<
   Record<Act, (ctx: RestoreContext, seen: RestoreObservation) => Promise<Partial<RestoreObservation> | undefined>>
 > = {
@@ -51,7 +44,7 @@ const ACTS: Readonly<
     }
     if (due === 'check') await ensureJob(ctx, verifyBackupJob(ctx));
     else if (due === 'plan') await ensureJob(ctx, await sendingJob(ctx));
-    else await ensureJob(ctx, due === 'isolation' ? isolationJob(ctx) : await preRestoreJob(ctx));
+    else await ensureJob(ctx, due === 'isolation' ? isolationJob(ctx) : await backupJob(ctx, 'snapshot'));
     return undefined;
   },
 
@@ -102,9 +95,8 @@ const ACTS: Readonly<
   },
 
   'back up': async (ctx) => {
-    const { backup } = ctx.spec;
-    if (backup === undefined) return { closingRefusal: 'spec.backup was removed from the OpenBaoCluster' };
-    const refusal = await tryJob(ctx, closingBackupJob(ctx, backup));
+    if (ctx.spec.backup === undefined) return { closingRefusal: NO_BACKUPS };
+    const refusal = await tryJob(ctx, await backupJob(ctx, 'closing'));
     return refusal === undefined ? undefined : { closingRefusal: refusal };
   },
 };
@@ -141,11 +133,11 @@ export async function endSidecarsOf(ctx: RestoreContext, { job }: Partial<Restor
   await endSidecars(ctx, [{ job: job.job, pod }]);
 }
 
-async function preRestoreJob(ctx: RestoreContext): Promise<KubeManifest<Job>> {
+async function backupJob(ctx: RestoreContext, purpose: 'snapshot' | 'closing'): Promise<KubeManifest<Job>> {
   const { backup } = ctx.spec;
-  if (backup === undefined) throw new Failure('config', 'spec.backup was removed from the OpenBaoCluster');
+  if (backup === undefined) throw new Failure('config', NO_BACKUPS);
   const token = serversOf(ctx).givesLogin ? await ensureToken(ctx) : undefined;
-  return preRestoreBackupJob(ctx, backup, token && tokenRef(ctx));
+  return restoreBackupJob(ctx, purpose, backup, token && tokenRef(ctx));
 }
 
 /** Creates a Job of a restore, or returns the existing one. */

@@ -5,7 +5,7 @@ import { staticKey } from '../testing/openbao-fixture.ts';
 import { initRequests } from '../testing/origin.ts';
 import { SEAL_KEY } from '../testing/running-cluster.ts';
 import { auditAfterCheck, auditAfterReading } from './audit.ts';
-import { auditJob, preRestoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
+import { auditJob, restoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
 import type { ObservedJob } from './observed.ts';
 import { aContext, BACKUP } from './testing/restores.ts';
 import { RestoringCluster } from './testing/restoring-cluster.ts';
@@ -152,7 +152,7 @@ describe('what is not checked', () => {
 
 test('only the Job that reads audit devices has the seal key, and it has no login and never runs spec.image', () => {
   const ctx = aContext({ wanted: { image: 'localhost/any' } });
-  for (const job of [verifyBackupJob(ctx), preRestoreBackupJob(ctx, BACKUP), restoreJob(ctx, 'key', {})])
+  for (const job of [verifyBackupJob(ctx), restoreBackupJob(ctx, 'snapshot', BACKUP), restoreJob(ctx, 'key', {})])
     expect(JSON.stringify(job)).not.toContain(ctx.names.unsealKey);
   const reading = JSON.stringify(auditJob(ctx, 'key'));
   expect(reading).toContain(ctx.names.unsealKey);

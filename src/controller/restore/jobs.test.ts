@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
-import { loginOf, preRestoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
+import { loginOf, restoreBackupJob, restoreJob, verifyBackupJob } from './jobs.ts';
 import { aContext, BACKUP } from './testing/restores.ts';
 
 const containerOf = ({ spec }: KubeManifest<Job>) => spec?.template.spec?.containers[0];
@@ -28,7 +28,7 @@ test('after a forced restore nothing waits long for members that stay sealed unt
 });
 
 test('the backup of the current data deletes no other backup: one of them is to be restored', () => {
-  const job = preRestoreBackupJob(aContext({}), BACKUP, { name: 'token' });
+  const job = restoreBackupJob(aContext({}), 'snapshot', BACKUP, { name: 'token' });
   expect(containerOf(job)?.args).toEqual(['backup', '--kind=pre-restore']);
   expect(variables(job).filter((name) => name.includes('RETENTION'))).toEqual([]);
 });
@@ -48,7 +48,7 @@ test('KEY-1: both Jobs that read the backup get source.asOf as a flag, which an 
   const flag = '--as-of=2026-12-18T09:30:00Z';
   expect(containerOf(verifyBackupJob(ctx))?.args).toContain(flag);
   expect(containerOf(restoreJob(ctx, 'a.snap', loginOf(ctx)))?.args).toContain(flag);
-  expect(containerOf(preRestoreBackupJob(ctx, BACKUP))?.args).not.toContain(flag);
+  expect(containerOf(restoreBackupJob(ctx, 'snapshot', BACKUP))?.args).not.toContain(flag);
 });
 
 test('a restore from a copy finds a key of the first store there, and backs up the current data there', () => {
@@ -58,7 +58,11 @@ test('a restore from a copy finds a key of the first store there, and backs up t
     aContext({ wanted: { source: { copy, key } }, spec: { backup: { ...BACKUP, copies } } });
   const ctx = from('offsite');
   expect(containerOf(verifyBackupJob(ctx))?.args).toContain(`p/${key}`);
-  for (const job of [verifyBackupJob(ctx), preRestoreBackupJob(ctx, BACKUP), restoreJob(ctx, key, loginOf(ctx))])
+  for (const job of [
+    verifyBackupJob(ctx),
+    restoreBackupJob(ctx, 'snapshot', BACKUP),
+    restoreJob(ctx, key, loginOf(ctx)),
+  ])
     expect(containerOf(job)?.env).toContainEqual({ name: 'BACKUP_BUCKET', value: 'far' });
   expect(() => verifyBackupJob(from('other'))).toThrow('spec.source.copy: spec.backup.copies has no copy named other');
 });

@@ -54,34 +54,27 @@ export function isolationJob(ctx: RestoreContext): KubeManifest<Job> {
 }
 
 /**
- * The Job that backs up the current data. It leaves all other backups alone: one of them is to be restored.
+ * The Job that backs up the data before a restore, or after a partial one so that `latest` has its result. It leaves
+ * all other backups alone: one of them is to be restored.
  * @param token what it logs in with, instead of the login of backups
  */
-export function preRestoreBackupJob(
+export function restoreBackupJob(
   ctx: RestoreContext,
+  purpose: 'snapshot' | 'closing',
   backup: BackupSpec,
   token?: { readonly name: string },
 ): KubeManifest<Job> {
   const login = token === undefined ? {} : { ...CLEARED_LOGIN, tokenSecretRef: token };
-  // The first store may be gone, and the restore is recorded beside this backup.
-  const { target } = copyOf(ctx, namedSource(ctx)) ?? backup;
-  return backupJob(ctx, 'snapshot', { ...backup, ...login, target });
-}
-
-/** The Job that backs up the result of a partial restore into the cluster's own store, so that `latest` has it. */
-export function closingBackupJob(ctx: RestoreContext, backup: BackupSpec): KubeManifest<Job> {
-  return backupJob(ctx, 'closing', backup);
-}
-
-function backupJob(ctx: RestoreContext, purpose: 'snapshot' | 'closing', backup: BackupSpec): KubeManifest<Job> {
+  // The first store may be gone, and the restore is recorded beside the backup before it.
+  const { target } = (purpose === 'snapshot' ? copyOf(ctx, namedSource(ctx)) : undefined) ?? backup;
   // It deletes nothing, and every backup records it.
   const retention = { keepLostFor: backup.retention.keepLostFor };
-  const input = withImage(ctx, executorInput(ctx, { ...backup, retention }));
+  const input = withImage(ctx, executorInput(ctx, { ...backup, ...login, target, retention }));
   return jobOf(ctx, purpose, {
     spec: executorJob(input, 'backup', `--kind=${purpose === 'snapshot' ? 'pre-restore' : 'manual'}`),
     // It counts as a backup of the cluster, and is in its status.
     component: 'backup',
-    annotations: { [TARGET]: targetUrl(backup.target) },
+    annotations: { [TARGET]: targetUrl(target) },
   });
 }
 

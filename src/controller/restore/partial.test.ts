@@ -85,6 +85,8 @@ test('a partial restore ends with a backup that is the latest of the cluster, an
   expect(kube.status.message).toMatch(/Backed up as \S+-manual-\w+\.snap$/);
   const job = await kube.operator.client.get(Job, { namespace: kube.namespace, name: 'undo-closing' });
   expect(job && executorIn(job)?.env?.filter(({ name }) => /MAX_|KEEP_/.test(name))).toEqual([]);
+  // The login of backups may be among what was lost.
+  expect(JSON.stringify(job?.spec?.template.spec?.volumes)).toContain('undo-restore-token');
 });
 
 test('if that backup cannot be made, the restore completes, and says to make one', async () => {

@@ -4,7 +4,7 @@ import { executorIn } from '../../../health/job-failure.ts';
 import { CronJob, type Job } from '../../../kube/kinds.ts';
 import { backupCronJob } from '../../manifests/backup-cron-job.ts';
 import { copyJob } from '../../manifests/copy-job.ts';
-import { preRestoreBackupJob } from '../../restore/jobs.ts';
+import { restoreBackupJob } from '../../restore/jobs.ts';
 import { aContext } from '../../restore/testing/restores.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { executorInput } from './objects.ts';
@@ -44,7 +44,9 @@ test('a keepLostFor that may mean months is not passed, and nothing is deleted',
 });
 
 test('a pre-restore backup gets it without the limits', () => {
-  expect(retentionOf(preRestoreBackupJob(aContext({}), backupWith({ maxCount: 3, keepLostFor })))).toEqual(KEPT);
+  expect(retentionOf(restoreBackupJob(aContext({}), 'snapshot', backupWith({ maxCount: 3, keepLostFor })))).toEqual(
+    KEPT,
+  );
 });
 
 test.each([
