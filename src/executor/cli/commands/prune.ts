@@ -69,7 +69,7 @@ export const pruneCommand: Command = {
     const ask = (keys: readonly string[]): Promise<void> => askToDelete(input, keys, repository);
     const { failure, ...plan } = await deleteChosen({ ...pruning, names, ask });
     return {
-      data: { dryRun, ...plan },
+      data: dataOf(input, plan),
       text: joinWords(linesOf(input, { ...plan, keep: [] }), '\n'),
       ...(failure && { failure }),
     };
@@ -77,7 +77,7 @@ export const pruneCommand: Command = {
 };
 
 function resultOf(input: CommandInput, plan: PruneResult, { prefix, url }: Repository): CommandResult {
-  const { settings, options, flags } = input;
+  const { settings, flags } = input;
   const failure = planRefusal(plan);
   const lines = [
     ...(plan.keep.length + plan.delete.length === 0 ? [`No backups below ${prefix} in ${url}.`] : []),
@@ -86,9 +86,15 @@ function resultOf(input: CommandInput, plan: PruneResult, { prefix, url }: Repos
   ];
   return {
     ...(failure && { failure }),
-    data: { dryRun: options.dryRun === true, ...plan },
+    data: dataOf(input, plan),
     text: joinWords(lines, '\n'),
   };
+}
+
+/** The plan for JSON, in which `isQuiet` also has the name that 0.5.0 gave it. */
+function dataOf({ options }: CommandInput, plan: PruneResult): CommandResult['data'] {
+  const breaks = plan.breaks?.map((each) => ({ ...each, isOfOldVersions: each.isQuiet }));
+  return { dryRun: options.dryRun === true, ...plan, ...(breaks && { breaks }) };
 }
 
 function linesOf({ options, isTerminal }: CommandInput, plan: PruneResult): Words[] {
