@@ -2493,3 +2493,26 @@
       - { do: backUp }
       - { do: replacePrivateKey, type: transit }
       - { do: backUp }
+
+- id: full-offer/unnamed-in-offer
+  says: The offer to accept a pre-restore backup does not name the engine that only this backup lacks.
+  history:
+    site: kubernetes
+    seed: 7059
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, minAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: cacheLags, kind: Job, seconds: 2 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: rotateKey, mislaysFile: true }
+      - { do: restoreOnly, isNamed: false, writes: 99, diesAfter: 7 }
+      - { do: recover }
+      - { do: backUp }
+      - { do: restoreOnly, isNamed: false, row: 1, writes: 99, diesAfter: 0 }

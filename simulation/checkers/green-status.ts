@@ -59,12 +59,14 @@ function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): 
 }
 
 /**
- * Whether the newest backup lacks a secret. One from before the restore that brought the secret cannot show that it was
- * lost since.
+ * Whether the newest backups lack a secret. A pre-restore backup alone raises no alarm, and a backup from
+ * before the restore that brought the secret cannot show that it was lost since.
  */
 function showsLoss(model: Scene['model'], secret: string): boolean {
-  const { snapshot } = model.newestBackup() ?? {};
-  if (snapshot === undefined || snapshot.secrets.has(secret)) return false;
+  const backups = model.backups().sort((a, b) => a.snapshot.taken - b.snapshot.taken);
+  const lacking = backups.slice(backups.findLastIndex((each) => each.snapshot.secrets.has(secret)) + 1);
+  const { snapshot } = lacking.findLast(({ key }) => !key.includes('-pre-restore-')) ?? {};
+  if (snapshot === undefined) return false;
   const { time = 0, secrets } = model.lastRestore ?? {};
   return !(snapshot.taken < time && secrets?.has(secret) === true);
 }

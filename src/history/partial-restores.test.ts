@@ -83,6 +83,11 @@ describe('a loss that only the pre-restore backup shows', () => {
     expect(run([...before, LOST]).held?.lastGood).toBe(dayKey(1));
   });
 
+  test('is named in the offer to accept that backup for an earlier loss', () => {
+    const { held } = run(['a:20 b:90 c:9', WHOLE, attempt(LOST)]);
+    expect(held?.losses.flatMap(({ engine }) => engine ?? [])).toEqual(['c', 'a']);
+  });
+
   test.each([0, 1])('raises none after the restore of backup %i, and its last backup stays for 30 days', (day) => {
     expect(restored(day, before, repeatDay(30, WHOLE))).toEqual({ kept: [1, 2, 3, 31, 32] });
     expect(restored(day, before, repeatDay(32, WHOLE))).toEqual({ kept: [2, 33, 34] });

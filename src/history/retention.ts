@@ -190,9 +190,12 @@ function reportFindings(
     ...lossOfPredecessors(findPredecessors(lineage, newest), breaks),
     ...lossOfStrangers(ofStrangers, breaks),
   ];
+  // What only a pre-restore backup lacks is no alarm, but an offer to accept that backup has to name it.
+  const unreported = canBeLatest(newest) ? [] : ended.filter(({ endedAt, firstBad }) => endedAt === firstBad);
+  const givenUp = [...breaks, ...unreported];
   const held =
-    holdForBreaks(breaks, offered, holdForMissingSnapshots(missing, newest, further)?.losses ?? further) ??
-    holdForMissingSnapshots(missing, newest, [...listLosses(breaks, offered), ...further]);
+    holdForBreaks(givenUp, offered, holdForMissingSnapshots(missing, newest, further)?.losses ?? further) ??
+    holdForMissingSnapshots(missing, newest, [...listLosses(givenUp, offered), ...further]);
   const keptLosses = listKeptLosses(breaks, offered);
   return {
     ...(held && { held: withHeldBackups(held, assessed), holdsAll: breaks.some(({ keepsAll }) => keepsAll) }),

@@ -1,9 +1,11 @@
+import { isEnd, OpenBaoRestores } from '../../../src/model/restores.ts';
 import type { Scene } from '../../model/scene.ts';
 import { mountAt } from '../../openbao/mounts.ts';
 import { OLDEST } from '../../people/restores.ts';
 import { servingLeader, writeSecrets } from '../../people/secrets.ts';
 import { KubernetesSite } from '../../world/kubernetes-site.ts';
-import { CLUSTER, type Site } from '../../world/site.ts';
+import { CLUSTER, NAMESPACE, type Site } from '../../world/site.ts';
+import { MINUTE } from '../../world/world.ts';
 import { counted, oneOf, stepsFor } from '../step.ts';
 import { disableEngines } from './data.ts';
 
@@ -29,7 +31,7 @@ export const PARTIAL_RESTORE_STEPS = [
       const flag = selectionFor(scene, backup, isNamed ? lost.replace(/\/.*/, '') : undefined);
       const stopWriter = startWriter(scene, writes);
       const missing = model.lost.size;
-      if (site instanceof KubernetesSite) await site.plugin(['restore', CLUSTER, `--backup=${backup}`, flag, '--wait']);
+      if (site instanceof KubernetesSite) await restoreByManifest(scene, site, backup, flag);
       else
         await world.finish(site.startExecutor(['restore', backup, flag], { diesAfterWrites: diesAfter || undefined }));
       // A server applies a snapshot even if its sender has died.
@@ -43,6 +45,19 @@ export const PARTIAL_RESTORE_STEPS = [
     },
   }),
 ];
+
+/** Creates an OpenBaoRestore, and waits for its end. The plugin needs the log of a pod, which the fake lacks. */
+async function restoreByManifest({ world }: Scene, site: KubernetesSite, key: string, flag: string): Promise<void> {
+  const { api } = site.kubernetes;
+  const [, path] = flag.split('=');
+  const partial = { cluster: CLUSTER, ...(path === undefined ? { onlyMissing: true } : { only: [path] }) };
+  const metadata = { namespace: NAMESPACE, name: `partial-${world.clock.now()}` };
+  api.create(OpenBaoRestores, { metadata, spec: { partial, source: { key } } });
+  const isOver = (): boolean => isEnd(api.get(OpenBaoRestores, metadata)?.status?.phase ?? 'Pending');
+  await world.clock.run(10 * MINUTE, isOver);
+  // One that still waits would restore in the middle of a later step.
+  if (!isOver()) api.delete(OpenBaoRestores, metadata);
+}
 
 /** The flag that names an engine, unless it is back already: its reset would lose writes with the person's consent. */
 function selectionFor({ site, model }: Scene, backup: string, path: string | undefined): string {
