@@ -2516,3 +2516,58 @@
       - { do: recover }
       - { do: backUp }
       - { do: restoreOnly, isNamed: false, row: 1, writes: 99, diesAfter: 0 }
+
+- id: full-offer/unnamed-in-offer
+  says: The offer to accept the first backup of rebuilt servers, a pre-restore one, does not name what it lacks.
+  history:
+    site: kubernetes
+    seed: 7089
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3, keepLostForDays: 30 },
+        hasCopy: true,
+        isVersioned: true,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: restoreOnly, isNamed: true, row: 2, writes: 0, diesAfter: 0 }
+      - { do: retireDisks }
+      - { do: cacheLags, kind: StatefulSet, seconds: 2 }
+      - { do: followStatus, line: 2 }
+      - { do: issueCredentials, type: approle, count: 6 }
+      - { do: write, engine: apps, count: 3 }
+      - { do: wait, minutes: 6 }
+      - { do: recover }
+      - { do: backUp }
+      - { do: verifyAll, asRoutine: false }
+      - { do: followStatus, line: 1 }
+      - { do: backUp }
+      - { do: repairStore }
+      - { do: findKeyFile }
+      - { do: write, engine: secret, count: 12 }
+      - { do: restoreOnly, isNamed: false, row: -1, writes: 4, diesAfter: 4 }
+      - { do: verifyAll, asRoutine: true }
+      - { do: storeFull }
+      - { do: verifyAll, asRoutine: true }
+      - { do: wait, minutes: 180 }
+      - { do: verifyAll, asRoutine: false }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1, returns: folders }
+      - { do: issueCredentials, type: approle, count: 80 }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after, losesDisk: 0, returns: retired }
+      - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
+      - { do: wait, minutes: 180 }
+      - { do: write, engine: secret, count: 3 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: createAgain }
+      - { do: repairStore }
+      - { do: followStatus, line: 2 }
+      - { do: backUp }
+      - { do: credentialsExpire, type: ssh }
+      - { do: loseNamespace, keepsVolumes: false, loadsKey: after, losesDisk: -1, returns: all }
+      - { do: repairStore }
+      - { do: pinBackup, row: 0 }
+      - { do: repairStore }
+      - { do: chooseFirstData }
+      - { do: restoreOnly, isNamed: false, writes: 99, diesAfter: 0 }

@@ -64,7 +64,10 @@ function comparableBackups({ restores }: History, { compared }: Lineage, newest:
   for (const { backup, takeOver: next, restores: others = [] } of compared) {
     takeOver = next ?? takeOver;
     pending.push(...others);
-    if (backup.cluster.id !== id || !isOfServers(restores, backup, own.at(-1)?.backup, first)) continue;
+    // Rebuilt servers continue no backup, but an offer to accept their first has to name what it lacks.
+    const isOwn =
+      (backup === newest && takeOver !== undefined) || isOfServers(restores, backup, own.at(-1)?.backup, first);
+    if (backup.cluster.id !== id || !isOwn) continue;
     own.push({ backup, takeOver, restores: pending.splice(0) });
     takeOver = undefined;
   }
