@@ -227,3 +227,81 @@
       - { do: restoreByExecutor, row: 2, onTerminal: false }
       - { do: backUpWithWrongClock, hours: 3 }
       - { do: loseVolume, member: 2 }
+- id: comes-to-rest/writes
+  says: after backups of a pinned earlier executor and a removed engine, a later run still writes the record of a kept loss
+  needs: [pinExecutor, removeEngine]
+  history:
+    site: servers
+    seed: 20400
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 3, keepLostForDays: 30 },
+        hasCopy: true,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: pinExecutor, release: 3 }
+      - { do: write, engine: apps, count: 1 }
+      - { do: backUp }
+      - { do: removeEngine, engine: apps }
+      - { do: nights, count: 1 }
+      - { do: backUp }
+      - { do: nights, count: 3 }
+- id: full-offer/unnamed-in-offer
+  says: after a restore of the backup of servers that were since rebuilt, the offer does not name a lost engine
+  needs: [rebuildServers, restore, disableEngines]
+  history:
+    site: servers
+    seed: 20906
+    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: backUp }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUp }
+      - { do: restore, row: 2, onTerminal: false, fromCopy: false, takesOver: true, diesAfter: 0 }
+      - { do: rebuildServers, sameAddresses: true }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: restore, row: 2, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }
+      - { do: disableEngines }
+- id: green-backup/lost-engine
+  says: a backup reports success without an engine that only a backup of the first release, dated ahead, has
+  needs: [pinExecutor, backUpWithWrongClock, disableEngine]
+  history:
+    site: servers
+    seed: 20670
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 2, monthly: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: pinExecutor, release: 0 }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: disableEngine, engine: secret }
+- id: reaches-health/failure-url
+  says: after two rebuilds and two backups dated ahead, no printed command ends the alarm
+  needs: [backUpWithWrongClock, rebuildServers]
+  history:
+    site: servers
+    seed: 20268
+    setup:
+      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: backUp }
+      - { do: rebuildServers, sameAddresses: false }
+      - { do: write, engine: secret, count: 1 }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: backUp }
+      - { do: backUpWithWrongClock, hours: 3 }
+      - { do: rebuildServers, sameAddresses: false }
