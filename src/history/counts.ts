@@ -31,9 +31,12 @@ interface ParsedLists extends Readonly<Record<Basis, Engines | undefined>> {
   readonly separate: ReadonlyMap<string, SeparateCounts> | undefined;
   readonly leftOut: ReadonlySet<string>;
   readonly keyDigests: ReadonlyMap<string, string>;
+  readonly ids: Readonly<Record<IdKind, ReadonlySet<string>>>;
 }
 
 const parsed = new WeakMap<ListedBackup, ParsedLists>();
+
+const setOf = (list: string | undefined): ReadonlySet<string> => new Set(list?.split(' '));
 
 function listsOf(backup: ListedBackup): ParsedLists {
   const { contents } = backup;
@@ -43,6 +46,7 @@ function listsOf(backup: ListedBackup): ParsedLists {
     separate: parseSeparateList(contents?.separate),
     leftOut: leftOutOfSeparateList(contents),
     keyDigests: parseKeyDigests(contents?.ids?.keys),
+    ids: { authMethods: setOf(contents?.ids?.authMethods), namespaces: setOf(contents?.ids?.namespaces) },
   };
   parsed.set(backup, lists);
   return lists;
@@ -65,8 +69,8 @@ export function keyDigestsOf(backup: ListedBackup, id: string): string | undefin
 }
 
 /** Returns whether a short ID is that of an auth method or of a namespace in a backup, if it is either. */
-export function kindOfId({ contents }: ListedBackup, id: string): IdKind | undefined {
-  return ID_KINDS.find((kind) => contents?.ids?.[kind]?.split(' ').includes(id));
+export function kindOfId(backup: ListedBackup, id: string): IdKind | undefined {
+  return ID_KINDS.find((kind) => listsOf(backup).ids[kind].has(id));
 }
 
 /** Whether a backup is known to have the engine, auth method or namespace with this short ID. */
