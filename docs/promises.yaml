@@ -187,7 +187,7 @@ PREVIEW-2: restore --dry-run and compare BACKUP live show the same preview, from
 PREVIEW-3: A preview that fails says why, and stops neither a dry run nor a restore.
 PREVIEW-4: After a rekey, the unseal keys of the backup are enough for a preview, unless the encryption key was rotated too.
 PARTIAL-1: restore --only-missing brings back lost mounts, namespaces, policies and identities with their IDs, keeps later writes, and revives no revoked token.
-PARTIAL-2: A partial restore is not applied if a write comes before its last check, unless lost writes are allowed; it reports the times of its window.
+PARTIAL-2: A partial restore is not applied if a write comes before its last check or a request still runs, unless lost writes are allowed; each write that is lost was acknowledged between the times that it reports.
 PARTIAL-3: A partial restore changes a mount that exists only if it is named, and refuses if a private key or a revocation would be lost.
 PARTIAL-4: The plugin and an OpenBaoRestore restore only what was lost, also into external servers.
 PARTIAL-5: An older CRD, operator or executor never runs a partial restore as a whole one.

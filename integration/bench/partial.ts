@@ -13,6 +13,7 @@ import { Folder } from '../servers/folder.ts';
 import { nameOf } from '../servers/many-secrets.ts';
 import { MinioServer } from '../servers/minio.ts';
 import type { OpenBaoServer } from '../servers/openbao.ts';
+import { startSlowProvider } from '../servers/slow-provider.ts';
 import { sandboxEnv, serverOf } from './commands.ts';
 import { ownPeakOf } from './measure.ts';
 import { type Bench, createSetup } from './setup.ts';
@@ -32,6 +33,9 @@ interface TimedRun {
 const SERVERS = 4;
 /** The mean pause of a writer. Pauses are exponentially distributed, so no moment is safer than another. */
 const MEAN_PAUSE_MS = 400;
+/** Every so many writes, one takes {@link SLOW_SECONDS}. */
+const SLOW_EVERY = 10;
+const SLOW_SECONDS = 5;
 
 /** Runs the rows that are selected. */
 export async function benchPartial(bench: Bench): Promise<void> {
@@ -52,12 +56,12 @@ async function timed({ executors }: Bench, env: NodeJS.ProcessEnv, ...args: read
   const sampler = setInterval(() => (peakBytes = Math.max(peakBytes, ownPeakOf(`${child.pid}`))), 100);
   const [output] = await Promise.all([text(child.stdout), once(child, 'close')]).finally(() => clearInterval(sampler));
   const report = readReport(output);
-  ok(report && (report.failure?.message.includes('clients are writing') ?? true), output);
+  ok(report && (report.failure?.message.includes('nothing was restored') ?? true), output);
   const seconds = (performance.now() - times.start) / 1_000;
   return { report, seconds, finalSeconds: (times.serving - times.fresh) / 1_000, peakBytes };
 }
 
-/** The length of a run's window, in milliseconds. */
+/** The length of a run's window, in milliseconds. It ends when the cluster serves again. */
 const windowOf = ({ report: { partial } }: TimedRun): number =>
   Date.parse(partial?.window?.until ?? '') - Date.parse(partial?.window?.from ?? '');
 
@@ -89,7 +93,7 @@ async function benchSize(bench: Bench): Promise<void> {
 }
 
 async function benchWriter(bench: Bench): Promise<void> {
-  const each = Math.ceil((bench.rounds ?? 200) / SERVERS);
+  const each = Math.ceil((bench.rounds ?? 100) / SERVERS);
   const all = await step('Restore beside writers', () =>
     Promise.all(Array.from({ length: SERVERS }, () => restoreBesideWriter(bench, each))),
   );
@@ -107,17 +111,24 @@ async function benchWriter(bench: Bench): Promise<void> {
 async function restoreBesideWriter(bench: Bench, count: number) {
   await using source = await realSource(0, false);
   await using store = await Folder.start();
+  await using provider = await startSlowProvider();
   const setup = await createSetup(bench, source, store);
   const [server, env] = [serverOf(setup), await sandboxEnv(bench.folder, setup)];
   await server.write('sys/mounts/lost', { type: 'kv' });
+  // Each slow write goes to a method of its own, so that none hides the loss of another.
+  for (let slow = 1; slow <= 6 * count; slow += 1)
+    await server.write(`sys/auth/slow-${slow * SLOW_EVERY - 1}`, { type: 'jwt' });
   const key = (await timed(bench, env, 'backup')).report.backup?.key ?? '';
   const runs: TimedRun[] = [];
-  const writes: { readonly name: string; readonly began: string; readonly ended: string }[] = [];
+  const writes: { readonly name: string; readonly isSlow: boolean; readonly ended: string }[] = [];
   const write = async (): Promise<void> => {
     while (runs.length < count) {
-      const [name, began] = [String(writes.length), new Date().toISOString()];
-      await server.setSecret(name, 'written');
-      writes.push({ name, began, ended: new Date().toISOString() });
+      const name = String(writes.length);
+      const isSlow = writes.length % SLOW_EVERY === SLOW_EVERY - 1;
+      if (isSlow)
+        await server.write(`auth/slow-${name}/config`, { oidc_discovery_url: `${provider.url}/${SLOW_SECONDS}` });
+      else await server.setSecret(name, 'written');
+      writes.push({ name, isSlow, ended: new Date().toISOString() });
       await sleep(-MEAN_PAUSE_MS * Math.log(1 - Math.random()));
     }
   };
@@ -129,10 +140,10 @@ async function restoreBesideWriter(bench: Bench, count: number) {
   };
   await Promise.all([write(), restore()]);
   const kept = new Set(((await server.read('secret/?list=true')) as { keys: string[] }).keys);
+  for (const { name } of writes.filter(({ isSlow }) => isSlow))
+    if ((await server.request('GET', `auth/slow-${name}/config`)).status === 200) kept.add(name);
   const lost = writes.filter(({ name }) => !kept.has(name));
   const windows = runs.flatMap(({ report }) => report.partial?.window ?? []);
-  const unannounced = lost.filter(
-    ({ began, ended }) => !windows.some(({ from, until }) => began <= until && ended >= from),
-  );
+  const unannounced = lost.filter(({ ended }) => !windows.some(({ from, until }) => from <= ended && ended <= until));
   return { runs, acknowledged: writes.length, lost: lost.length, unannounced: unannounced.length };
 }

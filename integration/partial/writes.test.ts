@@ -1,6 +1,7 @@
 /** A partial restore beside writers, elections, signals and another run. */
 import { expect, test } from '@jest/globals';
 import { SEAL } from '../printed/shell.ts';
+import { startSlowProvider } from '../servers/slow-provider.ts';
 import { until } from '../servers/until.ts';
 import { ended, EXECUTOR_IN_SHELL, sites, UPLOAD } from './site.ts';
 
@@ -30,7 +31,8 @@ test.concurrent('PARTIAL-2: a write during the upload aborts it, and is lost onl
 
   const write = 'bao write secret/during value=lost; date -u +%FT%T.%3NZ >/tmp/written';
   const lost = await site.interrupted(UPLOAD, write, ...site.restore('two'), '--allow-lost-writes');
-  expect(lost).toEqual(ended(0, /are lost. Raft entries up to the last check: 1\./));
+  expect(lost).toEqual(ended(0, /UNDONE[^]*NO audit device[^]*up to the last check: 1\. No audit device/));
+  expect(lost.output).not.toContain('stay revoked');
   const [, from, to] = /between (\S+Z) and (\S+Z)/.exec(lost.output) ?? [];
   const times = [from, (await site.shell('cat /tmp/written')).trim(), to];
   expect(times.toSorted()).toEqual(times);
@@ -41,6 +43,30 @@ test.concurrent('PARTIAL-2: a write during the upload aborts it, and is lost onl
   const rotated = await site.interrupted(UPLOAD, rotate, ...site.restore(), '--allow-lost-writes');
   expect(rotated).toEqual(ended(0, /the keys or the leader have changed[^]*Restored/));
   expect(await site.shell('bao read -field=term sys/key-status')).toBe('2');
+});
+
+test.concurrent('PARTIAL-2: a request that runs is waited for, or else is acknowledged within the window', async () => {
+  await using provider = await startSlowProvider();
+  await using site = await afterLoss(8600, 3);
+  await site.shell(`bao auth enable jwt
+    echo 'path "sys/storage/raft/snapshot" { capabilities = ["read", "update"] }' | bao policy write old -
+    bao token create -policy=old -field=token >/tmp/old-token`);
+  // It goes through a standby, and begins just before the last check.
+  const slowWrite = (seconds: number) =>
+    `(bao write -address=${site.servers[1]?.address} auth/jwt/config oidc_discovery_url=${provider.url}/${seconds} &&
+      date -u +%FT%T.%3NZ >/tmp/acknowledged) >/dev/null 2>&1 & sleep 1`;
+  const stored = () => site.shell('bao read -field=oidc_discovery_url auth/jwt/config');
+
+  const waited = await site.interrupted(UPLOAD, slowWrite(9), ...site.restore());
+  expect(waited).toEqual(ended(0, /still run after .*PUT auth\/jwt\/ from .*trying again[^]*and no request ran/));
+  expect(await stored()).toBe(`${provider.url}/9`);
+
+  const blind = await site.interrupted(UPLOAD, slowWrite(4), ...site.restore('two'), '--token-file=/tmp/old-token');
+  expect(blind).toEqual(ended(0, /NOT checked[^]*sys\/in-flight-req[^]*running requests were not checked/));
+  expect(await stored()).toBe(`${provider.url}/9`);
+  const [, from, to] = /between (\S+Z) and (\S+Z)/.exec(blind.output) ?? [];
+  const times = [from, (await site.shell('cat /tmp/acknowledged')).trim(), to];
+  expect(times.toSorted()).toEqual(times);
 });
 
 test.concurrent('a run that is killed at any step leaves the cluster as it was or as planned', async () => {

@@ -28,6 +28,7 @@ const RESTORE_TIME_MS = 6_000;
 /** The Raft index of a cluster that has just been initialized. */
 const FIRST_INDEX = 30;
 const NO_LEADER = refusal(500, 'local node not active but active cluster node not found');
+const OWN_LISTING = { request_method: 'GET', request_path: '/v1/sys/in-flight-req' };
 const DAMAGED = 'failed to read snapshot file: failed to read or write snapshot data: unexpected EOF';
 const OTHER_SEAL =
   'could not verify hash file, possibly the snapshot is using a different autoseal key; ' +
@@ -163,6 +164,8 @@ export class OpenBao {
       [SNAPSHOT_PATH, snapshot],
       [/^sys\/rotate\/(root|keyring)$/, rotate],
       [/^sys\/config\/state\/sanitized$/, () => found({ listeners: [{ config: { http_read_timeout: '60m' } }] })],
+      // No request takes time here, so each list has only the request for it.
+      [/^sys\/in-flight-req$/, () => ({ status: 200, body: { own: OWN_LISTING } })],
       ...raftRoutes(this.raft, server),
     ];
   }

@@ -76,6 +76,9 @@ export const partialPlanSchema = z.object({
   skipped: z.array(z.string()).readonly(),
   newer: z.array(newerSchema).readonly().optional(),
   allowsLostWrites: z.boolean(),
+  /** Whether the token may list the requests that run. */
+  seesRequests: z.boolean().optional(),
+  hasAuditDevice: z.boolean().optional(),
 });
 
 /** What a partial restore would do. */
@@ -84,11 +87,16 @@ export type PartialPlan = Readonly<z.output<typeof partialPlanSchema>>;
 /** Reads a {@link WriteWindow}. */
 export const writeWindowSchema = z.object({
   from: z.string().describe("Its start, by the executor's clock."),
-  until: z.string().describe('When the server had accepted the snapshot. Requests that began later have waited.'),
+  until: z.string().describe('When the cluster served again.'),
+  isOpen: z.boolean().optional().describe('True if the cluster was not seen to serve again, so that it may end later.'),
   lostEntries: count.describe('Entries of the Raft log that are known to be lost. Always 0 without allowLostWrites.'),
+  runningRequests: count
+    .optional()
+    .describe('Requests that still ran at the last check. Absent if the token may not read sys/in-flight-req.'),
+  isAudited: z.boolean().optional().describe('Whether the cluster has an audit device, whose log has the requests.'),
 });
 
-/** The time in which the writes of a request may have been lost. */
+/** The time in which each write that may have been lost was acknowledged. */
 export type WriteWindow = Readonly<z.output<typeof writeWindowSchema>>;
 
 /** Reads a {@link PartialResult}. */
@@ -107,11 +115,28 @@ export const partialResultSchema = z.object({
 /** How a partial restore has ended. It is small enough for a termination message. */
 export type PartialResult = Readonly<z.output<typeof partialResultSchema>>;
 
-/** What may have been lost, in a sentence. */
-export function describeWindow({ from, until, lostEntries }: WriteWindow): string {
-  const times = `between ${from} and ${until} (${Date.parse(until) - Date.parse(from)} ms)`;
-  return lostEntries === 0
-    ? `No write came up to the last check. Only a request that ran ${times} can have lost its write.`
-    : `The writes of requests that ran ${times} are lost. Raft entries up to the last check: ${lostEntries}. ` +
-        'The audit log has those requests.';
+/** What may have been lost, in sentences. */
+export function describeWindow({ from, until, isOpen, lostEntries, runningRequests, isAudited }: WriteWindow): string {
+  const times = `between ${from} and ${isOpen ? `the time at which the cluster serves again, after ${until}` : until}`;
+  const audit =
+    isAudited === undefined
+      ? ''
+      : isAudited
+        ? ' The audit log has those requests.'
+        : ' No audit device has logged them.';
+  if (lostEntries > 0)
+    return (
+      `Writes that were acknowledged ${times} may be LOST, revocations and leases among them. ` +
+      `Raft entries up to the last check: ${lostEntries}.${audit}`
+    );
+  if (runningRequests === 0)
+    return (
+      'No write came up to the last check, and no request ran. Only one that began in the milliseconds after it ' +
+      `can have lost its write, and was then acknowledged ${times}.`
+    );
+  const running = runningRequests === undefined ? 'running requests were not checked' : 'requests still ran';
+  return (
+    `No write came up to the last check, but ${running}. ` +
+    `Writes that were acknowledged ${times} may be lost.${audit}`
+  );
 }

@@ -56,6 +56,11 @@ export class SnapshotInventory {
       throw new UnknownLayout('has no data of secrets engines where it is expected');
   }
 
+  /** Whether the servers log their requests. */
+  get hasAuditDevice(): boolean {
+    return this.root.storage.table('audit').size > 0;
+  }
+
   /**
    * Decrypts an entry, by default one that the survey has kept.
    * @throws {Failure} `snapshot-unproven`

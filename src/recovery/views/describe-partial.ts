@@ -4,6 +4,7 @@ import { nameOf } from '../../archive/backup-names.ts';
 import { firstNames } from '../../base/first-names.ts';
 import { printable, section } from '../../base/layout.ts';
 import { joinWords, note, toned, type Words, words } from '../../base/words.ts';
+import { IN_FLIGHT_PATH } from '../../openbao/running-requests.ts';
 import { countWithNoun } from '../common/names.ts';
 
 type Items = readonly PartialItem[];
@@ -41,11 +42,11 @@ export function describePartialPlan(plan: PartialPlan, sides: readonly string[])
   const sections = {
     Back: byKind(items.filter(({ putBack }) => putBack === undefined)).flatMap(describeKind),
     Reset: items.flatMap(describePutBack),
-    Valid: [...items.flatMap(validAgainIn).sort(), ...validAgain(items), 'Revoked tokens and leases stay revoked.'],
+    Valid: [...items.flatMap(validAgainIn).sort(), ...validAgain(items), revocationsOf(plan)],
     Warning: [...laterStates(plan), ...missingRestrictions(plan), ...items.flatMap(outsideOf)],
     Left: leftOutOf(plan),
     Tried: describeTrial(items),
-    Writes: [plan.allowsLostWrites ? WRITES_LOST : WRITES_KEPT],
+    Writes: describeWrites(plan),
     Undo: ['the current data is backed up first'],
   };
   const body = Object.entries(sections).flatMap(([label, lines]) => section(label, lines.map(printable)));
@@ -60,12 +61,36 @@ export function describeNothingToRestore(plan: PartialPlan, key: string): Words 
   return joinWords([words`${toned('good', 'Nothing to restore:')} ${has}`, ...notes], '\n');
 }
 
-const WRITES_KEPT =
-  'Nothing is applied if a client writes meanwhile. Only a request that runs in the milliseconds after the last ' +
-  'check can lose its write. Requests then wait for some seconds.';
-const WRITES_LOST =
-  'All writes between the last snapshot and the restore are LOST. The result has the times. ' +
-  'Requests then wait for some seconds.';
+function revocationsOf({ allowsLostWrites }: PartialPlan): string {
+  return allowsLostWrites
+    ? 'Tokens and leases that are revoked during this restore: see Writes. Earlier revocations hold.'
+    : 'Revoked tokens and leases stay revoked.';
+}
+
+/** What happens to the requests that come during the restore. */
+function describeWrites({ allowsLostWrites, seesRequests, hasAuditDevice }: PartialPlan): string[] {
+  const pause = 'Requests wait for some seconds.';
+  if (allowsLostWrites)
+    return [
+      `All writes between the last snapshot and the restore are LOST. ${pause}`,
+      'Revocations of that time are UNDONE: those tokens work again.',
+      'Credentials that are issued in that time lose their leases, so nothing will revoke them.',
+      ...(hasAuditDevice === false
+        ? ['The cluster has NO audit device, so nothing will show which requests those were.']
+        : [`The result has the times${hasAuditDevice ? ', and the audit log has the requests' : ''}.`]),
+    ];
+  const kept = 'Nothing is applied if a client writes meanwhile';
+  if (seesRequests === true)
+    return [
+      `${kept}, or while a request runs. ${pause}`,
+      'Only a request that begins in the milliseconds after the last check can lose its write.',
+    ];
+  return [
+    `${kept}. ${pause}`,
+    'Requests that still run are NOT checked, so a slow one can be acknowledged and lose its write. ' +
+      `To wait for them, the token needs read on ${IN_FLIGHT_PATH}.`,
+  ];
+}
 
 /** What the backup has besides the items of a plan, in sentences. */
 export function leftOutOf({ stillMissing, skipped }: PartialPlan): string[] {

@@ -20,6 +20,7 @@ import type { ClosingBackup } from '../../operations/partial-restore/closing-bac
 import type { PartialInput } from '../../operations/partial-restore/input.ts';
 import { ClientsWrite } from '../../operations/partial-restore/later-writes.ts';
 import { type PreparedPartial, preparePartial } from '../../operations/partial-restore/prepare.ts';
+import { RequestsRun } from '../../operations/partial-restore/slow-requests.ts';
 import { absenteeWarnings } from '../../operations/restore/absentees.ts';
 import { describeSides } from '../../operations/restore/plan.ts';
 import type { RestoreInput } from '../../operations/restore/restore.ts';
@@ -82,7 +83,8 @@ export async function restorePartly(
   const run = { ...planned, preRestoreBackup: await askAndBackUp(planned, destination) };
   const applied = await applyPartial(restore, prepared).catch(causeOf);
   if (!(applied instanceof Failure)) return resultOf(run, applied);
-  const failure = unchanged(applied instanceof ClientsWrite ? withWaysOn(applied, run, command) : applied);
+  const isBusy = applied instanceof ClientsWrite || applied instanceof RequestsRun;
+  const failure = unchanged(isBusy ? withWaysOn(applied, run, command) : applied);
   return { data: reported(run, { state: 'Unchanged' }), text: '', failure };
 }
 
@@ -153,7 +155,7 @@ function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandRe
 function withWaysOn(failure: Failure, { input, restore }: PlannedRun, command: Command): Failure {
   const ways =
     'Stop the clients, and repeat this restore. Logins and leases that expire write too.\n' +
-    'Or give up the writes between the last snapshot and the restore';
+    'Or give up the writes between the last snapshot and the restore, revocations among them';
   const typed = { ...input, options: { ...input.options, allowLostWrites: true } };
   const how =
     input.settings.jobName === undefined

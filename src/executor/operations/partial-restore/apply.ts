@@ -4,14 +4,15 @@ import { asFailure, Failure, type FailureCode } from '../../../base/failure.ts';
 import { sleep } from '../../../base/time.ts';
 import { formatBytes } from '../../../base/units.ts';
 import { words } from '../../../base/words.ts';
-import { postGuarded } from '../../../openbao/guarded-restore.ts';
+import { postGuarded, type ReleasedSnapshot } from '../../../openbao/guarded-restore.ts';
 import { openLeaderSession } from '../restore/leader-session.ts';
 import { type Confirmation, confirmPartial } from './confirm.ts';
-import { takeFresh } from './fresh.ts';
+import { type FreshSnapshot, takeFresh } from './fresh.ts';
 import type { PartialInput } from './input.ts';
 import { ClientsWrite, writeGuard } from './later-writes.ts';
 import { mergeWith, type PreparedPartial } from './prepare.ts';
 import { recordPartial } from './record.ts';
+import { awaitRunningRequests, RequestsRun } from './slow-requests.ts';
 
 /** How a partial restore has ended, if a server may have applied it, or there was nothing left to do. */
 export type AppliedPartial = { readonly state: 'NothingToRestore' } | (Confirmation & { readonly window: WriteWindow });
@@ -30,8 +31,8 @@ const TRANSIENT: ReadonlySet<FailureCode> = new Set([
 
 /**
  * Carries out a plan.
- * @throws {Failure} only if the data is unchanged: {@link ClientsWrite}, `restore-refused` if the plan has changed, or
- * that of the servers
+ * @throws {Failure} only if the data is unchanged: {@link ClientsWrite}, {@link RequestsRun}, `restore-refused` if the
+ * plan has changed, or that of the servers
  */
 export async function applyPartial(input: PartialInput, prepared: PreparedPartial): Promise<AppliedPartial> {
   await recordPartial(input, prepared);
@@ -45,10 +46,14 @@ export async function applyPartial(input: PartialInput, prepared: PreparedPartia
       busy.snapshots += 1;
       if (attempt === ATTEMPTS)
         throw new ClientsWrite(busy.entries, busy.milliseconds, `after ${busy.snapshots} snapshots`);
-    } else if (attempt === ATTEMPTS || !TRANSIENT.has(result.code)) throw result;
+    } else if (attempt === ATTEMPTS || !isTransient(result)) throw result;
     input.log(words`${result.words}; trying again`);
     await sleep(PAUSE_MS * (0.5 + Math.random()), input.signal);
   }
+}
+
+function isTransient(failure: Failure): boolean {
+  return failure instanceof RequestsRun ? !failure.isLasting : TRANSIENT.has(failure.code);
 }
 
 /** The failure for a plan other than the one that was shown and rehearsed. */
@@ -62,6 +67,8 @@ async function tryOnce(input: PartialInput, prepared: PreparedPartial, isLast: b
   const { now, log, signal } = input;
   await using session = await openLeaderSession(input);
   const { leader, token } = session;
+  const seesRequests = prepared.plan.seesRequests === true;
+  if (seesRequests) await awaitRunningRequests(input, session);
   log('taking a fresh snapshot');
   await using fresh = await takeFresh(input, session, prepared.keys);
   const { id, merge, snapshot } = await mergeWith(input, prepared.backup, fresh, true);
@@ -69,13 +76,31 @@ async function tryOnce(input: PartialInput, prepared: PreparedPartial, isLast: b
   if (id !== prepared.plan.id) throw planChanged();
   log(`sending ${formatBytes(snapshot.bytes)} to ${leader.address}`);
   const guarded = { ...snapshot, index: fresh.survey.archive.raft.index };
-  const guard = writeGuard({ input, session, fresh, isLast });
+  const guard = writeGuard({ input, session, fresh, isLast, seesRequests });
   const force = fresh.sealKey === undefined;
   const released = await postGuarded(leader, token, guarded, { force, guard, now, signal });
-  const { laterEntries: lostEntries, checkedAt, respondedAt } = released;
-  const from = (lostEntries === 0 ? checkedAt : fresh.requestedAt).toISOString();
-  // Times have whole milliseconds, and the window must not be rounded down.
-  const until = new Date(respondedAt.getTime() + 1).toISOString();
   const confirmation = await confirmPartial(input, { ...prepared, keys: fresh.keys }, released, snapshot.bytes);
-  return { ...confirmation, window: { from, until, lostEntries } };
+  return { ...confirmation, window: windowOf(fresh, released, confirmation.servedAt, now()) };
+}
+
+/**
+ * The time that has the acknowledgement of each write that can be lost. The server lets running requests finish before
+ * it applies the snapshot, so the time ends only when it serves again.
+ */
+function windowOf(
+  fresh: FreshSnapshot,
+  released: ReleasedSnapshot,
+  servedAt: Date | undefined,
+  now: Date,
+): WriteWindow {
+  const { laterEntries: lostEntries, checkedAt, runningRequests } = released;
+  return {
+    from: (lostEntries === 0 ? checkedAt : fresh.requestedAt).toISOString(),
+    // Times have whole milliseconds, and the window must not be rounded down.
+    until: new Date((servedAt ?? now).getTime() + 1).toISOString(),
+    ...(servedAt === undefined && { isOpen: true }),
+    lostEntries,
+    runningRequests,
+    isAudited: fresh.inventory.hasAuditDevice,
+  };
 }

@@ -15,9 +15,13 @@ import type { PreparedPartial } from './prepare.ts';
 import { recordPartial } from './record.ts';
 
 /** The cluster is as planned, or that could not be confirmed. */
-export type Confirmation =
+export type Confirmation = {
+  /** When the cluster was seen to serve after the restore; undefined if it was not. */
+  readonly servedAt: Date | undefined;
+} & (
   | { readonly state: 'Restored'; readonly cluster: RestoredCluster; readonly closing: ClosingBackup | undefined }
-  | { readonly state: 'Unknown'; readonly failure: Failure };
+  | { readonly state: 'Unknown'; readonly failure: Failure }
+);
 
 /**
  * Waits for the servers, and reads the items back from another snapshot. That needs no further rights, and the mark
@@ -31,7 +35,8 @@ export async function confirmPartial(
   released: ReleasedSnapshot,
   bytes: number,
 ): Promise<Confirmation> {
-  const { timeoutFor, log, signal } = input;
+  const { timeoutFor, now, log, signal } = input;
+  let servedAt: Date | undefined;
   try {
     signal.throwIfAborted();
     if (released.failure !== undefined) log(warning(released.failure.words));
@@ -39,6 +44,8 @@ export async function confirmPartial(
     const { notMembers } = prepared.absentees;
     const wait = { timeout: timeoutFor(bytes), bytes, progress: log, notMembers, signal };
     const cluster = await waitUntilRestored(input.cluster, released, wait);
+    // Without a mark, only the data that is read back shows that the server no longer waits for a request.
+    if (cluster.verified) servedAt = now();
     log('the cluster serves; reading back what was restored');
     const shouldRetry = (): boolean => !signal.aborted;
     const { missing, closing } = await retry(() => readBack(input, prepared, released), {
@@ -47,14 +54,14 @@ export async function confirmPartial(
       shouldRetry,
       signal,
     });
-    if (missing.length === 0) return { state: 'Restored', cluster, closing };
+    if (missing.length === 0) return { state: 'Restored', cluster, closing, servedAt: servedAt ?? now() };
     throw new Failure('restore-unsettled', `the cluster serves, and still lacks ${summarizePartial(missing)}`);
   } catch (error) {
     const failure = causeOfEnd(error, signal);
     if (failure.code === 'restore-dropped') throw failure;
     const code = failure.code === 'interrupted' ? failure.code : 'restore-unsettled';
     const message = words`the merged snapshot was sent, and its result is not confirmed: ${failure.words}`;
-    return { state: 'Unknown', failure: failure.with({ code, message }) };
+    return { state: 'Unknown', failure: failure.with({ code, message }), servedAt };
   }
 }
 

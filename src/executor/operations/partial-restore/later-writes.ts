@@ -14,6 +14,7 @@ import { ROOT_KEY_COPIES } from '../../inspect/snapshot-facts.ts';
 import type { LeaderSession } from '../restore/leader-session.ts';
 import type { FreshSnapshot } from './fresh.ts';
 import type { PartialInput } from './input.ts';
+import { holdsBackFor } from './slow-requests.ts';
 
 /** Clients have written since a snapshot. */
 export class ClientsWrite extends Failure {
@@ -34,6 +35,8 @@ export interface PartialAttempt {
   readonly session: LeaderSession;
   readonly fresh: FreshSnapshot;
   readonly isLast: boolean;
+  /** Whether the token may list the requests that run. */
+  readonly seesRequests: boolean;
 }
 
 /**
@@ -48,7 +51,7 @@ const LONG_ATTEMPT_MS = 2 * 60_000;
  */
 const FEW_ENTRIES = 100;
 
-/** The guard for an attempt. Its checks throw {@link ClientsWrite}, or `no-leader`. */
+/** The guard for an attempt. Its checks throw {@link ClientsWrite}, `RequestsRun`, or `no-leader`. */
 export function writeGuard(attempt: PartialAttempt): WriteGuard {
   const { input, fresh, isLast } = attempt;
   const elapsedMs = (): number => input.now().getTime() - fresh.requestedAt.getTime();
@@ -71,7 +74,8 @@ export function writeGuard(attempt: PartialAttempt): WriteGuard {
     if (before.digest !== after.digest) throw writes;
     return after.index;
   };
-  return { checkEarly, examine, checkLast };
+  const waitsFor: WriteGuard['waitsFor'] = (running, waitedMs) => holdsBackFor(input, running, waitedMs);
+  return { checkEarly, examine, checkLast, waitsFor: attempt.seesRequests ? waitsFor : undefined };
 }
 
 /** The entries that a rekey, a rotation, an election or a restore writes. */

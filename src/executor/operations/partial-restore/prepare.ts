@@ -10,6 +10,7 @@ import { type MergePlan, planMerge, planMissing } from '../../../merge/plan.ts';
 import { type RestoredEngine, restoredEngines } from '../../../merge/restored-engines.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
 import { checkRestorePolicy } from '../../../openbao/restore.ts';
+import { readRunningRequests } from '../../../openbao/running-requests.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
 import type { Keys } from '../../../reader/keys.ts';
 import { readAbsentees } from '../restore/absentees.ts';
@@ -53,6 +54,7 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   await checkRestorePolicy(leader, token, { force: fresh.sealKey === undefined, signal });
   const { version, clusterId } = await leader.health(signal);
   const { raftAddress } = await leader.leadership(signal);
+  const seesRequests = (await readRunningRequests(leader, token, signal)) !== undefined;
   const absentees = await readAbsentees(input, leader);
   log(`verifying ${facts.key}`);
   await using resources = new AsyncDisposableStack();
@@ -64,7 +66,9 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const { items } = merge;
   const skipped = merge.skipped.map(describeSkipped);
   const newer = await findNewerBackups(input, backup.inventory, items);
-  const plan = { id, items, stillMissing: missingBesides(input, merge), skipped, newer, allowsLostWrites };
+  const stillMissing = missingBesides(input, merge);
+  const { hasAuditDevice } = fresh.inventory;
+  const plan = { id, items, stillMissing, skipped, newer, allowsLostWrites, seesRequests, hasAuditDevice };
   if (items.length > 0) {
     await requireTimeToUpload(session, uploadOf(snapshot, [backup, fresh]), input);
     await rehearseMerge(input, fresh, snapshot, items);
