@@ -312,8 +312,8 @@
   says: A partial restore takes no notice of a few later writes.
   plant:
     file: executor/operations/partial-restore/later-writes.ts
-    replace: 'return { checkEarly, examine, checkLast };'
-    with: 'return { checkEarly() {}, async examine() {}, checkLast: (entries) => entries > 9 && checkLast(entries) };'
+    replace: 'return { checkEarly, examine, checkLast,'
+    with: 'return { checkEarly() {}, async examine() {}, checkLast: (entries) => entries > 9 && checkLast(entries),'
   history:
     site: servers
     seed: 1

@@ -37,12 +37,56 @@ test.concurrent(
     await site.shell(`bao write -f transit/keys/app/rotate; bao write ssh/config/ca key_type=ed25519
     bao write pki/revoke serial_number=$(bao write -field=serial_number pki/issue/any common_name=a)
     bao write pki/keys/generate/internal key_type=ec`);
-    const refused = await site.execute(...only, '--allow-lost-writes');
+    const reset = only.map((word) => word.replace('--only', '--reset'));
+    const refused = await site.execute(...reset, '--allow-lost-writes');
     expect(refused).toEqual(ended(41, /pki\/: it has revocations/));
     for (const mount of ['transit', 'ssh', 'pki']) expect(refused.output).toContain(`${mount}/: it has private keys`);
     expect(await site.shell('bao read -field=latest_version transit/keys/app')).toBe('2');
   },
 );
+
+test.concurrent('PARTIAL-7: a repeated restore changes nothing, and only --reset discards later writes', async () => {
+  await using site = await start({ port: 8600, seal: SEAL });
+  await site.shell('bao write secret/db value=old; bao secrets enable -path=app kv; bao write app/db value=old');
+  const backup = await site.backUp();
+  await site.shell('bao secrets disable app; bao write secret/db value=wrong');
+  const only = ['restore', backup, '--only=app', '--only=secret'];
+  // A refusal is no earlier run, although the mount has changed since.
+  const late = await site.interrupted('the current data is in', 'bao write secret/db value=worse', ...only);
+  expect(late.exitCode).toBe(41);
+  expect(await site.execute(...only)).toEqual(ended(0, /DISCARDS the changes to secret\/ .*1 changed/));
+
+  const values = () => site.shell('for name in app secret; do bao read -field=value $name/db; done');
+  await site.shell('for name in app secret; do bao write $name/db value=later; done');
+  expect(await site.execute(...only)).toEqual(ended(0, /Nothing to restore[^]*app\/ is back already/));
+  expect(await values()).toBe('laterlater');
+
+  const { output } = await site.execute('restore', backup, '--reset=app');
+  expect(await values()).toBe('oldlater');
+  const [, holder = ''] = /The pre-restore backup (\w+) has them/.exec(output) ?? [];
+  const killed = await site.interrupted(
+    'waiting for every',
+    'kill -KILL $EXECUTOR_PID',
+    'restore',
+    holder,
+    '--only=app',
+  );
+  expect(killed.exitCode).toBe(137);
+  await until('it serves', () => site.shell('bao write app/newest value=1'));
+  expect(await values()).toBe('laterlater');
+  expect(await site.execute('restore', holder, '--only=app')).toEqual(ended(41, /may have reset it[^]*--reset/));
+  expect(await site.shell('bao read -field=value app/newest')).toBe('1');
+
+  const file = join(dirname(site.servers[0].file), backup);
+  const alone = await site.servers[0].execute(
+    'restore',
+    file,
+    '--only=app',
+    '--dry-run',
+    `--seal-file=${site.servers[0].file}`,
+  );
+  expect(alone).toEqual(ended(0, /NOT checked whether an earlier run.*no store/));
+});
 
 test.concurrent(
   'a login that comes back alone names what it lacks, and its MFA and OIDC key come back too',

@@ -5,6 +5,8 @@ import * as z from 'zod';
 export interface PartialSelection {
   readonly only: readonly string[];
   readonly onlyMissing: boolean;
+  /** The mounts that go back to the state of the backup, even if it was restored into them before. */
+  readonly reset?: readonly string[];
   /** The paths that are left out, with all below them, unless they are named. */
   readonly except: readonly string[];
   /** The auth methods of the operator. They are left out if it has already enabled them again. */
@@ -65,6 +67,11 @@ const newerSchema = z.object({ backup: z.string(), paths: z.array(z.string()).re
 /** The ID of a backup that is newer than the restored one, with the paths of the planned items that it has. */
 export type NewerBackup = Readonly<z.output<typeof newerSchema>>;
 
+const backAlreadySchema = z.object({ path: z.string(), time: z.string() });
+
+/** A named mount that is left alone, with the time at which the same backup was last restored into it. */
+export type BackAlready = Readonly<z.output<typeof backAlreadySchema>>;
+
 /** Reads a {@link PartialPlan}. */
 export const partialPlanSchema = z.object({
   /** Stands for the backup and the items. A run that is given it carries out no other plan. */
@@ -75,6 +82,9 @@ export const partialPlanSchema = z.object({
   /** What was passed over, and why. */
   skipped: z.array(z.string()).readonly(),
   newer: z.array(newerSchema).readonly().optional(),
+  backAlready: z.array(backAlreadySchema).readonly().optional(),
+  /** Why it is not known whether the same backup was restored before into a mount that is reset without being asked. */
+  whyRepeatUnknown: z.string().optional(),
   allowsLostWrites: z.boolean(),
   /** Whether the token may list the requests that run. */
   seesRequests: z.boolean().optional(),
@@ -106,6 +116,10 @@ export const partialResultSchema = z.object({
   state: z.enum(['Restored', 'NothingToRestore', 'Unchanged', 'Unknown']),
   /** The numbers of the planned items, for people. */
   summary: z.string().optional(),
+  /** The mounts that are reset, each with what it loses, for people. */
+  discarded: z.string().optional(),
+  /** The first paths of the mounts that were left alone, since this backup was restored into them before. */
+  backAlready: z.string().optional(),
   preRestoreBackup: z.string().optional(),
   window: writeWindowSchema.optional(),
   /** The key of the backup that the restore has ended with. */

@@ -13,6 +13,8 @@ const time = z.string().meta({ format: 'date-time' });
 const paths = (description: string): z.ZodOptional<z.ZodArray<z.ZodString>> =>
   z.array(z.string().min(1).max(1_024)).min(1).max(200).optional().describe(description);
 
+const SELECTS_LOST = 'has(self.only) || (has(self.onlyMissing) && self.onlyMissing)';
+
 const partialSchema = withRules(
   z.object({
     cluster: nonEmptyText(
@@ -20,7 +22,10 @@ const partialSchema = withRules(
     ).max(253),
     only: paths(
       'Paths of engines, auth methods, namespaces or policies, or identity. ' +
-        'A mount that still exists is put back to the state of the backup.',
+        'A mount that still exists is reset, unless this backup was restored into it before.',
+    ),
+    reset: paths(
+      'In place of only: engines and auth methods that go back to the state of the backup, and lose all changes since.',
     ),
     onlyMissing: z.boolean().optional().describe('Restore all that the backup has and the cluster lacks.'),
     except: paths('Paths to leave out of what is missing.'),
@@ -35,8 +40,13 @@ const partialSchema = withRules(
     ).optional(),
   }),
   {
-    rule: 'has(self.only) || (has(self.onlyMissing) && self.onlyMissing)',
-    message: 'say what to restore: list paths in only, or set onlyMissing',
+    rule: `has(self.reset) || ${SELECTS_LOST}`,
+    message: 'say what to restore: list paths in only or reset, or set onlyMissing',
+  },
+  // An older CRD or operator drops reset. It then has to find nothing else to restore, so that it refuses.
+  {
+    rule: `!has(self.reset) || !(${SELECTS_LOST})`,
+    message: 'reset cannot stand beside only or onlyMissing: list the lost mounts in reset too, or restore twice',
   },
 );
 
@@ -196,6 +206,11 @@ export const restoreStatusSchema = z.object({
   partial: z
     .object({
       summary: z.string().optional().describe('The numbers of what comes back.'),
+      isReset: z.boolean().optional().describe('An operator that knows spec.partial.reset sets this beside it.'),
+      discarded: z
+        .string()
+        .optional()
+        .describe('The mounts that are reset, and what they lose. The backup in status.snapshot has that data.'),
       window: writeWindowSchema.optional().describe('The time in which writes may have been lost.'),
     })
     .optional()

@@ -1,5 +1,5 @@
 /** A plan while it is made. */
-import type { PartialItem, PartialSelection } from '../api/partial-restore.ts';
+import type { BackAlready, PartialItem, PartialSelection } from '../api/partial-restore.ts';
 import type { MergeSides, PlacedMount } from './inventory.ts';
 
 /** Something of the live data that is where an item of the backup belongs. */
@@ -15,8 +15,9 @@ export interface Newcomer {
 
 /** Why an item cannot come back. */
 export type MergeObstacle = { readonly path: string } & (
-  | { readonly reason: 'NotInBackup' | 'NothingToLeaveOut' }
+  | { readonly reason: 'NotInBackup' | 'NothingToLeaveOut' | 'NoMountToReset' }
   | { readonly reason: 'OwnSeal' | 'BeingDeleted' | 'HalfDeletedInBackup' | 'NotRestorable' | 'Expired' }
+  | { readonly reason: 'MayBeReset'; readonly time: Date }
   | { readonly reason: 'InsideOf'; readonly outer: string }
   | { readonly reason: 'Taken'; readonly by: Newcomer }
   | { readonly reason: 'Moved'; readonly mounts: MergeSides<PlacedMount> }
@@ -32,6 +33,24 @@ export interface MergeChanges {
   readonly written: Map<string, Buffer>;
 }
 
+/** An earlier partial restore of the same backup into one mount. */
+export interface EarlierRun {
+  readonly time: Date;
+  /** Set if it began a reset whose end is not known: the digest of the data that it would have discarded. */
+  readonly unconfirmedFrom?: string;
+}
+
+/** What a plan depends on, besides the two snapshots. */
+export interface MergeRequest {
+  readonly selection: PartialSelection;
+  /** Policies that have expired by then are not missing. */
+  readonly now: Date;
+  /** The earlier runs for the UUID of a mount, the oldest first. */
+  readonly earlierRuns?: ((uuid: string) => readonly EarlierRun[]) | undefined;
+}
+
+const bare = (path: string): string => path.replace(/\/$/, '');
+
 /** Collects the decisions of a plan, and knows what was asked for. */
 export class Draft {
   readonly sides: MergeSides;
@@ -42,47 +61,58 @@ export class Draft {
   readonly skipped: MergeObstacle[] = [];
   /** The mounts whose rows are written. */
   readonly rows: PlacedMount[] = [];
-  /** The named mounts that still exist. */
+  /** The named mounts that still exist, and are to be reset. */
   readonly existing: PlacedMount[] = [];
+  readonly backAlready: BackAlready[] = [];
   /** The paths of the namespaces whose API is locked in the merged data. */
   readonly locked: string[] = [];
   /** The named paths that no item of the backup has had so far. */
   readonly unmatched: Set<string>;
   /** The paths to leave out that have covered no item of the backup so far. */
   readonly unusedExceptions: Set<string>;
-  readonly #selection: PartialSelection;
+  readonly now: Date;
+  readonly #request: MergeRequest;
+  readonly #named: ReadonlySet<string>;
   readonly #excepted: readonly string[];
 
-  constructor(sides: MergeSides, selection: PartialSelection) {
+  constructor(sides: MergeSides, request: MergeRequest) {
+    const { selection, now } = request;
     this.sides = sides;
-    this.#selection = selection;
+    this.now = now;
+    this.#request = request;
+    this.#named = new Set([...selection.only, ...(selection.reset ?? [])]);
     const isLive = (path: string): boolean => sides.live.root.mounts.some((mount) => mount.path === `${path}/`);
     this.#excepted = [...selection.except, ...(selection.managed ?? []).filter(isLive)];
-    this.unmatched = new Set(selection.only);
+    this.unmatched = new Set(this.#named);
     this.unusedExceptions = new Set(selection.except);
   }
 
   /** Whether an item of the backup is named. */
   isNamed(path: string): boolean {
-    const bare = path.replace(/\/$/, '');
-    this.unmatched.delete(bare);
-    return this.#selection.only.includes(bare);
+    return this.#named.has(bare(path));
   }
 
-  /** Whether a path, or one above it, is left out. */
-  isExcepted(path: string): boolean {
+  /** Whether a path, or one above it, is left out. Those exceptions then count as used. */
+  claimException(path: string): boolean {
     const covering = this.#excepted.filter((each) => `${path}/`.startsWith(`${each}/`));
     for (const each of covering) this.unusedExceptions.delete(each);
     return covering.length > 0;
   }
 
   /**
-   * Whether an item of the backup is to come back if it is missing.
+   * Whether an item of the backup is to come back if it is missing. Its name and its exceptions then count as used.
    * @param isImplied whether that holds for all items around it
    */
-  wants(path: string, isImplied: boolean): boolean {
-    const isExcepted = this.isExcepted(path);
+  claim(path: string, isImplied: boolean): boolean {
+    const isExcepted = this.claimException(path);
+    this.unmatched.delete(bare(path));
     return this.isNamed(path) || (isImplied && !isExcepted);
+  }
+
+  /** The earlier runs that keep a mount from being reset. None does if its reset was asked for. */
+  runsBefore({ path, row }: PlacedMount): readonly EarlierRun[] {
+    const { selection, earlierRuns } = this.#request;
+    return selection.reset?.includes(bare(path)) === true ? [] : (earlierRuns?.(row.uuid) ?? []);
   }
 
   /** Adds a line to the plan. */
@@ -92,6 +122,7 @@ export class Draft {
 
   /** Refuses an item if it is named, and otherwise notes that it is left out. */
   passOver(obstacle: MergeObstacle): void {
+    this.unmatched.delete(bare(obstacle.path));
     (this.isNamed(obstacle.path) ? this.obstacles : this.skipped).push(obstacle);
   }
 

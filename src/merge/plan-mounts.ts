@@ -27,7 +27,14 @@ export function planMount(draft: Draft, mount: PlacedMount, around: PlacedNamesp
   } else if (twin.row.tainted) draft.obstacles.push({ path, reason: 'BeingDeleted' });
   else if (twin.path !== path || twin.folder !== mount.folder)
     draft.passOver({ path, reason: 'Moved', mounts: { backup: mount, live: twin } });
-  else if (draft.isNamed(path)) draft.existing.push(mount);
+  else if (draft.isNamed(path)) planExisting(draft, mount);
+}
+
+/** Plans a named mount that still exists. Repeating a restore must not discard what was written since. */
+function planExisting(draft: Draft, mount: PlacedMount): void {
+  const restored = draft.runsBefore(mount).findLast(({ unconfirmedFrom }) => unconfirmedFrom === undefined);
+  if (restored === undefined) draft.existing.push(mount);
+  else draft.backAlready.push({ path: mount.path, time: restored.time.toISOString() });
 }
 
 /** The mounts and namespaces at, above or below a path. A server does not start with two such rows. */

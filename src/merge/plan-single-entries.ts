@@ -20,7 +20,6 @@ interface Implied {
   readonly takesIdentities: boolean;
   /** The entities that come back. */
   readonly entityIds: ReadonlySet<string>;
-  readonly now: Date;
 }
 
 interface Single extends Pick<SingleKind, 'kind'> {
@@ -47,9 +46,9 @@ export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace
     const isImplied = kind.path.startsWith('identity/') ? implied.takesIdentities : implied.takesAll;
     const living = new Map(singlesOf(draft.sides.live, both.live, kind).map((single) => [single.name, single]));
     const all = singlesOf(draft.sides.backup, both.backup, kind);
-    for (const single of all.filter(({ path }) => draft.wants(path, isImplied))) {
+    for (const single of all.filter(({ path }) => draft.claim(path, isImplied))) {
       const twin = living.get(single.name);
-      if (twin === undefined) planLost(draft, single, both.backup, implied.now);
+      if (twin === undefined) planLost(draft, single, both.backup);
       else planExisting(draft, { backup: single, live: twin }, namespace);
     }
   }
@@ -78,7 +77,7 @@ function planExisting(draft: Draft, singles: MergeSides<Single>, namespace: stri
   if (old !== live) draft.obstacles.push({ path, reason: 'Taken', by: { kind, namespace, name } });
 }
 
-function planLost(draft: Draft, { kind, key, path }: Single, namespace: PlacedNamespace, now: Date): void {
+function planLost(draft: Draft, { kind, key, path }: Single, namespace: PlacedNamespace): void {
   // Two quotas for one path fail every request there, and a sandbox runs without quotas.
   if (kind === 'quota') {
     draft.passOver({ path, reason: 'NotRestorable' });
@@ -88,7 +87,7 @@ function planLost(draft: Draft, { kind, key, path }: Single, namespace: PlacedNa
   const { Expiration = '', key_ring: ring } = fieldsIn(backup.plaintext(key));
   // A policy that never expires has a time in the year 1.
   const expires = Date.parse(Expiration);
-  if (expires > 0 && expires < now.getTime()) {
+  if (expires > 0 && expires < draft.now.getTime()) {
     draft.passOver({ path, reason: 'Expired' });
     return;
   }

@@ -136,6 +136,27 @@ describe('a mount that still exists', () => {
     expect((await merge.result()).paths()).toEqual(backup.paths());
   });
 
+  test('is left alone once this backup was restored into it, unless it is to be reset', async () => {
+    const sides = changed('kv', { a: 1 }, { a: 1, later: 1 });
+    const earlierRuns = () => [{ time: new Date(0) }];
+    expect(await mergeOf(...sides, { only: ['it'], earlierRuns })).toMatchObject({
+      items: [],
+      backAlready: [{ path: 'it/', time: '1970-01-01T00:00:00.000Z' }],
+    });
+    expect((await mergeOf(...sides, { reset: ['it'], earlierRuns })).items).toMatchObject([{ putBack: {} }]);
+    const { obstacles } = await mergeOf(...sides, { reset: ['sys/policies/acl/default', 'typo'] });
+    expect(obstacles).toMatchObject([{ reason: 'NotInBackup' }, { reason: 'NoMountToReset' }]);
+  });
+
+  test('is reset after a run without a result only if it still has the data from before that run', async () => {
+    const sides = changed('kv', { a: 1 }, { a: 2 });
+    const { digest = '' } = (await mergeOf(...sides, { only: ['it'] })).items[0]?.putBack ?? {};
+    const after = (unconfirmedFrom: string) =>
+      mergeOf(...sides, { only: ['it'], earlierRuns: () => [{ time: new Date(0), unconfirmedFrom }] });
+    expect((await after(digest)).obstacles).toEqual([]);
+    expect((await after('other')).obstacles).toMatchObject([{ path: 'it/', reason: 'MayBeReset' }]);
+  });
+
   const pem = (body: string) => `-----BEGIN EC PRIVATE KEY-----\n${body}\n-----END EC PRIVATE KEY-----`;
   const versions = (...keys: string[]) => ({ keys: [{ key: null }, ...keys.map((key) => ({ key }))] });
   test.each([

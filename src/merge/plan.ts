@@ -1,6 +1,5 @@
 /** Decides what goes from a backup into a fresh snapshot. It walks the namespaces of the backup. */
-import type { PartialSelection } from '../api/partial-restore.ts';
-import { Draft } from './draft.ts';
+import { Draft, type MergeRequest } from './draft.ts';
 import { planIdentities } from './identities/plan.ts';
 import type { MergeSides, PlacedMount, PlacedNamespace } from './inventory.ts';
 import { isBuiltInMount, newcomersAt, planMount, takeMount, takePlugins } from './plan-mounts.ts';
@@ -10,20 +9,14 @@ import { writeRows } from './rows.ts';
 import type { MergeSources } from './sorted-entries.ts';
 
 /** A merge. It may be written only if it has no obstacles. */
-export type MergePlan = Pick<Draft, 'sides' | 'changes' | 'items' | 'obstacles' | 'skipped'>;
+export type MergePlan = Pick<Draft, 'sides' | 'changes' | 'items' | 'obstacles' | 'skipped' | 'backAlready'>;
 
 /**
  * Plans a merge. The snapshots are read only if a named mount still exists.
- * @param now policies that have expired by then are not missing
  * @throws {Failure} `UnknownLayout`, or `snapshot-unproven`
  */
-export async function planMerge(
-  sides: MergeSides,
-  selection: PartialSelection,
-  sources: MergeSources,
-  now: Date,
-): Promise<MergePlan> {
-  const draft = planMissing(sides, selection, now);
+export async function planMerge(sides: MergeSides, request: MergeRequest, sources: MergeSources): Promise<MergePlan> {
+  const draft = planMissing(sides, request);
   if (draft.existing.length > 0) await planPutBack(draft, sources);
   takePlugins(draft);
   writeRows(draft);
@@ -31,13 +24,17 @@ export async function planMerge(
 }
 
 /** The first half of {@link planMerge}: what the live data lacks of a selection. */
-export function planMissing(sides: MergeSides, selection: PartialSelection, now: Date): Draft {
-  const draft = new Draft(sides, selection);
-  planInside(draft, { backup: sides.backup.root, live: sides.live.root }, selection.onlyMissing, now);
+export function planMissing(sides: MergeSides, request: MergeRequest): Draft {
+  const draft = new Draft(sides, request);
+  const { onlyMissing, reset = [] } = request.selection;
+  planInside(draft, { backup: sides.backup.root, live: sides.live.root }, onlyMissing);
   for (const path of draft.unmatched) {
     const outer = sides.backup.mounts.values().find((mount) => canBeNamed(mount) && path.startsWith(mount.path));
     draft.obstacles.push(outer ? { path, reason: 'InsideOf', outer: outer.path } : { path, reason: 'NotInBackup' });
   }
+  const mounts = new Set([...sides.backup.mounts.values()].flatMap((each) => (isBuiltInMount(each) ? [] : each.path)));
+  for (const path of reset.filter((each) => !mounts.has(`${each}/`) && !draft.unmatched.has(each)))
+    draft.obstacles.push({ path, reason: 'NoMountToReset' });
   for (const path of draft.unusedExceptions) draft.obstacles.push({ path, reason: 'NothingToLeaveOut' });
   return draft;
 }
@@ -45,7 +42,7 @@ export function planMissing(sides: MergeSides, selection: PartialSelection, now:
 const canBeNamed = (mount: PlacedMount): boolean => !isBuiltInMount(mount) || mount.row.path === 'identity/';
 
 /** A namespace that both sides have. @param takesAll whether all that is missing in it comes back */
-function planInside(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: boolean, now: Date): void {
+function planInside(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: boolean): void {
   const { backup, live } = both;
   const closed = live.closed ?? backup.closed;
   if (closed !== undefined) {
@@ -55,23 +52,23 @@ function planInside(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: b
     else if (takesAll) draft.passOver({ path: backup.path, reason: closed });
     return;
   }
-  planContents(draft, both, takesAll, now);
+  planContents(draft, both, takesAll);
   for (const child of backup.children) {
     const twin = live.children.find(({ uuid }) => uuid === child.uuid);
-    const isWanted = draft.wants(child.path, takesAll);
+    const isWanted = draft.claim(child.path, takesAll);
     if (twin === undefined) planLost(draft, child, both, isWanted);
-    else planInside(draft, { backup: child, live: twin }, isWanted, now);
+    else planInside(draft, { backup: child, live: twin }, isWanted);
   }
 }
 
-function planContents(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: boolean, now: Date): void {
+function planContents(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: boolean): void {
   if (both.live.isLocked) draft.locked.push(both.live.path);
   for (const mount of both.backup.mounts) {
-    if (!isBuiltInMount(mount) && draft.wants(mount.path, takesAll)) planMount(draft, mount, both.live);
+    if (!isBuiltInMount(mount) && draft.claim(mount.path, takesAll)) planMount(draft, mount, both.live);
   }
-  const takesIdentities = draft.wants(`${both.backup.path}identity/`, takesAll);
+  const takesIdentities = draft.claim(`${both.backup.path}identity/`, takesAll);
   const entityIds = takesIdentities ? planIdentities(draft, both) : new Set<string>();
-  planSingleEntries(draft, both, { takesAll, takesIdentities, entityIds, now });
+  planSingleEntries(draft, both, { takesAll, takesIdentities, entityIds });
 }
 
 /** A namespace that only the backup has, in one that both have. */
@@ -104,8 +101,8 @@ function takeNamespace(draft: Draft, namespace: PlacedNamespace, parent: PlacedN
   draft.changes.taken.add(storage.prefix);
   for (const mount of namespace.mounts) {
     if (isBuiltInMount(mount)) takeMount(draft, mount);
-    else if (draft.wants(mount.path, true)) planMount(draft, mount, undefined);
+    else if (draft.claim(mount.path, true)) planMount(draft, mount, undefined);
   }
-  for (const child of namespace.children.filter((each) => draft.wants(each.path, true)))
+  for (const child of namespace.children.filter((each) => draft.claim(each.path, true)))
     takeNamespace(draft, child, namespace);
 }

@@ -1,4 +1,4 @@
-/** Each part of the last release without partial restores, beside parts that have them. */
+/** Each part of the last releases without partial restores and without resets, beside parts that have them. */
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import type { AppImages } from '../../../scripts/app-images.ts';
 import { run } from '../../../scripts/run.ts';
@@ -38,7 +38,8 @@ const MANIFEST = JSON.stringify({
   spec: SPEC,
 });
 /** As a client that lets the API server drop unknown fields. */
-const createLaxly = () => terminal().type(`echo '${MANIFEST}' | kubectl create --validate=false --dry-run=server -f -`);
+const createLaxly = (manifest = MANIFEST) =>
+  terminal().type(`echo '${manifest}' | kubectl create --validate=false --dry-run=server -f -`);
 
 async function serveCrd(age: 'old' | 'new'): Promise<void> {
   const [current] = KINDS.filter(({ kind }) => kind === 'OpenBaoRestore').map((kind) => crdOf(kind));
@@ -47,9 +48,9 @@ async function serveCrd(age: 'old' | 'new'): Promise<void> {
   await until('the CRD is served', async () => ((await createLaxly()).code === 0) === (age === 'new'));
 }
 
-async function expectPluginRefusal(code: number, part: string): Promise<void> {
-  const output = expect.stringContaining(`${part} is too old for a partial restore`);
-  expect(await terminal().type('kubectl openbao restore --only-missing --yes --wait')).toEqual({ code, output });
+async function expectPluginRefusal(code: number, part: string, flag = '--only-missing'): Promise<void> {
+  const output = expect.stringContaining(`${part} is too old for this partial restore`);
+  expect(await terminal().type(`kubectl openbao restore ${flag} --yes --wait`)).toEqual({ code, output });
 }
 
 async function expectCrdRefusal(): Promise<void> {
@@ -80,4 +81,26 @@ test('PARTIAL-5: the older executor refuses the partial restore of the new opera
 test('PARTIAL-5: the older CRD also refuses it beside the new operator', async () => {
   await serveCrd('old');
   await expectCrdRefusal().finally(() => serveCrd('new'));
+});
+
+test('PARTIAL-5: the CRD, the operator and the executor of 0.5.0 each refuse a reset', async () => {
+  const reset = { partial: { cluster: 'bao', reset: ['secret'] } };
+  const useExecutor = (executorImage: string | null) => {
+    const patch = JSON.stringify({ spec: { backup: { executorImage } } });
+    return space().kubectl('patch', 'openbaocluster', 'bao', '--type=merge', `--patch=${patch}`);
+  };
+  await useExecutor(null);
+  const images = await installRelease({ version: '0.5.0', commit: '9e7e7688' }, DEFAULT_VERSION);
+  const lax = () => createLaxly(MANIFEST.replace(JSON.stringify(SPEC), JSON.stringify(reset)));
+  await until('the CRD refuses', async () => (await lax()).output.includes('say what to restore'));
+  await expectPluginRefusal(2, 'OpenBaoRestore', '--reset=secret');
+
+  await serveCrd('new');
+  await until('the CRD takes it', async () => (await lax()).code === 0);
+  await expectPluginRefusal(2, 'operator', '--reset=secret');
+  expect(await restore(space(), 'dropped', reset)).toMatchObject({ phase: 'Failed' });
+
+  await installOperator();
+  await useExecutor(images['backup-executor']);
+  await expectPluginRefusal(41, 'executor', '--reset=secret');
 });

@@ -28,7 +28,7 @@ async function backUp(terminal: Terminal): Promise<string> {
 }
 
 test.concurrent(
-  'PARTIAL-4, PARTIAL-6: the plugin undoes the whole incident with one command',
+  'PARTIAL-4, PARTIAL-6, PARTIAL-7: the plugin undoes the whole incident with one command',
   async () => {
     const { target } = await s3().backupFrom(space());
     await applyCluster(space(), 'bao', { replicas: 3, backup: { schedule: '0 3 1 1 *', target } });
@@ -74,7 +74,17 @@ test.concurrent(
     await space().applyText(manifest.replace('2026-12-18T09:30:00Z', time));
     const { status } = await space().until(OpenBaoRestores, 'lost-ca', 'has ended', hasEnded);
     expect(status).toMatchObject({ phase: 'Completed', partial: { summary: '1 secrets engine, 1 auth method' } });
-    await shell('bao read pki/cert/ca; bao read auth/approle/role/ci');
+    await shell('bao read pki/cert/ca; bao read auth/approle/role/ci; bao write pki/roles/later ttl=1h');
+
+    // As a sync from Git does.
+    await space().kubectl('delete', 'openbaorestore', 'lost-ca', '--cascade=foreground');
+    await space().applyText(manifest.replace('2026-12-18T09:30:00Z', time));
+    const again = await space().until(OpenBaoRestores, 'lost-ca', 'has ended', hasEnded);
+    expect(again.status?.message).toMatch(/^nothing to restore.*Back already/);
+    await shell('bao read pki/roles/later');
+    const reset = await terminal.type(`kubectl openbao restore --before=${time} --reset=pki --yes --wait`);
+    expect(reset).toEqual(succeeds('DISCARDS'));
+    await expect(shell('bao read pki/roles/later')).rejects.toThrow('No value');
   },
   TIMEOUT_MS,
 );
@@ -140,6 +150,7 @@ test.each([
   [{ cluster: 'bao', partial }, 'must be left out'],
   [{ partial: { cluster: 'bao', onlyMissing: false } }, 'say what to restore'],
   [{ partial: { cluster: 'bao', only: [] } }, 'spec.partial.only'],
+  [{ partial: { ...partial, reset: ['pki'] } }, 'cannot stand beside'],
   [{ partial, force: true }, 'never forced'],
   [{ partial, image: 'localhost/other' }, 'no other image'],
   [{ partial, preRestoreSnapshot: false }, 'always backs up'],

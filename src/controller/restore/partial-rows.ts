@@ -2,6 +2,7 @@
 import { command } from '../../advice/actions.ts';
 import { describeWindow, type PartialResult } from '../../api/partial-restore.ts';
 import type { RestoreStatus } from '../../api/restore.ts';
+import { describeDiscarded } from '../../archive/describe-discarded.ts';
 import { FAILURES, sentence, withoutStop } from '../../base/failure.ts';
 import type { RestoreObservation } from './observed.ts';
 import type { Row } from './row.ts';
@@ -17,21 +18,38 @@ const isTooOld = ({ job }: RestoreObservation): boolean =>
 function whyFailed(seen: RestoreObservation): string {
   const { name = '', outcome } = seen.job ?? {};
   if (isTooOld(seen))
-    return 'the executor is too old for a partial restore: remove or update spec.backup.executorImage';
+    return 'the executor is too old for this partial restore: remove or update spec.backup.executorImage';
   if (outcome?.failure === undefined) return `Job ${name} has left no report`;
   return `${withoutStop(sentence(outcome.failure))}. The log of Job ${name} has more`;
 }
 
 /** What the status keeps of the report; nothing for a whole restore. */
 export function partialStatus(seen: RestoreObservation): Pick<RestoreStatus, 'partial'> {
-  const { summary, window } = resultIn(seen) ?? {};
-  return isPartial(seen) ? { partial: { summary, window } } : {};
+  const { summary, discarded, window } = resultIn(seen) ?? {};
+  return isPartial(seen) ? { partial: { ...seen.restore.status?.partial, summary, discarded, window } } : {};
 }
+
+/** What a run has discarded and what it has left alone, in sentences. */
+function describeResets(seen: RestoreObservation): string {
+  const { discarded, backAlready, preRestoreBackup = seen.restore.status?.snapshot } = resultIn(seen) ?? {};
+  const said = [
+    discarded && preRestoreBackup && describeDiscarded(discarded, preRestoreBackup),
+    backAlready &&
+      `Back already from this backup, and left alone: ${backAlready}. spec.partial.reset would reset that.`,
+  ];
+  return said.filter(Boolean).join(' ');
+}
+
+const inSentences = (...said: readonly (string | undefined)[]): string => withoutStop(said.filter(Boolean).join(' '));
 
 const NOTHING_TO_RESTORE: Row = {
   when: (seen) => resultIn(seen)?.state === 'NothingToRestore',
   next: 'Completed',
-  message: (seen) => `nothing to restore: the cluster has all that was asked for from ${keyOf(seen)}`,
+  message: (seen) =>
+    inSentences(
+      `nothing to restore: the cluster has all that was asked for from ${keyOf(seen)}.`,
+      describeResets(seen),
+    ),
 };
 
 /** The ends of a dry run, once its Job is over. */
@@ -41,9 +59,13 @@ export const PARTIAL_PLANNED: readonly Row[] = [
   {
     when: ({ due }) => due === 'plan',
     next: 'Completed',
-    message: (seen) =>
-      `dry run: nothing was restored. The plan has ${resultIn(seen)?.summary ?? ''}, ` +
-      `and is in the log of Job ${seen.job?.name ?? ''}`,
+    message: (seen: RestoreObservation): string => {
+      const { summary = '', discarded } = resultIn(seen) ?? {};
+      return inSentences(
+        `dry run: nothing was restored. The plan has ${summary}, and is in the log of Job ${seen.job?.name ?? ''}.`,
+        discarded && `It would discard the changes to ${discarded}.`,
+      );
+    },
     keep: partialStatus,
   },
 ];
@@ -97,19 +119,22 @@ export const PARTIAL_ENDS: readonly Row[] = [
     next: 'Completed',
     message: (seen: RestoreObservation): string => {
       const { summary = '', window } = resultIn(seen) ?? {};
-      const said = [
+      return inSentences(
         `restored ${summary} from ${keyOf(seen)}.`,
+        describeResets(seen),
         window && describeWindow(window),
         describeClosing(seen),
-      ];
-      return withoutStop(said.filter(Boolean).join(' '));
+      );
     },
   },
   {
     when: isPartial,
     next: 'Unknown',
     message: (seen) =>
-      `${whyFailed(seen)}. The cluster is serving, and is either as it was or as planned: ` +
-      'a dry run of the same restore shows which. If it is as planned, make a backup',
+      inSentences(
+        `${whyFailed(seen)}. The cluster is serving, and is either as it was or as planned:`,
+        'a dry run of the same restore shows which. If it is as planned, make a backup.',
+        describeResets(seen),
+      ),
   },
 ];

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { mountAt } from '../../../simulation/openbao/mounts.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { Job } from '../../kube/kinds.ts';
-import { restoreAfter } from '../../model/restores.ts';
+import { OpenBaoRestores, restoreAfter } from '../../model/restores.ts';
 import type { RunningCluster } from '../testing/running-cluster.ts';
 import { refusedMessage } from './failed-message.ts';
 import { partialJob } from './jobs.ts';
@@ -22,6 +22,18 @@ function prepare(partial: object = {}): Promise<RestoringCluster> {
   };
   const wanted = { cluster: undefined, partial: { cluster: 'bao', only: ['lost'], ...partial } };
   return RestoringCluster.prepare({ source, wanted });
+}
+
+/** Deletes the restore that has ended, and runs another of the same name and backup. */
+async function createAgain(kube: RestoringCluster, selection: object): Promise<void> {
+  const metadata = { namespace: kube.namespace, name: 'undo' };
+  kube.api.delete(OpenBaoRestores, metadata);
+  await kube.reconcileRestore();
+  await kube.pass(10_000);
+  const spec = { partial: { cluster: 'bao', ...selection }, source: { cluster: 'source' } };
+  kube.api.create(OpenBaoRestores, { metadata, spec });
+  await kube.reconcile('bao');
+  await kube.until('Completed');
 }
 
 const enginesOf = ({ openbao }: RunningCluster) =>
@@ -53,6 +65,27 @@ test.each([
   await kube.until(phase);
   expect(kube.status.message).toMatch(message);
   expect([kube.replacements, kube.restarted]).toEqual([0, []]);
+});
+
+test('a manifest that is created again keeps the later writes, and a reset says what it discards', async () => {
+  const kube = await prepare();
+  await kube.until('Completed');
+  const { fake } = kube.openbao;
+  const secret = (method: string) => {
+    const { leader } = kube.openbao;
+    const token = fake.rootToken(leader);
+    return fake.respond(leader, { method, path: 'lost/data/later', body: { data: { a: 'b' } }, token }).status;
+  };
+  expect(secret('POST')).toBe(200);
+
+  await createAgain(kube, { only: ['lost'] });
+  expect(kube.status.message).toMatch(/^nothing to restore.*Back already from this backup, and left alone: lost\//);
+  expect(secret('GET')).toBe(200);
+
+  await createAgain(kube, { reset: ['lost'] });
+  expect(kube.status.message).toMatch(/DISCARDS the changes to lost\/ .*The pre-restore backup \w+ has them, as of/);
+  expect(kube.status.partial).toMatchObject({ isReset: true, discarded: expect.stringContaining('3 added') });
+  expect(secret('GET')).toBe(404);
 });
 
 test('without the report of its Job, the result is not called either way', async () => {

@@ -38,6 +38,7 @@ export function partialArguments({ restore, wanted, spec }: RestoreReadContext, 
   const flags = {
     only: partial.only,
     'only-missing': partial.onlyMissing,
+    reset: partial.reset,
     except: partial.except,
     'allow-lost-writes': partial.allowLostWrites,
     managed: spec.external === undefined && MANAGED,

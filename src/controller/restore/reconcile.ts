@@ -115,7 +115,7 @@ export function statusAfter(restore: Stored<OpenBaoRestore>, progress: RestorePr
  * this operator knows such restores.
  */
 function statusSoFar({ spec, status }: OpenBaoRestore): RestoreStatus {
-  return { ...(spec?.partial && { partial: {} }), ...status };
+  return { ...(spec?.partial && { partial: spec.partial.reset ? { isReset: true } : {} }), ...status };
 }
 
 /**

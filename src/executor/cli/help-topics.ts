@@ -137,12 +137,12 @@ export const EXIT_CODES = exitCodesTopic('backup-executor');
 /** The flags of `restore` that have a page of their own. */
 export const PARTIAL_TOPIC: HelpTopic = {
   name: 'partial',
-  summary: 'restore only what was lost: --only, --only-missing',
+  summary: 'restore only what was lost: --only, --only-missing, --reset',
   details:
     'With these flags, restore brings back what was lost with its IDs, and keeps all other data. ' +
     'It needs the current seal or unseal keys, and bao or vault for a sandbox. ' +
     'It always backs up the current data first, and applies nothing while it sees clients writing. ' +
-    'A write in the milliseconds after its last check is lost: the result gives the times of that window.',
+    'A request that begins in the milliseconds after its last check can lose its write: the result gives the times.',
   items: () => itemsOf(PARTIAL_FLAGS.map(({ flags, description }) => new Option(flags, description))),
   examples: [
     {

@@ -38,7 +38,7 @@ type WithValue =
   | 'upgradeTo';
 
 /** The options that can be given several times. */
-type Repeatable = 'except' | 'managed' | 'only';
+type Repeatable = 'except' | 'managed' | 'only' | 'reset';
 
 /** The options of a command line by their names in camelCase. A command gets only those that it declares. */
 export type Options = { readonly [Name in Switch]?: boolean | undefined } & {

@@ -59,17 +59,32 @@ export function partialSpecOf(
   const selection = partialSelectionOf(flags, () => namespaceIn(env));
   if (selection === undefined) {
     if ((dryRun ?? name) === undefined) return undefined;
-    throw new Failure('config', `${dryRun ? '--dry-run' : '--unseal-keys-secret'}: needs --only or --only-missing`, {
-      hint: sentences(
-        'Without either, restore replaces all data.',
-        'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
-        words`${commandForUser('compare', { backups: ['BACKUP', 'live'] })} names the secrets that would change.`,
-      ),
-    });
+    throw new Failure(
+      'config',
+      `${dryRun ? '--dry-run' : '--unseal-keys-secret'}: needs --only, --only-missing or --reset`,
+      {
+        hint: sentences(
+          'Without those, restore replaces all data.',
+          'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
+          words`${commandForUser('compare', { backups: ['BACKUP', 'live'] })} names the secrets that would change.`,
+        ),
+      },
+    );
   }
-  const [only, except] = [selection.only, selection.except].map((paths) => (paths.length > 0 ? [...paths] : undefined));
+  const [only, reset, except] = [selection.only, selection.reset ?? [], selection.except].map((paths) =>
+    paths.length > 0 ? [...paths] : undefined,
+  );
   const unsealKeysSecretRef = name === undefined ? undefined : { name };
-  return { cluster, only, onlyMissing: selection.onlyMissing, except, allowLostWrites, dryRun, unsealKeysSecretRef };
+  return {
+    cluster,
+    only,
+    onlyMissing: selection.onlyMissing,
+    reset,
+    except,
+    allowLostWrites,
+    dryRun,
+    unsealKeysSecretRef,
+  };
 }
 
 /**
@@ -102,7 +117,7 @@ export async function orderPartialRestore(
 
 function ofOlderCrd(error: unknown): never {
   if (!isRefusal(error, 'BadRequest')) throw error;
-  throw new Failure('config', 'the CRD of OpenBaoRestore is too old for a partial restore', {
+  throw new Failure('config', 'the CRD of OpenBaoRestore is too old for this partial restore', {
     hint: UPGRADE,
     cause: error,
   });
@@ -125,6 +140,10 @@ async function readPlan(
   });
 }
 
+function isKnownToOperator({ spec, status }: OpenBaoRestore): boolean {
+  return spec?.partial?.reset === undefined ? status?.partial !== undefined : status?.partial?.isReset === true;
+}
+
 function untilPlanned(
   { log, signal }: CommandProgress,
   access: RestoreSite['access'],
@@ -132,9 +151,9 @@ function untilPlanned(
 ): Promise<OpenBaoRestore> {
   let logged: string | undefined;
   return pollRestore(access, metadata, { log, signal }, (restore) => {
-    const { phase, partial, message = 'waiting for the operator' } = restore.status ?? {};
-    if (phase !== undefined && partial === undefined)
-      throw new Failure('config', 'the operator is too old for a partial restore', { hint: UPGRADE });
+    const { phase, message = 'waiting for the operator' } = restore.status ?? {};
+    if (phase !== undefined && !isKnownToOperator(restore))
+      throw new Failure('config', 'the operator is too old for this partial restore', { hint: UPGRADE });
     if (message !== logged && !hasEnded(restore)) log(message);
     logged = message;
   });

@@ -37,7 +37,7 @@ export class LiveAliases {
   /** Whether an alias of the backup is of an auth method that is left out. */
   isExcepted(alias: Buffer): boolean {
     const method = this.#methods.get(textField(alias, ACCESSOR));
-    return method !== undefined && this.#draft.isExcepted(method);
+    return method !== undefined && this.#draft.claimException(method);
   }
 
   /** Whether an alias of the backup is gone, and its owner has got no other in its place. */

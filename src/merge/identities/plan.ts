@@ -70,7 +70,7 @@ function planFamily(draft: Draft, both: MergeSides<PlacedNamespace>, family: Fam
     const { id } = item;
     const path = `${namespace}identity/${kind}/name/${nameOf(item)}`;
     const own = aliasesOf(family, 'backup', id);
-    if (draft.isExcepted(path) || (own.length > 0 && own.every((alias) => aliases.isExcepted(alias)))) continue;
+    if (draft.claimException(path) || (own.length > 0 && own.every((alias) => aliases.isExcepted(alias)))) continue;
     const isLost = !buckets.live.items.has(id);
     for (const alias of own.filter((each) => aliases.lacks(each))) aliases.add(alias, path);
     store(family, id, isLost, aliases);

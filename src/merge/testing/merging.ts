@@ -3,6 +3,7 @@ import type { PartialSelection } from '../../api/partial-restore.ts';
 import { Keyring } from '../../reader/keys.ts';
 import { Namespace, type TableForm } from '../../reader/testing/namespace.ts';
 import { Storage } from '../../reader/testing/storage.ts';
+import type { MergeRequest } from '../draft.ts';
 import { SnapshotInventory } from '../inventory.ts';
 import { type MergedSnapshot, mergeSnapshots } from '../merged-snapshot.ts';
 import { type MergePlan, planMerge } from '../plan.ts';
@@ -30,7 +31,7 @@ export interface TestMerge extends MergePlan {
 export async function mergeOf(
   backup: Storage,
   live: Storage,
-  selection: Partial<PartialSelection> = { onlyMissing: true },
+  { earlierRuns, ...selection }: Partial<PartialSelection> & Pick<MergeRequest, 'earlierRuns'> = { onlyMissing: true },
   split = (snapshot: Buffer): Buffer[] => [snapshot],
 ): Promise<TestMerge> {
   const open = async (storage: Storage, level: number) => {
@@ -47,7 +48,7 @@ export async function mergeOf(
     { backup: old.chunks, live: fresh.chunks },
   ] as const;
   const wanted = { only: [], except: [], onlyMissing: false, ...selection };
-  const plan = await planMerge(sides, wanted, sources, new Date('2027-01-01'));
+  const plan = await planMerge(sides, { selection: wanted, earlierRuns, now: new Date('2027-01-01') }, sources);
   const snapshot = (): MergedSnapshot => mergeSnapshots(plan, sources, { sealKey: live.sealKey });
   return { ...plan, snapshot, result: () => Storage.open(snapshot().chunks(), live.sealKey) };
 }

@@ -16,6 +16,8 @@ test.each([
   [{ only: ['/'] }, '--only: the path is empty'],
   [{ except: ['a'] }, '--except: needs --only'],
   [{ allowLostWrites: true }, '--allow-lost-writes: needs --only'],
+  [{ reset: ['a'], only: ['b'] }, '--reset: cannot be combined'],
+  [{ reset: ['a'], onlyMissing: true }, '--reset: cannot be combined'],
   [{ onlyMissing: true, force: true }, '--force: cannot be combined'],
   [{ only: ['a'], skipBackup: true }, '--skip-backup: cannot be combined'],
 ])('%j is refused, and never a whole restore', (flags, message) => {

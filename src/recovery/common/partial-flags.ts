@@ -9,12 +9,17 @@ export const PARTIAL_FLAGS = [
     flags: '--only <path>',
     description:
       'restore only this engine, auth/METHOD, namespace, sys/policies/acl/NAME or identity; ' +
-      'a mount that still exists is put back; can be repeated',
+      'a mount that still exists is reset, but only once; can be repeated',
     isRepeatable: true,
   },
   {
     flags: '--only-missing',
     description: 'restore only the mounts, namespaces, policies and identities that are gone',
+  },
+  {
+    flags: '--reset <path>',
+    description: 'put this engine or auth/METHOD back to the backup, and discard its changes since; can be repeated',
+    isRepeatable: true,
   },
   { flags: '--except <path>', description: 'leave this out of what is missing; can be repeated', isRepeatable: true },
   { flags: '--allow-lost-writes', description: 'continue a partial restore although clients write meanwhile' },
@@ -24,6 +29,7 @@ export const PARTIAL_FLAGS = [
 export interface PartialFlags {
   readonly only?: readonly string[] | undefined;
   readonly onlyMissing?: boolean | undefined;
+  readonly reset?: readonly string[] | undefined;
   readonly except?: readonly string[] | undefined;
   readonly allowLostWrites?: boolean | undefined;
   readonly managed?: readonly string[] | undefined;
@@ -60,15 +66,19 @@ export function partialSelectionOf(
   const isPartial = selectsPart(flags);
   const stray = (isPartial ? REFUSED : DEPENDENT).find(([name]) => Boolean(flags[name]));
   if (stray !== undefined) {
-    const [, name, why = 'Without either, restore replaces all data.'] = stray;
+    const [, name, why = 'Without those, restore replaces all data.'] = stray;
     const problem = isPartial ? 'cannot be combined with' : 'needs';
-    throw new Failure('config', `${name}: ${problem} --only or --only-missing`, { hint: why });
+    throw new Failure('config', `${name}: ${problem} --only, --only-missing or --reset`, { hint: why });
   }
+  if (flags.reset !== undefined && selectsPart({ ...flags, reset: undefined }))
+    throw new Failure('config', '--reset: cannot be combined with --only or --only-missing', {
+      hint: 'Name the lost mounts with --reset too, which brings them back. Restore anything else in a run of its own.',
+    });
   return isPartial ? selectionIn(flags, namespaceOf()) : undefined;
 }
 
 function selectionIn(flags: PartialFlags, namespace: string): PartialSelection {
-  const { only = [], except = [], managed = [], onlyMissing = false } = flags;
+  const { only = [], reset = [], except = [], managed = [], onlyMissing = false } = flags;
   const resolve = (name: string, paths: readonly string[]): string[] =>
     paths.map(cleanPath).map((path) => {
       // Servers store the names of ACL policies in lower case.
@@ -80,12 +90,13 @@ function selectionIn(flags: PartialFlags, namespace: string): PartialSelection {
   return {
     only: [...new Set([...within, ...resolve('--only', only)])],
     onlyMissing: onlyMissing && namespace === '',
+    reset: resolve('--reset', reset),
     except: resolve('--except', except),
     managed,
   };
 }
 
 /** Whether flags ask for a partial restore. */
-export function selectsPart({ only, onlyMissing }: PartialFlags): boolean {
-  return only !== undefined || onlyMissing === true;
+export function selectsPart({ only, onlyMissing, reset }: PartialFlags): boolean {
+  return (only ?? reset) !== undefined || onlyMissing === true;
 }

@@ -3,6 +3,7 @@ import { PARTIAL_KINDS, type PartialItem, type PartialKind, type PartialPlan } f
 import { nameOf } from '../../archive/backup-names.ts';
 import { firstNames } from '../../base/first-names.ts';
 import { printable, section } from '../../base/layout.ts';
+import { formatTime } from '../../base/units.ts';
 import { joinWords, note, toned, type Words, words } from '../../base/words.ts';
 import { IN_FLIGHT_PATH } from '../../openbao/running-requests.ts';
 import { countWithNoun } from '../common/names.ts';
@@ -13,6 +14,8 @@ const HEADING = 'This restores only what is listed. All other data stays as it i
 
 /** Names that are shown of one kind. A report has all, and every mount and namespace has a line of its own. */
 const MAX_NAMES = 30;
+/** Mounts that a result names. It has to fit into a termination message. */
+const MAX_SUMMARIZED = 5;
 const ENTRIES = ['entry', 'entries'] as const;
 /** The built-in types of mounts that keep passwords of other systems, and may have changed them. */
 const ROTATING: ReadonlySet<string | undefined> = new Set(['database', 'ldap', 'openldap', 'aws', 'azure', 'gcp']);
@@ -41,7 +44,7 @@ export function describePartialPlan(plan: PartialPlan, sides: readonly string[])
   const { items } = plan;
   const sections = {
     Back: byKind(items.filter(({ putBack }) => putBack === undefined)).flatMap(describeKind),
-    Reset: items.flatMap(describePutBack),
+    Reset: [...items.flatMap(describePutBack), ...repeatUnknown(plan)],
     Valid: [...items.flatMap(validAgainIn).sort(), ...validAgain(items), revocationsOf(plan)],
     Warning: [...laterStates(plan), ...missingRestrictions(plan), ...items.flatMap(outsideOf)],
     Left: leftOutOf(plan),
@@ -56,7 +59,7 @@ export function describePartialPlan(plan: PartialPlan, sides: readonly string[])
 /** The result for a plan without items. */
 export function describeNothingToRestore(plan: PartialPlan, key: string): Words {
   const has = `the cluster has all that you asked for from ${nameOf(key)}`;
-  const inside = 'Mounts that exist are not compared unless --only names them. For a part of one, use recover.';
+  const inside = 'Mounts that exist are not compared. --reset puts a whole one back, and recover a part of one.';
   const notes = [...leftOutOf(plan), inside].map((each) => note(each, '  '));
   return joinWords([words`${toned('good', 'Nothing to restore:')} ${has}`, ...notes], '\n');
 }
@@ -93,9 +96,35 @@ function describeWrites({ allowsLostWrites, seesRequests, hasAuditDevice }: Part
 }
 
 /** What the backup has besides the items of a plan, in sentences. */
-export function leftOutOf({ stillMissing, skipped }: PartialPlan): string[] {
+export function leftOutOf({ stillMissing, skipped, backAlready = [] }: PartialPlan): string[] {
   const missing = `The cluster also lacks ${summarizePartial(stillMissing)} of the backup.`;
-  return [...(stillMissing.length > 0 ? [missing] : []), ...skipped];
+  const back = backAlready.map(
+    ({ path, time }) =>
+      `${printable(path)} is back already: this backup was restored into it at ${formatTime(new Date(time))}. ` +
+      'It keeps its changes since, unless you name it with --reset.',
+  );
+  return [...back, ...(stillMissing.length > 0 ? [missing] : []), ...skipped];
+}
+
+/** The mounts that a plan resets, each with what it loses; undefined if there is none. */
+export function summarizeDiscarded(items: Items): string | undefined {
+  const resets = items.flatMap(({ path, putBack }) => {
+    if (putBack === undefined) return [];
+    const { disappearing, changed, returning, hasOtherTuning } = putBack;
+    const counts = `stored entries: ${disappearing} added, ${changed} changed, ${returning} deleted`;
+    return `${printable(path)} (${counts}${hasOtherTuning ? '; its tuning' : ''})`;
+  });
+  return resets.length === 0 ? undefined : firstNames(resets, MAX_SUMMARIZED);
+}
+
+/** The paths of the mounts that a plan leaves alone because they are back already; undefined if there is none. */
+export function summarizeBackAlready({ backAlready = [] }: PartialPlan): string | undefined {
+  const paths = backAlready.map(({ path }) => printable(path));
+  return paths.length === 0 ? undefined : firstNames(paths, MAX_SUMMARIZED);
+}
+
+function repeatUnknown({ whyRepeatUnknown: why }: PartialPlan): string[] {
+  return why === undefined ? [] : [`NOT checked whether an earlier run has restored this backup already: ${why}.`];
 }
 
 function describeKind([kind, items]: readonly [PartialKind, Items]): string[] {

@@ -1,8 +1,9 @@
-/** `restore --only` and `--only-missing`: the plan, the question and the result. */
+/** `restore --only`, `--only-missing` and `--reset`: the plan, the question and the result. */
 import process from 'node:process';
 import { describeWindow, type PartialResult } from '../../../api/partial-restore.ts';
 import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
+import { describeDiscarded } from '../../../archive/describe-discarded.ts';
 import { causeOfEnd, Failure } from '../../../base/failure.ts';
 import { confirm } from '../../../base/prompt.ts';
 import { joinWords, note, paragraph, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
@@ -11,6 +12,8 @@ import {
   describeNothingToRestore,
   describePartialPlan,
   leftOutOf,
+  summarizeBackAlready,
+  summarizeDiscarded,
   summarizePartial,
 } from '../../../recovery/views/describe-partial.ts';
 import { machineSettings } from '../../config/sandbox.ts';
@@ -117,8 +120,21 @@ function reported(
   const { state, window, closing } = end;
   const closingBackup = closing?.state === 'Stored' ? closing.key : undefined;
   const summary = summarizePartial(prepared.plan.items);
+  // A run that has changed nothing has discarded nothing, unless it is a dry run and says what would be.
+  const mayDiscard = state === 'Restored' || state === 'Unknown' || run.input.options.dryRun === true;
+  const discarded = mayDiscard ? summarizeDiscarded(prepared.plan.items) : undefined;
+  const backAlready = summarizeBackAlready(prepared.plan);
   return {
-    partial: { key: restore.backup.key, state, summary, preRestoreBackup, window, closingBackup },
+    partial: {
+      key: restore.backup.key,
+      state,
+      summary,
+      discarded,
+      backAlready,
+      preRestoreBackup,
+      window,
+      closingBackup,
+    },
     partialPlan: prepared.plan,
   };
 }
@@ -132,9 +148,11 @@ function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandRe
   if (applied.state === 'NothingToRestore') return nothingToRestore(run);
   const { input, restore, prepared, preRestoreBackup } = run;
   const [data, window] = [reported(run, applied), describeWindow(applied.window)];
+  const discarded = summarizeDiscarded(prepared.plan.items);
+  const losses = [...(discarded === undefined ? [] : [describeDiscarded(discarded, preRestoreBackup)]), window];
   if (applied.state === 'Unknown') {
     const next = 'The cluster is either as it was or as planned: this restore with --dry-run shows which.';
-    const hint = sentences(next, applied.failure.hintWords, `If it is as planned, make a backup. ${window}`);
+    const hint = sentences(next, applied.failure.hintWords, 'If it is as planned, make a backup.', ...losses);
     return { data, text: '', failure: applied.failure.with({ hint }) };
   }
   const undo = undoCommand(preRestoreBackup, input, {}, restore.cluster.addresses);
@@ -144,7 +162,7 @@ function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandRe
       `${summarizePartial(prepared.plan.items)} from ${nameOf(restore.backup.key)}`,
     ),
     ...describeRestoredServers(applied.cluster),
-    ...[window, ...leftOutOf(prepared.plan)].map((each) => note(each, '  ')),
+    ...[...losses, ...leftOutOf(prepared.plan)].map((each) => note(each, '  ')),
     ...(applied.closing ? describeClosingBackup(applied.closing) : []),
     ...(input.settings.jobName === undefined ? [`  to undo this and all later writes: ${undo}`] : []),
   ];

@@ -11,7 +11,7 @@ import { type FreshSnapshot, takeFresh } from './fresh.ts';
 import type { PartialInput } from './input.ts';
 import { ClientsWrite, writeGuard } from './later-writes.ts';
 import { mergeWith, type PreparedPartial } from './prepare.ts';
-import { recordPartial } from './record.ts';
+import { recordPartial, withdrawRecord } from './record.ts';
 import { awaitRunningRequests, RequestsRun } from './slow-requests.ts';
 
 /** How a partial restore has ended, if a server may have applied it, or there was nothing left to do. */
@@ -35,7 +35,14 @@ const TRANSIENT: ReadonlySet<FailureCode> = new Set([
  * plan has changed, or that of the servers
  */
 export async function applyPartial(input: PartialInput, prepared: PreparedPartial): Promise<AppliedPartial> {
-  await recordPartial(input, prepared);
+  const record = await recordPartial(input, prepared);
+  return tryRepeatedly(input, prepared).catch(async (error: unknown) => {
+    await withdrawRecord(input, record);
+    throw error;
+  });
+}
+
+async function tryRepeatedly(input: PartialInput, prepared: PreparedPartial): Promise<AppliedPartial> {
   const busy = { entries: 0, milliseconds: 0, snapshots: 0 };
   for (let attempt = 1; ; attempt += 1) {
     const result = await tryOnce(input, prepared, attempt === ATTEMPTS).catch(asFailure);
@@ -59,7 +66,7 @@ function isTransient(failure: Failure): boolean {
 /** The failure for a plan other than the one that was shown and rehearsed. */
 export function planChanged(): Failure {
   return new Failure('restore-refused', 'the live data has changed since the plan was made, and the plan with it', {
-    hint: 'Repeat this restore, and read the new plan. If a mount is put back, first stop its clients.',
+    hint: 'Repeat this restore, and read the new plan. If a mount is reset, first stop its clients.',
   });
 }
 
@@ -71,7 +78,7 @@ async function tryOnce(input: PartialInput, prepared: PreparedPartial, isLast: b
   if (seesRequests) await awaitRunningRequests(input, session);
   log('taking a fresh snapshot');
   await using fresh = await takeFresh(input, session, prepared.keys);
-  const { id, merge, snapshot } = await mergeWith(input, prepared.backup, fresh, true);
+  const { id, merge, snapshot } = await mergeWith(input, prepared, fresh, { isRehearsed: true });
   if (merge.items.length === 0) return { state: 'NothingToRestore' };
   if (id !== prepared.plan.id) throw planChanged();
   log(`sending ${formatBytes(snapshot.bytes)} to ${leader.address}`);

@@ -89,10 +89,10 @@ async function notBack(
   fresh: FreshSnapshot,
 ): Promise<PartialItem[]> {
   const sides = { backup: backup.inventory, live: fresh.inventory };
-  const { selection, now } = input;
+  const request = { selection: input.selection, now: input.now() };
   const { items } = plan.items.some(({ putBack }) => putBack)
-    ? await planMerge(sides, selection, { backup: backup.chunks, live: fresh.chunks }, now())
-    : planMissing(sides, selection, now());
+    ? await planMerge(sides, request, { backup: backup.chunks, live: fresh.chunks })
+    : planMissing(sides, request);
   const left = new Set(items.map((item) => JSON.stringify(item)));
   return plan.items.filter((item) => left.has(JSON.stringify(item)));
 }

@@ -3,6 +3,7 @@ import { PARTIAL_KINDS } from '../../../api/partial-restore.ts';
 import { Failure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
 import { printable } from '../../../base/layout.ts';
+import { formatTime } from '../../../base/units.ts';
 import type { MergeObstacle, Newcomer } from '../../../merge/draft.ts';
 import type { MergeSides, PlacedMount } from '../../../merge/inventory.ts';
 import type { MergePlan } from '../../../merge/plan.ts';
@@ -18,6 +19,10 @@ const PLAIN = {
     'Write it as in secret/, auth/userpass/ or sys/policies/acl/NAME, or name a backup from before the loss.',
   ],
   NothingToLeaveOut: ['--except matches nothing that could be left out', 'Correct the path.'],
+  NoMountToReset: [
+    '--reset takes only a secrets engine or an auth method',
+    'Name it with --only, which brings back what is missing of it.',
+  ],
   OwnSeal: [
     'the namespace has a seal of its own, and cannot be read',
     `Only a whole restore brings it back. ${LEAVE_OUT}`,
@@ -28,9 +33,18 @@ const PLAIN = {
   Expired: ['the policy has expired', 'The command recover can save its text to a file.'],
 } as const;
 
+const MISSPELT: ReadonlySet<MergeObstacle['reason']> = new Set([
+  'NotInBackup',
+  'NothingToLeaveOut',
+  'NoMountToReset',
+  'InsideOf',
+]);
+
 function problemOf(obstacle: MergeObstacle): string {
   if (obstacle.reason === 'InsideOf') return `it comes back only as a part of ${obstacle.outer}`;
   if (obstacle.reason === 'Moved') return `it is not lost, but was moved to ${obstacle.mounts.live.path}`;
+  if (obstacle.reason === 'MayBeReset')
+    return `a run at ${formatTime(obstacle.time)} has no result, and may have reset it. It has changed since`;
   if (obstacle.reason === 'Irreplaceable') {
     const what = obstacle.what === 'key' ? 'private keys' : 'revocations';
     return `it has ${what} that the backup lacks, stored as ${firstNames(obstacle.entries, 5)}`;
@@ -57,7 +71,7 @@ export function refuseObstacles({ obstacles, sides }: MergePlan, program: Progra
     sentence,
     ...new Set(all.flatMap(([, command]) => (command === undefined ? [] : `  ${command}`))),
   ]);
-  const isMisspelt = obstacles.some(({ reason }) => ['NotInBackup', 'NothingToLeaveOut', 'InsideOf'].includes(reason));
+  const isMisspelt = obstacles.some(({ reason }) => MISSPELT.has(reason));
   const message = (problems.length === 1 ? problems : [`${problems.length} obstacles:`, ...problems]).join('\n  ');
   return new Failure(isMisspelt ? 'config' : 'restore-refused', message, { hint: hint.map(printable).join('\n') });
 }
@@ -67,6 +81,8 @@ type Fix = readonly [sentence: string, command?: string];
 function fixOf(obstacle: MergeObstacle, sides: MergeSides, program: Program): Fix {
   if (obstacle.reason === 'Taken') return moveAside(obstacle.by, sides, program);
   if (obstacle.reason === 'Moved') return moveBack(obstacle.mounts, program);
+  if (obstacle.reason === 'MayBeReset')
+    return ['Check its data. To discard all its changes since the backup in any case, name it with --reset.'];
   if (obstacle.reason === 'InsideOf')
     return [`Name ${obstacle.outer} instead. For single secrets, keys and roles, use the command recover.`];
   if (obstacle.reason === 'Irreplaceable')

@@ -17,6 +17,7 @@ import { readAbsentees } from '../restore/absentees.ts';
 import { openLeaderSession } from '../restore/leader-session.ts';
 import type { RestoreTarget } from '../restore/plan.ts';
 import { type PlannedUpload, requireTimeToUpload } from '../restore/upload-time.ts';
+import { type EarlierRuns, readEarlierRuns } from './earlier-runs.ts';
 import { type FreshSnapshot, requireOwnBackup, takeFresh } from './fresh.ts';
 import type { PartialInput } from './input.ts';
 import { findNewerBackups } from './newer-backups.ts';
@@ -34,6 +35,7 @@ export interface SpooledBackup extends SpooledSnapshot {
 export interface PreparedPartial extends AsyncDisposable {
   readonly plan: PartialPlan;
   readonly backup: SpooledBackup;
+  readonly earlier: EarlierRuns;
   readonly engines: readonly RestoredEngine[];
   readonly target: RestoreTarget;
   readonly absentees: Absentees;
@@ -62,13 +64,26 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const spooled = resources.use(await spoolSnapshot(read, input));
   requireFacts(facts, spooled.survey.archive);
   const backup = { ...spooled, inventory: await unlockBackup(input, spooled, fresh) };
-  const { id, merge, snapshot } = await mergeWith(input, backup, fresh, false);
-  const { items } = merge;
+  const earlier = await readEarlierRuns(input, { backup: backup.inventory, live: fresh.inventory });
+  const { id, merge, snapshot } = await mergeWith(input, { backup, earlier }, fresh, { isRehearsed: false });
+  const { items, backAlready } = merge;
   const skipped = merge.skipped.map(describeSkipped);
   const newer = await findNewerBackups(input, backup.inventory, items);
   const stillMissing = missingBesides(input, merge);
   const { hasAuditDevice } = fresh.inventory;
-  const plan = { id, items, stillMissing, skipped, newer, allowsLostWrites, seesRequests, hasAuditDevice };
+  const whyRepeatUnknown = items.some(({ putBack }) => putBack) ? earlier.whyUnknown : undefined;
+  const plan = {
+    id,
+    items,
+    stillMissing,
+    skipped,
+    newer,
+    backAlready,
+    whyRepeatUnknown,
+    allowsLostWrites,
+    seesRequests,
+    hasAuditDevice,
+  };
   if (items.length > 0) {
     await requireTimeToUpload(session, uploadOf(snapshot, [backup, fresh]), input);
     await rehearseMerge(input, fresh, snapshot, items);
@@ -79,6 +94,7 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   return {
     plan,
     backup,
+    earlier,
     engines,
     target,
     absentees,
@@ -94,15 +110,16 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
  */
 export async function mergeWith(
   input: PartialInput,
-  backup: SpooledBackup,
+  { backup, earlier }: Pick<PreparedPartial, 'backup' | 'earlier'>,
   fresh: FreshSnapshot,
-  isRehearsed: boolean,
+  { isRehearsed }: { readonly isRehearsed: boolean },
 ): Promise<{ readonly id: string; readonly merge: MergePlan; readonly snapshot: MergedSnapshot }> {
   const sides = { backup: backup.inventory, live: fresh.inventory };
   const sources = { backup: backup.chunks, live: fresh.chunks };
   requireOwnBackup(input, sides.backup.root.storage.clusterId(), sides.live.root.storage.clusterId());
   const counted = () => countedChunks(backup.chunks(), input.progress, backup.survey.archive.bytes);
-  const merge = await planMerge(sides, input.selection, { ...sources, backup: counted }, input.now());
+  const request = { selection: input.selection, now: input.now(), earlierRuns: earlier.earlierRuns };
+  const merge = await planMerge(sides, request, { ...sources, backup: counted });
   if (merge.obstacles.length > 0) throw refuseObstacles(merge, cliOf(fresh.facts.product));
   // A write to a mount that is put back is lost even if it comes before the last snapshot.
   const agreed = merge.items.map((item) => (input.allowsLostWrites ? { ...item, putBack: 'putBack' in item } : item));
@@ -131,7 +148,10 @@ function withProgress({ bytes, chunks }: MergedSnapshot, { progress }: PartialIn
 function missingBesides({ selection, now }: PartialInput, { sides, items }: MergePlan): PartialItem[] {
   const planned = new Set(items.map(({ path }) => path));
   try {
-    const all = planMissing(sides, { ...selection, only: [], except: [], onlyMissing: true }, now());
+    const all = planMissing(sides, {
+      selection: { ...selection, only: [], reset: [], except: [], onlyMissing: true },
+      now: now(),
+    });
     return all.items.filter(({ path }) => !planned.has(path));
   } catch (error) {
     // Only for logins does it matter which identities are gone.

@@ -1,0 +1,52 @@
+/** Reads from the store what earlier partial restores of the same backup have done to these servers. */
+import { shortEngineId } from '../../../archive/engine-list.ts';
+import { asFailure } from '../../../base/failure.ts';
+import { shareAddress } from '../../../history/addresses.ts';
+import { type PartialRecord, partialRunSchema } from '../../../history/records.ts';
+import type { EarlierRun, MergeRequest } from '../../../merge/draft.ts';
+import type { MergeSides } from '../../../merge/inventory.ts';
+import type { Repository } from '../../repository/repository.ts';
+import type { PartialInput } from './input.ts';
+
+/** What the records show. */
+export interface EarlierRuns extends Pick<MergeRequest, 'earlierRuns'> {
+  /** Why there may have been others. */
+  readonly whyUnknown?: string | undefined;
+}
+
+/** Reads the records, if a path is named. Never rejects, since a restore does not need the right to list. */
+export async function readEarlierRuns(input: PartialInput, { backup, live }: MergeSides): Promise<EarlierRuns> {
+  const { selection, destination, cluster, signal } = input;
+  if (selection.only.length === 0) return {};
+  if (destination === undefined) return { whyUnknown: 'this run has no store for records' };
+  try {
+    const records = await readRecords(destination, signal);
+    // A clone may share the store.
+    const isOwn = ({ sha256, servers, raftAddress }: PartialRecord): boolean =>
+      sha256 === backup.survey.archive.sha256 &&
+      (shareAddress(servers, cluster.addresses) ||
+        live.survey.archive.members.some(({ address }) => address === raftAddress));
+    const own = records.filter((record) => record !== undefined).filter(isOwn);
+    return {
+      earlierRuns: (uuid) => own.flatMap((record) => runsIn(record, shortEngineId(uuid))),
+      whyUnknown: records.includes(undefined) ? 'the record of a partial restore cannot be read' : undefined,
+    };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { whyUnknown: `the store cannot be read (${asFailure(error).message})` };
+  }
+}
+
+async function readRecords(store: Repository, signal: AbortSignal): Promise<(PartialRecord | undefined)[]> {
+  const { records } = await store.list(signal);
+  const found: (PartialRecord | undefined)[] = [];
+  for (const key of records.filter((each) => each.endsWith('.partial')).sort())
+    found.push(await store.readJson(key, partialRunSchema, signal));
+  return found;
+}
+
+function runsIn({ time, engines = [], resets = {} }: PartialRecord, id: string): EarlierRun[] {
+  if (engines.includes(id)) return [{ time }];
+  const unconfirmedFrom = resets[id];
+  return unconfirmedFrom === undefined ? [] : [{ time, unconfirmedFrom }];
+}
