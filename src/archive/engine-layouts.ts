@@ -1,5 +1,8 @@
-/** The storage keys of the built-in secrets engines of OpenBao and Vault, as patterns of `key-patterns.ts`. */
+/** Which keys of the built-in secrets engines count as data, and which show the kind of an engine. */
 import type { EngineKind } from './engine-kinds.ts';
+import { PRIVATE_KEYS, SALT, STORED, WAL_FOLDER } from './engine-storage.ts';
+
+const { identity, ldap, pki, ssh, transit } = STORED;
 
 /** What the keys of one engine show. */
 export interface EngineEvidence {
@@ -38,25 +41,19 @@ export interface Layout {
  * An entry of the write-ahead log, which any engine may have. The server deletes it when its operation is complete or
  * rolled back.
  */
-export const WAL_ENTRY = 'wal/<uuid>';
+export const WAL_ENTRY = `${WAL_FOLDER}<uuid>`;
 /** A one-time password of SSH. It is hashed with {@link SALT}, which stays. */
-export const ONE_TIME_PASSWORD = 'otp/<hash>';
-/** The salt of an engine. It is created when the engine first hashes something. */
-export const SALT = 'salt';
-/** A key of transit. */
-export const TRANSIT_KEY = 'policy/<name>';
-/** All versions of a key of transit. */
-export const TRANSIT_ARCHIVE = 'archive/<name>';
+export const ONE_TIME_PASSWORD = `${ssh.oneTimePasswords}<hash>`;
 
 const WRAPPING_KEY = 'policy/import/wrapping-key';
 const PKI_MIGRATION = 'config/legacyMigrationBundleLog';
-const ENTITIES = 'packer/buckets/<number>';
-/** The buckets of entities and of groups. There are 256 for each, and they stay when they are empty. */
-export const IDENTITY_BUCKETS: readonly string[] = [ENTITIES, 'packer/group/buckets/<number>'];
+const ENTITIES = `${identity.buckets.Entity}<number>`;
+/** The buckets of entities and of groups. */
+export const IDENTITY_BUCKETS: readonly string[] = [ENTITIES, `${identity.buckets.Group}<number>`];
 /** What people configure in an identity store for OIDC. */
 export const OIDC_DATA: readonly string[] = [
-  ...['assignment', 'client', 'provider', 'scope'].map((folder) => `oidc_provider/${folder}/*`),
-  ...['oidc_tokens/named_keys/*', 'oidc_tokens/roles/*'],
+  ...['assignment', 'client', 'provider', 'scope'].map((folder) => `${identity.oidcProvider}${folder}/*`),
+  ...['named_keys', 'roles'].map((folder) => `${identity.oidcTokens}${folder}/*`),
 ];
 const IDENTITY_DEFAULTS = [
   'oidc_provider/assignment/allow_all',
@@ -69,51 +66,50 @@ export const LAYOUTS: readonly Layout[] = [
   {
     kind: 'pki',
     // Auto-tidy removes expired issuers as it does certificates, and leaves their keys.
-    data: ['config/key/<uuid>', 'config/ca_bundle', 'role/*', 'cel/role/*'],
-    privateKeys: ['config/key/<uuid>', 'config/ca_bundle'],
+    data: [pki.key, pki.bundle, 'role/*', 'cel/role/*'],
+    privateKeys: Object.keys(PRIVATE_KEYS.pki),
     settings: [
       ...['config/acme', 'config/auto-tidy', 'config/cluster', 'config/crl', 'urls'],
       ...['config/issuers', 'config/keys', 'crls/config', PKI_MIGRATION],
     ],
     uncounted: ['crl'],
     // Before Vault 1.11, an engine had one CA and one CRL.
-    isShown: ({ has }) =>
-      has(PKI_MIGRATION) || (has('config/key/<uuid>') && has('config/keys')) || (has('config/ca_bundle') && has('crl')),
+    isShown: ({ has }) => has(PKI_MIGRATION) || (has(pki.key) && has('config/keys')) || (has(pki.bundle) && has('crl')),
   },
   {
     kind: 'identity',
-    data: [...IDENTITY_BUCKETS, 'packer/local-aliases/buckets/<number>', ...OIDC_DATA],
+    data: [...IDENTITY_BUCKETS, `${identity.buckets.LocalAliases}<number>`, ...OIDC_DATA],
     settings: [...IDENTITY_DEFAULTS, 'oidc_tokens/config', 'oidc_tokens/config/'],
     uncounted: [],
     isShown: ({ has }) => IDENTITY_DEFAULTS.some(has) || has(ENTITIES),
   },
   {
     kind: 'transit',
-    data: [TRANSIT_KEY],
-    privateKeys: [TRANSIT_KEY],
+    data: [transit.key],
+    privateKeys: [transit.key],
     settings: [],
-    uncounted: [TRANSIT_ARCHIVE, WRAPPING_KEY, 'archive/import/wrapping-key', 'config/cache', 'config/keys'],
+    uncounted: [transit.archive, WRAPPING_KEY, 'archive/import/wrapping-key', 'config/cache', 'config/keys'],
     isShown: ({ has, hasNoOthers, hasKeyPairs }) => hasNoOthers && (hasKeyPairs || has(WRAPPING_KEY)),
   },
   {
     kind: 'ssh',
-    // OpenBao has issuers, which nothing tidies. Vault has one pair of keys.
-    data: ['roles/<name>', 'config/issuer/<uuid>', 'config/ca_private_key', 'config/ca_public_key'],
-    privateKeys: ['config/issuer/<uuid>', 'config/ca_private_key'],
+    // Nothing tidies its issuers.
+    data: ['roles/<name>', ssh.issuer, ssh.privateKey, 'config/ca_public_key'],
+    privateKeys: Object.keys(PRIVATE_KEYS.ssh),
     settings: ['config/issuers', 'config/migrationLog', 'config/zeroaddress', SALT],
     uncounted: [ONE_TIME_PASSWORD],
     isShown: ({ has, hasNoOthers }) =>
       hasNoOthers &&
       (has('config/migrationLog') ||
-        (has('config/ca_private_key') && has('config/ca_public_key')) ||
+        (has(ssh.privateKey) && has('config/ca_public_key')) ||
         (has('roles/<name>') && has(SALT))),
   },
   {
     kind: 'ldap',
     // Its `config` has the password that it binds with, which nobody else knows after a rotation.
-    data: ['config', 'library/*', 'password/*', 'role/*', 'static-role/*'],
+    data: [ldap.connection, 'library/*', 'password/*', 'role/*', `${STORED.database.staticRoles}*`],
     settings: [],
-    uncounted: ['checkout/*'],
+    uncounted: [`${ldap.checkouts}*`],
     isShown: ({ has, hasNoOthers }) => hasNoOthers && ['config', 'library/*', 'password/*'].every(has),
   },
 ];

@@ -1,16 +1,7 @@
 /** Counts what lasts: user data that the server never removes by itself. Only a fall of these counts is a loss. */
 import type { EngineKind } from './engine-kinds.ts';
-import {
-  IDENTITY_BUCKETS,
-  type Layout,
-  LAYOUTS,
-  OIDC_DATA,
-  ONE_TIME_PASSWORD,
-  SALT,
-  TRANSIT_ARCHIVE,
-  TRANSIT_KEY,
-  WAL_ENTRY,
-} from './engine-layouts.ts';
+import { IDENTITY_BUCKETS, type Layout, LAYOUTS, OIDC_DATA, ONE_TIME_PASSWORD, WAL_ENTRY } from './engine-layouts.ts';
+import { SALT, STORED } from './engine-storage.ts';
 import { IdentityCounter, type IdentityCounts } from './identities.ts';
 import { digestOfKeyName, MAX_KEY_DIGESTS } from './key-digests.ts';
 import { KeyPatterns } from './key-patterns.ts';
@@ -72,9 +63,9 @@ export class LastingCounter {
     const earlier = this.#count(pattern);
     this.#matches.set(pattern, earlier + 1);
     if (NAMED_KEYS.has(pattern)) this.#addDigest(pattern, key, at);
-    if (earlier >= SAMPLED_NAMES || (pattern !== TRANSIT_ARCHIVE && pattern !== TRANSIT_KEY)) return;
+    if (earlier >= SAMPLED_NAMES || (pattern !== STORED.transit.archive && pattern !== STORED.transit.key)) return;
     const name = key.toString('latin1', at + pattern.indexOf('<'));
-    if (pattern === TRANSIT_ARCHIVE) this.#archives.push(name);
+    if (pattern === STORED.transit.archive) this.#archives.push(name);
     else if (this.#archives.includes(name)) this.#pairs += 1;
   }
 
@@ -114,7 +105,10 @@ export class LastingCounter {
   }
 
   #isOf(layout: Layout, entries: number): boolean {
-    const names = Math.min(SAMPLED_NAMES, Math.max(this.#count(TRANSIT_ARCHIVE), this.#count(TRANSIT_KEY)));
+    const names = Math.min(
+      SAMPLED_NAMES,
+      Math.max(this.#count(STORED.transit.archive), this.#count(STORED.transit.key)),
+    );
     return layout.isShown({
       has: (pattern) => this.#matches.has(pattern),
       hasNoOthers: this.#count(...patternsOf(layout)) === entries,

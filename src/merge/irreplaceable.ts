@@ -1,16 +1,20 @@
-/** Finds private keys and revocations in the entries of a mount. Only this file knows what engines store. */
+/** Finds the private keys and revocations that a reset would lose. No other file of a merge reads engines' values. */
 import { isKv } from '../api/kv-engine.ts';
+import { beforePlaceholder, PRIVATE_KEYS, STORED } from '../archive/engine-storage.ts';
 import { isRecord, parseExactJson } from '../base/json.ts';
 
 type Irreplaceable = 'key' | 'revocation';
+type Json = Record<string, unknown>;
 
 interface Rule {
   readonly type: string;
-  /** Matches keys relative to the mount. */
-  readonly entries: RegExp;
+  readonly pattern: string;
   readonly what: Irreplaceable;
-  /** What of that kind an entry has. An entry in which this finds no list counts as a whole. */
-  readonly find: (json: Record<string, unknown>) => readonly unknown[] | undefined;
+  /**
+   * What of that kind an entry has. An entry in which this finds no list counts as a whole.
+   * @param backup the same entry of the backup
+   */
+  readonly find: (json: Json, backup: Json) => readonly unknown[] | undefined;
 }
 
 const theField =
@@ -19,12 +23,16 @@ const theField =
     name in json ? [json[name]] : undefined;
 
 /**
- * Finds the key material in the archive of a transit key. The archive has all versions of the key, in a list that
- * begins with an empty one.
+ * Finds the key material of a transit key. Its archive lists all versions. The key itself has some of them by their
+ * numbers, and only there does an import add the private half to a public one.
  */
-const transitVersions: Rule['find'] = ({ keys }) =>
-  Array.isArray(keys) ? keys.filter(isRecord).flatMap(materialOf) : undefined;
-const materialOf = ({ key, hmac_key: hmac, ec_d: ec, rsa_key: rsa }: Record<string, unknown>): unknown[] => [
+const transitVersions: Rule['find'] = ({ keys }, { keys: old }) => {
+  if (Array.isArray(keys)) return keys.filter(isRecord).flatMap(materialOf);
+  if (!isRecord(keys)) return undefined;
+  const shared = Object.entries(keys).flatMap(([version, key]) => (isRecord(old) && version in old ? [key] : []));
+  return shared.filter(isRecord).flatMap(materialOf);
+};
+const materialOf = ({ key, hmac_key: hmac, ec_d: ec, rsa_key: rsa }: Json): unknown[] => [
   key,
   hmac,
   ec,
@@ -32,16 +40,19 @@ const materialOf = ({ key, hmac_key: hmac, ec_d: ec, rsa_key: rsa }: Record<stri
 ];
 
 const RULES: readonly Rule[] = [
-  { type: 'transit', entries: /(?:^|\/)archive\//, what: 'key', find: transitVersions },
-  { type: 'pki', entries: /^config\/(?:key\/|ca_bundle)/, what: 'key', find: theField('private_key') },
-  { type: 'pki', entries: /^revoked\//, what: 'revocation', find: () => [true] },
-  { type: 'pki', entries: /^config\/issuer\//, what: 'revocation', find: ({ revoked }) => [revoked] },
-  { type: 'ssh', entries: /^config\/issuer\//, what: 'key', find: theField('private_key') },
-  { type: 'ssh', entries: /^config\/ca_private_key$/, what: 'key', find: theField('key') },
-  { type: 'totp', entries: /^key\//, what: 'key', find: theField('key') },
+  ...Object.entries(PRIVATE_KEYS).flatMap(([type, fields]) =>
+    Object.entries(fields).map(([pattern, field]): Rule => ({
+      type,
+      pattern,
+      what: 'key',
+      find: type === 'transit' ? transitVersions : theField(field),
+    })),
+  ),
+  { type: 'pki', pattern: STORED.pki.revocations, what: 'revocation', find: () => [true] },
+  { type: 'pki', pattern: STORED.pki.issuer, what: 'revocation', find: ({ revoked }) => [revoked] },
   {
     type: 'cert',
-    entries: /^crls\//,
+    pattern: STORED.cert.revocations,
     what: 'revocation',
     find: ({ serials }) => (isRecord(serials) ? Object.keys(serials) : undefined),
   },
@@ -56,14 +67,15 @@ const PEM_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----[^-]+/g;
  */
 export function irreplaceableIn(type: string, name: string, live: Buffer, backup: Buffer | undefined): Irreplaceable[] {
   if (isKv({ type })) return [];
-  const rule = RULES.find((each) => each.type === type && each.entries.test(name));
-  const find = (plaintext: Buffer): string[] => {
-    const text = plaintext.toString('latin1');
-    if (rule === undefined) return text.match(PEM_KEY) ?? [];
-    const json = parseExactJson(text);
-    const found = (isRecord(json) ? rule.find(json) : undefined) ?? [text];
+  const rule = RULES.find((each) => each.type === type && name.startsWith(beforePlaceholder(each.pattern)));
+  const [text, oldText] = [live.toString('latin1'), backup?.toString('latin1')];
+  const old = rule && oldText !== undefined ? parseExactJson(oldText) : undefined;
+  const find = (own: string): string[] => {
+    if (rule === undefined) return own.match(PEM_KEY) ?? [];
+    const json = parseExactJson(own);
+    const found = (isRecord(json) ? rule.find(json, isRecord(old) ? old : {}) : undefined) ?? [own];
     return found.filter(Boolean).map((each) => JSON.stringify(each));
   };
-  const kept = new Set(backup && find(backup));
-  return find(live).every((each) => kept.has(each)) ? [] : [rule?.what ?? 'key'];
+  const kept = new Set(oldText === undefined ? [] : find(oldText));
+  return find(text).every((each) => kept.has(each)) ? [] : [rule?.what ?? 'key'];
 }

@@ -2,20 +2,22 @@
  * Divides the entries of a snapshot into parts, by their keys alone. A merge takes or drops a part whole, so it knows
  * the size of its result before it writes the first byte.
  */
+import { STORED, WITH_STATIC_ROLES } from '../archive/engine-storage.ts';
 
 /** The folders of a mount that a plan counts, by the type of the mount. */
 export const COUNTED_FOLDERS = [
-  { what: 'secretIds', types: ['approle'], folder: 'secret_id/' },
-  { what: 'users', types: ['userpass'], folder: 'user/' },
-  { what: 'certificates', types: ['pki'], folder: 'certs/' },
-  { what: 'staticRoles', types: ['database', 'ldap', 'openldap'], folder: 'static-role/' },
+  { what: 'secretIds', types: ['approle'], folder: STORED.approle.secretIds },
+  { what: 'users', types: ['userpass'], folder: STORED.userpass.users },
+  { what: 'certificates', types: ['pki'], folder: STORED.pki.certificates },
+  { what: 'staticRoles', types: WITH_STATIC_ROLES, folder: STORED.database.staticRoles },
 ] as const;
 
-/** The one-time passwords of an SSH engine. Each belongs to a lease, and revoking that deletes it. */
-export const LEASED_FOLDER = 'otp/';
-
 /** The parts of one mount, relative to its folder. */
-export const MOUNT_PARTS: readonly string[] = ['', LEASED_FOLDER, ...COUNTED_FOLDERS.map(({ folder }) => folder)];
+export const MOUNT_PARTS: readonly string[] = [
+  '',
+  STORED.ssh.oneTimePasswords,
+  ...COUNTED_FOLDERS.map(({ folder }) => folder),
+];
 
 const NAMESPACE = /^(?:namespaces\/[^/]+\/)?/;
 const MOUNT = `(?:logical|auth)/[^/]+/(?:${MOUNT_PARTS.slice(1).join('|')})?`;

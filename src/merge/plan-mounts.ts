@@ -1,10 +1,11 @@
 /** Decides about one secrets engine or auth method of the backup. */
 import type { PartialItem } from '../api/partial-restore.ts';
+import { STORED } from '../archive/engine-storage.ts';
 import { isBuiltIn } from '../archive/lasting-entries.ts';
 import { encodeKeyPart } from '../reader/namespace-storage.ts';
 import type { Draft, Newcomer } from './draft.ts';
 import type { PlacedMount, PlacedNamespace } from './inventory.ts';
-import { COUNTED_FOLDERS, LEASED_FOLDER, MOUNT_PARTS } from './parts.ts';
+import { COUNTED_FOLDERS, MOUNT_PARTS } from './parts.ts';
 import { PLUGIN_CATALOG } from './single-entries.ts';
 
 /** Whether every namespace has this mount. */
@@ -54,7 +55,9 @@ const kindOfMount = ({ table }: PlacedMount): 'auth' | 'engine' => (table === 'a
 /** The parts of a mount that do not belong to a token or a lease. */
 export function lastingParts({ folder, row: { type } }: PlacedMount): string[] {
   if (type === 'ns_cubbyhole') return [];
-  return MOUNT_PARTS.filter((part) => type !== 'ssh' || part !== LEASED_FOLDER).map((part) => folder + part);
+  return MOUNT_PARTS.filter((part) => type !== 'ssh' || part !== STORED.ssh.oneTimePasswords).map(
+    (part) => folder + part,
+  );
 }
 
 /** Puts the row and the entries of a mount in the place of whatever the live data has under its UUID. */

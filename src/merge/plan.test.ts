@@ -163,6 +163,8 @@ describe('a mount that still exists', () => {
     { type: 'transit', key: 'archive/k', before: versions('a'), after: versions('a', 'b'), lost: 'key' },
     { type: 'transit', key: 'archive/k', before: versions('a', 'b'), after: versions('b') },
     { type: 'transit', key: 'archive/k', before: versions('a'), after: { later: 'format' }, lost: 'key' },
+    { type: 'transit', key: 'policy/k', before: { keys: { 1: {} } }, after: { keys: { 1: { ec_d: 7 } } }, lost: 'key' },
+    { type: 'transit', key: 'policy/k', before: { keys: { 2: {} } }, after: { keys: { 1: { key: 'a' }, 2: {} } } },
     { type: 'pki', key: 'config/key/1', after: { private_key: 'a' }, lost: 'key' },
     { type: 'pki', key: 'config/key/1', before: { private_key: 'a' }, after: { private_key: 'a', name: 'b' } },
     { type: 'pki', key: 'revoked/1', after: {}, lost: 'revocation' },

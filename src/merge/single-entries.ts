@@ -1,5 +1,8 @@
 /** The objects outside mounts that are one entry each. */
 import type { PartialKind } from '../api/partial-restore.ts';
+import { STORED } from '../archive/engine-storage.ts';
+
+const { oidcTokens, oidcProvider } = STORED.identity;
 
 /** Where the objects of one kind are. */
 export interface SingleKind {
@@ -20,7 +23,7 @@ export const MFA_METHODS = 'sys/login-mfa/method/';
 /** The keys for TOTP at login, by the IDs of method and entity. */
 export const MFA_KEYS = 'sys/mfa/totpkeys/';
 /** In an identity store: the public keys for OIDC, by the IDs that the named keys have for them. */
-export const OIDC_PUBLIC_KEYS = 'oidc_tokens/public_keys/';
+export const OIDC_PUBLIC_KEYS = `${oidcTokens}public_keys/`;
 
 const oidc = (folder: string, name: string): SingleKind => ({
   kind: 'oidc',
@@ -39,7 +42,7 @@ export const SINGLE_KINDS: readonly SingleKind[] = [
   { kind: 'quota', folder: 'sys/quotas/rate-limit/', path: 'sys/quotas/rate-limit/' },
   { kind: 'mfa', folder: MFA_METHODS, path: 'identity/mfa/method/' },
   { kind: 'mfa', folder: 'sys/login-mfa/enforcement/', path: 'identity/mfa/login-enforcement/', nameField: 1 },
-  oidc('oidc_tokens/named_keys/', 'key'),
-  oidc('oidc_tokens/roles/', 'role'),
-  ...['assignment', 'client', 'provider', 'scope'].map((name) => oidc(`oidc_provider/${name}/`, name)),
+  oidc(`${oidcTokens}named_keys/`, 'key'),
+  oidc(`${oidcTokens}roles/`, 'role'),
+  ...['assignment', 'client', 'provider', 'scope'].map((name) => oidc(`${oidcProvider}${name}/`, name)),
 ];

@@ -1,5 +1,6 @@
 /** The first pass over a snapshot, which needs no key. */
 import type { ExpectedSize, VerifiedArchive } from '../archive/archive.ts';
+import { STORED } from '../archive/engine-storage.ts';
 import { entrySize } from '../archive/state.ts';
 import { EntryStream } from '../reader/entry-stream.ts';
 import { UnknownLayout } from '../reader/failures.ts';
@@ -22,8 +23,10 @@ export interface SnapshotSurvey {
  */
 const MAX_HELD_MIB = 512;
 const HELD_FOLDERS = [MFA_KEYS, ...SINGLE_KINDS.flatMap((kind) => (kind.isInIdentityStore ? [] : kind.folder))];
+const { buckets, oidcTokens, oidcProvider } = STORED.identity;
+const IDENTITY_FOLDERS = [...Object.values(buckets), oidcTokens, oidcProvider];
 /** Matches the entries of an identity store that a survey keeps. Without a key, only these names show such a store. */
-const OF_IDENTITY_STORE = /^logical\/[^/]+\/(?:packer\/(?:[a-z-]+\/)?buckets|oidc_tokens|oidc_provider)\//;
+const OF_IDENTITY_STORE = new RegExp(`^logical/[^/]+/(?:${IDENTITY_FOLDERS.join('|')})`);
 
 /**
  * Verifies a snapshot, measures its parts, and keeps the entries that a plan reads.

@@ -1,4 +1,5 @@
 /** What every rehearsal asks: a server lists a mount or a policy even if it cannot use it. */
+import { isExternalMount } from '../api/external-mount.ts';
 import type { PartFault, PartKind } from '../api/faults.ts';
 import { forEachConcurrently } from '../base/concurrently.ts';
 import { printable } from '../base/layout.ts';
@@ -77,11 +78,15 @@ function outcomeOf({ refused }: Answer): Outcome {
  * it. The help of a whole mount takes long, so this asks for that of one path. Only a plugin that runs can say that it
  * lacks this path.
  */
-async function askMount(sandbox: SandboxLogin, mount: MountInSandbox, plugins: readonly string[]): Promise<Outcome> {
+export async function askMount(
+  sandbox: SandboxLogin,
+  mount: MountInSandbox,
+  plugins: readonly string[],
+): Promise<Outcome> {
   const { refused } = await askSandbox(sandbox, 'HELP', `${mount.path}config`);
   if (refused === undefined || isRefusedFor(refused, 'unsupported-path')) return {};
   if (isRefusedFor(refused, 'mount-tainted')) return { excuse: 'BeingRemoved' };
-  if (mount.isExternal || plugins.includes(mount.type)) return { excuse: 'ExternalPlugin' };
+  if (isExternalMount(mount, plugins)) return { excuse: 'ExternalPlugin' };
   const folder = await rawFolderOf((method, path) => requestSandbox(sandbox, method, path), mount);
   const stored = await askSandbox(sandbox, 'LIST', folder);
   if (stored.refused === undefined && stringsIn(stored.data?.keys).length === 0) return { excuse: 'NoData' };

@@ -1,11 +1,12 @@
 import * as z from 'zod';
 import { programName } from '../api/product.ts';
+import type { TableName } from '../archive/opened-backup.ts';
 import type { StateSummary } from '../archive/state.ts';
 import { Failure } from '../base/failure.ts';
 import { words } from '../base/words.ts';
 import type { OpenBaoNode } from '../openbao/node.ts';
 import { Refused } from '../openbao/refusal.ts';
-import { requestSandbox } from './login.ts';
+import { requestSandbox, type SandboxLogin } from './login.ts';
 import { PROGRAM_SETTING } from './server.ts';
 
 /** Access to an open sandbox. */
@@ -24,8 +25,7 @@ export interface MountInSandbox {
   readonly type: string;
   readonly uuid: string;
   readonly accessor: string;
-  /** Whether the listing shows that its plugin is not built in. */
-  readonly isExternal: boolean;
+  readonly plugin_version: string;
 }
 
 /** A namespace, as its parent lists it. */
@@ -49,11 +49,12 @@ export interface MountedEngines {
   readonly deadNamespaces: readonly ListedNamespace[];
 }
 
-const mountSchema = z.object({
-  uuid: z.string(),
+const mountSchema = z.looseObject({
   type: z.string(),
-  accessor: z.string().default(''),
-  plugin_version: z.string().default(''),
+  uuid: z.string().optional(),
+  accessor: z.string().optional(),
+  plugin_version: z.string().optional(),
+  options: z.record(z.string(), z.string()).nullish(),
 });
 const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
 const listSchema = z.object({
@@ -63,19 +64,26 @@ const listSchema = z.object({
   }),
 });
 
-async function readTable(
-  sandbox: SandboxAccess,
+/** The rows of a table by their paths, as the API shows them. A namespace that has lost its mounts has none. */
+export async function readMountRows(
+  sandbox: SandboxLogin,
   namespace: string,
-  table: MountInSandbox['table'],
-): Promise<MountInSandbox[]> {
+  table: TableName,
+): Promise<[path: string, row: z.output<typeof mountSchema>][]> {
   const response = await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`);
-  if (response === undefined && namespace !== '') return [];
-  return Object.entries(mountsSchema.parse(response).data).map(([path, { plugin_version: version, ...mount }]) => ({
-    ...mount,
+  return response === undefined && namespace !== '' ? [] : Object.entries(mountsSchema.parse(response).data);
+}
+
+async function readTable(sandbox: SandboxAccess, namespace: string, table: TableName): Promise<MountInSandbox[]> {
+  const rows = await readMountRows(sandbox, namespace, table);
+  return rows.map(([path, { type, uuid = '', accessor = '', plugin_version = '' }]) => ({
     namespace,
     table,
     path: `${namespace}${table === 'auth' ? 'auth/' : ''}${path}`,
-    isExternal: mount.type === 'plugin' || (version !== '' && !version.includes('+builtin')),
+    type,
+    uuid,
+    accessor,
+    plugin_version,
   }));
 }
 

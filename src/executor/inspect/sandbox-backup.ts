@@ -5,7 +5,6 @@ import { valuesSchema } from '../../api/recovered.ts';
 import {
   type ListedName,
   type Metadata,
-  type Mount,
   type MountStorage,
   type MountTables,
   type NamespaceState,
@@ -19,6 +18,7 @@ import { Failure, type FailureCode } from '../../base/failure.ts';
 import { folderOf } from '../../base/paths.ts';
 import { compareNames } from '../../reader/folders.ts';
 import { apiPath, keysIn, type KvPath } from '../../recovery/common/paths.ts';
+import { readMountRows } from '../../sandbox/engines.ts';
 import { requestSandbox, type SandboxLogin } from '../../sandbox/login.ts';
 import { sandboxStorage } from './sandbox-storage.ts';
 
@@ -28,7 +28,7 @@ export function sandboxTables(sandbox: SandboxLogin): MountTables {
     // OpenBao lists namespaces in a random order.
     namespaces: async (parent) => (await listKeys(sandbox, `${parent}sys/namespaces`)).toSorted(compareNames),
     namespaceState: (parent, name) => namespaceState(sandbox, parent, name),
-    mounts: (namespace, table) => readMounts(sandbox, namespace, table),
+    mounts: (namespace, table) => readMountRows(sandbox, namespace, table),
   };
 }
 
@@ -64,7 +64,7 @@ async function readStorage(
   table: TableName,
   path: string,
 ): Promise<MountStorage> {
-  const mount = new Map(await readMounts(sandbox, namespace, table)).get(path);
+  const mount = new Map(await readMountRows(sandbox, namespace, table)).get(path);
   if (mount === undefined) throw new Failure('internal', 'the storage of an unknown mount was requested');
   return sandboxStorage((method, below, query) => requestSandbox(sandbox, method, below, query && { query }), {
     namespace,
@@ -100,24 +100,13 @@ async function listKeys(sandbox: SandboxLogin, path: string): Promise<readonly s
   return keysIn(await requestSandbox(sandbox, 'LIST', path));
 }
 
-const mountSchema = z.looseObject({
-  type: z.string(),
-  uuid: z.string().optional(),
-  options: z.record(z.string(), z.string()).nullish(),
-});
-const mountsSchema = z.object({ data: z.record(z.string(), mountSchema) });
-
-async function readMounts(sandbox: SandboxLogin, namespace: string, table: TableName): Promise<[string, Mount][]> {
-  return Object.entries(mountsSchema.parse(await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`)).data);
-}
-
 const namespaceSchema = z.object({ data: z.object({ locked: z.boolean().default(false) }) });
 
 async function namespaceState(sandbox: SandboxLogin, parent: string, name: string): Promise<NamespaceState> {
   try {
     const response = await requestSandbox(sandbox, 'GET', `${parent}sys/namespaces/${name.slice(0, -1)}`);
     if (namespaceSchema.safeParse(response).data?.data.locked === true) return 'locked';
-    await readMounts(sandbox, parent + name, 'mounts');
+    await readMountRows(sandbox, parent + name, 'mounts');
     return 'open';
   } catch (error) {
     if (error instanceof Failure && error.code === 'server-sealed') return 'sealed';

@@ -1,24 +1,28 @@
 /** Opens backups to look into them: with the reader, and in a sandbox where the reader cannot. */
-import { NeedsUnsealKeys, NO_KEYS } from '../../api/unseal-keys.ts';
 import type { VerifiedArchive } from '../../archive/archive.ts';
-import { about, nameOf, withKey } from '../../archive/backup-names.ts';
+import { nameOf, withKey } from '../../archive/backup-names.ts';
 import { type BackupFacts, requireFacts, sideOf } from '../../archive/facts.ts';
 import type { OpenedBackup, ReadScope } from '../../archive/opened-backup.ts';
 import { borrow } from '../../base/borrow.ts';
-import { asFailure, Failure, type FailureCode } from '../../base/failure.ts';
+import { asFailure, type FailureCode } from '../../base/failure.ts';
 import { countedChunks, type OnBytes } from '../../base/long-step.ts';
-import { flag, note, warning, type Words, words } from '../../base/words.ts';
+import { note, warning, type Words, words } from '../../base/words.ts';
 import type { OpenedCore } from '../../reader/core.ts';
 import { UnknownLayout, WrongKey } from '../../reader/failures.ts';
 import type { Keys } from '../../reader/keys.ts';
 import { readBackup, type SnapshotToRead } from '../../reader/read-backup.ts';
 import { readPair } from '../../reader/read-pair.ts';
-import type { Sandbox } from '../../sandbox/sandbox.ts';
 import { isUnloadable } from '../../sandbox/unloadable.ts';
 import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
 import type { BackupToTry } from '../repository/select.ts';
 import { type BackupToOpen, type FoundKeys, KeyFinder, type KeyFinderInput } from './backup-keys.ts';
-import { openWithEitherSeal, warnOfForm } from './open-sandbox.ts';
+import {
+  keysMissing,
+  type SandboxVisit,
+  type UnsealedSandbox,
+  warnOfForm,
+  withUnsealedSandbox,
+} from './open-sandbox.ts';
 import { disabledSealAdvice, type SealSettings, type SettingsFor } from './open-settings.ts';
 
 export type { BackupToOpen };
@@ -203,49 +207,37 @@ export class BackupOpener {
   }
 
   async #inSandbox<T>(opening: Opening, read: Read<T>, cause: UnknownLayout | undefined): Promise<T> {
-    const { signal } = this.#input;
     const { sandboxBackup } = await import('../inspect/sandbox-backup.ts');
     const { facts } = opening;
-    return this.#withSandbox(opening, cause, async ({ node }, { token, clusterId }) => {
-      const backup = sandboxBackup({ node, token, signal }, { clusterId, time: facts.finished });
-      return read({ ...backup, maker: sideOf(facts), sandbox: await node.health(signal) });
+    return this.#withSandbox(opening, cause, async ({ access, clusterId }) => {
+      const backup = sandboxBackup(access, { clusterId, time: facts.finished });
+      return read({ ...backup, maker: sideOf(facts), sandbox: await access.node.health(access.signal) });
     });
   }
 
-  /**
-   * Opens a backup in a sandbox, calls `use`, and closes the sandbox.
-   * @param cause why the reader has not read the backup
-   */
+  /** @param cause why the reader has not read the backup */
   async #withSandbox<T>(
     opening: Opening,
     cause: UnknownLayout | undefined,
-    use: (sandbox: Sandbox, open: NonNullable<Sandbox['open']>) => Promise<T>,
+    use: (sandbox: UnsealedSandbox) => Promise<T>,
   ): Promise<T> {
     const { facts, reader, settings } = opening;
     const { sandboxFor, progress, signal } = this.#input;
-    const { sandbox, used } = await Promise.try(() =>
-      openWithEitherSeal(sandboxFor(facts, settings), {
-        chunks: async () => countedChunks(await reader.read(facts.key, signal), progress, facts.bytes),
-        isQuick: true,
-        onStage: () => undefined,
-        signal,
-      }),
-    ).catch((error: unknown) => {
+    const explain = (error: unknown): never => {
       const failure = asFailure(error);
       if (isUnloadable(failure)) throw withKey(facts.key, failure);
       if (cause === undefined || !OF_THE_SANDBOX.has(failure.code)) throw error;
-      throw failure.with({
-        message: words`${cause.words}, so it needs a sandbox: ${failure.words}`,
-        cause: error,
-      });
-    });
-    try {
-      this.#accept(opening, sandbox.archive, used);
-      if (sandbox.open === undefined) throw keysMissing(facts, settings);
-      return await use(sandbox, sandbox.open).catch(sandbox.quoteLog);
-    } finally {
-      await sandbox.close();
-    }
+      throw failure.with({ message: words`${cause.words}, so it needs a sandbox: ${failure.words}`, cause: error });
+    };
+    const visit: SandboxVisit = {
+      facts,
+      settings: await Promise.try(() => sandboxFor(facts, settings)).catch(explain),
+      chunks: async () => countedChunks(await reader.read(facts.key, signal), progress, facts.bytes),
+      explain,
+      accept: (archive, used) => this.#accept(opening, archive, used),
+      signal,
+    };
+    return withUnsealedSandbox(visit, use);
   }
 
   /** Compares a verified backup with its manifest, and warns of what a restore of it would meet. */
@@ -278,19 +270,4 @@ function asWrongSeal(backups: readonly Unlocked[]): (error: unknown) => never {
     const failure = wrongStaticKey(error.archive, backup.ids ?? []);
     throw backups.length === 1 ? failure : withKey(backup.key, failure);
   };
-}
-
-/** The failure for a snapshot for which neither a seal nor unseal keys were given. */
-export function keysMissing({ key, seal }: BackupFacts, { threshold }: SealSettings): Failure {
-  if (threshold !== undefined) return new NeedsUnsealKeys(key, threshold);
-  return new Failure(
-    'config',
-    about(key, words`needs the ${seal.type} seal of the cluster, and ${flag('seal-file')} is missing`),
-    {
-      hint:
-        'Name the configuration file of the servers, which has the stanza seal. ' +
-        'Unseal and recovery keys do not open such a backup.',
-      reason: NO_KEYS,
-    },
-  );
 }

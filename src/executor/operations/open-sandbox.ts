@@ -1,7 +1,13 @@
+/** Starts sandboxes with the user's seal or unseal keys. */
+import { NeedsUnsealKeys, NO_KEYS } from '../../api/unseal-keys.ts';
 import { toleratedWarning, type VerifiedArchive } from '../../archive/archive.ts';
-import { warning, type Words } from '../../base/words.ts';
+import { about } from '../../archive/backup-names.ts';
+import type { BackupFacts } from '../../archive/facts.ts';
+import { Failure } from '../../base/failure.ts';
+import { flag, warning, type Words, words } from '../../base/words.ts';
+import type { SandboxAccess } from '../../sandbox/engines.ts';
 import type { Sandbox, SandboxInput } from '../../sandbox/sandbox.ts';
-import { type SandboxSettings, withEitherSeal } from './open-settings.ts';
+import { type SandboxSettings, type SealSettings, withEitherSeal } from './open-settings.ts';
 
 /**
  * Starts a sandbox with the seal of the settings or, failing that, the disabled one.
@@ -18,6 +24,58 @@ export async function openWithEitherSeal(
     sandbox: await openSandbox({ ...used, ...input }),
     used,
   }));
+}
+
+/** A snapshot to look into. */
+export interface SandboxVisit extends Pick<SandboxInput, 'chunks' | 'signal'> {
+  readonly facts: BackupFacts;
+  readonly settings: SandboxSettings;
+  /** Rewords the failure of a sandbox that does not start. */
+  readonly explain?: (error: unknown) => never;
+  /** Gets the verified snapshot and the seal that has opened it, before any request. It throws to refuse them. */
+  readonly accept?: (archive: VerifiedArchive, used: SandboxSettings) => void;
+}
+
+/** A sandbox that takes requests. */
+export interface UnsealedSandbox extends Pick<Sandbox, 'plugins' | 'readAuditDevices'> {
+  readonly access: SandboxAccess;
+  readonly clusterId: string;
+}
+
+/**
+ * Opens a snapshot in a sandbox, calls `use`, and closes the sandbox. The error of a request quotes the server's log.
+ * @throws {Failure} as {@link openWithEitherSeal} and {@link keysMissing}
+ */
+export async function withUnsealedSandbox<T>(
+  { facts, settings, chunks, explain, accept, signal }: SandboxVisit,
+  use: (sandbox: UnsealedSandbox) => Promise<T>,
+): Promise<T> {
+  const input = { chunks, isQuick: true, onStage: () => undefined, signal };
+  const { sandbox, used } = await openWithEitherSeal(settings, input).catch(explain);
+  try {
+    const { archive, node, open, plugins, readAuditDevices } = sandbox;
+    accept?.(archive, used);
+    if (open === undefined) throw keysMissing(facts, settings);
+    const access = { node, token: open.token, signal };
+    return await use({ access, clusterId: open.clusterId, plugins, readAuditDevices }).catch(sandbox.quoteLog);
+  } finally {
+    await sandbox.close();
+  }
+}
+
+/** The failure for a snapshot for which neither a seal nor unseal keys were given. */
+export function keysMissing({ key, seal }: BackupFacts, { threshold }: SealSettings): Failure {
+  if (threshold !== undefined) return new NeedsUnsealKeys(key, threshold);
+  return new Failure(
+    'config',
+    about(key, words`needs the ${seal.type} seal of the cluster, and ${flag('seal-file')} is missing`),
+    {
+      hint:
+        'Name the configuration file of the servers, which has the stanza seal. ' +
+        'Unseal and recovery keys do not open such a backup.',
+      reason: NO_KEYS,
+    },
+  );
 }
 
 /** Says if a saved file is not as OpenBao wrote it. */

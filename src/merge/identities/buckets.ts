@@ -1,15 +1,12 @@
 /** Entities, groups and local aliases are each packed into 256 buckets, by the hash of their IDs. */
+import { STORED } from '../../archive/engine-storage.ts';
 import { bytesField, encodeField, parseFields, type ProtobufField } from '../../archive/protobuf.ts';
 import { UnknownLayout } from '../../reader/failures.ts';
 import { identityFolderOf, keysBelow, type PlacedNamespace, type SnapshotInventory } from '../inventory.ts';
 import { packFrames, unpackFrames } from './snappy.ts';
 
 /** The folder of each family in an identity store, by the type of its messages. */
-const FOLDERS = {
-  Entity: 'packer/buckets/',
-  Group: 'packer/group/buckets/',
-  LocalAliases: 'packer/local-aliases/buckets/',
-} as const;
+const FOLDERS = STORED.identity.buckets;
 
 /** Field numbers. A bucket has its key and its items, an item its ID and an `Any`, and that a type and a message. */
 const [NAME, CONTENT] = [1, 2];

@@ -1,13 +1,14 @@
 /** Starts a sandbox on a merged snapshot, before a live cluster gets one. */
 import type { PartialItem } from '../../../api/partial-restore.ts';
-import { asFailure, Failure } from '../../../base/failure.ts';
+import { Failure } from '../../../base/failure.ts';
 import { printable } from '../../../base/layout.ts';
 import { words } from '../../../base/words.ts';
 import type { MergedSnapshot } from '../../../merge/merged-snapshot.ts';
-import type { SandboxAccess } from '../../../sandbox/engines.ts';
+import { askSandbox, problemOfRead } from '../../../questions/ask.ts';
+import { askMount } from '../../../questions/check-parts.ts';
+import { type MountInSandbox, readMountedEngines } from '../../../sandbox/engines.ts';
 import { PROGRAM_SETTING } from '../../../sandbox/server.ts';
-import { keysMissing } from '../open-backup.ts';
-import { openWithEitherSeal } from '../open-sandbox.ts';
+import { type UnsealedSandbox, withUnsealedSandbox } from '../open-sandbox.ts';
 import type { FreshSnapshot } from './fresh.ts';
 import type { PartialInput } from './input.ts';
 
@@ -24,32 +25,31 @@ export async function rehearseMerge(
   log('trying the merged data in a sandbox without a network');
   const settings = await settingsFor({ ...fresh.facts, bytes: snapshot.bytes }, fresh.reader);
   const chunks = () => Promise.resolve(snapshot.chunks());
-  const { sandbox } = await openWithEitherSeal(settings, { chunks, isQuick: true, onStage: () => undefined, signal });
-  try {
-    if (sandbox.open === undefined) throw keysMissing(fresh.facts, settings);
-    const access = { node: sandbox.node, token: sandbox.open.token, signal };
-    for (const item of items.filter(({ untried }) => untried === undefined)) await requireResponse(access, item);
-  } finally {
-    await sandbox.close();
-  }
+  await withUnsealedSandbox({ facts: fresh.facts, settings, chunks, signal }, async (sandbox) => {
+    const { mounts } = await readMountedEngines(sandbox.access);
+    for (const item of items.filter(({ untried }) => untried === undefined)) {
+      const problem = await problemOf(sandbox, mounts, item);
+      if (problem === undefined) continue;
+      throw new Failure('rehearsal-failed', printable(`${item.path} does not respond in the sandbox: ${problem}`), {
+        hint: words`Check that ${PROGRAM_SETTING} is the version of the servers, or leave it out with --except.`,
+      });
+    }
+  });
 }
 
-async function requireResponse(
-  { node, token, signal }: SandboxAccess,
+async function problemOf(
+  { access, plugins }: UnsealedSandbox,
+  mounts: readonly MountInSandbox[],
   { kind, path, id = '' }: PartialItem,
-): Promise<void> {
-  // The plugin of any mount gives its own help, and a mount whose plugin has not started has no route.
-  const query = kind === 'engine' || kind === 'auth' ? { help: '1' } : undefined;
+): Promise<string | undefined> {
+  if (kind === 'engine' || kind === 'auth') {
+    const mount = mounts.find(({ uuid }) => uuid === id);
+    return mount === undefined ? 'it is missing' : (await askMount(access, mount, plugins)).problem;
+  }
   const byKind: Partial<Record<PartialItem['kind'], string>> = {
     namespace: `${path}sys/mounts`,
     entity: path.replace(/(?<=identity\/entity\/)name\/.*/s, `id/${id}`),
     group: path.replace(/(?<=identity\/group\/)name\/.*/s, `id/${id}`),
   };
-  const response = await node.request('GET', byKind[kind] ?? path, { token, query, signal }).catch(asFailure);
-  signal.throwIfAborted();
-  if (response !== undefined && !(response instanceof Failure)) return;
-  const why = response?.words ?? 'it is not there';
-  throw new Failure('rehearsal-failed', words`${printable(path)} does not respond in the sandbox: ${why}`, {
-    hint: words`Check that ${PROGRAM_SETTING} is the version of the servers, or leave it out with --except.`,
-  });
+  return problemOfRead(await askSandbox(access, 'GET', byKind[kind] ?? path));
 }

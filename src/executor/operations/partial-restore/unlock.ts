@@ -8,7 +8,7 @@ import { Keyring, type Keys, unseal } from '../../../reader/keys.ts';
 import { requireSignedSums } from '../../../reader/signed-sums.ts';
 import { rootKeyCopiesIn, UNSEAL_KEY } from '../../inspect/snapshot-facts.ts';
 import { KeyFinder } from '../backup-keys.ts';
-import { keysMissing } from '../open-backup.ts';
+import { keysMissing } from '../open-sandbox.ts';
 import type { PartialInput } from './input.ts';
 import type { SpooledSnapshot } from './spool.ts';
 

@@ -19,8 +19,7 @@ import {
 import { readMountedEngines } from '../../../sandbox/engines.ts';
 import { SEAL_NOT_INCLUDED } from '../../../sandbox/seal-configuration.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
-import { keysMissing } from '../open-backup.ts';
-import { openWithEitherSeal } from '../open-sandbox.ts';
+import { keysMissing, type SandboxVisit, withUnsealedSandbox } from '../open-sandbox.ts';
 import type { SandboxSettings } from '../open-settings.ts';
 import { type Rehearsal, type RehearsalInput, rehearseBackup } from './rehearse.ts';
 
@@ -76,20 +75,16 @@ function unlessFatal({ key }: BackupFacts): (error: unknown) => Failure {
 async function askOld(input: UpgradeInput, from: NamedProgram): Promise<FirstInterview> {
   const { facts, reader, settings, log, signal } = input;
   log(`asking ${from.name} about ${nameOf(facts.key)}, in a sandbox without a network`);
-  const { sandbox } = await openWithEitherSeal(
-    { ...settings, program: from.path },
-    { chunks: () => reader.read(facts.key, signal), isQuick: true, onStage: () => undefined, signal },
+  const visit: SandboxVisit = {
+    facts,
+    settings: { ...settings, program: from.path },
+    chunks: () => reader.read(facts.key, signal),
+    accept: (archive) => requireFacts(facts, archive),
+    signal,
+  };
+  return withUnsealedSandbox(visit, async ({ access, plugins }) =>
+    interviewOld(access, await checkParts(access, await readMountedEngines(access), plugins)),
   );
-  try {
-    requireFacts(facts, sandbox.archive);
-    if (sandbox.open === undefined) throw keysMissing(facts, settings);
-    const access = { node: sandbox.node, token: sandbox.open.token, signal };
-    return await interviewOld(access, await checkParts(access, await readMountedEngines(access), sandbox.plugins));
-  } catch (error) {
-    return await sandbox.quoteLog(error);
-  } finally {
-    await sandbox.close();
-  }
 }
 
 /** A whole rehearsal with the new program. Its faults are among the differences, and so are no failure here. */

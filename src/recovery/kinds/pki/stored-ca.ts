@@ -1,5 +1,6 @@
 /** The issuers and keys of a PKI engine in a backup. */
 import * as z from 'zod';
+import { beforePlaceholder, STORED } from '../../../archive/engine-storage.ts';
 import { type MountStorage, UnreadableEntry, type Values } from '../../../archive/opened-backup.ts';
 import { parseJson } from '../../../base/json.ts';
 import { stringsSchema, withoutEmpty, withoutFields } from '../../common/fields.ts';
@@ -212,7 +213,7 @@ async function readFolders(storage: MountStorage): Promise<Entries> {
     return entries;
   };
   const defaultKey = (await readEntry(storage, 'config/keys', defaultSchema))?.default;
-  const keys = await readFolder('config/key/', keySchema);
+  const keys = await readFolder(beforePlaceholder(STORED.pki.key), keySchema);
   return {
     issuers: await readFolder('config/issuer/', issuerSchema),
     keys: keys.toSorted(([a], [b]) => Number(b === defaultKey) - Number(a === defaultKey)),
