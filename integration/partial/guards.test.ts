@@ -118,6 +118,9 @@ test.concurrent(
     expect(await site.execute('restore', backup, '--only=auth/userpass', '--dry-run')).toEqual(
       ended(0, /without 2 entities, 2 aliases, [12] MFA setting.*can log in: retired[^]*Dry run/),
     );
+    expect(await site.execute('restore', backup, '--only=auth/userpass')).toEqual(
+      ended(41, /retired is gone, and no longer restricts auth\/userpass\/[^]*would not hold/),
+    );
     expect(await site.shell('bao auth list')).not.toContain('userpass');
     expect(await site.execute('restore', backup, '--only-missing')).toEqual(RESTORED);
 

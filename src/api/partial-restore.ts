@@ -55,7 +55,15 @@ const itemSchema = z.object({
   untried: z.enum(['Locked', 'ExternalPlugin']).optional(),
   /** Of a mount that still exists: what happens to its stored entries. `digest` stands for those that are given up. */
   putBack: z
-    .object({ disappearing: count, changed: count, returning: count, hasOtherTuning: z.boolean(), digest: z.string() })
+    .object({
+      disappearing: count,
+      changed: count,
+      returning: count,
+      hasOtherTuning: z.boolean(),
+      digest: z.string(),
+      /** The entries that have a password of another system, which the backup lacks. */
+      passwords: z.array(z.string()).readonly().optional(),
+    })
     .optional(),
 });
 
@@ -66,6 +74,14 @@ const newerSchema = z.object({ backup: z.string(), paths: z.array(z.string()).re
 
 /** The ID of a backup that is newer than the restored one, with the paths of the planned items that it has. */
 export type NewerBackup = Readonly<z.output<typeof newerSchema>>;
+
+const referenceSchema = z.object({ path: z.string(), to: z.string(), isGone: z.boolean(), restricts: z.boolean() });
+
+/**
+ * An object that belonged to a returning item in the backup, and no longer does: it is gone, or lacks the item's ID.
+ * `to` is the path of the item, and `restricts` says whether the object limited access there.
+ */
+export type LostReference = Readonly<z.output<typeof referenceSchema>>;
 
 const backAlreadySchema = z.object({ path: z.string(), time: z.string() });
 
@@ -82,6 +98,9 @@ export const partialPlanSchema = z.object({
   /** What was passed over, and why. */
   skipped: z.array(z.string()).readonly(),
   newer: z.array(newerSchema).readonly().optional(),
+  lostReferences: z.array(referenceSchema).readonly().optional(),
+  /** What else changes when the servers load their data again, in sentences. */
+  sideEffects: z.array(z.string()).readonly().optional(),
   backAlready: z.array(backAlreadySchema).readonly().optional(),
   /** Why it is not known whether the same backup was restored before into a mount that is reset without being asked. */
   whyRepeatUnknown: z.string().optional(),

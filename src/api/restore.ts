@@ -33,6 +33,10 @@ const partialSchema = withRules(
       .boolean()
       .optional()
       .describe('Continue although clients write meanwhile, and lose those writes.'),
+    allowLostRestrictions: z
+      .boolean()
+      .optional()
+      .describe('Continue although logins come back without an MFA, a deny or a disabled entity of the backup.'),
     dryRun: z.boolean().optional().describe('Only make and rehearse the plan. The log of the Job NAME-plan has it.'),
     plan: nonEmptyText('ID of the plan of a dry run. Any other plan then fails the restore.').max(64).optional(),
     unsealKeysSecretRef: secretRef(

@@ -9,7 +9,7 @@ export const STORED = {
   approle: { secretIds: 'secret_id/' },
   cert: { revocations: 'crls/*' },
   /** LDAP has static roles in the same folder. */
-  database: { connection: 'config/*', staticRoles: 'static-role/' },
+  database: { staticRoles: 'static-role/' },
   identity: {
     /** Each family has 256 buckets, which stay when they are empty. */
     buckets: {

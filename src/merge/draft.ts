@@ -17,6 +17,9 @@ export interface Newcomer {
 export type MergeObstacle = { readonly path: string } & (
   | { readonly reason: 'NotInBackup' | 'NothingToLeaveOut' | 'NoMountToReset' }
   | { readonly reason: 'OwnSeal' | 'BeingDeleted' | 'HalfDeletedInBackup' | 'NotRestorable' | 'Expired' }
+  | { readonly reason: 'Declared' | 'SettingDiffers' | 'NotCompared' | 'Cycle' }
+  | { readonly reason: 'UnknownEntries'; readonly count: number }
+  | { readonly reason: 'NeedsDeclared'; readonly plugin: string }
   | { readonly reason: 'MayBeReset'; readonly time: Date }
   | { readonly reason: 'InsideOf'; readonly outer: string }
   | { readonly reason: 'Taken'; readonly by: Newcomer }

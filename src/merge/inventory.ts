@@ -56,6 +56,13 @@ export class SnapshotInventory {
       throw new UnknownLayout('has no data of secrets engines where it is expected');
   }
 
+  /** The namespaces that can be read, each before those below it. */
+  get namespaces(): PlacedNamespace[] {
+    const below = (namespace: PlacedNamespace): PlacedNamespace[] =>
+      namespace.closed === undefined ? [namespace, ...namespace.children.flatMap(below)] : [];
+    return below(this.root);
+  }
+
   /** Whether the servers log their requests. */
   get hasAuditDevice(): boolean {
     return this.root.storage.table('audit').size > 0;

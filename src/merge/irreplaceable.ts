@@ -1,6 +1,6 @@
 /** Finds the private keys and revocations that a reset would lose. No other file of a merge reads engines' values. */
 import { isKv } from '../api/kv-engine.ts';
-import { beforePlaceholder, PRIVATE_KEYS, STORED } from '../archive/engine-storage.ts';
+import { beforePlaceholder, PRIVATE_KEYS, STORED, WITH_STATIC_ROLES } from '../archive/engine-storage.ts';
 import { isRecord, parseExactJson } from '../base/json.ts';
 
 type Irreplaceable = 'key' | 'revocation';
@@ -78,4 +78,15 @@ export function irreplaceableIn(type: string, name: string, live: Buffer, backup
   };
   const kept = new Set(oldText === undefined ? [] : find(oldText));
   return find(text).every((each) => kept.has(each)) ? [] : [rule?.what ?? 'key'];
+}
+
+const PASSWORD = /"(?:password|bindpass|BindPassword)":"(?:[^"\\]|\\.)+"/g;
+
+/**
+ * Whether a live entry has a password of another system that the backup lacks. After a rotation nobody else knows it.
+ * It does not stop a reset, since a wrong password may be the reason for one.
+ */
+export function hasOtherPassword(type: string, live: Buffer, backup: Buffer | undefined): boolean {
+  const passwords = WITH_STATIC_ROLES.includes(type) ? live.toString('latin1').match(PASSWORD) : null;
+  return passwords?.some((each) => backup?.includes(each, 0, 'latin1') !== true) === true;
 }

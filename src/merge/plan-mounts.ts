@@ -1,12 +1,14 @@
 /** Decides about one secrets engine or auth method of the backup. */
+import { isExternalMount } from '../api/external-mount.ts';
 import type { PartialItem } from '../api/partial-restore.ts';
 import { STORED } from '../archive/engine-storage.ts';
 import { isBuiltIn } from '../archive/lasting-entries.ts';
-import { encodeKeyPart } from '../reader/namespace-storage.ts';
+import { decodeKeyPart, encodeKeyPart } from '../reader/namespace-storage.ts';
 import type { Draft, Newcomer } from './draft.ts';
-import type { PlacedMount, PlacedNamespace } from './inventory.ts';
+import { keysBelow, type PlacedMount, type PlacedNamespace, type SnapshotInventory } from './inventory.ts';
 import { COUNTED_FOLDERS, MOUNT_PARTS } from './parts.ts';
 import { PLUGIN_CATALOG } from './single-entries.ts';
+import { storedFieldsIn } from './stored-fields.ts';
 
 /** Whether every namespace has this mount. */
 export function isBuiltInMount({ row, table }: PlacedMount): boolean {
@@ -81,22 +83,36 @@ export function itemOfMount(draft: Draft, mount: PlacedMount): PartialItem {
     type: row.type,
     entries: lastingParts(mount).reduce((sum, part) => sum + countEntries(part), 0),
     ...(counted && { [counted.what]: countEntries(folder + counted.folder) }),
-    ...(pluginOf(draft, mount) !== undefined && { untried: 'ExternalPlugin' }),
+    ...(isExternal(draft, mount) && { untried: 'ExternalPlugin' }),
   };
 }
 
-/** The name of a mount's plugin in the catalog of the backup; undefined if it is built in. */
-function pluginOf({ sides }: Draft, { table, row }: PlacedMount): string | undefined {
-  const name = [table === 'auth' ? 'auth' : 'secret', row.type, row.plugin_version].filter(Boolean).join('/');
-  return sides.backup.survey.held.has(PLUGIN_CATALOG + encodeKeyPart(name)) ? name : undefined;
+/** The keys of the entries in a catalog that can serve a mount. Any version serves one that follows the latest. */
+function pluginsFor({ root }: SnapshotInventory, { table, row }: PlacedMount): string[] {
+  const name = PLUGIN_CATALOG + encodeKeyPart(`${table === 'auth' ? 'auth' : 'secret'}/${row.type}`);
+  const wanted = row.plugin_version === '' ? name : `${name}/${row.plugin_version}`;
+  const isFit = (key: string): boolean =>
+    row.plugin_version === 'latest' ? key.startsWith(`${name}/`) : key === wanted;
+  return keysBelow(root, name).filter(isFit);
+}
+
+function isExternal({ sides }: Draft, mount: PlacedMount): boolean {
+  return isExternalMount(mount.row, pluginsFor(sides.backup, mount).length > 0 ? [mount.row.type] : []);
 }
 
 /** Adds the external plugins that the planned mounts need, where the live catalog lacks them. */
 export function takePlugins(draft: Draft): void {
-  for (const name of draft.rows.flatMap((mount) => pluginOf(draft, mount) ?? [])) {
-    const key = PLUGIN_CATALOG + encodeKeyPart(name);
-    if (draft.sides.live.survey.held.has(key) || draft.changes.written.has(key)) continue;
-    draft.copy(key);
-    draft.list({ kind: 'plugin', path: `sys/plugins/catalog/${name}`, untried: 'ExternalPlugin' });
+  const { backup, live } = draft.sides;
+  const nameOf = (key: string): string => decodeKeyPart(key.slice(PLUGIN_CATALOG.length));
+  for (const mount of draft.rows.filter((each) => isExternal(draft, each) && pluginsFor(live, each).length === 0)) {
+    const keys = pluginsFor(backup, mount);
+    const registered = keys.filter((key) => storedFieldsIn(backup.plaintext(key)).declarative !== true);
+    const declared = keys.at(-1);
+    if (declared !== undefined && registered.length === 0)
+      draft.obstacles.push({ path: mount.path, reason: 'NeedsDeclared', plugin: nameOf(declared) });
+    for (const key of registered.filter((each) => !draft.changes.written.has(each))) {
+      draft.copy(key);
+      draft.list({ kind: 'plugin', path: `sys/plugins/catalog/${nameOf(key)}`, untried: 'ExternalPlugin' });
+    }
   }
 }

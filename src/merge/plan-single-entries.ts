@@ -1,17 +1,9 @@
 /** Decides about the policies, and the other objects of one entry each, in a namespace that both sides have. */
-import * as z from 'zod';
-import { bytesField } from '../archive/protobuf.ts';
-import { parseJson } from '../base/json.ts';
-import { decodeKeyPart } from '../reader/namespace-storage.ts';
 import type { Draft } from './draft.ts';
-import {
-  identityFolderOf,
-  keysBelow,
-  type MergeSides,
-  type PlacedNamespace,
-  type SnapshotInventory,
-} from './inventory.ts';
-import { MFA_KEYS, MFA_METHODS, OIDC_PUBLIC_KEYS, SINGLE_KINDS, type SingleKind } from './single-entries.ts';
+import { identityFolderOf, keysBelow, type MergeSides, type PlacedNamespace } from './inventory.ts';
+import { type Single, singlesOf } from './own-objects.ts';
+import { MFA_KEYS, MFA_METHODS, OIDC_PUBLIC_KEYS, SINGLE_KINDS } from './single-entries.ts';
+import { storedFieldsIn } from './stored-fields.ts';
 
 /** What comes back without being named. */
 interface Implied {
@@ -21,23 +13,6 @@ interface Implied {
   /** The entities that come back. */
   readonly entityIds: ReadonlySet<string>;
 }
-
-interface Single extends Pick<SingleKind, 'kind'> {
-  readonly key: string;
-  readonly name: string;
-  readonly path: string;
-}
-
-/** Fields of a policy, and of a named key for OIDC. */
-const fieldsSchema = z
-  .object({
-    Raw: z.string().optional(),
-    Expiration: z.string().optional(),
-    key_ring: z.array(z.object({ key_id: z.string() })).nullish(),
-  })
-  .catch({});
-const fieldsIn = (plaintext: Buffer): z.output<typeof fieldsSchema> =>
-  fieldsSchema.parse(parseJson(plaintext.toString()));
 
 /** Plans the objects of all {@link SINGLE_KINDS} in a namespace. */
 export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace>, implied: Implied): void {
@@ -56,23 +31,12 @@ export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace
   if (implied.takesAll) noteAuditDevices(draft, both);
 }
 
-function singlesOf(side: SnapshotInventory, namespace: PlacedNamespace, where: SingleKind): Single[] {
-  const { kind, isInIdentityStore, nameField } = where;
-  const folder = (isInIdentityStore ? identityFolderOf(namespace) : namespace.storage.prefix) + where.folder;
-  return keysBelow(namespace, folder).map((key) => {
-    const name = nameField
-      ? String(bytesField(side.plaintext(key), nameField))
-      : decodeKeyPart(key.slice(folder.length));
-    return { kind, key, name, path: namespace.path + where.path + name };
-  });
-}
-
 function planExisting(draft: Draft, singles: MergeSides<Single>, namespace: string): void {
   const { kind, name, path } = singles.backup;
   if (!draft.isNamed(path)) return;
   const [old, live] = (['backup', 'live'] as const).map((side) => {
     const plaintext = draft.sides[side].plaintext(singles[side].key);
-    return fieldsIn(plaintext).Raw ?? plaintext.toString('latin1');
+    return storedFieldsIn(plaintext).Raw ?? plaintext.toString('latin1');
   });
   if (old !== live) draft.obstacles.push({ path, reason: 'Taken', by: { kind, namespace, name } });
 }
@@ -84,7 +48,12 @@ function planLost(draft: Draft, { kind, key, path }: Single, namespace: PlacedNa
     return;
   }
   const { backup } = draft.sides;
-  const { Expiration = '', key_ring: ring } = fieldsIn(backup.plaintext(key));
+  const { Expiration = '', key_ring: ring, declarative } = storedFieldsIn(backup.plaintext(key));
+  // A server deletes such an entry while it loads, unless its configuration has that plugin.
+  if (declarative === true) {
+    draft.passOver({ path, reason: 'Declared' });
+    return;
+  }
   // A policy that never expires has a time in the year 1.
   const expires = Date.parse(Expiration);
   if (expires > 0 && expires < draft.now.getTime()) {

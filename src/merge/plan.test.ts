@@ -117,6 +117,32 @@ describe('what is gone', () => {
   });
 });
 
+describe('a plugin', () => {
+  function withPlugin(version: string, entry: object) {
+    const { root, backup, live } = scene();
+    root.mount('mounts', 'own/', 'own', { plugin_version: version });
+    backup.put('core/plugin-catalog/secret/own/v1.0.0', JSON.stringify(entry));
+    return { backup, live };
+  }
+
+  test('that the configuration owns never comes back, and a mount that needs it says so', async () => {
+    const { backup, live } = withPlugin('v1.0.0', { declarative: true });
+    const without = await mergeOf(backup, live, { onlyMissing: true, except: ['own'] });
+    expect(without).toMatchObject({ items: [], obstacles: [], skipped: [{ reason: 'Declared' }] });
+    expect((await mergeOf(backup, live)).obstacles).toEqual([
+      { path: 'own/', reason: 'NeedsDeclared', plugin: 'secret/own/v1.0.0' },
+    ]);
+  });
+
+  test('of any version serves a mount that follows the latest', async () => {
+    const { backup, live } = withPlugin('latest', {});
+    const expected = [{ untried: 'ExternalPlugin' }, { path: 'sys/plugins/catalog/secret/own/v1.0.0' }];
+    expect((await mergeOf(backup, live, { only: ['own'] })).items).toMatchObject(expected);
+    live.put('core/plugin-catalog/secret/own/v2.0.0', '{}');
+    expect((await mergeOf(backup, live, { only: ['own'] })).items).toMatchObject(expected.slice(0, 1));
+  });
+});
+
 describe('a mount that still exists', () => {
   function changed(type: string, before: Record<string, unknown>, after: Record<string, unknown>) {
     const root = clusterToMerge();
@@ -155,6 +181,15 @@ describe('a mount that still exists', () => {
       mergeOf(...sides, { only: ['it'], earlierRuns: () => [{ time: new Date(0), unconfirmedFrom }] });
     expect((await after(digest)).obstacles).toEqual([]);
     expect((await after('other')).obstacles).toMatchObject([{ path: 'it/', reason: 'MayBeReset' }]);
+  });
+
+  test('names the passwords of other systems that it loses', async () => {
+    const connection = (password: string, url = '') => ({ connection_details: { password, url } });
+    const before = { 'config/a': connection('old'), 'config/b': connection('old') };
+    const sides = changed('database', before, { 'config/a': connection('new'), 'config/b': connection('old', 'x') });
+    expect((await mergeOf(...sides, { reset: ['it'] })).items).toMatchObject([
+      { putBack: { passwords: ['config/a'] } },
+    ]);
   });
 
   const pem = (body: string) => `-----BEGIN EC PRIVATE KEY-----\n${body}\n-----END EC PRIVATE KEY-----`;

@@ -4,7 +4,7 @@ import { isSameJson } from '../base/json.ts';
 import { decodeKeyPart } from '../reader/namespace-storage.ts';
 import type { Draft } from './draft.ts';
 import type { MergeSides, PlacedMount } from './inventory.ts';
-import { irreplaceableIn } from './irreplaceable.ts';
+import { hasOtherPassword, irreplaceableIn } from './irreplaceable.ts';
 import { partOf } from './parts.ts';
 import { itemOfMount, lastingParts, takeMount } from './plan-mounts.ts';
 import { firstKeyOf, type MergeSources, SortedEntries } from './sorted-entries.ts';
@@ -32,6 +32,7 @@ class MountComparison {
   readonly #draft: Draft;
   readonly #counts = { disappearing: 0, changed: 0, returning: 0 };
   readonly #lost = { key: [] as string[], revocation: [] as string[] };
+  readonly #passwords: string[] = [];
   readonly #digest = createHash('sha256');
 
   constructor(draft: Draft, mount: PlacedMount) {
@@ -65,12 +66,18 @@ class MountComparison {
     // If the data is still what such a run would have discarded, that run has not been applied.
     const doubtful = draft.runsBefore(mount).findLast(({ unconfirmedFrom }) => unconfirmedFrom !== digest);
     if (doubtful) draft.obstacles.push({ path: mount.path, reason: 'MayBeReset', time: doubtful.time });
-    const putBack = { ...this.#counts, hasOtherTuning, digest };
+    const putBack = {
+      ...this.#counts,
+      hasOtherTuning,
+      digest,
+      ...(this.#passwords.length > 0 && { passwords: this.#passwords }),
+    };
     draft.list({ ...itemOfMount(draft, mount), putBack });
   }
 
   #addDifference(name: string, current: Buffer, old: Buffer | undefined): void {
     this.#counts[old === undefined ? 'disappearing' : 'changed'] += 1;
     for (const what of irreplaceableIn(this.mount.row.type, name, current, old)) this.#lost[what].push(name);
+    if (hasOtherPassword(this.mount.row.type, current, old)) this.#passwords.push(name);
   }
 }

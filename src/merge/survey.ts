@@ -1,19 +1,17 @@
 /** The first pass over a snapshot, which needs no key. */
 import type { ExpectedSize, VerifiedArchive } from '../archive/archive.ts';
-import { STORED } from '../archive/engine-storage.ts';
 import { entrySize } from '../archive/state.ts';
 import { EntryStream } from '../reader/entry-stream.ts';
 import { UnknownLayout } from '../reader/failures.ts';
-import { isCoreEntry } from '../reader/namespace-storage.ts';
+import { isReadByPlan } from './own-entries.ts';
 import { namespacePrefixOf, partOf } from './parts.ts';
-import { MFA_KEYS, SINGLE_KINDS } from './single-entries.ts';
 
 /** What a plan needs of a snapshot. */
 export interface SnapshotSurvey {
   readonly archive: VerifiedArchive;
   /** The size of each part: see {@link partOf}. */
   readonly parts: ReadonlyMap<string, { readonly entries: number; readonly bytes: number }>;
-  /** Its keys, tables, policies and identities, still encrypted. */
+  /** Its keys, tables, policies, identities and other entries of the server's own, still encrypted. */
   readonly held: ReadonlyMap<string, Buffer>;
 }
 
@@ -22,11 +20,6 @@ export interface SnapshotSurvey {
  * namespace has 256 for its entities.
  */
 const MAX_HELD_MIB = 512;
-const HELD_FOLDERS = [MFA_KEYS, ...SINGLE_KINDS.flatMap((kind) => (kind.isInIdentityStore ? [] : kind.folder))];
-const { buckets, oidcTokens, oidcProvider } = STORED.identity;
-const IDENTITY_FOLDERS = [...Object.values(buckets), oidcTokens, oidcProvider];
-/** Matches the entries of an identity store that a survey keeps. Without a key, only these names show such a store. */
-const OF_IDENTITY_STORE = new RegExp(`^logical/[^/]+/(?:${IDENTITY_FOLDERS.join('|')})`);
 
 /**
  * Verifies a snapshot, measures its parts, and keeps the entries that a plan reads.
@@ -47,7 +40,7 @@ export async function surveySnapshot(
     if (size.entries === 0) parts.set(part, size);
     size.entries += 1;
     size.bytes += entrySize(key, value);
-    if (!isHeld(key.slice(namespacePrefixOf(key).length))) return;
+    if (!isReadByPlan(key.slice(namespacePrefixOf(key).length))) return;
     heldBytes += value.length;
     if (heldBytes > MAX_HELD_MIB * 2 ** 20)
       throw new UnknownLayout(`has more than ${MAX_HELD_MIB} MiB of tables, policies and identities`);
@@ -59,10 +52,4 @@ export async function surveySnapshot(
     const { expectedSize } = stream;
     if (expectedSize !== undefined) onSize?.(expectedSize);
   }
-}
-
-/** @param key relative to its namespace */
-function isHeld(key: string): boolean {
-  if (key.startsWith('logical/')) return OF_IDENTITY_STORE.test(key);
-  return isCoreEntry(key) || HELD_FOLDERS.some((folder) => key.startsWith(folder));
 }

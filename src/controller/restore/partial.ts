@@ -41,6 +41,7 @@ export function partialArguments({ restore, wanted, spec }: RestoreReadContext, 
     reset: partial.reset,
     except: partial.except,
     'allow-lost-writes': partial.allowLostWrites,
+    'allow-lost-restrictions': partial.allowLostRestrictions,
     managed: spec.external === undefined && MANAGED,
     plan: partial.plan,
     // The executor refuses this flag without a selection.

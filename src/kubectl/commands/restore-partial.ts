@@ -12,7 +12,12 @@ import { joinWords, sentences, words } from '../../base/words.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
-import { PARTIAL_FLAGS, type PartialFlags, partialSelectionOf } from '../../recovery/common/partial-flags.ts';
+import {
+  PARTIAL_FLAGS,
+  type PartialFlags,
+  partialSelectionOf,
+  requireRestrictionsKept,
+} from '../../recovery/common/partial-flags.ts';
 import { namespaceIn } from '../../recovery/common/paths.ts';
 import { describeNothingToRestore, describePartialPlan } from '../../recovery/views/describe-partial.ts';
 import { readLoggedReport } from '../jobs/check.ts';
@@ -55,7 +60,7 @@ export function partialSpecOf(
   cluster: string,
   env: NodeJS.ProcessEnv,
 ): PartialSpec | undefined {
-  const { allowLostWrites, dryRun, unsealKeysSecret: name } = flags;
+  const { allowLostWrites, allowLostRestrictions, dryRun, unsealKeysSecret: name } = flags;
   const selection = partialSelectionOf(flags, () => namespaceIn(env));
   if (selection === undefined) {
     if ((dryRun ?? name) === undefined) return undefined;
@@ -82,6 +87,7 @@ export function partialSpecOf(
     reset,
     except,
     allowLostWrites,
+    allowLostRestrictions,
     dryRun,
     unsealKeysSecretRef,
   };
@@ -112,6 +118,7 @@ export async function orderPartialRestore(
     return undefined;
   }
   log(joinWords(['', text], '\n'));
+  requireRestrictionsKept(plan, partial);
   return askAndCreate(context, found, selected, { ...options, partial: { ...partial, plan: plan.id } });
 }
 

@@ -51,7 +51,8 @@ export function findRepeated(
 function scopeOf(partial: PartialSpec | undefined): unknown {
   if (partial === undefined) return undefined;
   const { only = [], reset = [], except = [], onlyMissing = false, allowLostWrites = false, dryRun = false } = partial;
-  return { only, reset, except, onlyMissing, allowLostWrites, dryRun };
+  const { allowLostRestrictions = false } = partial;
+  return { allowLostRestrictions, only, reset, except, onlyMissing, allowLostWrites, dryRun };
 }
 
 function hasSameStore({ spec }: Restore, flags: SelectionFlags & RestoreLogin, now: Date): boolean {

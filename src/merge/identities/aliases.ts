@@ -2,9 +2,9 @@
 import type { Draft } from '../draft.ts';
 import type { PlacedNamespace } from '../inventory.ts';
 import { textField } from './buckets.ts';
+import { IDENTITY_FIELDS } from './fields.ts';
 
-/** Field numbers of `identity.Alias`. */
-const [ID, OWNER, ACCESSOR, NAME] = [1, 2, 4, 7];
+const { id: ID, owner: OWNER, accessor: ACCESSOR, name: NAME } = IDENTITY_FIELDS.alias;
 
 /**
  * The auth method and the name of an alias as one text. The name is in lower case, since servers compare names without

@@ -1,40 +1,23 @@
 import { expect, test } from '@jest/globals';
 import { field } from '../../archive/testing/entries.ts';
 import type { Storage } from '../../reader/testing/storage.ts';
+import {
+  IDENTITY,
+  identityFolderIn,
+  TEST_BUCKETS as BUCKETS,
+  type TestIdentities as Identities,
+  withIdentities,
+} from '../testing/identities.ts';
 import { clusterToMerge, mergeOf } from '../testing/merging.ts';
 import { packFrames, unpackFrames } from './snappy.ts';
 
-type Identities = Partial<Record<keyof typeof BUCKETS, Record<string, Buffer[]>>>;
-const BUCKETS = {
-  Entity: 'packer/buckets/7',
-  Group: 'packer/group/buckets/7',
-  LocalAliases: 'packer/local-aliases/buckets/7',
-};
-const message = (...fields: Buffer[]) => Buffer.concat(fields);
-const alias = (id: string, owner: string, name: string, number = 1) =>
-  field(number, message(field(1, id), field(2, owner), field(4, 'accessor'), field(7, name)));
-const [entityName, groupName] = [(name: string) => field(3, name), (name: string) => field(2, name)];
-const [member, parent] = [(id: string) => field(5, id), (id: string) => field(4, id)];
-const DISABLED = Buffer.of(11 * 8, 1);
+const { alias, entityName, groupName, member, parent, disabled: DISABLED } = IDENTITY;
 
 const root = clusterToMerge();
 root.mount('auth', 'userpass/', 'userpass', { accessor: 'accessor' });
-const folder = root.storage
-  .paths('logical/')
-  .join()
-  .replace(/oidc_provider.*/, '');
+const folder = identityFolderIn(root.storage);
 
-function stored(identities: Identities): Storage {
-  const storage = root.storage.clone();
-  for (const [type, byId] of Object.entries(identities)) {
-    const key = BUCKETS[type as keyof Identities];
-    const any = (fields: Buffer[]) =>
-      message(field(1, `type.googleapis.com/identity.${type}`), field(2, message(...fields)));
-    const items = Object.entries(byId).map(([id, fields]) => field(2, message(field(1, id), field(2, any(fields)))));
-    storage.put(folder + key, packFrames(message(field(1, key), ...items)));
-  }
-  return storage;
-}
+const stored = (identities: Identities) => withIdentities(root.storage, identities);
 const bucketsIn = (storage: Storage) =>
   storage.paths(`${folder}packer/`).map((path) => unpackFrames(storage.get(path))?.toString('latin1'));
 
@@ -97,10 +80,16 @@ test('a name or an alias that is taken stops the merge, whatever its case', asyn
   expect([without.items, without.obstacles]).toEqual([[], []]);
 });
 
+test('a group that would close a cycle stops the merge', async () => {
+  const backup = stored({ Group: { a: [groupName('a'), parent('b')], b: [groupName('b'), parent('c')], c: [] } });
+  const live = stored({ Group: { a: [groupName('a')], c: [parent('a')] } });
+  expect((await mergeOf(backup, live)).obstacles).toEqual([{ path: 'identity/group/name/b', reason: 'Cycle' }]);
+});
+
 test.each([
   ['another compression', Buffer.from('4abc')],
   ['a broken frame', packFrames(field(1, BUCKETS.Entity)).subarray(0, -1)],
-  ['an unknown field', message(field(1, BUCKETS.Entity), field(3, 'map'))],
+  ['an unknown field', Buffer.concat([field(1, BUCKETS.Entity), field(3, 'map')])],
 ])('a bucket with %s is refused, and not taken for empty', async (_name, content) => {
   const live = stored({});
   live.put(folder + BUCKETS.Entity, content);

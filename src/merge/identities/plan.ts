@@ -8,19 +8,14 @@ import { UnknownLayout } from '../../reader/failures.ts';
 import type { Draft } from '../draft.ts';
 import { identityFolderOf, type MergeSides, type PlacedNamespace } from '../inventory.ts';
 import { LiveAliases } from './aliases.ts';
-import { IdentityBuckets, identityFields, type PackedItem, repeatedField, textField } from './buckets.ts';
-
-/** Field numbers of `identity.Entity` and `identity.Group`. `identity.LocalAliases` has the aliases of the first. */
-const FIELDS = {
-  entity: { aliases: 1, name: 3, mergedIds: 7, disabled: 11 },
-  group: { name: 2, parentIds: 4, memberIds: 5, aliases: 11 },
-} as const;
+import { IdentityBuckets, type PackedItem, repeatedField, textField } from './buckets.ts';
+import { IDENTITY_FIELDS as FIELDS, isDisabledEntity, textsIn } from './fields.ts';
 
 type Buckets = MergeSides<IdentityBuckets>;
 
 /** Entities or groups. */
 interface Family {
-  readonly kind: keyof typeof FIELDS;
+  readonly kind: 'entity' | 'group';
   readonly buckets: Buckets;
   /** The buckets with the aliases of local auth methods. Entities have those aliases apart, under their own IDs. */
   readonly local?: Buckets;
@@ -43,17 +38,29 @@ export function planIdentities(draft: Draft, both: MergeSides<PlacedNamespace>):
   const [entities, local, groups] = [open('Entity'), open('LocalAliases'), open('Group')];
   const merged = new Map<string, string>();
   for (const item of entities.live.items.values())
-    for (const id of idsIn(item, FIELDS.entity.mergedIds)) merged.set(id, item.id);
+    for (const id of textsIn(item, FIELDS.entity.mergedIds)) merged.set(id, item.id);
   const entityIds = planFamily(draft, both, { kind: 'entity', buckets: entities, local, merged });
   const groupIds = planFamily(draft, both, { kind: 'group', buckets: groups });
   link(groups, groupIds, { field: FIELDS.group.memberIds, targets: entities.live, returned: entityIds, merged });
   link(groups, groupIds, { field: FIELDS.group.parentIds, targets: groups.live, returned: groupIds });
+  refuseCycles(draft, groups.live, groupIds);
   for (const [key, plaintext] of [entities, local, groups].flatMap(({ live }) => live.changedEntries()))
     draft.changes.written.set(key, plaintext);
   return entityIds;
 }
 
-const idsIn = ({ message }: PackedItem, field: number): string[] => repeatedField(message, field).map(String);
+/** Refuses a group that would become its own ancestor, because the others were nested the other way since. */
+function refuseCycles(draft: Draft, groups: IdentityBuckets, returned: ReadonlySet<string>): void {
+  const parentsOf = (id: string): string[] => {
+    const group = groups.items.get(id);
+    return group === undefined ? [] : textsIn(group, FIELDS.group.parentIds);
+  };
+  for (const { id = '', path } of draft.items.filter((item) => returned.has(item.id ?? ''))) {
+    const ancestors = new Set(parentsOf(id));
+    for (const ancestor of ancestors) for (const parent of parentsOf(ancestor)) ancestors.add(parent);
+    if (ancestors.has(id)) draft.obstacles.push({ path, reason: 'Cycle' });
+  }
+}
 
 /** Plans the entities or the groups of a namespace. @returns the IDs of those that come back */
 function planFamily(draft: Draft, both: MergeSides<PlacedNamespace>, family: Family): Set<string> {
@@ -84,8 +91,7 @@ function planFamily(draft: Draft, both: MergeSides<PlacedNamespace>, family: Fam
 }
 
 function itemOf({ id, message }: PackedItem, kind: Family['kind'], path: string): PartialItem {
-  const isDisabled =
-    kind === 'entity' && identityFields(message).some(({ number, value }) => number === FIELDS[kind].disabled && value);
+  const isDisabled = kind === 'entity' && isDisabledEntity(message);
   return { kind, path, id, ...(isDisabled && { isDisabled }) };
 }
 
@@ -137,9 +143,9 @@ function link({ backup, live }: Buckets, groupIds: ReadonlySet<string>, links: L
     const isDangling = (id: Buffer): boolean => !targets.items.has(String(id));
     const group = isLost ? { ...found, message: dropFields(found.message, field, isDangling) } : found;
     if (isLost) live.put(group);
-    const wanted = idsIn(old, field)
+    const wanted = textsIn(old, field)
       .map((id) => merged?.get(id) ?? id)
       .filter((id) => (isLost ? targets.items : returned).has(id));
-    append(live, group, field, [...new Set(wanted).difference(new Set(idsIn(group, field)))]);
+    append(live, group, field, [...new Set(wanted).difference(new Set(textsIn(group, field)))]);
   }
 }

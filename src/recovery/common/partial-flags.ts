@@ -1,6 +1,8 @@
 /** The flags of a partial restore, which the executor and the plugin both take. */
-import type { PartialSelection } from '../../api/partial-restore.ts';
+import type { PartialPlan, PartialSelection } from '../../api/partial-restore.ts';
 import { Failure } from '../../base/failure.ts';
+import { firstNames } from '../../base/first-names.ts';
+import { printable } from '../../base/layout.ts';
 import { cleanPath } from './paths.ts';
 
 /** The declarations of the flags of a partial restore. */
@@ -23,6 +25,10 @@ export const PARTIAL_FLAGS = [
   },
   { flags: '--except <path>', description: 'leave this out of what is missing; can be repeated', isRepeatable: true },
   { flags: '--allow-lost-writes', description: 'continue a partial restore although clients write meanwhile' },
+  {
+    flags: '--allow-lost-restrictions',
+    description: 'continue although logins come back without an MFA, a deny or a disabled entity of the backup',
+  },
 ] as const;
 
 /** The values of {@link PARTIAL_FLAGS}. */
@@ -32,6 +38,7 @@ export interface PartialFlags {
   readonly reset?: readonly string[] | undefined;
   readonly except?: readonly string[] | undefined;
   readonly allowLostWrites?: boolean | undefined;
+  readonly allowLostRestrictions?: boolean | undefined;
   readonly managed?: readonly string[] | undefined;
   readonly preRestoreBackup?: string | undefined;
   readonly plan?: string | undefined;
@@ -49,6 +56,7 @@ const REFUSED = [
 const DEPENDENT = [
   ['except', '--except'],
   ['allowLostWrites', '--allow-lost-writes'],
+  ['allowLostRestrictions', '--allow-lost-restrictions'],
   ['managed', '--managed'],
   ['preRestoreBackup', '--pre-restore-backup'],
   ['plan', '--plan'],
@@ -99,4 +107,19 @@ function selectionIn(flags: PartialFlags, namespace: string): PartialSelection {
 /** Whether flags ask for a partial restore. */
 export function selectsPart({ only, onlyMissing, reset }: PartialFlags): boolean {
   return (only ?? reset) !== undefined || onlyMissing === true;
+}
+
+/**
+ * Refuses a plan that weakens access, unless that is allowed.
+ * @throws {Failure} `restore-refused`
+ */
+export function requireRestrictionsKept({ lostReferences = [] }: PartialPlan, flags: PartialFlags): void {
+  const paths = [...new Set(lostReferences.flatMap(({ path, restricts }) => (restricts ? path : [])))];
+  if (paths.length === 0 || flags.allowLostRestrictions === true) return;
+  const message = `nothing was restored: restrictions of the backup would not hold: ${firstNames(paths, 5)}`;
+  throw new Failure('restore-refused', printable(message), {
+    hint:
+      'Restore what is gone as well, and put back a changed policy with recover and --overwrite. ' +
+      'Or add --allow-lost-restrictions (spec.partial.allowLostRestrictions), and correct these right afterwards.',
+  });
 }

@@ -42,11 +42,19 @@ export function summarizePartial(items: Items): string {
 /** A plan, to read before agreeing. @param sides the lines that name the cluster and the backup */
 export function describePartialPlan(plan: PartialPlan, sides: readonly string[]): Words {
   const { items } = plan;
+  const weakened = describeWeakened(plan);
   const sections = {
     Back: byKind(items.filter(({ putBack }) => putBack === undefined)).flatMap(describeKind),
     Reset: [...items.flatMap(describePutBack), ...repeatUnknown(plan)],
     Valid: [...items.flatMap(validAgainIn).sort(), ...validAgain(items), revocationsOf(plan)],
-    Warning: [...laterStates(plan), ...missingRestrictions(plan), ...items.flatMap(outsideOf)],
+    Weaker: weakened.length > 0 ? [...weakened, 'This restore needs --allow-lost-restrictions.'] : [],
+    Warning: [
+      ...describeReferences(plan, { restricts: false }),
+      ...(plan.sideEffects ?? []),
+      ...laterStates(plan),
+      ...missingRestrictions(plan),
+      ...items.flatMap(outsideOf),
+    ],
     Left: leftOutOf(plan),
     Tried: describeTrial(items),
     Writes: describeWrites(plan),
@@ -97,7 +105,7 @@ function describeWrites({ allowsLostWrites, seesRequests, hasAuditDevice }: Part
 
 /** What the backup has besides the items of a plan, in sentences. */
 export function leftOutOf({ stillMissing, skipped, backAlready = [] }: PartialPlan): string[] {
-  const missing = `The cluster also lacks ${summarizePartial(stillMissing)} of the backup.`;
+  const missing = `The cluster also lacks ${summarizePartial(stillMissing)} of the backup: ${namesOf(stillMissing)}.`;
   const back = backAlready.map(
     ({ path, time }) =>
       `${printable(path)} is back already: this backup was restored into it at ${formatTime(new Date(time))}. ` +
@@ -179,6 +187,24 @@ function validAgain(items: Items): string[] {
   ];
 }
 
+/** The restrictions of the backup that do not hold after a restore, in sentences. */
+export function describeWeakened(plan: PartialPlan): string[] {
+  return describeReferences(plan, { restricts: true }).map(printable);
+}
+
+/** The objects that no longer apply to what comes back, either those that restrict access or the others. */
+function describeReferences(
+  { lostReferences = [] }: PartialPlan,
+  { restricts }: { readonly restricts: boolean },
+): string[] {
+  const found = lostReferences.filter((each) => each.restricts === restricts);
+  return [...Map.groupBy(found, ({ path }) => path)].map(([path, all]) => {
+    const to = firstNames([...new Set(all.map((each) => each.to))], MAX_SUMMARIZED);
+    const state = all.some(({ isGone }) => isGone) ? 'is gone' : 'has changed';
+    return `${path} ${state}, and no longer ${restricts ? 'restricts' : 'applies to'} ${to}.`;
+  });
+}
+
 /** Warns that a newer backup has what comes back. The older state may lack a key's version, or a changed password. */
 function laterStates({ newer = [] }: PartialPlan): string[] {
   return newer.map(
@@ -196,11 +222,15 @@ function missingRestrictions({ items, stillMissing }: PartialPlan): string[] {
   return [
     `Logins come back without ${summarizePartial(missing)}, so what those deny or demand does not hold. ` +
       (disabled.length > 0 ? `The clients of these disabled entities can log in: ${namesOf(disabled)}. ` : '') +
-      '--only-missing brings them back too.',
+      'Name them too, or take --only-missing without --except.',
   ];
 }
 
 function outsideOf({ kind, path, type, staticRoles = 0, putBack, untried }: PartialItem): string[] {
+  if (putBack?.passwords)
+    return [
+      `${path} LOSES the current passwords of ${firstNames(putBack.passwords, MAX_NAMES)}. They may be the only ones.`,
+    ];
   if (putBack && untried === 'ExternalPlugin')
     return [`${path}: of a plugin, only private keys in PEM are recognized.`];
   if (kind !== 'engine' || !ROTATING.has(type)) return [];

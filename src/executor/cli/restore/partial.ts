@@ -8,9 +8,11 @@ import { causeOfEnd, Failure } from '../../../base/failure.ts';
 import { confirm } from '../../../base/prompt.ts';
 import { joinWords, note, paragraph, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
+import { requireRestrictionsKept } from '../../../recovery/common/partial-flags.ts';
 import {
   describeNothingToRestore,
   describePartialPlan,
+  describeWeakened,
   leftOutOf,
   summarizeBackAlready,
   summarizeDiscarded,
@@ -95,6 +97,7 @@ async function askAndBackUp(run: PlannedRun, destination: Repository | undefined
   const { options, log, signal } = run.input;
   if (options.plan !== undefined && options.plan !== run.prepared.plan.id) throw unchanged(planChanged());
   log(words`\n${planText(run)}`);
+  requireRestrictionsKept(run.prepared.plan, options);
   const question = { prompt: 'Type "restore" to restore this', expected: 'restore', otherwise: UNCHANGED };
   if (process.stdin.isTTY && options.yes !== true) await confirm(question, process, signal);
   if (options.preRestoreBackup !== undefined) return options.preRestoreBackup;
@@ -163,6 +166,7 @@ function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandRe
     ),
     ...describeRestoredServers(applied.cluster),
     ...[...losses, ...leftOutOf(prepared.plan)].map((each) => note(each, '  ')),
+    ...describeWeakened(prepared.plan).map(warning),
     ...(applied.closing ? describeClosingBackup(applied.closing) : []),
     ...(input.settings.jobName === undefined ? [`  to undo this and all later writes: ${undo}`] : []),
   ];

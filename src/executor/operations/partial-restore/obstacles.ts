@@ -9,6 +9,7 @@ import type { MergeSides, PlacedMount } from '../../../merge/inventory.ts';
 import type { MergePlan } from '../../../merge/plan.ts';
 import { BAO } from '../../../printed/bao.ts';
 import { encodeKeyPart } from '../../../reader/namespace-storage.ts';
+import { countWithNoun } from '../../../recovery/common/names.ts';
 
 type Program = 'bao' | 'vault';
 
@@ -30,6 +31,16 @@ const PLAIN = {
   BeingDeleted: ['it is being deleted or moved', `Wait for that, or finish it if it is stuck. ${LEAVE_OUT}`],
   HalfDeletedInBackup: ['it was being deleted or moved when the backup was made', 'Name an earlier backup.'],
   NotRestorable: ['a sandbox cannot try quotas and audit devices, so they do not come back', 'Create it again.'],
+  Declared: [
+    "the servers' configuration has registered this plugin, so it does not come back",
+    'Add its stanza plugin there.',
+  ],
+  SettingDiffers: ['this setting differs from the backup, and stays as it is', 'Write it again.'],
+  NotCompared: ['its entries have an unknown format, and were not compared', LEAVE_OUT],
+  Cycle: [
+    'it would inherit from itself, since its groups were nested the other way after the backup',
+    `Remove that nesting first. ${LEAVE_OUT}`,
+  ],
   Expired: ['the policy has expired', 'The command recover can save its text to a file.'],
 } as const;
 
@@ -40,17 +51,32 @@ const MISSPELT: ReadonlySet<MergeObstacle['reason']> = new Set([
   'InsideOf',
 ]);
 
+const isPlain = (obstacle: MergeObstacle): obstacle is Extract<MergeObstacle, { reason: keyof typeof PLAIN }> =>
+  obstacle.reason in PLAIN;
+
 function problemOf(obstacle: MergeObstacle): string {
-  if (obstacle.reason === 'InsideOf') return `it comes back only as a part of ${obstacle.outer}`;
-  if (obstacle.reason === 'Moved') return `it is not lost, but was moved to ${obstacle.mounts.live.path}`;
-  if (obstacle.reason === 'MayBeReset')
-    return `a run at ${formatTime(obstacle.time)} has no result, and may have reset it. It has changed since`;
-  if (obstacle.reason === 'Irreplaceable') {
-    const what = obstacle.what === 'key' ? 'private keys' : 'revocations';
-    return `it has ${what} that the backup lacks, stored as ${firstNames(obstacle.entries, 5)}`;
+  if (isPlain(obstacle)) return PLAIN[obstacle.reason][0];
+  switch (obstacle.reason) {
+    case 'InsideOf':
+      return `it comes back only as a part of ${obstacle.outer}`;
+    case 'Moved':
+      return `it is not lost, but was moved to ${obstacle.mounts.live.path}`;
+    case 'MayBeReset':
+      return `a run at ${formatTime(obstacle.time)} has no result, and may have reset it. It has changed since`;
+    case 'Irreplaceable':
+      return `it has ${LOST[obstacle.what]} that the backup lacks, stored as ${firstNames(obstacle.entries, 5)}`;
+    case 'UnknownEntries':
+      return `only the backup stores ${countWithNoun(obstacle.count, ['entry', 'entries'])} of an unknown kind there`;
+    case 'NeedsDeclared':
+      return `it needs the plugin ${obstacle.plugin}, which the servers' configuration no longer has`;
+    case 'Taken':
+      return describeNewcomer(obstacle.by);
   }
-  if (obstacle.reason !== 'Taken') return PLAIN[obstacle.reason][0];
-  const { kind, name, alias } = obstacle.by;
+}
+
+const LOST = { key: 'private keys', revocation: 'revocations' } as const;
+
+function describeNewcomer({ kind, name, alias }: Newcomer): string {
   if (alias !== undefined) return `one of its aliases now belongs to the ${alias.of} ${alias.ownerId}`;
   return `its place is taken by another ${PARTIAL_KINDS[kind][0]}, ${name}`;
 }
@@ -87,7 +113,9 @@ function fixOf(obstacle: MergeObstacle, sides: MergeSides, program: Program): Fi
     return [`Name ${obstacle.outer} instead. For single secrets, keys and roles, use the command recover.`];
   if (obstacle.reason === 'Irreplaceable')
     return ['These are never given up. Name a later backup, or bring back single keys and roles with recover.'];
-  return [PLAIN[obstacle.reason][1]];
+  if (obstacle.reason === 'NeedsDeclared')
+    return [`Add a stanza plugin with that type, name and version to each server, and reload them. ${LEAVE_OUT}`];
+  return obstacle.reason === 'UnknownEntries' ? [LEAVE_OUT] : [PLAIN[obstacle.reason][1]];
 }
 
 const MOVE_MOUNT = 'Move it, and repeat this restore. A mount that is moved keeps its data, and loses its leases:';

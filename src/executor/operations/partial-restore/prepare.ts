@@ -1,17 +1,19 @@
 /** All of a partial restore that changes nothing: it reads both sides, plans, and rehearses. */
-import type { PartialItem, PartialPlan } from '../../../api/partial-restore.ts';
+import type { LostReference, PartialPlan } from '../../../api/partial-restore.ts';
 import { cliOf } from '../../../api/product.ts';
 import { requireFacts } from '../../../archive/facts.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { countedChunks } from '../../../base/long-step.ts';
+import { findLeftBehind } from '../../../merge/accounting/left-behind.ts';
+import { inventoryAfter } from '../../../merge/accounting/merged-inventory.ts';
+import { findLostReferences } from '../../../merge/accounting/references.ts';
 import type { SnapshotInventory } from '../../../merge/inventory.ts';
 import { type MergedSnapshot, mergeSnapshots } from '../../../merge/merged-snapshot.ts';
-import { type MergePlan, planMerge, planMissing } from '../../../merge/plan.ts';
+import { type MergePlan, planMerge } from '../../../merge/plan.ts';
 import { type RestoredEngine, restoredEngines } from '../../../merge/restored-engines.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
 import { checkRestorePolicy } from '../../../openbao/restore.ts';
 import { readRunningRequests } from '../../../openbao/running-requests.ts';
-import { UnknownLayout } from '../../../reader/failures.ts';
 import type { Keys } from '../../../reader/keys.ts';
 import { readAbsentees } from '../restore/absentees.ts';
 import { openLeaderSession } from '../restore/leader-session.ts';
@@ -23,6 +25,7 @@ import type { PartialInput } from './input.ts';
 import { findNewerBackups } from './newer-backups.ts';
 import { describeSkipped, refuseObstacles } from './obstacles.ts';
 import { rehearseMerge } from './rehearse-merge.ts';
+import { findRevivedEnforcements } from './revived-enforcements.ts';
 import { type SpooledSnapshot, spoolSnapshot } from './spool.ts';
 import { unlockBackup } from './unlock.ts';
 
@@ -43,12 +46,22 @@ export interface PreparedPartial extends AsyncDisposable {
   readonly keys: Keys;
 }
 
+/** The merge of the backup with one snapshot of the live data. */
+interface PlannedMerge {
+  /** Two plans with the same ID need the same consent. */
+  readonly id: string;
+  readonly merge: MergePlan;
+  readonly merged: SnapshotInventory;
+  readonly lostReferences: readonly LostReference[];
+  readonly snapshot: MergedSnapshot;
+}
+
 /**
  * Plans a partial restore and, unless there is nothing to restore, starts a sandbox on its result.
  * @throws {Failure} `restore-refused` for an obstacle; `rehearsal-failed`; or that of the servers, keys or store
  */
 export async function preparePartial(input: PartialInput): Promise<PreparedPartial> {
-  const { repository, facts, allowsLostWrites, log, signal } = input;
+  const { repository, facts, log, signal } = input;
   await using session = await openLeaderSession(input);
   const { leader, token } = session;
   log(`reading the live data from ${leader.address}`);
@@ -65,24 +78,14 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   requireFacts(facts, spooled.survey.archive);
   const backup = { ...spooled, inventory: await unlockBackup(input, spooled, fresh) };
   const earlier = await readEarlierRuns(input, { backup: backup.inventory, live: fresh.inventory });
-  const { id, merge, snapshot } = await mergeWith(input, { backup, earlier }, fresh, { isRehearsed: false });
-  const { items, backAlready } = merge;
-  const skipped = merge.skipped.map(describeSkipped);
-  const newer = await findNewerBackups(input, backup.inventory, items);
-  const stillMissing = missingBesides(input, merge);
-  const { hasAuditDevice } = fresh.inventory;
-  const whyRepeatUnknown = items.some(({ putBack }) => putBack) ? earlier.whyUnknown : undefined;
-  const plan = {
-    id,
-    items,
-    stillMissing,
-    skipped,
-    newer,
-    backAlready,
-    whyRepeatUnknown,
-    allowsLostWrites,
+  const planned = await mergeWith(input, { backup, earlier }, fresh, { isRehearsed: false });
+  const { merge, snapshot } = planned;
+  const { items } = merge;
+  const plan: PartialPlan = {
+    ...planOf(input, planned, earlier),
+    newer: await findNewerBackups(input, backup.inventory, items),
+    sideEffects: await findRevivedEnforcements(session, fresh, signal),
     seesRequests,
-    hasAuditDevice,
   };
   if (items.length > 0) {
     await requireTimeToUpload(session, uploadOf(snapshot, [backup, fresh]), input);
@@ -103,9 +106,29 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   };
 }
 
+/** What the two snapshots and the records say of a plan. */
+function planOf(
+  input: PartialInput,
+  { id, merge, merged, lostReferences }: PlannedMerge,
+  earlier: EarlierRuns,
+): PartialPlan {
+  const { items, backAlready } = merge;
+  const { stillMissing, skipped } = findLeftBehind(merge, merged, { selection: input.selection, now: input.now() });
+  return {
+    id,
+    items,
+    stillMissing,
+    skipped: skipped.map(describeSkipped),
+    lostReferences,
+    backAlready,
+    whyRepeatUnknown: items.some(({ putBack }) => putBack) ? earlier.whyUnknown : undefined,
+    allowsLostWrites: input.allowsLostWrites,
+    hasAuditDevice: merged.hasAuditDevice,
+  };
+}
+
 /**
  * Plans the merge with one snapshot of the live data. Every check is repeated for each such snapshot.
- * @returns with the ID by which two plans are compared
  * @throws {Failure} `restore-refused` for an obstacle
  */
 export async function mergeWith(
@@ -113,7 +136,7 @@ export async function mergeWith(
   { backup, earlier }: Pick<PreparedPartial, 'backup' | 'earlier'>,
   fresh: FreshSnapshot,
   { isRehearsed }: { readonly isRehearsed: boolean },
-): Promise<{ readonly id: string; readonly merge: MergePlan; readonly snapshot: MergedSnapshot }> {
+): Promise<PlannedMerge> {
   const sides = { backup: backup.inventory, live: fresh.inventory };
   const sources = { backup: backup.chunks, live: fresh.chunks };
   requireOwnBackup(input, sides.backup.root.storage.clusterId(), sides.live.root.storage.clusterId());
@@ -123,9 +146,13 @@ export async function mergeWith(
   if (merge.obstacles.length > 0) throw refuseObstacles(merge, cliOf(fresh.facts.product));
   // A write to a mount that is put back is lost even if it comes before the last snapshot.
   const agreed = merge.items.map((item) => (input.allowsLostWrites ? { ...item, putBack: 'putBack' in item } : item));
+  const merged = inventoryAfter(merge);
+  const lostReferences = findLostReferences(merge, merged);
   return {
-    id: digestOf(JSON.stringify([backup.survey.archive.sha256, agreed])),
+    id: digestOf(JSON.stringify([backup.survey.archive.sha256, agreed, lostReferences])),
     merge,
+    merged,
+    lostReferences,
     snapshot: withProgress(mergeSnapshots(merge, sources, { sealKey: fresh.sealKey, isRehearsed }), input),
   };
 }
@@ -143,19 +170,4 @@ function uploadOf({ bytes }: MergedSnapshot, sides: readonly SpooledSnapshot[]):
 
 function withProgress({ bytes, chunks }: MergedSnapshot, { progress }: PartialInput): MergedSnapshot {
   return { bytes, chunks: (beforeEnd) => countedChunks(chunks(beforeEnd), progress, bytes) };
-}
-
-function missingBesides({ selection, now }: PartialInput, { sides, items }: MergePlan): PartialItem[] {
-  const planned = new Set(items.map(({ path }) => path));
-  try {
-    const all = planMissing(sides, {
-      selection: { ...selection, only: [], reset: [], except: [], onlyMissing: true },
-      now: now(),
-    });
-    return all.items.filter(({ path }) => !planned.has(path));
-  } catch (error) {
-    // Only for logins does it matter which identities are gone.
-    if (error instanceof UnknownLayout && items.every(({ kind }) => kind !== 'auth')) return [];
-    throw error;
-  }
 }

@@ -1,0 +1,37 @@
+/** OpenBao before 2.6.3 deletes an MFA enforcement only from its memory, and any restore loads it again. */
+import * as z from 'zod';
+import { asFailure, Failure } from '../../../base/failure.ts';
+import { printable } from '../../../base/layout.ts';
+import { isOlder } from '../../../base/version.ts';
+import { ownObjectsOf } from '../../../merge/own-objects.ts';
+import { MFA_ENFORCEMENTS } from '../../../merge/single-entries.ts';
+import type { LeaderSession } from '../restore/leader-session.ts';
+import type { FreshSnapshot } from './fresh.ts';
+
+const FIXED_IN = '2.6.3';
+const enforcementSchema = z.object({ data: z.object({ id: z.string() }) });
+
+/** A sentence for each stored enforcement that the server does not have, or that the token may not read. */
+export async function findRevivedEnforcements(
+  { leader, token }: LeaderSession,
+  { inventory }: FreshSnapshot,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { product, version } = await leader.health(signal);
+  if (product !== 'openbao' || !isOlder(version, FIXED_IN)) return [];
+  const stored = inventory.namespaces.flatMap((namespace) =>
+    ownObjectsOf(inventory, namespace).filter(({ key }) => key.startsWith(namespace.storage.prefix + MFA_ENFORCEMENTS)),
+  );
+  const said: string[] = [];
+  for (const { key, path } of stored) {
+    const response = await leader.request('GET', path, { token, signal }).catch(asFailure);
+    signal.throwIfAborted();
+    const id = enforcementSchema.safeParse(response).data?.data.id;
+    if (id !== undefined && key.endsWith(id)) continue;
+    const state = response instanceof Failure ? 'is stored. If it was deleted,' : 'was deleted, but is still stored:';
+    said.push(
+      printable(`${path} ${state} it holds again after this restore, as after a restart of OpenBao ${version}.`),
+    );
+  }
+  return said;
+}
