@@ -194,6 +194,7 @@ PARTIAL-5: An older CRD, operator or executor never runs a partial restore as a 
 PARTIAL-6: A partial restore into the cluster's own servers ends with a backup that is latest, deletes nothing and raises no alarm.
 PARTIAL-7: A partial restore that is repeated leaves the mounts that it has brought back alone, unless they are named for a reset; each reset says what it discards, and which backup has it.
 PARTIAL-8: A partial restore names each entry of the server's own that it does not bring back, and each object that no longer has a returning ID; if that restricted access, it needs consent.
+PARTIAL-9: The plan of a partial restore has a line for each policy, identity and alias, which --except takes; an entity that only a login has made gives way to the original.
 RECOVER-1: recover --recursive deletes nothing, and overwrites what has changed since the backup only with --overwrite, and never what changes after the plan.
 RECOVER-2: A KV engine is enabled again as it was, and never over another engine.
 RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.

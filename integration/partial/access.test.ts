@@ -43,4 +43,55 @@ describe.each([
       expect(await site.shell('bao write -field=token_policies auth/userpass/login/app password=old')).toContain('own');
     },
   );
+
+  test.concurrent(
+    'PARTIAL-9: what was removed on purpose can be left out, and logins since the loss give way',
+    async () => {
+      await using site = await start({ ...options, port: options.port + 10 });
+      const users = 'retired leaver removed';
+      await site.shell(`bao auth enable userpass; bao auth enable -local approle
+      echo 'path "secret/*" { capabilities = ["read"] }' | bao policy write read -
+      echo 'path "*" { capabilities = ["sudo"] }' | bao policy write breakglass -
+      bao write secret/db value=kept
+      bao write auth/approle/role/ci role_id=hidden-role secret_id_bound_cidrs=127.0.0.0/8 bind_secret_id=false
+      for user in ${users}; do
+        bao write auth/userpass/users/$user password=old token_policies=read
+        bao write identity/entity-alias name=$user mount_accessor=$(bao read -field=accessor sys/auth/userpass) \\
+          canonical_id=$(bao write -field=id identity/entity name=$user policies=breakglass)
+      done
+      bao write identity/entity/name/retired disabled=true`);
+      const logIn = (user: string) => `bao write -field=token auth/userpass/login/${user} password=old`;
+      const robot = 'bao write -field=token auth/approle/login role_id=hidden-role';
+      const entityOf = (login: string) => `bao write -field=entity_id auth/token/lookup token=$(${login})`;
+      const original = await site.shell(entityOf(robot));
+      const backup = await site.backUp();
+      const alias = await site.shell(
+        `bao read -format=json identity/entity/name/removed | grep -m1 '"id"' | cut -d'"' -f4`,
+      );
+      const removed = `identity/entity-alias/id/${alias.trim()}`;
+      const stray = await site.shell(`{ bao policy delete breakglass; bao delete ${removed}
+        bao delete identity/entity/id/${original}
+      for user in retired leaver; do bao delete identity/entity/name/$user; done; } >/dev/null; ${logIn('retired')}`);
+      expect(await site.servers[0].shell('bao read -field=value secret/db', stray)).toBe('kept');
+      const stop = `/tmp/stop-${options.port}`;
+      await site.shell(`${robot}; (until [ -e ${stop} ]; do ${robot} || :; sleep 1; done) >/dev/null 2>&1 &`);
+
+      const restore = (...args: string[]) => site.execute('restore', backup, '--only-missing', ...args);
+      const { output: plan } = await restore('--dry-run');
+      expect(plan).toContain('identity/entity/name/leaver (for leaver at auth/userpass/; policies: breakglass)');
+      expect(plan).toContain(`${removed} (for removed at auth/userpass/; to identity/entity/name/removed)`);
+      expect(plan).toMatch(/Deleted .*entity_.*\n.*entity_.*\n.*tokens stop working/);
+      expect(plan).not.toContain('hidden-role');
+      expect(await restore('--except=breakglass')).toEqual(ended(2, /The plan has sys\/policies\/acl\/breakglass/));
+
+      const except = [removed, 'identity/entity/name/leaver'].map((path) => `--except=${path}`);
+      expect(await restore(...except, '--allow-lost-writes')).toEqual(ended(0, /^Restored: 1 policy, 2 entities/m));
+      await site.shell(`touch ${stop}`);
+      expect(await site.shell(entityOf(robot))).toBe(original);
+      await expect(site.servers[0].shell('bao read secret/db', stray)).rejects.toThrow('permission denied');
+      await expect(site.shell(logIn('retired'))).rejects.toThrow('permission denied');
+      for (const user of ['leaver', 'removed'])
+        expect(await site.shell(`bao token lookup $(${logIn(user)})`)).not.toContain('breakglass');
+    },
+  );
 });

@@ -116,7 +116,10 @@ test.concurrent(
 
     // OpenBao 2.6.2 leaves a deleted enforcement in its storage.
     expect(await site.execute('restore', backup, '--only=auth/userpass', '--dry-run')).toEqual(
-      ended(0, /without 2 entities, 2 aliases, [12] MFA setting.*can log in: retired[^]*Dry run/),
+      ended(
+        0,
+        /without 2 entities, 2 aliases, [12] MFA setting[^]*can log in: identity\/entity\/name\/retired[^]*Dry run/,
+      ),
     );
     expect(await site.execute('restore', backup, '--only=auth/userpass')).toEqual(
       ended(41, /retired is gone, and no longer restricts auth\/userpass\/[^]*would not hold/),

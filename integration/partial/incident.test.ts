@@ -28,7 +28,7 @@ async function undo(
   );
 
   expect(run).toEqual(ended(0, /Restored: .*6 secrets engines|Restored: 1 namespace, 7 secrets engines/));
-  expect(run.output).toMatch(/auth\/approle\/: 1 secret ID, even if[^]*disabled: retired[^]*-pre-restore-/);
+  expect(run.output).toMatch(/retired \(stays disabled[^]*auth\/approle\/: 1 secret ID works again[^]*-pre-restore-/);
   await incident.expectUndone();
   for (const server of site.servers.toReversed()) {
     await server.restart();

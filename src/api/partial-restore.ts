@@ -51,6 +51,14 @@ const itemSchema = z.object({
   staticRoles: count.optional(),
   /** Whether an entity is disabled. */
   isDisabled: z.boolean().optional(),
+  /** Of an entity or group: the policies that it names, and the names of the groups that it is in. */
+  policies: z.array(z.string()).readonly().optional(),
+  groups: z.array(z.string()).readonly().optional(),
+  /** Of an alias: the path of its entity or group, and who logs in with it where. */
+  owner: z.string().optional(),
+  login: z.string().optional(),
+  /** Of an alias: the entity that a login has made in its place, and that is deleted. */
+  replaces: z.object({ path: z.string(), id: z.string() }).optional(),
   /** Why a sandbox cannot send it a request. */
   untried: z.enum(['Locked', 'ExternalPlugin']).optional(),
   /** Of a mount that still exists: what happens to its stored entries. `digest` stands for those that are given up. */

@@ -32,7 +32,9 @@ export interface MergeChanges {
   /** The parts of the fresh snapshot that go, and the parts of the backup that come. */
   readonly dropped: Set<string>;
   readonly taken: Set<string>;
-  /** The plaintexts of single entries that are added or replaced. None is in a part that is taken. */
+  /** The entries of taken parts that do not come. A survey has kept each of them. */
+  readonly withheld: Set<string>;
+  /** The plaintexts of single entries that are added or replaced. One in a part that is taken is withheld too. */
   readonly written: Map<string, Buffer>;
 }
 
@@ -57,7 +59,7 @@ const bare = (path: string): string => path.replace(/\/$/, '');
 /** Collects the decisions of a plan, and knows what was asked for. */
 export class Draft {
   readonly sides: MergeSides;
-  readonly changes: MergeChanges = { dropped: new Set(), taken: new Set(), written: new Map() };
+  readonly changes: MergeChanges = { dropped: new Set(), taken: new Set(), withheld: new Set(), written: new Map() };
   readonly items: PartialItem[] = [];
   readonly obstacles: MergeObstacle[] = [];
   /** What `onlyMissing` passes over. */
@@ -110,6 +112,11 @@ export class Draft {
     const isExcepted = this.claimException(path);
     this.unmatched.delete(bare(path));
     return this.isNamed(path) || (isImplied && !isExcepted);
+  }
+
+  /** Whether something at or below a path is left out. */
+  hasExceptionIn(folder: string): boolean {
+    return this.#excepted.some((each) => `${each}/`.startsWith(folder));
   }
 
   /** The earlier runs that keep a mount from being reset. None does if its reset was asked for. */

@@ -76,6 +76,7 @@ function stateSizeOf({ sides: { backup, live }, changes }: MergePlan, written: r
   let size = 0;
   for (const [part, { bytes }] of live.survey.parts) if (!changes.dropped.has(part)) size += bytes;
   for (const [part, { bytes }] of backup.survey.parts) if (changes.taken.has(part)) size += bytes;
+  for (const [key, value] of backup.survey.held) if (changes.withheld.has(key)) size -= entrySize(key, value);
   for (const { key, bytes } of written) {
     const replaced = changes.dropped.has(partOf(key)) ? undefined : live.survey.held.get(key);
     size += bytes.length - (replaced === undefined ? 0 : entrySize(key, replaced));
@@ -109,7 +110,7 @@ async function* mergedState(
     changes.dropped.has(partOf(key)) || changes.written.has(key) ? undefined : encodeEntry(key, value),
   );
   await using backup = new SortedEntries(sides.backup, sources.backup(), (key, value) =>
-    changes.taken.has(partOf(key)) ? encodeEntry(key, adopt(key, value)) : undefined,
+    changes.taken.has(partOf(key)) && !changes.withheld.has(key) ? encodeEntry(key, adopt(key, value)) : undefined,
   );
   const singles = written.toReversed();
   const batch: Buffer[] = [];

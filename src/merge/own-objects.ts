@@ -55,3 +55,16 @@ export function ownObjectsOf(side: SnapshotInventory, namespace: PlacedNamespace
   });
   return [...singles, ...others];
 }
+
+/** The plaintext of an object. An entry that we do not know need not be encrypted, and is then taken as it is. */
+export function readOwnObject({ survey, keyring }: SnapshotInventory, { key }: OwnObject): Buffer {
+  const stored = survey.held.get(key) ?? Buffer.alloc(0);
+  return keyring.decrypt(key, stored) ?? stored;
+}
+
+const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+
+/** The UUIDs in a plaintext. */
+export function uuidsIn(plaintext: Buffer | string): string[] {
+  return (typeof plaintext === 'string' ? plaintext : plaintext.toString('latin1')).match(UUID) ?? [];
+}

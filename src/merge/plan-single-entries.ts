@@ -1,4 +1,4 @@
-/** Decides about the policies, and the other objects of one entry each, in a namespace that both sides have. */
+/** Decides about the policies, and the other objects of one entry each. */
 import type { Draft } from './draft.ts';
 import { identityFolderOf, keysBelow, type MergeSides, type PlacedNamespace } from './inventory.ts';
 import { type Single, singlesOf } from './own-objects.ts';
@@ -31,6 +31,25 @@ export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace
   if (implied.takesAll) noteAuditDevices(draft, both);
 }
 
+/** What a server creates in every namespace, and what grants nothing. */
+const OF_EVERY_NAMESPACE =
+  /^(?:sys\/policies\/acl\/(?:response-wrapping|control-group)|identity\/oidc\/(?:assignment\/allow_all|(?:provider|key)\/default))$/;
+
+/** Lists those objects in a namespace that comes back whole, and withholds the ones that are left out. */
+export function planSingleEntriesOfLost(draft: Draft, namespace: PlacedNamespace): void {
+  for (const { kind, key, path } of SINGLE_KINDS.flatMap((each) => singlesOf(draft.sides.backup, namespace, each))) {
+    if (OF_EVERY_NAMESPACE.test(path.slice(namespace.path.length))) continue;
+    if (!draft.claim(path, true)) draft.changes.withheld.add(key);
+    else if (!hasExpired(draft, key)) draft.list({ kind, path });
+  }
+}
+
+function hasExpired({ sides, now }: Draft, key: string): boolean {
+  const expires = Date.parse(storedFieldsIn(sides.backup.plaintext(key)).Expiration ?? '');
+  // A policy that never expires has a time in the year 1.
+  return expires > 0 && expires < now.getTime();
+}
+
 function planExisting(draft: Draft, singles: MergeSides<Single>, namespace: string): void {
   const { kind, name, path } = singles.backup;
   if (!draft.isNamed(path)) return;
@@ -48,15 +67,13 @@ function planLost(draft: Draft, { kind, key, path }: Single, namespace: PlacedNa
     return;
   }
   const { backup } = draft.sides;
-  const { Expiration = '', key_ring: ring, declarative } = storedFieldsIn(backup.plaintext(key));
+  const { key_ring: ring, declarative } = storedFieldsIn(backup.plaintext(key));
   // A server deletes such an entry while it loads, unless its configuration has that plugin.
   if (declarative === true) {
     draft.passOver({ path, reason: 'Declared' });
     return;
   }
-  // A policy that never expires has a time in the year 1.
-  const expires = Date.parse(Expiration);
-  if (expires > 0 && expires < draft.now.getTime()) {
+  if (hasExpired(draft, key)) {
     draft.passOver({ path, reason: 'Expired' });
     return;
   }

@@ -29,7 +29,15 @@ describe('what is gone', () => {
     for (const key of revoked) backup.put(team.prefix + key, '{}');
     live.put(`${team.prefix}sys/token/id/left-over`, '{}');
     const merge = await mergeOf(backup, live, { only: ['team'] });
-    expect(pathsOf(merge)).toEqual(['team/', 'team/inner/', 'team/inner/kv/', 'team/ssh/']);
+    expect(pathsOf(merge)).toEqual([
+      'team/',
+      'team/auth/token/roles/ci',
+      'team/inner/',
+      'team/inner/kv/',
+      'team/inner/sys/policies/acl/default',
+      'team/ssh/',
+      'team/sys/policies/acl/default',
+    ]);
     expect((await merge.result()).paths()).toEqual(expected);
   });
 

@@ -1,9 +1,9 @@
 /** Decides what goes from a backup into a fresh snapshot. It walks the namespaces of the backup. */
 import { Draft, type MergeRequest } from './draft.ts';
-import { planIdentities } from './identities/plan.ts';
+import { planIdentities, planIdentitiesOfLost } from './identities/plan.ts';
 import type { MergeSides, PlacedMount, PlacedNamespace } from './inventory.ts';
 import { isBuiltInMount, newcomersAt, planMount, takeMount, takePlugins } from './plan-mounts.ts';
-import { planSingleEntries } from './plan-single-entries.ts';
+import { planSingleEntries, planSingleEntriesOfLost } from './plan-single-entries.ts';
 import { planPutBack } from './put-back.ts';
 import { writeRows } from './rows.ts';
 import type { MergeSources } from './sorted-entries.ts';
@@ -103,6 +103,8 @@ function takeNamespace(draft: Draft, namespace: PlacedNamespace, parent: PlacedN
     if (isBuiltInMount(mount)) takeMount(draft, mount);
     else if (draft.claim(mount.path, true)) planMount(draft, mount, undefined);
   }
+  planIdentitiesOfLost(draft, namespace);
+  planSingleEntriesOfLost(draft, namespace);
   for (const child of namespace.children.filter((each) => draft.claim(each.path, true)))
     takeNamespace(draft, child, namespace);
 }

@@ -19,7 +19,7 @@ import {
   requireRestrictionsKept,
 } from '../../recovery/common/partial-flags.ts';
 import { namespaceIn } from '../../recovery/common/paths.ts';
-import { describeNothingToRestore, describePartialPlan } from '../../recovery/views/describe-partial.ts';
+import { describeNothingToRestore, describePartialPlan } from '../../recovery/views/partial/plan.ts';
 import { readLoggedReport } from '../jobs/check.ts';
 import { type CommandProgress, failureFrom, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import type { Context } from './context.ts';
@@ -112,7 +112,10 @@ export async function orderPartialRestore(
     readPlan(waiting, found, metadata),
   ).finally(() => access.client.delete(OpenBaoRestores, metadata, { uid: metadata.uid }).catch(() => undefined));
   const sides = [`Cluster ${partial.cluster} in the namespace ${metadata.namespace}`, `Backup  ${key}`];
-  const text = plan.items.length === 0 ? describeNothingToRestore(plan, key) : describePartialPlan(plan, sides);
+  const text =
+    plan.items.length === 0
+      ? describeNothingToRestore(plan, key)
+      : describePartialPlan(plan, sides, namespaceIn(context.process.env));
   if (plan.items.length === 0 || partial.dryRun === true) {
     output({ key, partialPlan: plan }, () => text);
     return undefined;

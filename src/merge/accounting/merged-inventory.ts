@@ -7,7 +7,7 @@ export function inventoryAfter({ sides: { backup, live }, changes }: MergePlan):
   const { keyring, survey } = live;
   const held = new Map(survey.held.entries().filter(([key]) => !changes.dropped.has(partOf(key))));
   for (const key of backup.survey.held.keys().filter((each) => changes.taken.has(partOf(each))))
-    held.set(key, keyring.encrypt(key, backup.plaintext(key)));
+    if (!changes.withheld.has(key)) held.set(key, keyring.encrypt(key, backup.plaintext(key)));
   for (const [key, plaintext] of changes.written) held.set(key, keyring.encrypt(key, plaintext));
   return new SnapshotInventory({ ...survey, held }, keyring);
 }

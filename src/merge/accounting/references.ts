@@ -6,18 +6,11 @@ import type { LostReference } from '../../api/partial-restore.ts';
 import { IDENTITY_FIELDS, textsIn } from '../identities/fields.ts';
 import { listIdentities } from '../identities/list.ts';
 import type { SnapshotInventory } from '../inventory.ts';
-import { type OwnObject, ownObjectsOf } from '../own-objects.ts';
+import { type OwnObject, ownObjectsOf, readOwnObject, uuidsIn } from '../own-objects.ts';
 import type { MergePlan } from '../plan.ts';
 import { MFA_ENFORCEMENTS } from '../single-entries.ts';
 import { storedFieldsIn } from '../stored-fields.ts';
 import { type ReadObject, Restrictions } from './restrictions.ts';
-
-const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
-
-/** The UUIDs in a plaintext. */
-export function uuidsIn(plaintext: Buffer | string): string[] {
-  return (typeof plaintext === 'string' ? plaintext : plaintext.toString('latin1')).match(UUID) ?? [];
-}
 
 /** The lost references of a plan. @throws {UnknownLayout} */
 export function findLostReferences(plan: MergePlan, merged: SnapshotInventory): LostReference[] {
@@ -78,12 +71,13 @@ function objectsOf(side: SnapshotInventory, hasIdentities: boolean): ReadObject[
     const namespace = placed.path;
     const kindOf = ({ kind, key }: OwnObject): 'policy' | 'enforcement' | 'other' =>
       key.startsWith(placed.storage.prefix + MFA_ENFORCEMENTS) ? 'enforcement' : kind === 'policy' ? kind : 'other';
-    const own = ownObjectsOf(side, placed).map((each) => {
-      // An entry that we do not know need not be encrypted.
-      const stored = side.survey.held.get(each.key) ?? Buffer.alloc(0);
-      const message = side.keyring.decrypt(each.key, stored) ?? stored;
-      return { kind: kindOf(each), id: each.key, path: each.path, namespace, message };
-    });
+    const own = ownObjectsOf(side, placed).map((each) => ({
+      kind: kindOf(each),
+      id: each.key,
+      path: each.path,
+      namespace,
+      message: readOwnObject(side, each),
+    }));
     return [...own, ...(hasIdentities ? listIdentities(side, placed) : []).map((each) => ({ ...each, namespace }))];
   });
 }

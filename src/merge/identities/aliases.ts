@@ -1,8 +1,9 @@
 /** Decides which aliases of the backup come back. At its start, a server merges two entities that share one. */
 import type { Draft } from '../draft.ts';
-import type { PlacedNamespace } from '../inventory.ts';
+import type { PlacedMount, PlacedNamespace } from '../inventory.ts';
 import { textField } from './buckets.ts';
 import { IDENTITY_FIELDS } from './fields.ts';
+import type { StrayEntities } from './strays.ts';
 
 const { id: ID, owner: OWNER, accessor: ACCESSOR, name: NAME } = IDENTITY_FIELDS.alias;
 
@@ -20,8 +21,8 @@ export class LiveAliases {
   readonly #ids: ReadonlySet<string>;
   readonly #slots: ReadonlySet<string>;
   readonly #byLogin: ReadonlyMap<string, Buffer>;
-  /** The paths of the backup's auth methods, by their accessors. */
-  readonly #methods: ReadonlyMap<string, string>;
+  /** The backup's auth methods, by their accessors. */
+  readonly #methods: ReadonlyMap<string, PlacedMount>;
 
   /** @param namespace that of the backup */
   constructor(draft: Draft, namespace: PlacedNamespace, of: 'entity' | 'group', live: readonly Buffer[]) {
@@ -31,32 +32,55 @@ export class LiveAliases {
     this.#ids = new Set(live.map((alias) => textField(alias, ID)));
     this.#slots = new Set(live.map((alias) => this.#slotOf(alias)));
     this.#byLogin = new Map(live.map((alias) => [loginOf(alias), alias]));
-    this.#methods = new Map(namespace.mounts.map(({ row, path }) => [row.accessor, path]));
+    this.#methods = new Map(namespace.mounts.map((mount) => [mount.row.accessor, mount]));
   }
 
   /** Whether an alias of the backup is of an auth method that is left out. */
   isExcepted(alias: Buffer): boolean {
     const method = this.#methods.get(textField(alias, ACCESSOR));
-    return method !== undefined && this.#draft.claimException(method);
+    return method !== undefined && this.#draft.claimException(method.path);
   }
 
-  /** Whether an alias of the backup is gone, and its owner has got no other in its place. */
+  /** Whether an alias of the backup is gone and not left out, and its owner has got no other in its place. */
   lacks(alias: Buffer): boolean {
-    return !this.#ids.has(textField(alias, ID)) && !this.#slots.has(this.#slotOf(alias)) && !this.isExcepted(alias);
+    const isLeftOut = this.#draft.claimException(this.#pathOf(alias)) || this.isExcepted(alias);
+    return !isLeftOut && !this.#ids.has(textField(alias, ID)) && !this.#slots.has(this.#slotOf(alias));
   }
 
   /**
-   * Plans an alias that comes back. Its name is not shown: that of an AppRole is the role ID.
+   * Plans an alias that comes back.
    * @param owner the path of its entity or group
+   * @param strays the entities that give way to it
    */
-  add(alias: Buffer, owner: string): void {
-    const [of, namespace, id] = [this.#of, this.#namespace.path, textField(alias, ID)];
-    this.#draft.list({ kind: 'alias', path: `${namespace}identity/${of}-alias/id/${id}`, id });
+  add(alias: Buffer, owner: string, strays: StrayEntities | undefined): void {
+    const [of, namespace] = [this.#of, this.#namespace.path];
+    const item = {
+      kind: 'alias',
+      path: this.#pathOf(alias),
+      id: textField(alias, ID),
+      owner,
+      login: this.#describe(alias),
+    } as const;
     const other = this.#byLogin.get(loginOf(alias));
-    if (other === undefined) return;
-    const taken = { of, ownerId: textField(other, OWNER), accessor: textField(other, ACCESSOR) };
+    const ownerId = other ? textField(other, OWNER) : '';
+    const stray = other && strays?.remove(ownerId);
+    const replaces = stray && { path: `${namespace}identity/entity/name/${stray}`, id: ownerId };
+    this.#draft.list({ ...item, ...(replaces && { replaces }) });
+    if (other === undefined || replaces) return;
+    const taken = { of, ownerId, accessor: textField(other, ACCESSOR) };
     const by = { kind: 'alias', namespace, name: textField(other, ID), alias: taken } as const;
     this.#draft.obstacles.push({ path: owner, reason: 'Taken', by });
+  }
+
+  #pathOf(alias: Buffer): string {
+    return `${this.#namespace.path}identity/${this.#of}-alias/id/${textField(alias, ID)}`;
+  }
+
+  /** Who logs in with an alias, and where. Its name is not shown if it is a role ID, or may be one. */
+  #describe(alias: Buffer): string {
+    const method = this.#methods.get(textField(alias, ACCESSOR));
+    if (method === undefined) return 'a name at an auth method that the backup lacks';
+    return `${method.row.type === 'approle' ? 'a role' : textField(alias, NAME)} at ${method.path}`;
   }
 
   /** The place that an alias takes at its owner. A group can have one alias, and an entity one for each auth method. */

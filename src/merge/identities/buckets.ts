@@ -23,15 +23,22 @@ export interface PackedItem {
 export class IdentityBuckets {
   /** The items of all buckets, by their IDs. */
   readonly items = new Map<string, PackedItem>();
+  /** The keys of the buckets that were read. */
+  readonly keys: string[] = [];
   readonly #folder: string;
   readonly #type: string;
   readonly #changed = new Set<string>();
 
-  /** @throws {UnknownLayout} */
-  constructor(side: SnapshotInventory, namespace: PlacedNamespace, family: keyof typeof FOLDERS) {
+  /**
+   * @param side undefined for buckets without items
+   * @throws {UnknownLayout}
+   */
+  constructor(side: SnapshotInventory | undefined, namespace: PlacedNamespace, family: keyof typeof FOLDERS) {
     this.#folder = identityFolderOf(namespace);
     this.#type = `type.googleapis.com/identity.${family}`;
-    for (const key of keysBelow(namespace, this.#folder + FOLDERS[family])) {
+    if (side === undefined) return;
+    this.keys.push(...keysBelow(namespace, this.#folder + FOLDERS[family]));
+    for (const key of this.keys) {
       const bucket = key.slice(this.#folder.length);
       const content = requirePair(unpackFrames(side.plaintext(key)));
       if (textField(content, NAME) !== bucket) throw unknownIdentities();
@@ -45,10 +52,18 @@ export class IdentityBuckets {
     this.#changed.add(item.bucket);
   }
 
-  /** The keys and plaintexts of the buckets that {@link put} has changed. */
+  /** Deletes an item, if it is there. */
+  remove(id: string): void {
+    const item = this.items.get(id);
+    if (item !== undefined) this.#changed.add(item.bucket);
+    this.items.delete(id);
+  }
+
+  /** The keys and plaintexts of the buckets that have changed. */
   changedEntries(): [key: string, plaintext: Buffer][] {
-    const changed = this.items.values().filter(({ bucket }) => this.#changed.has(bucket));
-    return [...Map.groupBy(changed, ({ bucket }) => bucket)].map(([bucket, items]) => {
+    const byBucket = Map.groupBy(this.items.values(), ({ bucket }) => bucket);
+    return [...this.#changed].map((bucket) => {
+      const items = byBucket.get(bucket) ?? [];
       const packed = items.map(({ id, message }) => encodePair(id, [encodePair(this.#type, [message])]));
       return [this.#folder + bucket, packFrames(encodePair(bucket, packed))];
     });

@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { field } from '../../archive/testing/entries.ts';
 import type { Storage } from '../../reader/testing/storage.ts';
 import {
@@ -18,8 +18,8 @@ root.mount('auth', 'userpass/', 'userpass', { accessor: 'accessor' });
 const folder = identityFolderIn(root.storage);
 
 const stored = (identities: Identities) => withIdentities(root.storage, identities);
-const bucketsIn = (storage: Storage) =>
-  storage.paths(`${folder}packer/`).map((path) => unpackFrames(storage.get(path))?.toString('latin1'));
+const bucketsIn = (storage: Storage, where = folder) =>
+  storage.paths(`${where}packer/`).map((path) => unpackFrames(storage.get(path))?.toString('latin1'));
 
 test.each<{ name: string; backup: Identities; live: Identities; merged: Identities }>([
   {
@@ -78,6 +78,64 @@ test('a name or an alias that is taken stops the merge, whatever its case', asyn
   expect(items).toContainEqual({ kind: 'entity', path: 'identity/entity/name/app', id: 'a', isDisabled: true });
   const without = await mergeOf(backup, live, { onlyMissing: true, except: ['auth/userpass'] });
   expect([without.items, without.obstacles]).toEqual([[], []]);
+});
+
+describe('an entity that a login has made', () => {
+  const STRAY = '11111111-0000-0000-0000-000000000000';
+  const backup = stored({ Entity: { a: [entityName('app'), alias('x', 'a', 'app')] } });
+  const stray = (...fields: Buffer[]) => ({
+    [STRAY]: [entityName('entity_0123abcd.root'), alias('y', STRAY, 'app'), ...fields],
+  });
+  const external = field(12, 'external');
+
+  test('gives way, also in the groups of its login, and the plan names it', async () => {
+    const merge = await mergeOf(backup, stored({ Entity: stray(), Group: { g: [member(STRAY), external] } }));
+    expect(merge.items).toContainEqual(
+      expect.objectContaining({
+        login: 'app at auth/userpass/',
+        replaces: { path: 'identity/entity/name/entity_0123abcd.root', id: STRAY },
+      }),
+    );
+    const merged = stored({ Entity: { a: [entityName('app'), alias('x', 'a', 'app')] }, Group: { g: [external] } });
+    expect(bucketsIn(await merge.result())).toEqual(bucketsIn(merged));
+  });
+
+  test.each<[string, Identities, string?]>([
+    ['a name', { Entity: { [STRAY]: [entityName('mine'), alias('y', STRAY, 'app')] } }],
+    ['a policy', { Entity: stray(field(8, 'admin')) }],
+    ['been disabled', { Entity: stray(DISABLED) }],
+    ['a second alias', { Entity: stray(), LocalAliases: { [STRAY]: [alias('z', STRAY, 'other')] } }],
+    ['an internal group', { Entity: stray(), Group: { g: [member(STRAY)] } }],
+    ['an MFA enforcement', { Entity: stray() }, 'sys/login-mfa/enforcement/1'],
+  ])('stays if it has %s', async (...[, identities, key]) => {
+    const live = stored(identities);
+    if (key !== undefined) live.put(key, field(7, STRAY));
+    expect((await mergeOf(backup, live)).obstacles).toMatchObject([{ reason: 'Taken' }]);
+  });
+});
+
+test('each policy, identity and alias can be left out, also of a lost namespace', async () => {
+  const own = clusterToMerge();
+  const live = own.storage.clone();
+  const team = own.child('team');
+  team.policy('breakglass', 'text');
+  const all = { a: [entityName('a'), alias('x', 'a', 'x')], leaver: [entityName('leaver')] };
+  const inTeam = (identities: Identities) => withIdentities(own.storage, identities, team.prefix);
+  const backup = inTeam({ Entity: all, Group: { g: [groupName('admins'), member('a'), member('leaver')] } });
+  const whole = await mergeOf(backup, live);
+  expect(whole.items).toContainEqual(
+    expect.objectContaining({ path: 'team/identity/entity/name/leaver', groups: ['admins'] }),
+  );
+  expect((await whole.result()).paths()).toEqual(backup.paths());
+
+  const except = ['sys/policies/acl/breakglass', 'identity/entity/name/leaver', 'identity/entity-alias/id/x'];
+  const result = await (
+    await mergeOf(backup, live, { only: ['team'], except: except.map((path) => `team/${path}`) })
+  ).result();
+  const where = identityFolderIn(backup, team.prefix);
+  const expected = inTeam({ Entity: { a: [entityName('a')] }, Group: { g: [groupName('admins'), member('a')] } });
+  expect(bucketsIn(result, where)).toEqual(bucketsIn(expected, where));
+  expect(result.paths(`${team.prefix}sys/policy/b`)).toEqual([]);
 });
 
 test('a group that would close a cycle stops the merge', async () => {

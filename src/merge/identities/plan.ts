@@ -10,6 +10,7 @@ import { identityFolderOf, type MergeSides, type PlacedNamespace } from '../inve
 import { LiveAliases } from './aliases.ts';
 import { IdentityBuckets, type PackedItem, repeatedField, textField } from './buckets.ts';
 import { IDENTITY_FIELDS as FIELDS, isDisabledEntity, textsIn } from './fields.ts';
+import { type IdentityFamilies, StrayEntities } from './strays.ts';
 
 type Buckets = MergeSides<IdentityBuckets>;
 
@@ -17,6 +18,8 @@ type Buckets = MergeSides<IdentityBuckets>;
 interface Family {
   readonly kind: 'entity' | 'group';
   readonly buckets: Buckets;
+  readonly groupsOf: ReadonlyMap<string, readonly string[]>;
+  readonly strays?: StrayEntities;
   /** The buckets with the aliases of local auth methods. Entities have those aliases apart, under their own IDs. */
   readonly local?: Buckets;
   /** The IDs of the entities that were merged into a live one, and so are not lost. */
@@ -31,22 +34,71 @@ interface Family {
 export function planIdentities(draft: Draft, both: MergeSides<PlacedNamespace>): Set<string> {
   if (identityFolderOf(both.backup) !== identityFolderOf(both.live))
     throw new UnknownLayout('has another identity store than the live data');
+  const families = openFamilies(draft, both.backup, both.live);
+  const entityIds = planFamilies(draft, both.backup, families);
+  write(draft, families);
+  return entityIds;
+}
+
+/**
+ * Lists the identities of a namespace that comes back whole. Its buckets are written anew only if some are left out.
+ * @throws {UnknownLayout}
+ */
+export function planIdentitiesOfLost(draft: Draft, namespace: PlacedNamespace): void {
+  const families = openFamilies(draft, namespace, undefined);
+  planFamilies(draft, namespace, families);
+  if (!['identity/', 'auth/'].some((folder) => draft.hasExceptionIn(namespace.path + folder))) return;
+  for (const key of Object.values(families).flatMap(({ backup }) => backup.keys)) draft.changes.withheld.add(key);
+  write(draft, families);
+}
+
+function openFamilies({ sides }: Draft, backup: PlacedNamespace, live: PlacedNamespace | undefined): IdentityFamilies {
   const open = (family: ConstructorParameters<typeof IdentityBuckets>[2]): Buckets => ({
-    backup: new IdentityBuckets(draft.sides.backup, both.backup, family),
-    live: new IdentityBuckets(draft.sides.live, both.live, family),
+    backup: new IdentityBuckets(sides.backup, backup, family),
+    live: new IdentityBuckets(live && sides.live, live ?? backup, family),
   });
-  const [entities, local, groups] = [open('Entity'), open('LocalAliases'), open('Group')];
+  return { entities: open('Entity'), local: open('LocalAliases'), groups: open('Group') };
+}
+
+function write({ changes }: Draft, families: IdentityFamilies): void {
+  for (const [key, plaintext] of Object.values(families).flatMap(({ live }) => live.changedEntries()))
+    changes.written.set(key, plaintext);
+}
+
+/** Changes the live buckets. @returns the IDs of the entities that come back */
+function planFamilies(draft: Draft, namespace: PlacedNamespace, families: IdentityFamilies): Set<string> {
+  const { entities, local, groups } = families;
   const merged = new Map<string, string>();
   for (const item of entities.live.items.values())
     for (const id of textsIn(item, FIELDS.entity.mergedIds)) merged.set(id, item.id);
-  const entityIds = planFamily(draft, both, { kind: 'entity', buckets: entities, local, merged });
-  const groupIds = planFamily(draft, both, { kind: 'group', buckets: groups });
+  const strays = new StrayEntities(draft.sides.live, families);
+  const groupsOf = groupNamesIn(groups.backup);
+  const entityIds = planFamily(draft, namespace, {
+    kind: 'entity',
+    buckets: entities,
+    groupsOf,
+    local,
+    merged,
+    strays,
+  });
+  strays.leaveGroups();
+  const groupIds = planFamily(draft, namespace, { kind: 'group', buckets: groups, groupsOf });
   link(groups, groupIds, { field: FIELDS.group.memberIds, targets: entities.live, returned: entityIds, merged });
   link(groups, groupIds, { field: FIELDS.group.parentIds, targets: groups.live, returned: groupIds });
   refuseCycles(draft, groups.live, groupIds);
-  for (const [key, plaintext] of [entities, local, groups].flatMap(({ live }) => live.changedEntries()))
-    draft.changes.written.set(key, plaintext);
   return entityIds;
+}
+
+/** The names of the groups that each entity and group is directly in, by its ID. */
+function groupNamesIn({ items }: IdentityBuckets): Map<string, string[]> {
+  const nameOf = ({ message }: PackedItem): string => textField(message, FIELDS.group.name);
+  const names = new Map<string, string[]>();
+  for (const group of items.values()) {
+    const parents = textsIn(group, FIELDS.group.parentIds).flatMap((id) => items.get(id) ?? []);
+    names.set(group.id, parents.map(nameOf));
+    for (const id of textsIn(group, FIELDS.group.memberIds)) names.set(id, [...(names.get(id) ?? []), nameOf(group)]);
+  }
+  return names;
 }
 
 /** Refuses a group that would become its own ancestor, because the others were nested the other way since. */
@@ -63,14 +115,14 @@ function refuseCycles(draft: Draft, groups: IdentityBuckets, returned: ReadonlyS
 }
 
 /** Plans the entities or the groups of a namespace. @returns the IDs of those that come back */
-function planFamily(draft: Draft, both: MergeSides<PlacedNamespace>, family: Family): Set<string> {
+function planFamily(draft: Draft, placed: PlacedNamespace, family: Family): Set<string> {
   const { kind, buckets, merged } = family;
-  const namespace = both.backup.path;
+  const namespace = placed.path;
   const nameOf = ({ message }: PackedItem): string => textField(message, FIELDS[kind].name);
   const living = [...buckets.live.items.values()];
   const idByName = new Map(living.map((item) => [nameOf(item).toLowerCase(), item.id]));
   const liveAliases = living.flatMap(({ id }) => aliasesOf(family, 'live', id));
-  const aliases = new LiveAliases(draft, both.backup, kind, liveAliases);
+  const aliases = new LiveAliases(draft, placed, kind, liveAliases);
   const returned = new Set<string>();
   const wanted = buckets.backup.items.values().filter(({ id }) => merged?.has(id) !== true);
   for (const item of wanted) {
@@ -79,20 +131,29 @@ function planFamily(draft: Draft, both: MergeSides<PlacedNamespace>, family: Fam
     const own = aliasesOf(family, 'backup', id);
     if (draft.claimException(path) || (own.length > 0 && own.every((alias) => aliases.isExcepted(alias)))) continue;
     const isLost = !buckets.live.items.has(id);
-    for (const alias of own.filter((each) => aliases.lacks(each))) aliases.add(alias, path);
+    for (const alias of own.filter((each) => aliases.lacks(each))) aliases.add(alias, path, family.strays);
     store(family, id, isLost, aliases);
     if (!isLost) continue;
     returned.add(id);
-    draft.list(itemOf(item, kind, path));
+    draft.list(itemOf(item, family, path));
     const name = idByName.get(nameOf(item).toLowerCase());
     if (name !== undefined) draft.obstacles.push({ path, reason: 'Taken', by: { kind, namespace, name } });
   }
   return returned;
 }
 
-function itemOf({ id, message }: PackedItem, kind: Family['kind'], path: string): PartialItem {
-  const isDisabled = kind === 'entity' && isDisabledEntity(message);
-  return { kind, path, id, ...(isDisabled && { isDisabled }) };
+function itemOf(item: PackedItem, { kind, groupsOf }: Family, path: string): PartialItem {
+  const { id, message } = item;
+  const policies = textsIn(item, FIELDS[kind].policies);
+  const groups = groupsOf.get(id) ?? [];
+  return {
+    kind,
+    path,
+    id,
+    ...(kind === 'entity' && isDisabledEntity(message) && { isDisabled: true }),
+    ...(policies.length > 0 && { policies }),
+    ...(groups.length > 0 && { groups }),
+  };
 }
 
 function aliasesOf({ kind, buckets, local }: Family, side: keyof Buckets, id: string): Buffer[] {

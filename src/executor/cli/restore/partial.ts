@@ -9,15 +9,10 @@ import { confirm } from '../../../base/prompt.ts';
 import { joinWords, note, paragraph, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
 import { requireRestrictionsKept } from '../../../recovery/common/partial-flags.ts';
-import {
-  describeNothingToRestore,
-  describePartialPlan,
-  describeWeakened,
-  leftOutOf,
-  summarizeBackAlready,
-  summarizeDiscarded,
-  summarizePartial,
-} from '../../../recovery/views/describe-partial.ts';
+import { namespaceIn } from '../../../recovery/common/paths.ts';
+import { describeNothingToRestore, describePartialPlan } from '../../../recovery/views/partial/plan.ts';
+import { summarizeBackAlready, summarizeDiscarded, summarizePartial } from '../../../recovery/views/partial/summary.ts';
+import { describeWeakened, leftOutOf } from '../../../recovery/views/partial/warnings.ts';
 import { machineSettings } from '../../config/sandbox.ts';
 import { missingSetting } from '../../config/settings.ts';
 import { type AppliedPartial, applyPartial, planChanged } from '../../operations/partial-restore/apply.ts';
@@ -110,9 +105,12 @@ async function askAndBackUp(run: PlannedRun, destination: Repository | undefined
   return key;
 }
 
-function planText({ restore, prepared: { plan, target, backup, absentees } }: PlannedRun): Words {
+function planText({ input, restore, prepared: { plan, target, backup, absentees } }: PlannedRun): Words {
   const sides = describeSides({ ...restore, target, archive: backup.survey.archive }, restore.now());
-  return joinWords([describePartialPlan(plan, sides), ...absenteeWarnings(absentees).map(warning)], '\n');
+  return joinWords(
+    [describePartialPlan(plan, sides, namespaceIn(input.env)), ...absenteeWarnings(absentees).map(warning)],
+    '\n',
+  );
 }
 
 function reported(

@@ -6,7 +6,7 @@ import { warning, words } from '../../../base/words.ts';
 import { planMerge, planMissing } from '../../../merge/plan.ts';
 import type { ReleasedSnapshot } from '../../../openbao/guarded-restore.ts';
 import { type RestoredCluster, waitUntilRestored } from '../../../openbao/wait-until-restored.ts';
-import { summarizePartial } from '../../../recovery/views/describe-partial.ts';
+import { summarizePartial } from '../../../recovery/views/partial/summary.ts';
 import { openLeaderSession } from '../restore/leader-session.ts';
 import { type ClosingBackup, storeClosingBackup } from './closing-backup.ts';
 import { type FreshSnapshot, takeFresh } from './fresh.ts';
@@ -93,6 +93,7 @@ async function notBack(
   const { items } = plan.items.some(({ putBack }) => putBack)
     ? await planMerge(sides, request, { backup: backup.chunks, live: fresh.chunks })
     : planMissing(sides, request);
-  const left = new Set(items.map((item) => JSON.stringify(item)));
-  return plan.items.filter((item) => left.has(JSON.stringify(item)));
+  const stateOf = ({ path, putBack }: PartialItem): string => JSON.stringify([path, putBack]);
+  const left = new Set(items.map(stateOf));
+  return plan.items.filter((item) => left.has(stateOf(item)));
 }

@@ -19,7 +19,10 @@ const PLAIN = {
     'the backup has no such engine, auth method, namespace or policy',
     'Write it as in secret/, auth/userpass/ or sys/policies/acl/NAME, or name a backup from before the loss.',
   ],
-  NothingToLeaveOut: ['--except matches nothing that could be left out', 'Correct the path.'],
+  NothingToLeaveOut: [
+    '--except matches nothing that could be left out',
+    'Write the path as the plan of --dry-run does, such as sys/policies/acl/NAME or identity/entity/name/NAME.',
+  ],
   NoMountToReset: [
     '--reset takes only a secrets engine or an auth method',
     'Name it with --only, which brings back what is missing of it.',
@@ -87,8 +90,8 @@ export function describeSkipped(obstacle: MergeObstacle): string {
 }
 
 /** The failure for a plan with obstacles. Fixes that begin with the same sentence stand together. */
-export function refuseObstacles({ obstacles, sides }: MergePlan, program: Program): Failure {
-  const problems = obstacles.map(describeSkipped);
+export function refuseObstacles({ obstacles, sides, items }: MergePlan, program: Program): Failure {
+  const problems = obstacles.map((each) => describeSkipped(each) + printable(nearMatchOf(each, items)));
   const fixes = Map.groupBy(
     obstacles.map((each) => fixOf(each, sides, program)),
     ([sentence]) => sentence,
@@ -100,6 +103,18 @@ export function refuseObstacles({ obstacles, sides }: MergePlan, program: Progra
   const isMisspelt = obstacles.some(({ reason }) => MISSPELT.has(reason));
   const message = (problems.length === 1 ? problems : [`${problems.length} obstacles:`, ...problems]).join('\n  ');
   return new Failure(isMisspelt ? 'config' : 'restore-refused', message, { hint: hint.map(printable).join('\n') });
+}
+
+/** Names the items that an exception may have meant, which have its name at the end of their paths. */
+function nearMatchOf({ reason, path }: MergeObstacle, items: MergePlan['items']): string {
+  const nameIn = (each: string): string | undefined => /[^/]+(?=\/?$)/.exec(each.toLowerCase())?.[0];
+  const near = reason === 'NothingToLeaveOut' ? items.filter((item) => nameIn(item.path) === nameIn(path)) : [];
+  return near.length === 0
+    ? ''
+    : `. The plan has ${firstNames(
+        near.map((item) => item.path),
+        3,
+      )}`;
 }
 
 type Fix = readonly [sentence: string, command?: string];
@@ -129,8 +144,8 @@ function moveAside({ kind, namespace, name, alias }: Newcomer, sides: MergeSides
   const renamed = { program, namespace, id: name, name: to };
   if (alias !== undefined) {
     return [
-      'A login without its entity creates a new one. Stop those clients, or name their auth method with --except. ' +
-        'To free an alias:',
+      'Somebody has made or changed the identity that has this alias now, so it does not give way by itself. ' +
+        'Its tokens keep their rights until you delete it. To free the alias:',
       BAO.renameAlias({ ...renamed, ...alias }),
     ];
   }

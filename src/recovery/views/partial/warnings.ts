@@ -1,0 +1,83 @@
+/** What is not as in the backup after a partial restore. */
+import type { PartialItem, PartialPlan } from '../../../api/partial-restore.ts';
+import { printable } from '../../../base/layout.ts';
+import { formatTime } from '../../../base/units.ts';
+import { countWithNoun } from '../../common/names.ts';
+import { itemsOfKinds, listPaths, summarizePartial } from './summary.ts';
+
+/** The built-in types of mounts that keep passwords of other systems, and may have changed them. */
+const ROTATING: ReadonlySet<string | undefined> = new Set(['database', 'ldap', 'openldap', 'aws', 'azure', 'gcp']);
+
+/** The restrictions of the backup that do not hold after a restore, in sentences. */
+export function describeWeakened(plan: PartialPlan): string[] {
+  return describeReferences(plan, { restricts: true }).map(printable);
+}
+
+/** All other warnings of a plan, in sentences. */
+export function describePartialWarnings(plan: PartialPlan): string[] {
+  return [
+    ...describeReferences(plan, { restricts: false }),
+    ...(plan.sideEffects ?? []),
+    ...laterStates(plan),
+    ...missingRestrictions(plan),
+    ...plan.items.flatMap(outsideOf),
+  ];
+}
+
+/** What the backup has besides the items of a plan, in sentences. */
+export function leftOutOf({ stillMissing, skipped, backAlready = [] }: PartialPlan): string[] {
+  const missing = `The cluster also lacks ${summarizePartial(stillMissing)} of the backup: ${listPaths(stillMissing)}.`;
+  const back = backAlready.map(
+    ({ path, time }) =>
+      `${printable(path)} is back already: this backup was restored into it at ${formatTime(new Date(time))}. ` +
+      'It keeps its changes since, unless you name it with --reset.',
+  );
+  return [...back, ...(stillMissing.length > 0 ? [missing] : []), ...skipped];
+}
+
+/** The objects that no longer apply to what comes back, either those that restrict access or the others. */
+function describeReferences(
+  { lostReferences = [] }: PartialPlan,
+  { restricts }: { readonly restricts: boolean },
+): string[] {
+  const found = lostReferences.filter((each) => each.restricts === restricts);
+  return [...Map.groupBy(found, ({ path }) => path)].map(([path, all]) => {
+    const to = listPaths(all.map((each) => each.to));
+    const state = all.some(({ isGone }) => isGone) ? 'is gone' : 'has changed';
+    return `${path} ${state}, and no longer ${restricts ? 'restricts' : 'applies to'} ${to}.`;
+  });
+}
+
+/** Warns that a newer backup has what comes back. The older state may lack a key's version, or a changed password. */
+function laterStates({ newer = [] }: PartialPlan): string[] {
+  return newer.map(
+    ({ backup, paths }) =>
+      `The newer backup ${backup} has ${listPaths(paths)} too, with any later changes. ` +
+      'Restore that one, unless you want the older data: this restore ends no alarm that names it.',
+  );
+}
+
+function outsideOf({ kind, path, type, staticRoles = 0, putBack, untried }: PartialItem): string[] {
+  if (putBack?.passwords)
+    return [`${path} LOSES the current passwords of ${listPaths(putBack.passwords)}. They may be the only ones.`];
+  if (putBack && untried === 'ExternalPlugin')
+    return [`${path}: of a plugin, only private keys in PEM are recognized.`];
+  if (kind !== 'engine' || !ROTATING.has(type)) return [];
+  const resumes = `, and resumes the rotation of ${countWithNoun(staticRoles, ['static role', 'static roles'])}`;
+  return [`${path} has the passwords of the backup, even if it has rotated them since${staticRoles ? resumes : ''}.`];
+}
+
+/** Warns of logins without their entities, groups or MFA: they can do more than they could before. */
+function missingRestrictions({ items, stillMissing }: PartialPlan): string[] {
+  const missing = itemsOfKinds(stillMissing, 'policy', 'entity', 'group', 'alias', 'mfa');
+  const disabled = missing.filter(({ isDisabled }) => isDisabled);
+  const without =
+    `Logins come back without ${summarizePartial(missing)}, so what those deny or demand does not hold. ` +
+    'Name them too, or take --only-missing without --except.';
+  return [
+    ...(missing.length > 0 && itemsOfKinds(items, 'auth', 'entity', 'alias').length > 0 ? [without] : []),
+    ...(disabled.length > 0
+      ? [`These disabled entities stay lost, so their clients can log in: ${listPaths(disabled)}.`]
+      : []),
+  ];
+}
