@@ -195,6 +195,7 @@ PARTIAL-6: A partial restore into the cluster's own servers ends with a backup t
 PARTIAL-7: A partial restore that is repeated leaves the mounts that it has brought back alone, unless they are named for a reset; each reset says what it discards, and which backup has it.
 PARTIAL-8: A partial restore names each entry of the server's own that it does not bring back, and each object that no longer has a returning ID; if that restricted access, it needs consent.
 PARTIAL-9: The plan of a partial restore has a line for each policy, identity and alias, which --except takes; an entity that only a login has made gives way to the original.
+PARTIAL-10: Each end of a restore at which a snapshot may have been applied prints the steps that follow it, and a restored mount whose plugin does not run is no success.
 RECOVER-1: recover --recursive deletes nothing, and overwrites what has changed since the backup only with --overwrite, and never what changes after the plan.
 RECOVER-2: A KV engine is enabled again as it was, and never over another engine.
 RECOVER-3: recover --recursive writes only what the token may read and write, and shows names only where it may list them.

@@ -2,6 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { Namespace } from '../../src/reader/testing/namespace.ts';
 import { Storage } from '../../src/reader/testing/storage.ts';
 import { SEAL } from '../printed/shell.ts';
 import { until } from '../servers/until.ts';
@@ -161,6 +162,23 @@ test.concurrent(
     expect(await site.shell('bao secrets list')).not.toContain('secret/');
   },
 );
+
+test.concurrent('PARTIAL-10: a mount whose plugin does not run is back, and that is no success', async () => {
+  const key = Buffer.alloc(32, 1);
+  await using site = await start({
+    port: 8700,
+    seal: `seal "static" { current_key_id = "k", current_key = "${key.toString('hex')}" }`,
+  });
+  const at = (name: string) => join(dirname(site.servers[0].file), name);
+  const own = await Storage.open([await readFile(at(await site.backUp()))], key);
+  new Namespace(own).mount('mounts', 'own/', 'own', { plugin_version: 'v1.0.0' });
+  own.put('core/plugin-catalog/secret/own/v1.0.0', '{"name":"own","type":3,"version":"v1.0.0","command":"gone"}');
+  await writeFile(at('plugin.snap'), own.snapshot());
+  expect(await site.execute('restore', at('plugin.snap'), '--only=own')).toEqual(
+    ended(42, /the data is back, but the plugin of own\/ does not run/),
+  );
+  expect(await site.shell('bao secrets list')).toContain('own/');
+});
 
 test.concurrent('the current unseal keys are enough after a rekey, also if the keyrings have diverged', async () => {
   await using site = await start({ port: 8500 });

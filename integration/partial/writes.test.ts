@@ -1,5 +1,6 @@
 /** A partial restore beside writers, elections, signals and another run. */
 import { expect, test } from '@jest/globals';
+import { STANDBYS_SERVE } from '../fake-openbao/facts.ts';
 import { SEAL } from '../printed/shell.ts';
 import { startSlowProvider } from '../servers/slow-provider.ts';
 import { until } from '../servers/until.ts';
@@ -94,6 +95,22 @@ test.concurrent('a leader change at any step ends as planned', async () => {
     expect(await site.has('one')).toBe(true);
     await site.lose();
   }
+});
+
+test.concurrent('PARTIAL-10: a run without a result names the standbys, and so does the dry run after it', async () => {
+  await using site = await afterLoss(8700, 3);
+  const named = (output: string) => output.includes('Restart each standby');
+  const stopped = await site.interrupted('waiting for every', 'kill $EXECUTOR_PID', ...site.restore());
+  await site.has('one');
+  const dry = await site.execute(...site.restore(), '--dry-run');
+  const whole = await site.interrupted('waiting for every', 'kill $EXECUTOR_PID', ...site.restore().slice(0, 2));
+  expect([stopped, dry, whole]).toEqual([
+    ended(3, /either as/),
+    ended(0, /Nothing to restore/),
+    ended(3, /To undo|replaced/),
+  ]);
+  // Before 2.5 a standby serves nothing, and needs no restart.
+  expect([stopped, dry, whole].map(({ output }) => named(output))).toEqual(Array(3).fill(STANDBYS_SERVE));
 });
 
 test.concurrent('of two runs at once, neither undoes the other', async () => {

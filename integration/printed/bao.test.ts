@@ -3,8 +3,10 @@ import { beforeAll, expect } from '@jest/globals';
 import { SNAPSHOT_POLICY } from '../../src/model/backup-login.ts';
 import { ANY_SECRET, BAO } from '../../src/printed/bao.ts';
 import { PageMachine } from '../executor/page-machine.ts';
+import { HAS_SEALED_NAMESPACES } from '../reader/untidy-server.ts';
 import { OwnServer } from '../sandbox/own-servers.ts';
 import { Folder } from '../servers/folder.ts';
+import { PostgresServer } from '../servers/postgres.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { runnerOf, testCommands } from './cases.ts';
@@ -311,6 +313,54 @@ testCommands(runnerOf(BAO, type), {
   },
 
   listPeers: async (run) => expect(await run({})).toMatch(/one +127\.0\.0\.1:8201 +leader/),
+  async reopenNamespace(run) {
+    const own = { namespace: 'team/own/' };
+    if (!HAS_SEALED_NAMESPACES) {
+      // No restore prints it for these servers, whose program does not have it.
+      expect(await run(own, { code: 1 })).toContain('Usage: bao namespace');
+      return;
+    }
+    const key = /Key 1: (\S+)/.exec(await inTeam('bao namespace create -key-shares=1 -key-threshold=1 own'))?.[1] ?? '';
+    await inTeam(`bao namespace unseal own ${key}; bao namespace create -namespace=team/own below
+      bao secrets enable -namespace=team/own/below kv; bao write own/below/kv/db value=kept
+      bao secrets enable -path=lost kv`);
+    const partial = await partialRestoreOf('team/lost');
+    await inTeam('bao secrets disable lost');
+    for (const restore of [partial, 'backup-executor restore ./partial.snap']) {
+      const printedBy = await provoke(restore);
+      expect(await provoke('bao read team/own/below/kv/db')).not.toContain('kept');
+      await run(own, { printedBy, replies: { 'Unseal Key': key }, env: { BAO_NAMESPACE: 'team/inner' } });
+      expect(await valueAt('own/below/kv/db')).toBe('kept');
+    }
+    await inTeam('bao namespace delete -namespace=team/own below');
+    await until('it is gone', () => inTeam('bao namespace delete own; ! bao namespace list | grep own/ && echo gone'));
+  },
+  async rotateStaticRole(run) {
+    await using postgres = await PostgresServer.start();
+    await postgres.query("CREATE USER app PASSWORD 'first'");
+    const { username, password } = postgres.admin;
+    await inTeam(`bao secrets enable database
+      bao write database/config/db plugin_name=postgresql-database-plugin allowed_roles=app \\
+        connection_url='${postgres.url('{{username}}:{{password}}')}' username=${username} password=${password}
+      bao write database/static-roles/app db_name=db username=app rotation_period=720h`);
+    const works = async () =>
+      postgres.lets({ username: 'app', password: await inTeam('bao read -field=password database/static-creds/app') });
+    const partial = await partialRestoreOf('team/database');
+    await inTeam('bao write -f database/rotate-role/app; bao secrets disable database');
+    const printedBy = await provoke(partial);
+    expect(await works()).toBe(false);
+    await run({ mount: 'team/database/', name: 'app' }, { printedBy, env: { BAO_NAMESPACE: 'team' } });
+    expect(await works()).toBe(true);
+
+    const ofWhole = await provoke('backup-executor restore ./partial.snap');
+    expect(await works()).toBe(false);
+    await run(
+      { mount: 'MOUNT/', name: 'NAME' },
+      { printedBy: ofWhole, fill: { MOUNT: 'team/database', '/NAME': '/app' } },
+    );
+    expect(await works()).toBe(true);
+    await inTeam('bao secrets disable database');
+  },
   async listRateLimits(run) {
     await succeed('bao write sys/quotas/rate-limit/wide rate=100000');
     expect(await run({})).toContain('wide');

@@ -109,6 +109,8 @@ export const partialPlanSchema = z.object({
   lostReferences: z.array(referenceSchema).readonly().optional(),
   /** What else changes when the servers load their data again, in sentences. */
   sideEffects: z.array(z.string()).readonly().optional(),
+  /** What a person has to do afterwards, in sentences. */
+  followUp: z.array(z.string()).readonly().optional(),
   backAlready: z.array(backAlreadySchema).readonly().optional(),
   /** Why it is not known whether the same backup was restored before into a mount that is reset without being asked. */
   whyRepeatUnknown: z.string().optional(),
@@ -145,6 +147,8 @@ export const partialResultSchema = z.object({
   summary: z.string().optional(),
   /** The mounts that are reset, each with what it loses, for people. */
   discarded: z.string().optional(),
+  /** How many entities have given way to those of the backup. */
+  replacedEntities: count.optional(),
   /** The first paths of the mounts that were left alone, since this backup was restored into them before. */
   backAlready: z.string().optional(),
   preRestoreBackup: z.string().optional(),
@@ -180,4 +184,9 @@ export function describeWindow({ from, until, isOpen, lostEntries, runningReques
     `No write came up to the last check, but ${running}. ` +
     `Writes that were acknowledged ${times} may be lost.${audit}`
   );
+}
+
+/** What has become of the entities that logins had made since the loss, in a sentence. */
+export function describeReplacedEntities(replacedEntities: number): string {
+  return `Entities that logins had made since the loss, and that are deleted with their tokens: ${replacedEntities}.`;
 }

@@ -349,6 +349,8 @@ const resultSchema = z.looseObject({
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
   /** For `restore --only` and `--only-missing`, in place of `restored`: no reader may take it for a whole restore. */
   partial: partialResultSchema.optional().catch(undefined),
+  /** For `restore`: what a person has to do afterwards, apart from restarting standbys. */
+  followUp: z.array(z.string()).optional().catch(undefined),
   partialPlan: partialPlanSchema.optional().catch(undefined),
   /** For `restore --dry-run` with keys, and `compare BACKUP live`: what a restore would change. */
   preview: previewSchema.optional().catch(undefined),

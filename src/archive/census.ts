@@ -1,3 +1,4 @@
+import { STORED } from './engine-storage.ts';
 import { hasAt } from './key-patterns.ts';
 import { type LastingContents, LastingCounter, type LastingTest, lastingTestOf, UUID_LENGTH } from './lasting.ts';
 
@@ -108,6 +109,8 @@ class EngineCounter {
   }
 }
 
+const STATIC_ROLES = Buffer.from(STORED.database.staticRoles);
+
 /** Counts storage keys, in total and per secrets engine. Keys must come sorted, as they do in a snapshot. */
 export class Census {
   readonly #engines: EngineContents[] = [];
@@ -117,6 +120,7 @@ export class Census {
   #entries = 0;
   #mounts = 0;
   #sealableNamespaces = 0;
+  #hasStaticRoles = false;
   #lastSealable: string | undefined;
   /** Prefix of the keys that are counted like the last one. */
   #group: Buffer | undefined;
@@ -155,6 +159,11 @@ export class Census {
     return this.#sealableNamespaces;
   }
 
+  /** Whether an engine has static roles. A secret of KV version 1 in a folder of that name counts too. */
+  get hasStaticRoles(): boolean {
+    return this.#hasStaticRoles;
+  }
+
   /**
    * Counts the next key.
    * @param bytes the size of its encrypted value
@@ -162,11 +171,16 @@ export class Census {
   add(key: Buffer, bytes = 0): void {
     if (this.#group === undefined || !hasAt(key, this.#group)) this.#beginGroup(key);
     const at = this.#group?.length ?? 0;
-    if (this.#engine) this.#engine.add(key, at, bytes);
+    if (this.#engine) this.#addToEngine(this.#engine, key, at, bytes);
     else if (this.#isData) this.#entries += 1;
     if (this.#isLasting?.(key, at) !== true) return;
     this.#lasting.entries += 1;
     this.#addId('namespaces', this.#namespace);
+  }
+
+  #addToEngine(engine: EngineCounter, key: Buffer, at: number, bytes: number): void {
+    engine.add(key, at, bytes);
+    this.#hasStaticRoles ||= hasAt(key, STATIC_ROLES, at);
   }
 
   #addId(kind: IdKind, id: string | undefined): void {

@@ -36,6 +36,7 @@ export interface StateSummary {
   readonly ids?: StoredIds;
   /** Namespaces with a seal of their own. */
   readonly sealableNamespaces?: number;
+  readonly hasStaticRoles?: true;
   /** The seal key that encrypts the stored root key, if the seal names it. */
   readonly rootKeyId?: string;
   readonly hasAuditDevices?: boolean;
@@ -82,6 +83,7 @@ export class StateReader {
       engines,
       ids,
       sealableNamespaces,
+      ...(this.#census.hasStaticRoles && { hasStaticRoles: true }),
       ...(rootKeyId !== undefined && { rootKeyId }),
       hasAuditDevices: this.#hasAuditDevices,
       databaseBytes: this.#databaseBytes,

@@ -52,7 +52,9 @@ export const FAILURES = {
   },
   'restore-unsettled': {
     exit: 42,
-    means: 'OpenBao accepted the snapshot, but the cluster is not back in time; it may have either data',
+    means:
+      'OpenBao accepted the snapshot, but the cluster is not back in time, and may have either data; ' +
+      'or the plugin of a mount that a partial restore has brought back does not run',
   },
   'restore-dropped': {
     exit: 43,

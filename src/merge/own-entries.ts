@@ -42,14 +42,14 @@ export const IDENTITY_SETTING_PATHS: Readonly<Record<string, string>> = {
 };
 
 const { buckets, oidcTokens, oidcProvider } = STORED.identity;
-/** Without a key, only these names show an identity store. */
-const OF_IDENTITY_STORE = new RegExp(
-  `^logical/[^/]+/(?:${[...Object.values(buckets), oidcTokens, oidcProvider].join('|')})`,
+/** The identities and the static roles. Without a key, only these names show their mounts. */
+const OF_MOUNTS = new RegExp(
+  `^logical/[^/]+/(?:${[...Object.values(buckets), oidcTokens, oidcProvider, STORED.database.staticRoles].join('|')})`,
 );
 
 /** Whether a plan reads an entry. @param key relative to its namespace */
 export function isReadByPlan(key: string): boolean {
-  if (key.startsWith('logical/')) return OF_IDENTITY_STORE.test(key);
+  if (key.startsWith('logical/')) return OF_MOUNTS.test(key);
   return !key.startsWith('auth/') && (isCoreEntry(key) || !IRRELEVANT.test(key));
 }
 

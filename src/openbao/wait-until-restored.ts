@@ -28,6 +28,8 @@ export interface RestoreWait {
   readonly steps?: Words | undefined;
   /** Addresses of servers that are known to be no members. One that reports that itself is left out too. */
   readonly notMembers?: readonly string[] | undefined;
+  /** Whether the snapshot has the servers' current unseal keys, as that of a partial restore has. */
+  readonly keepsKeys?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -139,11 +141,13 @@ function dataProblem(markerState: MarkerState | undefined, hasBegun: boolean): s
 function observe(
   cluster: ClusterAccess,
   marker: RestoreMarker | undefined,
-  { steps, notMembers, signal }: RestoreWait,
+  { steps, notMembers, keepsKeys, signal }: RestoreWait,
 ): Promise<{ states: ServerState[]; markerState: MarkerState | undefined }> {
   return withNodes(cluster, async (nodes) => {
     const all = await Promise.all(nodes.map((node) => readState(node, signal)));
-    const states = membersAmong(all, notMembers).map((state) => withCommand(state, steps !== undefined));
+    const states = membersAmong(all, notMembers).map((state) =>
+      withCommand(state, steps !== undefined, keepsKeys === true ? 'its current keys' : 'the keys of the backup'),
+    );
     const leader = nodes[all.findIndex(({ role }) => role === 'active')];
     if (marker === undefined) return { states, markerState: undefined };
     return { states, markerState: leader ? await readMarker(marker, leader, signal) : 'silent' };
@@ -151,13 +155,13 @@ function observe(
 }
 
 /** The state of a server; with the command for one that must be unsealed manually. */
-function withCommand(state: ServerState, needsRestart: boolean): ServerState {
+function withCommand(state: ServerState, needsRestart: boolean, keys: string): ServerState {
   if (!needsUnsealKeys(state)) return state;
   const migration = state.seal?.migration;
   const [url = ''] = state.address.split(' ');
   const action = needsRestart && migration !== true ? 'Once it has restarted, unseal' : 'Unseal';
   const command = BAO.unseal({ program: cliOf(state.product), migrate: migration, address: url });
-  return { ...state, description: `is sealed. ${action} it with the keys of the backup: ${command}` };
+  return { ...state, description: `is sealed. ${action} it with ${keys}: ${command}` };
 }
 
 function needsUnsealKeys({ seal }: ServerState): boolean {

@@ -66,6 +66,15 @@ const within = ({ namespace }: InNamespace): string[] => flags({ namespace: name
 const operands = (...words: readonly string[]): readonly string[] =>
   words[0]?.startsWith('-') === true ? ['--', ...words] : words;
 
+/**
+ * A namespace as the commands `bao namespace` take it: by its parent, and its own name.
+ * @param root `//` names the root namespace even if BAO_NAMESPACE is set
+ */
+function nameInParent(namespace: string, root = ''): readonly string[] {
+  const [, parent = root, name = ''] = /^(.*\/)?([^/]+)\/$/.exec(namespace) ?? [];
+  return [...within({ namespace: parent }), ...operands(name)];
+}
+
 const pathOf = ({ mount, name }: OfSecret): readonly string[] => operands(mount + name);
 const keyPath = ({ mount, name }: OfSecret, end: string): readonly string[] => operands(`${mount}keys/${name}/${end}`);
 const userPath = ({ mount, username }: OfUser): string => `auth/${mount}/users/${username}`;
@@ -104,10 +113,7 @@ export const BAO = {
     sh`bao secrets move ${within(move)} ${operands(move.from, move.to)}`,
   enableAuthMethod: (method: InNamespace & { readonly type: string; readonly path?: string }): string =>
     sh`bao auth enable ${within(method)} ${flags({ path: method.path })} ${method.type}`,
-  createNamespace: ({ namespace }: InNamespace): string => {
-    const [, parent = '', name = ''] = /^(.*\/)?([^/]+)\/$/.exec(namespace) ?? [];
-    return sh`bao namespace create ${within({ namespace: parent })} ${operands(name)}`;
-  },
+  createNamespace: ({ namespace }: InNamespace): string => sh`bao namespace create ${nameInParent(namespace)}`,
 
   // Transit keys, CAs and roles
   allowKeyVersion: ({ version, ...key }: OfSecret & { readonly version: number }): string =>
@@ -144,6 +150,13 @@ export const BAO = {
   renameAlias: ({ program = 'bao', of, id, name, ownerId, accessor, ...where }: OfProgram & OfAlias): string =>
     sh`${program} write ${within(where)} ${`identity/${of}-alias/id/${id}`} name=${name} ` +
     sh`canonical_id=${ownerId} mount_accessor=${accessor}`,
+
+  // What follows a restore
+  reopenNamespace: ({ namespace }: InNamespace): string =>
+    sh`bao namespace seal ${nameInParent(namespace, '//')} && bao namespace unseal ${nameInParent(namespace, '//')}`,
+  /** Takes the path of the mount from the root namespace. */
+  rotateStaticRole: ({ program = 'bao', mount, name }: OfProgram & Omit<OfSecret, 'namespace'>): string =>
+    sh`${program} write -f -namespace=/ ${operands(`${mount}rotate-role/${name}`)}`,
 
   // Logins and tokens
   logIn: (): string => 'bao login',

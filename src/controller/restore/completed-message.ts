@@ -12,7 +12,7 @@ export function completedMessage(seen: RestoreObservation): string {
     `restored ${key}`,
     ...(warning === undefined ? [] : [`Warning: ${warning}`]),
     'Log in again: users, policies and tokens are now the ones from the backup',
-    ...keysAndSteps(seen).map(withoutStop),
+    ...[...keysAndSteps(seen), ...followUpIn(seen)].map(withoutStop),
   ];
   if (hasAccess === false)
     sentences.push(
@@ -20,6 +20,11 @@ export function completedMessage(seen: RestoreObservation): string {
       adminTokenHint({ namespace: restore.metadata.namespace, cluster }),
     );
   return sentences.join('. ');
+}
+
+/** The steps that the Job has reported for a person, as sentences. */
+export function followUpIn({ job }: RestoreObservation): string[] {
+  return job?.outcome?.report?.followUp?.map((step) => `${withoutStop(step)}.`) ?? [];
 }
 
 /** What a rotation of the static seal key replaces. */

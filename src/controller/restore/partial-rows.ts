@@ -1,9 +1,10 @@
 /** The rows of `phases.ts` that only a partial restore has. Its Job alone knows the result. */
 import { command } from '../../advice/actions.ts';
-import { describeWindow, type PartialResult } from '../../api/partial-restore.ts';
+import { describeReplacedEntities, describeWindow, type PartialResult } from '../../api/partial-restore.ts';
 import type { RestoreStatus } from '../../api/restore.ts';
 import { describeDiscarded } from '../../archive/describe-discarded.ts';
 import { FAILURES, sentence, withoutStop } from '../../base/failure.ts';
+import { followUpIn } from './completed-message.ts';
 import type { RestoreObservation } from './observed.ts';
 import type { Row } from './row.ts';
 
@@ -31,9 +32,15 @@ export function partialStatus(seen: RestoreObservation): Pick<RestoreStatus, 'pa
 
 /** What a run has discarded and what it has left alone, in sentences. */
 function describeResets(seen: RestoreObservation): string {
-  const { discarded, backAlready, preRestoreBackup = seen.restore.status?.snapshot } = resultIn(seen) ?? {};
+  const {
+    discarded,
+    replacedEntities,
+    backAlready,
+    preRestoreBackup = seen.restore.status?.snapshot,
+  } = resultIn(seen) ?? {};
   const said = [
     discarded && preRestoreBackup && describeDiscarded(discarded, preRestoreBackup),
+    replacedEntities && describeReplacedEntities(replacedEntities),
     backAlready &&
       `Back already from this backup, and left alone: ${backAlready}. spec.partial.reset would reset that.`,
   ];
@@ -71,12 +78,13 @@ export const PARTIAL_PLANNED: readonly Row[] = [
 ];
 
 /**
- * Whether a run has failed without changing the data. A run that may have changed it reports the state `Unknown`,
- * unless it has crashed.
+ * Whether a run has failed without changing the data. A run that may have changed it reports the state `Unknown`
+ * or `Restored`, unless it has crashed.
  */
 function hasFailedCleanly(seen: RestoreObservation): boolean {
   const { code = 'internal' } = seen.job?.outcome?.report?.failure ?? {};
-  return isTooOld(seen) || (code !== 'internal' && resultIn(seen)?.state !== 'Unknown');
+  const { state } = resultIn(seen) ?? {};
+  return isTooOld(seen) || (code !== 'internal' && state !== 'Unknown' && state !== 'Restored');
 }
 
 /** The ends after which no member has anything to load. */
@@ -119,9 +127,12 @@ export const PARTIAL_ENDS: readonly Row[] = [
     next: 'Completed',
     message: (seen: RestoreObservation): string => {
       const { summary = '', window } = resultIn(seen) ?? {};
+      const { failure } = seen.job?.outcome ?? {};
       return inSentences(
         `restored ${summary} from ${keyOf(seen)}.`,
         describeResets(seen),
+        failure && `Warning: ${withoutStop(sentence(failure))}.`,
+        ...followUpIn(seen),
         window && describeWindow(window),
         describeClosing(seen),
       );
@@ -135,6 +146,7 @@ export const PARTIAL_ENDS: readonly Row[] = [
         `${whyFailed(seen)}. The cluster is serving, and is either as it was or as planned:`,
         'a dry run of the same restore shows which. If it is as planned, make a backup.',
         describeResets(seen),
+        ...followUpIn(seen),
       ),
   },
 ];

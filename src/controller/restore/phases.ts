@@ -4,7 +4,7 @@ import { sentence, withoutStop } from '../../base/failure.ts';
 import type { JobOutcome } from '../../health/job-outcome.ts';
 import { clusterNameIn, type JobPurpose, type RestorePhase } from '../../model/restores.ts';
 import { AUDIT_READ, AUDIT_TIMEOUT, AUDIT_WAIT, notCheckedNote } from './audit-rows.ts';
-import { completedMessage } from './completed-message.ts';
+import { completedMessage, followUpIn } from './completed-message.ts';
 import { whyRefused } from './doubts.ts';
 import { fitIn, waivedIn, whyUnfit } from './fit.ts';
 import type { RestoreObservation } from './observed.ts';
@@ -276,8 +276,14 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
     {
       when: (seen) => seen.failure !== undefined && !maySettle(seen),
       next: 'Unknown',
-      message: ({ failure, restore }) =>
-        [failure && sentence(failure), notCheckedNote(restore.status?.audit)].filter(Boolean).join('; '),
+      message: (seen) =>
+        [
+          seen.failure && sentence(seen.failure),
+          notCheckedNote(seen.restore.status?.audit),
+          ...followUpIn(seen).map(withoutStop),
+        ]
+          .filter(Boolean)
+          .join('; '),
     },
     {
       when: (seen) => seen.starting !== undefined && maySettle(seen),
@@ -316,7 +322,7 @@ export const PHASES: Readonly<Record<'Pending' | 'Preparing' | 'Restoring' | 'Se
       when: always,
       next: 'Unknown',
       message: (seen) =>
-        [doubtIn(seen), `could not confirm whether ${backupOf(seen)} was restored`]
+        [doubtIn(seen), `could not confirm whether ${backupOf(seen)} was restored`, ...followUpIn(seen)]
           .filter(Boolean)
           .map(withoutStop)
           .join('. ') +

@@ -15,9 +15,7 @@ export type WithLiveServer = <T>(work: (session: LiveSession) => Promise<T>) => 
  * @throws {Failure} `config` if the address or the credentials are missing
  */
 export function liveServerOf({ settings, env, log, signal }: CommandInput): WithLiveServer {
-  // The namespace applies to the path, so it must not be reported as ignored.
-  const serverEnv = { ...env, BAO_NAMESPACE: undefined, VAULT_NAMESPACE: undefined };
-  const cluster = clusterAccess(settings, { env: serverEnv, log, needsAddress: true });
+  const cluster = clusterAccess(settings, { env, log, needsAddress: true, obeysNamespace: true });
   loginCredentials(settings, env);
   return (work) =>
     withLeader(cluster, { signal, mustBeOnly: true, orStandby: true }, async (node) => {

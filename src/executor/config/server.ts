@@ -26,6 +26,8 @@ export interface ClusterAccessInput {
   readonly log: (line: Words) => void;
   /** Whether the address has no default and must be unambiguous, as for a command that replaces data. */
   readonly needsAddress?: boolean;
+  /** Whether the command's paths are relative to BAO_NAMESPACE. */
+  readonly obeysNamespace?: boolean;
 }
 
 /**
@@ -36,7 +38,7 @@ export interface ClusterAccessInput {
 export function clusterAccess(settings: RunSettings, input: ClusterAccessInput): ClusterAccess {
   const warn: Warn = (line) => input.log(warning(line));
   const { env, others } = withoutOtherServer(settings, input.env);
-  for (const line of [...unobeyedIn(env), ...others, ...unusedIn(settings, env)]) warn(line);
+  for (const line of [...unobeyedIn(env), ...others, ...unusedIn(settings, env, input)]) warn(line);
   const addresses = requireAddresses(settings, input, warn);
   const file = (name: 'caFile' | 'clientCert' | 'clientKey'): ServerFile | undefined => {
     const { flag: own, env: variable } = SETTINGS[name];
@@ -126,12 +128,12 @@ function withoutOtherServer(
 }
 
 /** A line for each variable that has no effect with these settings. */
-function unusedIn(settings: Settings, env: NodeJS.ProcessEnv): string[] {
+function unusedIn(settings: Settings, env: NodeJS.ProcessEnv, { obeysNamespace }: ClusterAccessInput): string[] {
   const [agent, namespace] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'NAMESPACE')];
   const given = hasOwnLogin(settings, env) ? 'an address and a login are given' : '--address is given';
   return [
     ...(agent && agent.name !== addressesOf(settings, env).name ? [`${agent.name} is not obeyed: ${given}`] : []),
-    ...(namespace && !/^\/*(root)?\/*$/.test(namespace.value)
+    ...(namespace && obeysNamespace !== true && !/^\/*(root)?\/*$/.test(namespace.value)
       ? [`${namespace.name} is not obeyed: a snapshot has all namespaces, and the login is in the root namespace`]
       : []),
   ];

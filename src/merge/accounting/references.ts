@@ -16,16 +16,16 @@ import { type ReadObject, Restrictions } from './restrictions.ts';
 export function findLostReferences(plan: MergePlan, merged: SnapshotInventory): LostReference[] {
   if (plan.items.length === 0) return [];
   const returning = new ReturningIds(plan);
-  // No identity names a secrets engine, and reading them all takes time in which clients must not write.
-  const hasIdentities = plan.items.some(({ kind }) => kind !== 'engine' && kind !== 'plugin');
+  // Identities name nothing else, and reading them all takes time in which clients must not write.
+  const hasIdentities = plan.items.some(({ kind }) => ['auth', 'entity', 'group', 'mfa'].includes(kind));
   const [before, after] = [objectsOf(plan.sides.backup, hasIdentities), objectsOf(merged, hasIdentities)];
   const restrictions = new Restrictions(before);
   const twinOf = twinsIn(after);
   const found = before.flatMap((object) => {
     const twin = twinOf(object);
-    const lost = returning
-      .namedIn(object.message)
-      .filter(([id]) => !object.id.includes(id) && !twin?.message.includes(id));
+    const named = returning.namedIn(object.message).filter(([id]) => !object.id.includes(id));
+    const kept = new Map(twin && named.length > 0 ? returning.namedIn(twin.message) : []);
+    const lost = named.filter(([id]) => !kept.has(id));
     const ofObject = lost.map(([id, to]) => reference(object, to, twin, restrictions.restrictsBy(object, id)));
     const needed = returning.has(object.id) ? restrictions.namedBy(object).filter((each) => !twinOf(each)) : [];
     return [...ofObject, ...needed.map((each) => reference(each, object.path, undefined, true))];

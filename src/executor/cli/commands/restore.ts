@@ -33,6 +33,7 @@ import { PARTIAL_TOPIC } from '../help-topics.ts';
 import { hasNextSteps, nextSteps, refuseLatest, undoCommand, withNextSteps } from '../restore/advice.ts';
 import { obtainConsent } from '../restore/consent.ts';
 import { offerFittingBackup } from '../restore/fitting-backup.ts';
+import { followUpLines, reportFollowUp, withFollowUp } from '../restore/follow-up.ts';
 import { dryRun, logLines, planText, type Prepared, warningsOf } from '../restore/plan.ts';
 import { backUpCurrentData } from '../restore/pre-restore.ts';
 import { PREVIEW_HINT } from '../restore/preview.ts';
@@ -113,7 +114,7 @@ export const restoreCommand: Command = {
   run: async (input) => {
     const { settings, options, env, log, progress, signal } = input;
     const selection = partialSelectionOf({ ...options, takeOver: input.flags?.takeOver }, () => namespaceIn(env));
-    const cluster = clusterAccess(settings, { env, log, needsAddress: true });
+    const cluster = clusterAccess(settings, { env, log, needsAddress: true, obeysNamespace: selection !== undefined });
     const credentials = () => loginCredentials(settings, env);
     // Fail early if credentials are missing.
     const { kind } = credentials();
@@ -178,18 +179,24 @@ async function replace(
   const preRestoreBackup = isShown ? await askAndBackUp(input, restore, destination) : undefined;
   const undo = preRestoreBackup && undoCommand(preRestoreBackup, input, plan, restore.cluster.addresses);
   const tracking = { ...stated, repository: stated.isTest ? undefined : destination, now, undo };
+  const steps = reportFollowUp(input, plan.followUp);
+  const ifApplied = (failure: Failure): Failure => withFollowUp(failure, input, plan.followUp);
   try {
-    const { cluster, hasTakenOver } = await restoreAndRecord(restore, plan, tracking);
+    const { cluster, hasTakenOver } = await restoreAndRecord(restore, plan, { ...tracking, ifApplied });
     const keysTried = trial.opened !== undefined;
-    const result = restoredResult(plan, cluster, { preRestoreBackup, undo, keysTried });
-    if (!hasNextSteps(input)) return result;
-    const steps = nextSteps(input, plan, { hasTakenOver, tokenValid: await isTokenValid(restore) });
-    return { ...result, text: joinWords([result.text, ...steps], '\n') };
+    const { data, text } = restoredResult(plan, cluster, { preRestoreBackup, undo, keysTried });
+    const next = hasNextSteps(input)
+      ? nextSteps(input, plan, { hasTakenOver, tokenValid: await isTokenValid(restore) })
+      : [];
+    return {
+      data: { ...data, ...steps },
+      text: joinWords([text, ...followUpLines(input, plan.followUp), ...next], '\n'),
+    };
   } catch (error) {
     const failure = asFailure(error);
     if (failure.code !== 'restore-unsettled') throw error;
     return {
-      data: { keys: plan.keys },
+      data: { keys: plan.keys, ...steps },
       text: '',
       failure: withNextSteps(failure, input),
     };

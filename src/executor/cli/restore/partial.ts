@@ -1,25 +1,19 @@
-/** `restore --only`, `--only-missing` and `--reset`: the plan, the question and the result. */
+/** `restore --only`, `--only-missing` and `--reset`: the plan, the question and the refusals. */
 import process from 'node:process';
-import { describeWindow, type PartialResult } from '../../../api/partial-restore.ts';
 import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
-import { nameOf } from '../../../archive/backup-names.ts';
-import { describeDiscarded } from '../../../archive/describe-discarded.ts';
 import { causeOfEnd, Failure } from '../../../base/failure.ts';
 import { confirm } from '../../../base/prompt.ts';
-import { joinWords, note, paragraph, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
+import { joinWords, sentences, warning, type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
 import { requireRestrictionsKept } from '../../../recovery/common/partial-flags.ts';
 import { namespaceIn } from '../../../recovery/common/paths.ts';
-import { describeNothingToRestore, describePartialPlan } from '../../../recovery/views/partial/plan.ts';
-import { summarizeBackAlready, summarizeDiscarded, summarizePartial } from '../../../recovery/views/partial/summary.ts';
-import { describeWeakened, leftOutOf } from '../../../recovery/views/partial/warnings.ts';
+import { describePartialPlan } from '../../../recovery/views/partial/plan.ts';
 import { machineSettings } from '../../config/sandbox.ts';
 import { missingSetting } from '../../config/settings.ts';
-import { type AppliedPartial, applyPartial, planChanged } from '../../operations/partial-restore/apply.ts';
-import type { ClosingBackup } from '../../operations/partial-restore/closing-backup.ts';
+import { applyPartial, planChanged } from '../../operations/partial-restore/apply.ts';
 import type { PartialInput } from '../../operations/partial-restore/input.ts';
 import { ClientsWrite } from '../../operations/partial-restore/later-writes.ts';
-import { type PreparedPartial, preparePartial } from '../../operations/partial-restore/prepare.ts';
+import { preparePartial } from '../../operations/partial-restore/prepare.ts';
 import { RequestsRun } from '../../operations/partial-restore/slow-requests.ts';
 import { absenteeWarnings } from '../../operations/restore/absentees.ts';
 import { describeSides } from '../../operations/restore/plan.ts';
@@ -29,20 +23,10 @@ import type { Repository } from '../../repository/repository.ts';
 import { repeatWith } from '../choice.ts';
 import type { Command, CommandInput, CommandResult } from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
-import { undoCommand } from './advice.ts';
-import { describeClosingBackup } from './closing-backup.ts';
+import { nothingToRestore, type PlannedRun, reportOfPartial, resultOfApplied } from './partial-result.ts';
 import { backUpCurrentData } from './pre-restore.ts';
-import { describeRestoredServers } from './result.ts';
 
 const UNCHANGED = 'nothing was restored';
-
-/** A run whose plan is made. */
-interface PlannedRun {
-  readonly input: CommandInput;
-  readonly restore: PartialInput;
-  readonly prepared: PreparedPartial;
-  readonly preRestoreBackup?: string;
-}
 
 /**
  * Plans, asks on a terminal, backs up, and restores.
@@ -77,15 +61,15 @@ export async function restorePartly(
   const planned = { input, restore, prepared };
   if (prepared.plan.items.length === 0) return nothingToRestore(planned);
   if (options.dryRun === true) {
-    const data = { dryRun: true, ...reported(planned, { state: 'Unchanged' }) };
+    const data = { dryRun: true, ...reportOfPartial(planned, { state: 'Unchanged' }) };
     return { data, text: words`${planText(planned)}\n\nDry run: ${UNCHANGED}.` };
   }
   const run = { ...planned, preRestoreBackup: await askAndBackUp(planned, destination) };
   const applied = await applyPartial(restore, prepared).catch(causeOf);
-  if (!(applied instanceof Failure)) return resultOf(run, applied);
+  if (!(applied instanceof Failure)) return resultOfApplied(run, applied);
   const isBusy = applied instanceof ClientsWrite || applied instanceof RequestsRun;
   const failure = unchanged(isBusy ? withWaysOn(applied, run, command) : applied);
-  return { data: reported(run, { state: 'Unchanged' }), text: '', failure };
+  return { data: reportOfPartial(run, { state: 'Unchanged' }), text: '', failure };
 }
 
 async function askAndBackUp(run: PlannedRun, destination: Repository | undefined): Promise<string> {
@@ -111,65 +95,6 @@ function planText({ input, restore, prepared: { plan, target, backup, absentees 
     [describePartialPlan(plan, sides, namespaceIn(input.env)), ...absenteeWarnings(absentees).map(warning)],
     '\n',
   );
-}
-
-function reported(
-  run: PlannedRun,
-  end: Pick<PartialResult, 'state' | 'window'> & { readonly closing?: ClosingBackup | undefined },
-): CommandResult['data'] {
-  const { restore, prepared, preRestoreBackup } = run;
-  const { state, window, closing } = end;
-  const closingBackup = closing?.state === 'Stored' ? closing.key : undefined;
-  const summary = summarizePartial(prepared.plan.items);
-  // A run that has changed nothing has discarded nothing, unless it is a dry run and says what would be.
-  const mayDiscard = state === 'Restored' || state === 'Unknown' || run.input.options.dryRun === true;
-  const discarded = mayDiscard ? summarizeDiscarded(prepared.plan.items) : undefined;
-  const backAlready = summarizeBackAlready(prepared.plan);
-  return {
-    partial: {
-      key: restore.backup.key,
-      state,
-      summary,
-      discarded,
-      backAlready,
-      preRestoreBackup,
-      window,
-      closingBackup,
-    },
-    partialPlan: prepared.plan,
-  };
-}
-
-function nothingToRestore(run: PlannedRun): CommandResult {
-  const text = describeNothingToRestore(run.prepared.plan, run.restore.backup.key);
-  return { data: reported(run, { state: 'NothingToRestore' }), text };
-}
-
-function resultOf(run: Required<PlannedRun>, applied: AppliedPartial): CommandResult {
-  if (applied.state === 'NothingToRestore') return nothingToRestore(run);
-  const { input, restore, prepared, preRestoreBackup } = run;
-  const [data, window] = [reported(run, applied), describeWindow(applied.window)];
-  const discarded = summarizeDiscarded(prepared.plan.items);
-  const losses = [...(discarded === undefined ? [] : [describeDiscarded(discarded, preRestoreBackup)]), window];
-  if (applied.state === 'Unknown') {
-    const next = 'The cluster is either as it was or as planned: this restore with --dry-run shows which.';
-    const hint = sentences(next, applied.failure.hintWords, 'If it is as planned, make a backup.', ...losses);
-    return { data, text: '', failure: applied.failure.with({ hint }) };
-  }
-  const undo = undoCommand(preRestoreBackup, input, {}, restore.cluster.addresses);
-  const lines = [
-    paragraph(
-      words`${toned('good', 'Restored:')} `,
-      `${summarizePartial(prepared.plan.items)} from ${nameOf(restore.backup.key)}`,
-    ),
-    ...describeRestoredServers(applied.cluster),
-    ...[...losses, ...leftOutOf(prepared.plan)].map((each) => note(each, '  ')),
-    ...describeWeakened(prepared.plan).map(warning),
-    ...(applied.closing ? describeClosingBackup(applied.closing) : []),
-    ...(input.settings.jobName === undefined ? [`  to undo this and all later writes: ${undo}`] : []),
-  ];
-  const { standbysToRestart } = applied.cluster;
-  return { data: { ...data, standbysToRestart }, text: joinWords(lines, '\n') };
 }
 
 function withWaysOn(failure: Failure, { input, restore }: PlannedRun, command: Command): Failure {

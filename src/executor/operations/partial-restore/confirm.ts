@@ -9,6 +9,7 @@ import { type RestoredCluster, waitUntilRestored } from '../../../openbao/wait-u
 import { summarizePartial } from '../../../recovery/views/partial/summary.ts';
 import { openLeaderSession } from '../restore/leader-session.ts';
 import { type ClosingBackup, storeClosingBackup } from './closing-backup.ts';
+import { findDeadMounts } from './follow-up.ts';
 import { type FreshSnapshot, takeFresh } from './fresh.ts';
 import type { PartialInput } from './input.ts';
 import type { PreparedPartial } from './prepare.ts';
@@ -19,7 +20,13 @@ export type Confirmation = {
   /** When the cluster was seen to serve after the restore; undefined if it was not. */
   readonly servedAt: Date | undefined;
 } & (
-  | { readonly state: 'Restored'; readonly cluster: RestoredCluster; readonly closing: ClosingBackup | undefined }
+  | {
+      readonly state: 'Restored';
+      readonly cluster: RestoredCluster;
+      readonly closing: ClosingBackup | undefined;
+      /** The paths of the mounts that are back, and whose plugin does not run. */
+      readonly deadMounts: readonly string[];
+    }
   | { readonly state: 'Unknown'; readonly failure: Failure }
 );
 
@@ -42,19 +49,23 @@ export async function confirmPartial(
     if (released.failure !== undefined) log(warning(released.failure.words));
     log('waiting for every server to be unsealed and to have the data');
     const { notMembers } = prepared.absentees;
-    const wait = { timeout: timeoutFor(bytes), bytes, progress: log, notMembers, signal };
+    const wait = { timeout: timeoutFor(bytes), bytes, progress: log, notMembers, keepsKeys: true, signal };
     const cluster = await waitUntilRestored(input.cluster, released, wait);
     // Without a mark, only the data that is read back shows that the server no longer waits for a request.
     if (cluster.verified) servedAt = now();
     log('the cluster serves; reading back what was restored');
     const shouldRetry = (): boolean => !signal.aborted;
-    const { missing, closing } = await retry(() => readBack(input, prepared, released), {
+    const {
+      missing,
+      closing,
+      deadMounts = [],
+    } = await retry(() => readBack(input, prepared, released), {
       attempts: 3,
       firstDelay: 2_000,
       shouldRetry,
       signal,
     });
-    if (missing.length === 0) return { state: 'Restored', cluster, closing, servedAt: servedAt ?? now() };
+    if (missing.length === 0) return { state: 'Restored', cluster, closing, deadMounts, servedAt: servedAt ?? now() };
     throw new Failure('restore-unsettled', `the cluster serves, and still lacks ${summarizePartial(missing)}`);
   } catch (error) {
     const failure = causeOfEnd(error, signal);
@@ -70,13 +81,18 @@ async function readBack(
   input: PartialInput,
   prepared: PreparedPartial,
   { respondedAt }: ReleasedSnapshot,
-): Promise<{ readonly missing: readonly PartialItem[]; readonly closing?: ClosingBackup | undefined }> {
+): Promise<{
+  readonly missing: readonly PartialItem[];
+  readonly closing?: ClosingBackup | undefined;
+  readonly deadMounts?: string[];
+}> {
   await using session = await openLeaderSession(input);
   await using fresh = await takeFresh(input, session, prepared.keys);
   const missing = await notBack(input, prepared, fresh);
   if (missing.length > 0) return { missing };
+  const deadMounts = await findDeadMounts(session, prepared.plan.items, input.signal);
   await recordPartial(input, prepared, respondedAt);
-  return { missing, closing: await storeClosingBackup(input, session.leader, fresh) };
+  return { missing, deadMounts, closing: await storeClosingBackup(input, session.leader, fresh) };
 }
 
 /**

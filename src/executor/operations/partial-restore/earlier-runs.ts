@@ -14,10 +14,9 @@ export interface EarlierRuns extends Pick<MergeRequest, 'earlierRuns'> {
   readonly whyUnknown?: string | undefined;
 }
 
-/** Reads the records, if a path is named. Never rejects, since a restore does not need the right to list. */
+/** Reads the records. Never rejects, since a restore does not need the right to list. */
 export async function readEarlierRuns(input: PartialInput, { backup, live }: MergeSides): Promise<EarlierRuns> {
-  const { selection, destination, cluster, signal } = input;
-  if (selection.only.length === 0) return {};
+  const { destination, cluster, signal } = input;
   if (destination === undefined) return { whyUnknown: 'this run has no store for records' };
   try {
     const records = await readRecords(destination, signal);

@@ -16,10 +16,12 @@ import { checkRestorePolicy } from '../../../openbao/restore.ts';
 import { readRunningRequests } from '../../../openbao/running-requests.ts';
 import type { Keys } from '../../../reader/keys.ts';
 import { readAbsentees } from '../restore/absentees.ts';
+import { describeFollowUp, type FollowUp } from '../restore/follow-up.ts';
 import { openLeaderSession } from '../restore/leader-session.ts';
 import type { RestoreTarget } from '../restore/plan.ts';
 import { type PlannedUpload, requireTimeToUpload } from '../restore/upload-time.ts';
 import { type EarlierRuns, readEarlierRuns } from './earlier-runs.ts';
+import { findPartialFollowUp } from './follow-up.ts';
 import { type FreshSnapshot, requireOwnBackup, takeFresh } from './fresh.ts';
 import type { PartialInput } from './input.ts';
 import { findNewerBackups } from './newer-backups.ts';
@@ -39,6 +41,7 @@ export interface PreparedPartial extends AsyncDisposable {
   readonly plan: PartialPlan;
   readonly backup: SpooledBackup;
   readonly earlier: EarlierRuns;
+  readonly followUp: FollowUp;
   readonly engines: readonly RestoredEngine[];
   readonly target: RestoreTarget;
   readonly absentees: Absentees;
@@ -67,7 +70,7 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   log(`reading the live data from ${leader.address}`);
   await using fresh = await takeFresh(input, session);
   await checkRestorePolicy(leader, token, { force: fresh.sealKey === undefined, signal });
-  const { version, clusterId } = await leader.health(signal);
+  const servers = await leader.health(signal);
   const { raftAddress } = await leader.leadership(signal);
   const seesRequests = (await readRunningRequests(leader, token, signal)) !== undefined;
   const absentees = await readAbsentees(input, leader);
@@ -81,11 +84,13 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const planned = await mergeWith(input, { backup, earlier }, fresh, { isRehearsed: false });
   const { merge, snapshot } = planned;
   const { items } = merge;
+  const followUp = findPartialFollowUp(merge, earlier, servers);
   const plan: PartialPlan = {
     ...planOf(input, planned, earlier),
     newer: await findNewerBackups(input, backup.inventory, items),
     sideEffects: await findRevivedEnforcements(session, fresh, signal),
     seesRequests,
+    followUp: describeFollowUp({ ...followUp, hasReadingStandbys: false }, { isOfJob: false }),
   };
   if (items.length > 0) {
     await requireTimeToUpload(session, uploadOf(snapshot, [backup, fresh]), input);
@@ -93,11 +98,12 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   }
   const engines = restoredEngines(merge, plan.stillMissing);
   const kept = resources.move();
-  const target = { address: leader.address, version, clusterId, raftAddress };
+  const target = { address: leader.address, version: servers.version, clusterId: servers.clusterId, raftAddress };
   return {
     plan,
     backup,
     earlier,
+    followUp,
     engines,
     target,
     absentees,
@@ -121,7 +127,8 @@ function planOf(
     skipped: skipped.map(describeSkipped),
     lostReferences,
     backAlready,
-    whyRepeatUnknown: items.some(({ putBack }) => putBack) ? earlier.whyUnknown : undefined,
+    whyRepeatUnknown:
+      input.selection.only.length > 0 && items.some(({ putBack }) => putBack) ? earlier.whyUnknown : undefined,
     allowsLostWrites: input.allowsLostWrites,
     hasAuditDevice: merged.hasAuditDevice,
   };

@@ -12,6 +12,7 @@ import { isFromElsewhere } from '../../../history/addresses.ts';
 import { hasOperatorOrigin } from '../../../history/backup.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
 import type { ResolvedBackup } from '../../repository/select.ts';
+import { describeFollowUp, type FollowUp } from './follow-up.ts';
 
 /** The active server of the cluster whose data is replaced. */
 export interface RestoreTarget {
@@ -31,6 +32,7 @@ export interface RestorePlan {
   readonly absentees: Absentees;
   /** What a person has to do on each server afterwards. `lines` words these steps, and adds the steps for the keys. */
   readonly steps: { readonly kinds: readonly RestoreStep[]; readonly lines: readonly string[] };
+  readonly followUp: FollowUp;
   readonly backup: ResolvedBackup;
   /** The backup's manifest, or what stands in for that. */
   readonly facts: BackupFacts;
@@ -51,6 +53,10 @@ export function describeRestorePlan(
   now: Date,
 ): Words {
   const { target, waived, keys, steps, backup } = plan;
+  const then = [
+    ...steps.lines,
+    ...describeFollowUp({ ...plan.followUp, hasReadingStandbys: false }, { isOfJob: false }),
+  ];
   const ofKeys = describeKeyChanges(keys);
   const lines = [
     'This replaces ALL data of the cluster: secrets, policies, auth methods, tokens.',
@@ -61,7 +67,7 @@ export function describeRestorePlan(
     ...section('Audit', audit),
     ...section('Forced', waived.lines),
     `Undo    ${undo}`,
-    ...steps.lines.map((line, index) => `${index === 0 ? 'Then' : '    '}    ${index + 1}. ${line}`),
+    ...then.map((line, index) => `${index === 0 ? 'Then' : '    '}    ${index + 1}. ${line}`),
   ];
   return joinWords(lines, '\n');
 }

@@ -30,6 +30,7 @@ import { findLeaderWithRetries, openLeaderSession } from './leader-session.ts';
 import { type LiveKeysInput, readLiveKeys } from './live-keys.ts';
 import { listSteps, type RestorePlan, type RestoreTarget } from './plan.ts';
 import { type PlannedUpload, requireTimeToUpload } from './upload-time.ts';
+import { findWholeFollowUp } from './whole-follow-up.ts';
 
 /** What a restore works with. */
 export interface RestoreInput extends LiveKeysInput {
@@ -83,6 +84,7 @@ export async function planRestore(input: RestoreInput): Promise<RestorePlan> {
     keys,
     absentees,
     steps: { kinds: fit.steps, lines },
+    followUp: await findWholeFollowUp(input, archive, servers),
     backup,
     facts: input.facts,
     archive,

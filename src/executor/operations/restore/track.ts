@@ -27,6 +27,8 @@ export interface Tracking {
   readonly now: () => Date;
   /** The command that undoes the restore, if this run has made a pre-restore backup. */
   readonly undo: string | undefined;
+  /** Adds to a failure after which the snapshot may be applied. */
+  readonly ifApplied: (failure: Failure) => Failure;
 }
 
 /** A restore that has succeeded. */
@@ -41,7 +43,7 @@ export interface Tracked {
  * failures say that the data may be replaced.
  */
 export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, tracking: Tracking): Promise<Tracked> {
-  const { repository, undo, now } = tracking;
+  const { repository, undo, now, ifApplied } = tracking;
   const recording = tracking.isTest ? undefined : await begin(input, plan, tracking);
   const outcome: { applied: boolean; clusterId?: string } = { applied: false };
   const onAccepted = async (wait: () => Promise<RestoredCluster>): Promise<RestoredCluster> => {
@@ -51,7 +53,7 @@ export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, t
     return await wait().catch((error: unknown) => {
       const failure = causeOfEnd(error, input.signal);
       outcome.applied = failure.code !== 'restore-dropped';
-      throw outcome.applied ? addUndoHint(failure, undo, recording?.replaced ?? {}, plan) : failure;
+      throw outcome.applied ? ifApplied(addUndoHint(failure, undo, recording?.replaced ?? {}, plan)) : failure;
     });
   };
   try {
@@ -60,7 +62,7 @@ export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, t
     return { cluster, hasTakenOver: recording?.takesOver === true && cluster.verified };
   } catch (error) {
     outcome.applied ||= mayBeApplied(error) || input.signal.aborted;
-    throw mayBeApplied(error) ? addPossibleUndoHint(error, undo, plan) : error;
+    throw mayBeApplied(error) ? ifApplied(addPossibleUndoHint(error, undo, plan)) : error;
   } finally {
     await recording?.end({ ...outcome, time: now() }, AbortSignal.timeout(RECORD_TIMEOUT_MS));
   }

@@ -26,6 +26,7 @@ export function describePartialPlan(plan: PartialPlan, sides: readonly string[],
     Warning: describePartialWarnings(plan),
     Weaker: weakened.length > 0 ? [...weakened, 'This restore needs --allow-lost-restrictions.'] : [],
     Writes: describeWrites(plan),
+    Then: plan.followUp ?? [],
     Undo: ['the current data is backed up first'],
   };
   const body = Object.entries(sections).flatMap(([label, lines]) => section(label, lines.map(printable)));

@@ -1,0 +1,66 @@
+/** What stops working with a restore, whole or partial, until a person does something. */
+import { firstNames } from '../../../base/first-names.ts';
+import { printable } from '../../../base/layout.ts';
+import { BAO } from '../../../printed/bao.ts';
+
+/** A static role of a database or LDAP engine. */
+export interface StaticRole {
+  /** From the root namespace. */
+  readonly mount: string;
+  readonly name: string;
+}
+
+/** What needs a step after a restore. `Unnamed` stands for some whose names are not known. */
+export interface FollowUp {
+  readonly program: 'bao' | 'vault';
+  /** Whether there may be standbys that serve reads. */
+  readonly hasReadingStandbys: boolean;
+  /** The paths of the namespaces with a seal of their own. */
+  readonly sealableNamespaces: readonly string[] | 'Unnamed';
+  readonly staticRoles: readonly StaticRole[] | 'Unnamed';
+}
+
+const RESTART_STANDBYS =
+  'Restart each standby, one at a time. Until then it applies the policies and mounts from before the restore.';
+
+/**
+ * The steps that follow a restore, each ending with its commands.
+ * @param isOfJob a Job's report is small, and the operator sees to the standbys
+ */
+export function describeFollowUp(followUp: FollowUp, { isOfJob }: { readonly isOfJob: boolean }): string[] {
+  const most = isOfJob ? 2 : 30;
+  const steps = [
+    ...(followUp.hasReadingStandbys && !isOfJob ? [RESTART_STANDBYS] : []),
+    ...reopenNamespaces(followUp, most),
+    ...rotateStaticRoles(followUp, most),
+  ];
+  return steps.map(printable);
+}
+
+function reopenNamespaces({ sealableNamespaces: all }: FollowUp, most: number): string[] {
+  const step = (which: string, namespace: string): string =>
+    `The namespaces below ${which} are gone until you seal it and enter its unseal keys. ` +
+    `Do not create them again: ${BAO.reopenNamespace({ namespace })}`;
+  if (all === 'Unnamed') return [step('each namespace with its own seal', 'NAMESPACE/')];
+  const others = all.length > most ? [`Do the same for ${firstNames(all.slice(most), most)}.`] : [];
+  return [...all.slice(0, most).map((path) => step(path, path)), ...others];
+}
+
+function rotateStaticRoles({ staticRoles: all, program }: FollowUp, most: number): string[] {
+  if (all.length === 0) return [];
+  const isListed = all !== 'Unnamed' && all.length <= most;
+  const commands = (isListed ? all : [{ mount: 'MOUNT/', name: 'NAME' }]).map((role) =>
+    BAO.rotateStaticRole({ program, ...role }),
+  );
+  const mounts =
+    all === 'Unnamed' || isListed ? '' : ` in ${firstNames([...new Set(all.map(({ mount }) => mount))], most)}`;
+  return [
+    `A static role${mounts} that has rotated since the backup hands out a password that is refused. ` +
+      `Rotate each such role: ${commands.join('; ')}`,
+  ];
+}
+
+/** The steps under a heading, for a result or a hint; nothing if there are none. */
+export function listFollowUp(heading: string, steps: readonly string[], indent = ''): string[] {
+  return steps.length === 0 ? [] : [heading, ...steps.map((step) => `- ${step}`)].map((line) => indent + line);
+}
