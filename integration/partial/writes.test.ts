@@ -52,9 +52,10 @@ test.concurrent('PARTIAL-2: a request that runs is waited for, or else is acknow
   await site.shell(`bao auth enable jwt
     echo 'path "sys/storage/raft/snapshot" { capabilities = ["read", "update"] }' | bao policy write old -
     bao token create -policy=old -field=token >/tmp/old-token`);
-  // It goes through a standby, and begins just before the last check.
+  // It begins just before the last check. A standby that serves reads would first try it by itself, and write nothing.
+  const { address } = site.servers[STANDBYS_SERVE ? 0 : 1] ?? site.servers[0];
   const slowWrite = (seconds: number) =>
-    `(bao write -address=${site.servers[1]?.address} auth/jwt/config oidc_discovery_url=${provider.url}/${seconds} &&
+    `(bao write -address=${address} auth/jwt/config oidc_discovery_url=${provider.url}/${seconds} &&
       date -u +%FT%T.%3NZ >/tmp/acknowledged) >/dev/null 2>&1 & sleep 1`;
   const stored = () => site.shell('bao read -field=oidc_discovery_url auth/jwt/config');
 
