@@ -39,8 +39,8 @@ export function describeFollowUp(followUp: FollowUp, { isOfJob }: { readonly isO
 
 function reopenNamespaces({ sealableNamespaces: all }: FollowUp, most: number): string[] {
   const step = (which: string, namespace: string): string =>
-    `The namespaces below ${which} are gone until you seal it and enter its unseal keys. ` +
-    `Do not create them again: ${BAO.reopenNamespace({ namespace })}`;
+    `A restore hides the namespaces below ${which}, and they must not be created again. ` +
+    `To get them back, seal it and enter its unseal keys: ${BAO.reopenNamespace({ namespace })}`;
   if (all === 'Unnamed') return [step('each namespace with its own seal', 'NAMESPACE/')];
   const others = all.length > most ? [`Do the same for ${firstNames(all.slice(most), most)}.`] : [];
   return [...all.slice(0, most).map((path) => step(path, path)), ...others];
