@@ -129,7 +129,8 @@ export class UntidyServer {
     await server.write('apps/eu/two/config', {
       max_versions: 2,
       cas_required: true,
-      delete_version_after: '7201s',
+      // It must not end near the time of a snapshot, two hours on: some servers show that end in whole seconds.
+      delete_version_after: '9001s',
     });
     await server.write('moved/config', { delete_version_after: '-1s' });
     await server.write('empty/two/config', {
