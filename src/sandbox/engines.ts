@@ -64,18 +64,22 @@ const listSchema = z.object({
   }),
 });
 
-/** The rows of a table by their paths, as the API shows them. A namespace that has lost its mounts has none. */
+/**
+ * The rows of a table by their paths, as the API shows them.
+ * @param mayBeDead takes a namespace without the table for one without mounts, which is otherwise an error
+ */
 export async function readMountRows(
   sandbox: SandboxLogin,
   namespace: string,
   table: TableName,
+  { mayBeDead = false } = {},
 ): Promise<[path: string, row: z.output<typeof mountSchema>][]> {
   const response = await requestSandbox(sandbox, 'GET', `${namespace}sys/${table}`);
-  return response === undefined && namespace !== '' ? [] : Object.entries(mountsSchema.parse(response).data);
+  return response === undefined && mayBeDead ? [] : Object.entries(mountsSchema.parse(response).data);
 }
 
 async function readTable(sandbox: SandboxAccess, namespace: string, table: TableName): Promise<MountInSandbox[]> {
-  const rows = await readMountRows(sandbox, namespace, table);
+  const rows = await readMountRows(sandbox, namespace, table, { mayBeDead: namespace !== '' });
   return rows.map(([path, { type, uuid = '', accessor = '', plugin_version = '' }]) => ({
     namespace,
     table,
