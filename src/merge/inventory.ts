@@ -37,6 +37,8 @@ export class SnapshotInventory {
   readonly survey: SnapshotSurvey;
   readonly keyring: Keyring;
   readonly root: PlacedNamespace;
+  /** The namespaces that can be read, each before those below it. */
+  readonly namespaces: readonly PlacedNamespace[];
   /** The mounts of all namespaces, by their UUIDs. */
   readonly mounts = new Map<string, PlacedMount>();
   readonly #storages = new Map<string, NamespaceStorage>();
@@ -51,16 +53,10 @@ export class SnapshotInventory {
       this.#storage(prefix).entries.set(key.slice(prefix.length), value);
     }
     this.root = this.#place({ path: '', uuid: '', tainted: false, unlock_key: '' });
+    this.namespaces = openNamespacesIn(this.root);
     // The identity store always has some entries.
     if (!survey.parts.has(identityFolderOf(this.root)))
       throw new UnknownLayout('has no data of secrets engines where it is expected');
-  }
-
-  /** The namespaces that can be read, each before those below it. */
-  get namespaces(): PlacedNamespace[] {
-    const below = (namespace: PlacedNamespace): PlacedNamespace[] =>
-      namespace.closed === undefined ? [namespace, ...namespace.children.flatMap(below)] : [];
-    return below(this.root);
   }
 
   /** Whether the servers log their requests. */
@@ -108,6 +104,10 @@ export class SnapshotInventory {
     const children = storage.children().map((child) => this.#place(child));
     return { ...namespace, closed: undefined, mounts, children };
   }
+}
+
+function openNamespacesIn(namespace: PlacedNamespace): PlacedNamespace[] {
+  return namespace.closed === undefined ? [namespace, ...namespace.children.flatMap(openNamespacesIn)] : [];
 }
 
 /** The backup, and a fresh snapshot of the live data. */

@@ -21,7 +21,12 @@ export const PLUGIN_CATALOG = 'core/plugin-catalog/';
 /** The methods for MFA at login, by their IDs. */
 export const MFA_METHODS = 'sys/login-mfa/method/';
 /** The enforcements of MFA at login, by their IDs. */
-export const MFA_ENFORCEMENTS = 'sys/login-mfa/enforcement/';
+export const MFA_ENFORCEMENTS: SingleKind = {
+  kind: 'mfa',
+  folder: 'sys/login-mfa/enforcement/',
+  path: 'identity/mfa/login-enforcement/',
+  nameField: 1,
+};
 /** The keys for TOTP at login, by the IDs of method and entity. */
 export const MFA_KEYS = 'sys/mfa/totpkeys/';
 /** In an identity store: the public keys for OIDC, by the IDs that the named keys have for them. */
@@ -43,7 +48,7 @@ export const SINGLE_KINDS: readonly SingleKind[] = [
   { kind: 'workflow', folder: 'workflows/', path: 'sys/workflows/manage/' },
   { kind: 'quota', folder: 'sys/quotas/rate-limit/', path: 'sys/quotas/rate-limit/' },
   { kind: 'mfa', folder: MFA_METHODS, path: 'identity/mfa/method/' },
-  { kind: 'mfa', folder: MFA_ENFORCEMENTS, path: 'identity/mfa/login-enforcement/', nameField: 1 },
+  MFA_ENFORCEMENTS,
   oidc(`${oidcTokens}named_keys/`, 'key'),
   oidc(`${oidcTokens}roles/`, 'role'),
   ...['assignment', 'client', 'provider', 'scope'].map((name) => oidc(`${oidcProvider}${name}/`, name)),

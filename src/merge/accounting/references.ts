@@ -70,7 +70,11 @@ function objectsOf(side: SnapshotInventory, hasIdentities: boolean): ReadObject[
   return side.namespaces.flatMap((placed) => {
     const namespace = placed.path;
     const kindOf = ({ kind, key }: OwnObject): 'policy' | 'enforcement' | 'other' =>
-      key.startsWith(placed.storage.prefix + MFA_ENFORCEMENTS) ? 'enforcement' : kind === 'policy' ? kind : 'other';
+      key.startsWith(placed.storage.prefix + MFA_ENFORCEMENTS.folder)
+        ? 'enforcement'
+        : kind === 'policy'
+          ? kind
+          : 'other';
     const own = ownObjectsOf(side, placed).map((each) => ({
       kind: kindOf(each),
       id: each.key,

@@ -2,7 +2,7 @@
 import type { Draft } from '../draft.ts';
 import type { PlacedMount, PlacedNamespace } from '../inventory.ts';
 import { textField } from './buckets.ts';
-import { IDENTITY_FIELDS } from './fields.ts';
+import { IDENTITY_FIELDS, identityPathOf } from './fields.ts';
 import type { StrayEntities } from './strays.ts';
 
 const { id: ID, owner: OWNER, accessor: ACCESSOR, name: NAME } = IDENTITY_FIELDS.alias;
@@ -64,7 +64,7 @@ export class LiveAliases {
     const other = this.#byLogin.get(loginOf(alias));
     const ownerId = other ? textField(other, OWNER) : '';
     const stray = other && strays?.remove(ownerId);
-    const replaces = stray && { path: `${namespace}identity/entity/name/${stray}`, id: ownerId };
+    const replaces = stray && { path: identityPathOf(namespace, 'entity', stray), id: ownerId };
     this.#draft.list({ ...item, ...(replaces && { replaces }) });
     if (other === undefined || replaces) return;
     const taken = { of, ownerId, accessor: textField(other, ACCESSOR) };

@@ -17,3 +17,8 @@ export function textsIn({ message }: { readonly message: Buffer }, field: number
 export function isDisabledEntity(message: Buffer): boolean {
   return identityFields(message).some(({ number, value }) => number === IDENTITY_FIELDS.entity.disabled && value);
 }
+
+/** The path of an entity or group, as a plan shows it and `--except` takes it. */
+export function identityPathOf(namespace: string, kind: 'entity' | 'group', name: string): string {
+  return `${namespace}identity/${kind}/name/${name}`;
+}

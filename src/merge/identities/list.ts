@@ -1,6 +1,6 @@
 import type { PlacedNamespace, SnapshotInventory } from '../inventory.ts';
 import { IdentityBuckets, textField } from './buckets.ts';
-import { IDENTITY_FIELDS } from './fields.ts';
+import { IDENTITY_FIELDS, identityPathOf } from './fields.ts';
 
 /** An entity or a group. */
 export interface ListedIdentity {
@@ -18,7 +18,7 @@ export function listIdentities(side: SnapshotInventory, namespace: PlacedNamespa
     const { items } = new IdentityBuckets(side, namespace, kind === 'entity' ? 'Entity' : 'Group');
     return Array.from(items.values(), ({ id, message }) => {
       const aliases = local.get(id)?.message;
-      const path = `${namespace.path}identity/${kind}/name/${textField(message, IDENTITY_FIELDS[kind].name)}`;
+      const path = identityPathOf(namespace.path, kind, textField(message, IDENTITY_FIELDS[kind].name));
       return { kind, id, path, message: aliases ? Buffer.concat([message, aliases]) : message };
     });
   });

@@ -9,7 +9,7 @@ import type { Draft } from '../draft.ts';
 import { identityFolderOf, type MergeSides, type PlacedNamespace } from '../inventory.ts';
 import { LiveAliases } from './aliases.ts';
 import { IdentityBuckets, type PackedItem, repeatedField, textField } from './buckets.ts';
-import { IDENTITY_FIELDS as FIELDS, isDisabledEntity, textsIn } from './fields.ts';
+import { IDENTITY_FIELDS as FIELDS, identityPathOf, isDisabledEntity, textsIn } from './fields.ts';
 import { type IdentityFamilies, StrayEntities } from './strays.ts';
 
 type Buckets = MergeSides<IdentityBuckets>;
@@ -127,7 +127,7 @@ function planFamily(draft: Draft, placed: PlacedNamespace, family: Family): Set<
   const wanted = buckets.backup.items.values().filter(({ id }) => merged?.has(id) !== true);
   for (const item of wanted) {
     const { id } = item;
-    const path = `${namespace}identity/${kind}/name/${nameOf(item)}`;
+    const path = identityPathOf(namespace, kind, nameOf(item));
     const own = aliasesOf(family, 'backup', id);
     if (draft.claimException(path) || (own.length > 0 && own.every((alias) => aliases.isExcepted(alias)))) continue;
     const isLost = !buckets.live.items.has(id);

@@ -5,19 +5,19 @@ import { shortEngineId } from '../../../archive/engine-list.ts';
 import { hasId } from '../../../history/counts.ts';
 import { inOrder } from '../../../history/order.ts';
 import type { SnapshotInventory } from '../../../merge/inventory.ts';
-import type { PartialInput } from './input.ts';
+import type { Catalogue } from '../../repository/catalogue.ts';
 
 /**
  * Returns the newest backup with each lost mount and namespace, if it is newer than the restored one. Manifests list
- * nothing else by its ID. Never rejects, since a restore does not need the right to list.
+ * nothing else by its ID.
+ * @param catalogue undefined if the store could not be listed
  */
-export async function findNewerBackups(
-  { destination, signal }: PartialInput,
+export function findNewerBackups(
+  catalogue: Catalogue | undefined,
   inventory: SnapshotInventory,
   items: readonly PartialItem[],
-): Promise<NewerBackup[]> {
+): NewerBackup[] {
   const lost = items.filter(({ kind, putBack }) => ['engine', 'auth', 'namespace'].includes(kind) && !putBack);
-  const catalogue = lost.length === 0 ? undefined : await destination?.list(signal).catch(() => undefined);
   const { sha256, raft } = inventory.survey.archive;
   const own = inOrder(catalogue?.backups ?? [], catalogue?.modified).filter(
     ({ cluster, isTest }) => cluster.id === inventory.root.storage.clusterId() && isTest !== true,

@@ -87,10 +87,10 @@ export async function preparePartial(input: PartialInput): Promise<PreparedParti
   const followUp = findPartialFollowUp(merge, earlier, servers);
   const plan: PartialPlan = {
     ...planOf(input, planned, earlier),
-    newer: await findNewerBackups(input, backup.inventory, items),
-    sideEffects: await findRevivedEnforcements(session, fresh, signal),
+    newer: findNewerBackups(earlier.catalogue, backup.inventory, items),
+    sideEffects: await findRevivedEnforcements(session, servers, fresh.inventory, signal),
     seesRequests,
-    followUp: describeFollowUp({ ...followUp, hasReadingStandbys: false }, { isOfJob: false }),
+    followUp: describeFollowUp(followUp, { isOfJob: false }),
   };
   if (items.length > 0) {
     await requireTimeToUpload(session, uploadOf(snapshot, [backup, fresh]), input);

@@ -3,10 +3,11 @@ import * as z from 'zod';
 import { asFailure, Failure } from '../../../base/failure.ts';
 import { printable } from '../../../base/layout.ts';
 import { isOlder } from '../../../base/version.ts';
-import { ownObjectsOf } from '../../../merge/own-objects.ts';
+import type { SnapshotInventory } from '../../../merge/inventory.ts';
+import { singlesOf } from '../../../merge/own-objects.ts';
 import { MFA_ENFORCEMENTS } from '../../../merge/single-entries.ts';
+import type { ServerHealth } from '../../../openbao/node.ts';
 import type { LeaderSession } from '../restore/leader-session.ts';
-import type { FreshSnapshot } from './fresh.ts';
 
 const FIXED_IN = '2.6.3';
 const enforcementSchema = z.object({ data: z.object({ id: z.string() }) });
@@ -14,14 +15,12 @@ const enforcementSchema = z.object({ data: z.object({ id: z.string() }) });
 /** A sentence for each stored enforcement that the server does not have, or that the token may not read. */
 export async function findRevivedEnforcements(
   { leader, token }: LeaderSession,
-  { inventory }: FreshSnapshot,
+  { product, version }: ServerHealth,
+  inventory: SnapshotInventory,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const { product, version } = await leader.health(signal);
   if (product !== 'openbao' || !isOlder(version, FIXED_IN)) return [];
-  const stored = inventory.namespaces.flatMap((namespace) =>
-    ownObjectsOf(inventory, namespace).filter(({ key }) => key.startsWith(namespace.storage.prefix + MFA_ENFORCEMENTS)),
-  );
+  const stored = inventory.namespaces.flatMap((namespace) => singlesOf(inventory, namespace, MFA_ENFORCEMENTS));
   const said: string[] = [];
   for (const { key, path } of stored) {
     const response = await leader.request('GET', path, { token, signal }).catch(asFailure);

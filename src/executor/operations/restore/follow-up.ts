@@ -20,20 +20,17 @@ export interface FollowUp {
   readonly staticRoles: readonly StaticRole[] | 'Unnamed';
 }
 
-const RESTART_STANDBYS =
+/** The step for standbys, where their addresses are not known. */
+export const RESTART_STANDBYS =
   'Restart each standby, one at a time. Until then it applies the policies and mounts from before the restore.';
 
 /**
- * The steps that follow a restore, each ending with its commands.
- * @param isOfJob a Job's report is small, and the operator sees to the standbys
+ * The steps that follow a restore, apart from those for standbys, each ending with its commands.
+ * @param isOfJob a Job's report is small
  */
 export function describeFollowUp(followUp: FollowUp, { isOfJob }: { readonly isOfJob: boolean }): string[] {
   const most = isOfJob ? 2 : 30;
-  const steps = [
-    ...(followUp.hasReadingStandbys && !isOfJob ? [RESTART_STANDBYS] : []),
-    ...reopenNamespaces(followUp, most),
-    ...rotateStaticRoles(followUp, most),
-  ];
+  const steps = [...reopenNamespaces(followUp, most), ...rotateStaticRoles(followUp, most)];
   return steps.map(printable);
 }
 

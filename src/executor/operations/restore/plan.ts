@@ -53,10 +53,7 @@ export function describeRestorePlan(
   now: Date,
 ): Words {
   const { target, waived, keys, steps, backup } = plan;
-  const then = [
-    ...steps.lines,
-    ...describeFollowUp({ ...plan.followUp, hasReadingStandbys: false }, { isOfJob: false }),
-  ];
+  const then = [...steps.lines, ...describeFollowUp(plan.followUp, { isOfJob: false })];
   const ofKeys = describeKeyChanges(keys);
   const lines = [
     'This replaces ALL data of the cluster: secrets, policies, auth methods, tokens.',

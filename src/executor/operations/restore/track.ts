@@ -146,7 +146,8 @@ function howToUndo(command: string | undefined, { key, isStale }: LastBackup, re
     : `To undo: restore ${key}`;
 }
 
-function appendHint(failure: Failure, more: string, separator = ' '): Failure {
+/** Puts more advice at the end of a failure's hint. */
+export function appendHint(failure: Failure, more: string, separator = ' '): Failure {
   const hint = failure.hintWords === undefined ? more : joinWords([failure.hintWords, more], separator);
   return failure.with({ hint, cause: failure });
 }

@@ -1,12 +1,13 @@
 /** What is not as in the backup after a partial restore. */
 import type { PartialItem, PartialPlan } from '../../../api/partial-restore.ts';
+import { WITH_STATIC_ROLES } from '../../../archive/engine-storage.ts';
 import { printable } from '../../../base/layout.ts';
 import { formatTime } from '../../../base/units.ts';
 import { countWithNoun } from '../../common/names.ts';
 import { itemsOfKinds, listPaths, summarizePartial } from './summary.ts';
 
 /** The built-in types of mounts that keep passwords of other systems, and may have changed them. */
-const ROTATING: ReadonlySet<string | undefined> = new Set(['database', 'ldap', 'openldap', 'aws', 'azure', 'gcp']);
+const ROTATING: ReadonlySet<string | undefined> = new Set([...WITH_STATIC_ROLES, 'aws', 'azure', 'gcp']);
 
 /** The restrictions of the backup that do not hold after a restore, in sentences. */
 export function describeWeakened(plan: PartialPlan): string[] {
