@@ -2571,3 +2571,25 @@
       - { do: repairStore }
       - { do: chooseFirstData }
       - { do: restoreOnly, isNamed: false, writes: 99, diesAfter: 0 }
+- id: same-verdict/plugin-takes-other
+  says: The status is from a listing that ended early, and lacks the newest backup.
+  history:
+    site: kubernetes
+    seed: 982656
+    setup:
+      {
+        members: 1,
+        retention: { maxCount: 1, keepLostForDays: 2 },
+        hasCopy: false,
+        isVersioned: true,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: backUp }
+      - { do: loseAllVolumes }
+      - { do: pinBackup, row: 0 }
+      - { do: listingEndsEarly }
+      - { do: followStatus, line: 0 }
+      - { do: backUp }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: before, losesDisk: -1, returns: retired }

@@ -1,3 +1,4 @@
+import { ACCEPTED } from '../../src/printed/kubectl.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { Run } from '../world/observations.ts';
 import type { Site } from '../world/site.ts';
@@ -24,7 +25,10 @@ export const PROBE = 'probe';
 const WARNING = /^warning:.*/m;
 const KEY = /\S+\.snap\b/;
 
-/** Asks the programs what they think, without changing anything. Each is asked at most once until {@link forget}. */
+/**
+ * Asks the programs what they think. That changes nothing, apart from the plugin's temporary listing Job. Each is asked
+ * at most once until {@link forget}.
+ */
 export class Probes {
   readonly #world: World;
   readonly #site: Site;
@@ -48,7 +52,11 @@ export class Probes {
 
   /** What `backup-executor verify latest` takes, as `initFrom` does. */
   async verified(): Promise<Choice> {
-    const { exitCode, report } = await this.#executor('verify', 'latest');
+    const site = this.#site;
+    // Jobs get an acceptance from the cluster, before a backup has recorded it in the store.
+    const accepted = site instanceof KubernetesSite ? site.resource?.metadata.annotations?.[ACCEPTED] : undefined;
+    const flags = accepted ? [`--accepted-backup=${accepted}`] : [];
+    const { exitCode, report } = await this.#executor('verify', 'latest', ...flags);
     return {
       key: exitCode === 0 ? report?.verified?.key : undefined,
       hasDoubt: report?.verified?.discarded !== undefined,

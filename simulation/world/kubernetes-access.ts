@@ -47,7 +47,16 @@ export class Access implements KubernetesAccess {
   kubectl([verb = '', pod = '', ...rest]: readonly string[], ended: (result: ChildResult) => void): void {
     if (verb === 'config') ended({ code: 0, stdout: JSON.stringify(KUBECONFIG), stderr: '' });
     else if (verb === 'exec') this.#exec(pod, rest.slice(rest.indexOf('--') + 1), ended);
+    else if (verb === 'logs') ended(this.#logs(pod));
     else throw new Error(`the simulation lacks kubectl ${verb}`);
+  }
+
+  /** What `kubectl logs job/NAME` prints. */
+  #logs(job: string): ChildResult {
+    const labels = `batch.kubernetes.io/job-name=${job.replace('job/', '')}`;
+    const pod = this.#kubernetes.api.list(Pod, { namespace: NAMESPACE, labels }).at(-1);
+    if (pod === undefined) return { code: 1, stdout: '', stderr: 'error: no pods found' };
+    return { code: 0, stdout: this.#kubernetes.logOf(pod.metadata), stderr: '' };
   }
 
   #exec(name: string, command: readonly string[], ended: (result: ChildResult) => void): void {

@@ -48,6 +48,12 @@ export const CLUSTER_UID = 'openbao.org/cluster-uid';
  */
 export const AS_LATEST = 'openbao.org/as-latest';
 
+/**
+ * Annotation of a restore: like {@link AS_LATEST}, for the latest backup before the time in its value. The CRD allows
+ * no `source.before` beside a key.
+ */
+export const AS_LATEST_BEFORE = 'openbao.org/as-latest-before';
+
 /** The name of the cluster of a whole or a partial restore. Only a whole one has `spec.cluster`. */
 export function clusterNameIn({ spec }: Pick<OpenBaoRestore, 'spec'>): string {
   return spec?.partial?.cluster ?? spec?.cluster ?? '';

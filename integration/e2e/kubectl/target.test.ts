@@ -134,7 +134,7 @@ test(
 
 test('with two kubeconfigs, restore names and changes the cluster of the first one', async () => {
   const files = `${await kubeconfig('staging')}:${await kubeconfig('prod')}`;
-  const { code, stderr } = await plugin(files, 'restore', '--yes').ended;
+  const { code, stderr } = await plugin(files, 'restore', '--backup=named.snap', '--yes').ended;
   const [first] = stderr.split('\n');
   expect([code, first]).toEqual([0, `Context staging, server ${fixture().addresses.staging}, namespace default`]);
   expect(takeReceived().filter(({ method, server }) => method === 'POST' || server !== 'staging')).toMatchObject([

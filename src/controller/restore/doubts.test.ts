@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { TWO_LOSSES } from '../../health/testing/verdicts.ts';
-import { AS_LATEST } from '../../model/restores.ts';
+import { AS_LATEST, AS_LATEST_BEFORE } from '../../model/restores.ts';
 import { decide } from './decide.ts';
 import { verifyBackupJob } from './jobs.ts';
 import type { RestoreObservation } from './observed.ts';
@@ -66,17 +66,20 @@ test.each(['EntriesLost', 'OtherServers', 'OfALaterRelease'])('latest is refused
 });
 
 test.each([
-  [LATEST, 'Preparing'],
-  [OLDER, 'Failed'],
-])('with %s shown as the latest, the Job asks for latest again: %s', (key, phase) => {
+  [LATEST, { [AS_LATEST]: 'true' }, 'Preparing', []],
+  [OLDER, { [AS_LATEST]: 'true' }, 'Failed', []],
+  [LATEST, { [AS_LATEST_BEFORE]: '2026-12-19T00:00:00Z' }, 'Preparing', ['--before=2026-12-19T00:00:00Z']],
+  [OLDER, { [AS_LATEST_BEFORE]: '2026-12-19T00:00:00Z' }, 'Failed', ['--before=2026-12-19T00:00:00Z']],
+])('with %s shown as the latest by %j, the Job asks for latest again: %s', (key, annotations, phase, flags) => {
   const context = aContext({ status: { phase: 'Preparing' }, wanted: { source: { key } } });
   const restore = {
     ...context.restore,
-    metadata: { ...context.restore.metadata, annotations: { [AS_LATEST]: 'true' } },
+    metadata: { ...context.restore.metadata, annotations },
   };
-  expect(verifyBackupJob({ ...context, restore }).spec?.template.spec?.containers[0]?.args?.slice(0, 2)).toEqual([
+  expect(verifyBackupJob({ ...context, restore }).spec?.template.spec?.containers[0]?.args?.slice(0, -2)).toEqual([
     'verify',
     'latest',
+    ...flags,
   ]);
   const job = { job: {}, outcome: { report: { verified: { key: LATEST } } } };
   const seen = { restore, wanted: context.wanted, elapsed: 0, due: 'check', job };

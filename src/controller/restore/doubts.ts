@@ -10,12 +10,20 @@ import {
 } from '../../health/candidates.ts';
 import { describeDoubt, doubtIn } from '../../health/doubts.ts';
 import type { Stored } from '../../kube/object.ts';
-import { AS_LATEST, clusterNameIn, restoreAfter } from '../../model/restores.ts';
+import { AS_LATEST, AS_LATEST_BEFORE, clusterNameIn, restoreAfter } from '../../model/restores.ts';
 import type { RestoreObservation } from './observed.ts';
 
+type OrderedRestore = Pick<RestoreObservation, 'restore' | 'wanted'>;
+
 /** Whether a restore takes whatever the executor finds as the latest backup, or as the latest before a time. */
-export function asksForLatest({ restore, wanted }: Pick<RestoreObservation, 'restore' | 'wanted'>): boolean {
-  return wanted?.source.key === undefined || restore.metadata.annotations?.[AS_LATEST] === 'true';
+export function asksForLatest(order: OrderedRestore): boolean {
+  const isShownAsLatest = order.restore.metadata.annotations?.[AS_LATEST] === 'true';
+  return order.wanted?.source.key === undefined || isShownAsLatest || latestBeforeIn(order) !== undefined;
+}
+
+/** The time before which a restore asks for the latest backup. Nothing has validated that of an annotation. */
+export function latestBeforeIn({ restore, wanted }: OrderedRestore): string | undefined {
+  return wanted?.source.key === undefined ? wanted?.source.before : restore.metadata.annotations?.[AS_LATEST_BEFORE];
 }
 
 /**
@@ -57,10 +65,10 @@ function laterRestore(
 ): Stored<OpenBaoRestore> | undefined {
   if (wanted === undefined) return undefined;
   const [own, name] = [restore.metadata.namespace, clusterNameIn(restore)];
-  const { target, before, asOf, namespace = own, cluster = name } = wanted.source;
+  const { target, asOf, namespace = own, cluster = name } = wanted.source;
   // Restores into this cluster discard nothing of another one.
   if (target !== undefined || namespace !== own || cluster !== name) return undefined;
-  return restoreAfter(key, restores, { cluster, before: before ?? asOf });
+  return restoreAfter(key, restores, { cluster, before: latestBeforeIn({ restore, wanted }) ?? asOf });
 }
 
 function doubtAfter(restore: Stored<OpenBaoRestore> | undefined): ReportedDoubt | undefined {

@@ -21,7 +21,7 @@ import { type ExecutorInput, executorJob } from '../manifests/executor-pod.ts';
 import { mergingJobSpec, readingJobSpec } from '../manifests/rehearsal-cron-job.ts';
 import { READ_MINUTES } from './audit.ts';
 import type { RestoreContext } from './context.ts';
-import { asksForLatest } from './doubts.ts';
+import { asksForLatest, latestBeforeIn } from './doubts.ts';
 import { bytesToProvideFor, partialArguments } from './partial.ts';
 import { serversOf } from './servers.ts';
 import { tokenRef } from './token.ts';
@@ -32,7 +32,10 @@ type Login = Partial<Pick<BackupSpec, 'authPath' | 'jwtAuthRole' | 'tokenSecretR
 /** The Job that finds the backup, and verifies it again. It has no access to OpenBao. */
 export function verifyBackupJob(ctx: RestoreContext): KubeManifest<Job> {
   const { source, field } = namedSource(ctx);
-  const named = { field, source: asksForLatest(ctx) ? { ...source, key: undefined } : source };
+  const named = {
+    field,
+    source: asksForLatest(ctx) ? { ...source, key: undefined, before: latestBeforeIn(ctx) } : source,
+  };
   const spec = executorJob(sourceOf(ctx, {}), ...verifyArguments(ctx, named));
   return jobOf(ctx, 'check', { spec });
 }

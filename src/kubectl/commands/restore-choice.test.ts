@@ -87,26 +87,25 @@ test('if the status has no room for the candidates and no listing runs, it offer
 test('a hold refuses latest only if the executor has reported no verdict', () => {
   const cluster = (backup: object) => ({ spec, status: { backup: { retentionHeld, ...backup } } });
   const verdict = { latest: keyOfDay(17) };
-  expect(choose(cluster({ verdict }), {})).toMatchObject({ source: { key: keyOfDay(17) }, isLatest: true });
+  expect(choose(cluster({ verdict }), {}, { verdict })).toMatchObject({ source: { key: keyOfDay(17) }, asLatest: {} });
+  expect(choose(cluster({ verdict }), {}).source).toEqual({});
   expect(choose(cluster({ verdict }), { copy: 'offsite' }).source).toEqual({ copy: 'offsite' });
   expect(() => choose(cluster({}), {})).toThrow('an engine is gone');
 });
 
 test('latest is refused if the only backups are dated in the future', () => {
   const verdict = { latest: keyOfDay(18), doubt: { reason: 'DatedInFuture' as const } };
-  expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow('is dated in the future');
+  expect(() => choose({}, {}, { verdict })).toThrow('is dated in the future');
 });
 
 test("with --wait, the candidates of the restore's own refusal get the user's command", async () => {
   const kube = new ApiFixture();
   const status = { phase: 'Failed', refusal: { cause: 'it lacks data', candidates: TWO_LOSSES.candidates } };
   const get = kube.client.get.bind(kube.client);
-  jest
-    .spyOn(kube.client, 'get')
-    .mockImplementation(
-      async (kind, ...rest) =>
-        ({ ...(await get(kind, ...rest)), ...(kind.kind === OpenBaoRestores.kind && { status }) }) as never,
-    );
+  jest.spyOn(kube.client, 'get').mockImplementation(async (kind, ...rest) => {
+    const found = await get(kind, ...rest);
+    return (kind.kind === OpenBaoRestores.kind ? { ...found, status } : found) as never;
+  });
   const failure = await failureOf('restore --as-of=2020-01-01 --yes --wait', {}, kube);
   expect(failure).toMatchObject({
     code: 'restore-refused',
@@ -156,7 +155,7 @@ test('with losses that keepLostFor covers, latest is taken, and the question say
     keptLosses: { losses: [{ what: 'a transit engine' }] },
   };
   const cluster = { metadata: { name: 'bao', namespace: 'team' }, status: { backup } };
-  expect(describeRestore(cluster as never, choose(cluster, {}), new Date())).toMatch(
+  expect(describeRestore(cluster as never, choose(cluster, {}, backup), new Date())).toMatch(
     /^Warning .*keep for a time[^]*transit/m,
   );
 });

@@ -9,13 +9,13 @@ import { confirm, type Question } from '../../base/prompt.ts';
 import { warning } from '../../base/words.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { AS_LATEST, CLUSTER_UID, OpenBaoRestores } from '../../model/restores.ts';
+import { AS_LATEST, AS_LATEST_BEFORE, CLUSTER_UID, OpenBaoRestores } from '../../model/restores.ts';
 import { type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
-import { resolveBackupName, withWholeVerdict } from '../jobs/list.ts';
+import { askForLatest, resolveBackupName } from '../jobs/list.ts';
 import { type CommandProgress } from '../jobs/wait-for-job.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
-import { chooseBackup, type ChosenBackup, requireNotDiscarded, type SelectionFlags } from '../state/choose-backup.ts';
+import { chooseBackup, type ChosenBackup, selectedSource, type SelectionFlags } from '../state/choose-backup.ts';
 import { readDisks } from '../state/disks.ts';
 import { orderedRestores, type RestoreLogin, warningsOnEarlier } from '../state/earlier-restores.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
@@ -48,7 +48,7 @@ export async function orderRestore(
   const now = new Date();
   const disksFor = await readDisks(access.client, [cluster], now);
   log(describeRestore(cluster, selected, now, disksFor(cluster)));
-  const key = selected.source.key ?? selected.known?.key;
+  const { key } = selected.source;
   for (const text of warningsOnEarlier(orderedRestores(cluster, restores), key, { now, typed: access.typed }))
     log(warning(text));
   if (options.yes !== true) for (const line of describePreviewCommand(cluster, selected, access.typed)) log(line);
@@ -72,26 +72,19 @@ export async function askAndCreate(
 
 /** Finds the backup that the flags mean. */
 export async function selectBackupToRestore(
-  { access, cluster, restores, view }: RestoreSite,
+  found: RestoreSite,
   options: RestoreFlags,
   progress: CommandProgress,
 ): Promise<ChosenBackup> {
+  const { access, cluster } = found;
   requireServer(access, cluster);
+  const source = selectedSource(cluster, options);
+  if (source.key === undefined)
+    return chooseBackup(found, source, await askForLatest(access, cluster, source, progress));
   // The question and the OpenBaoRestore have the full name.
-  const backup =
-    options.backup &&
-    (await resolveBackupName(
-      access,
-      cluster,
-      { keyOrId: options.backup, flags: executorAsOfFlags(options) },
-      { ...progress, copy: options.copy },
-    ));
-  const isOwnLatest = [backup, options.before, options.asOf, options.copy].every((flag) => flag === undefined);
-  // Whoever names a copy may have lost the first store, which would have to be listed.
-  const judged = isOwnLatest ? await withWholeVerdict(access, cluster, progress) : cluster;
-  const selected = chooseBackup(judged, { ...options, backup }, view);
-  if (isOwnLatest) requireNotDiscarded(cluster, selected, restores, view);
-  return selected;
+  const named = { keyOrId: source.key, flags: executorAsOfFlags(source) };
+  const key = await resolveBackupName(access, cluster, named, { ...progress, copy: source.copy });
+  return chooseBackup(found, { ...source, key }, {});
 }
 
 /** @throws {Failure} `config` if a restore was ordered that the question has not named */
@@ -131,7 +124,7 @@ function restoreQuestion({ metadata: { name } }: Stored<OpenBaoCluster>): Questi
 export async function createRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoCluster>,
-  { source, isLatest }: ChosenBackup,
+  { source, asLatest }: ChosenBackup,
   { tokenSecret, partial, signal }: RestoreLogin & { readonly partial?: PartialSpec; readonly signal: AbortSignal },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name, namespace, uid } = metadata;
@@ -148,7 +141,10 @@ export async function createRestore(
     metadata: {
       name: `${name.slice(0, 40)}-${stampOf(new Date())}`,
       namespace,
-      annotations: { [CLUSTER_UID]: uid, ...(isLatest && { [AS_LATEST]: 'true' }) },
+      annotations: {
+        [CLUSTER_UID]: uid,
+        ...(asLatest && (asLatest.before ? { [AS_LATEST_BEFORE]: asLatest.before } : { [AS_LATEST]: 'true' })),
+      },
     } as unknown as Stored<OpenBaoRestore>['metadata'],
     spec: {
       ...(partial ? { partial } : { cluster: name }),

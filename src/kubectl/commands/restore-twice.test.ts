@@ -34,7 +34,6 @@ function scene() {
 
 test.each([
   ['', ''],
-  ['', `--backup=${newest.key}`],
   [`--backup=${older.key}`, `--backup=${shortId(older.key)}`],
   ['--before=2026-12-18T01:00:00+01:00', '--before=2026-12-18T00:00:00Z'],
   ['--as-of=2020-01-01T00:00:00Z', '--as-of=2020-01-01T00:00:00Z'],

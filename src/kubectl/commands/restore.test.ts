@@ -7,8 +7,7 @@ import type { BackupMade } from '../../health/history.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, OpenBaoRestores } from '../../model/restores.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
-import { requireNotDiscarded } from '../state/choose-backup.ts';
-import { choose, FLAGS_ONLY } from '../testing/choices.ts';
+import { choose, FLAGS_ONLY, listingOf } from '../testing/choices.ts';
 import { readOperands, requireLogin, restoreCommand } from './restore.ts';
 import { untilRestored } from './restore-wait.ts';
 
@@ -21,49 +20,73 @@ const made = (day: number): BackupMade => ({
 const [newest, older] = [made(18), made(17)];
 const status = { backup: { lastSuccess: newest, recent: [newest, older] } };
 
+const BEFORE = '2026-12-18T00:00:00.000Z';
+
 test.each([
-  ['the latest one, by its key', {}, { source: { key: newest.key }, known: newest }],
-  ['one that is named', { backup: older.key }, { source: { key: older.key }, known: older }],
-  ['one of which only the bucket knows', { backup: 'x' }, { source: { key: 'x' }, known: undefined }],
+  [
+    'the latest one, by its key',
+    {},
+    listingOf(newest, older),
+    { source: { key: newest.key }, asLatest: {}, known: newest },
+  ],
+  ['one that is named', { backup: older.key }, {}, { source: { key: older.key }, known: older }],
+  ['one of which only the bucket knows', { backup: 'x' }, {}, { source: { key: 'x' } }],
   [
     'the latest one before a time, which the executor finds',
     { before: '2026-12-18T01:00:00+01:00' },
-    { source: { before: '2026-12-18T00:00:00.000Z' }, known: older },
+    listingOf(older, newest),
+    { source: { key: older.key }, asLatest: { before: BEFORE }, known: older },
   ],
   [
     'one from before all that the status knows',
-    { before: '2026-12-01' },
-    { source: { before: '2026-12-01T00:00:00.000Z' }, known: undefined },
+    { before: BEFORE },
+    listingOf(made(10)),
+    { source: { key: made(10).key }, asLatest: { before: BEFORE }, known: made(10) },
   ],
-])('takes %s', (_what, selector, choice) => {
-  const isLatest = Object.keys(selector).length === 0 || undefined;
-  expect(choose({ status }, selector)).toEqual({ ...choice, isLatest });
+  [
+    'one that is newer than all in the status',
+    {},
+    listingOf(made(19)),
+    { source: { key: made(19).key }, asLatest: {}, known: made(19) },
+  ],
+  ['no key for the latest without a verdict', {}, {}, { source: {} }],
+  ['no key for a time without a verdict', { before: BEFORE }, {}, { source: { before: BEFORE } }],
+])('takes %s', (_what, selector, answer, choice) => {
+  expect(choose({ status }, selector, answer)).toEqual(choice);
 });
 
 test('never takes what was saved before a restore, unless it is named', () => {
   const replaced: BackupMade = { ...made(19), kind: 'pre-restore' };
   const after = { backup: { lastSuccess: replaced, recent: [replaced, newest, older] } };
   expect(choose({ status: after }, {})).toEqual({ source: {}, known: undefined });
-  expect(choose({ status: after }, { before: '2026-12-20' }).known).toBe(newest);
+  expect(choose({ status: after }, { before: '2026-12-20' }, listingOf(newest, replaced)).known).toEqual(newest);
   expect(choose({ status: after }, { backup: replaced.key }).known).toBe(replaced);
 });
 
 test('refuses the latest backup after a restore of another one, and offers that', () => {
-  const key = 'prod/bao/20261218T030000.000Z-scheduled-0123abcd.snap';
-  const restoreAt = (startTime: string) => {
+  const latest = { ...newest, key: 'prod/bao/20261218T030000.000Z-scheduled-0123abcd.snap' };
+  const restoreAt = (startTime: string, selector = {}, answer = listingOf(latest)) => {
     const spec = { cluster: 'bao', source: { copy: 'offsite' } };
     const restore = { metadata: { name: 'undo' }, spec, status: { key: older.key, startTime } };
-    requireNotDiscarded(
-      { metadata: { name: 'bao' } } as never,
-      { source: { key }, known: undefined },
-      [restore as never],
-      FLAGS_ONLY,
-    );
+    choose({ status: { backup: { recent: [latest] } } }, selector, answer, [restore]);
   };
-  expect(() => restoreAt('2026-12-18T09:00:00Z')).toThrow(
-    expect.objectContaining({ hint: expect.stringContaining(`--backup=${older.key} --copy=offsite`) }),
-  );
+  const offer = expect.objectContaining({ hint: expect.stringContaining(`--backup=${older.key} --copy=offsite`) });
+  expect(() => restoreAt('2026-12-18T09:00:00Z')).toThrow(offer);
+  expect(() => restoreAt('2026-12-18T09:00:00Z', {}, {})).toThrow(offer);
+  expect(() => restoreAt('2026-12-18T09:00:00Z', { before: '2026-12-18T10:00:00Z' })).toThrow(offer);
+  expect(() => restoreAt('2026-12-18T09:00:00Z', { before: '2026-12-18T08:00:00Z' })).not.toThrow();
   expect(() => restoreAt('2026-12-18T02:00:00Z')).not.toThrow();
+});
+
+test('refuses an older backup if the listing lacks the latest one of the status, and offers it', () => {
+  const cluster = { status: { backup: { verdict: { latest: newest.key } } } };
+  expect(() => choose(cluster, {}, listingOf(older))).toThrow(
+    expect.objectContaining({
+      message: expect.stringContaining('is not listed'),
+      hint: expect.stringContaining(`--backup=${older.key}`),
+    }),
+  );
+  expect(choose(cluster, {}, listingOf(made(19))).source).toEqual({ key: made(19).key });
 });
 
 test('refuses a key together with a time, which would have no effect', () => {
@@ -82,6 +105,10 @@ test('with --as-of leaves the choice to the executor, whatever the status has', 
   );
   expect(choose({ status: emptied }, { asOf })).toEqual({ source: { asOf }, known: undefined });
   expect(choose({ status }, { asOf }).source).toEqual({ asOf });
+  expect(choose({ status: emptied }, { asOf }, listingOf(older))).toMatchObject({
+    source: { asOf, key: older.key },
+    asLatest: {},
+  });
   expect(choose({ status }, { asOf, backup: 'x' }).source).toEqual({ asOf, key: 'x' });
   expect(() => choose({ status }, { asOf: '2999-01-01' })).toThrow('is in the future');
 });
@@ -127,10 +154,8 @@ test.each([
   expect(() => choose(cluster, {})).toThrow(
     expect.objectContaining({ code: 'config', hint: expect.stringMatching(candidates) }),
   );
-  expect(choose(cluster, { before: '2026-12-18' })).toEqual({
-    source: { before: '2026-12-18T00:00:00.000Z' },
-    known: older,
-  });
+  expect(choose(cluster, { before: BEFORE }).source).toEqual({ before: BEFORE });
+  expect(choose(cluster, { before: BEFORE }, listingOf(older)).source).toEqual({ key: older.key });
   const named = choose(cluster, { backup: newest.key });
   expect(describeRestore(cluster as never, named, new Date())).toMatch(new RegExp(`^Warning .*${warning}`, 'm'));
 });
@@ -140,11 +165,21 @@ test('a time does not select a damaged backup', () => {
   expect(() => choose(cluster, { before: '2026-12-19' })).toThrow(`found ${newest.key} damaged`);
 });
 
+test.each([{}, { before: '2026-12-19' }])(
+  "with %j, refuses the executor's choice if a rehearsal found it damaged, and offers the one before",
+  (selector) => {
+    const cluster = { status: { backup: { damaged: [newest.key] } } };
+    expect(() => choose(cluster, selector, listingOf(newest, older))).toThrow(
+      expect.objectContaining({ code: 'config', hint: expect.stringMatching(/--backup=\S+17.snap/) }),
+    );
+  },
+);
+
 test("takes the predecessor's latest backup while the cluster has none of its own", () => {
   const verdict = { latest: predecessor.backup };
-  expect(choose({ status: { backup: { predecessor, verdict } } }, {})).toMatchObject({
+  expect(choose({ status: { backup: { predecessor, verdict } } }, {}, { verdict })).toMatchObject({
     source: { key: predecessor.backup },
-    isLatest: true,
+    asLatest: {},
   });
   expect(choose({ status: { backup: { predecessor } } }, {}).source).toEqual({});
 });
@@ -153,12 +188,13 @@ test.each(['Restored', 'Unusable', 'OfALaterRelease'] as DoubtReason[])(
   "refuses the latest backup for the executor's doubt %s, and offers both",
   (reason) => {
     const verdict = { latest: newest.key, doubt: { reason, alternative: older.key } };
-    expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
-      expect.objectContaining({
-        code: 'config',
-        hint: expect.stringMatching(`--backup=${newest.key}[^]*--backup=${older.key}`),
-      }),
-    );
+    const offer = expect.objectContaining({
+      code: 'config',
+      hint: expect.stringMatching(`--backup=${newest.key}[^]*--backup=${older.key}`),
+    });
+    for (const selector of [{}, { before: BEFORE }, { asOf: '2020-01-01' }])
+      expect(() => choose({}, selector, { verdict })).toThrow(offer);
+    expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(offer);
   },
 );
 
@@ -170,7 +206,14 @@ test.each([
   expect(() => choose(cluster, selector)).toThrow(
     expect.objectContaining({ code: 'config', message: expect.stringContaining('the bucket had no backup') }),
   );
+  expect(() => choose({ status }, selector, { rows: [] })).toThrow('the bucket had no backup');
   expect(choose(cluster, { backup: 'x' }).source).toEqual({ key: 'x' });
+});
+
+test('refuses a time before all backups, but leaves backups without a verdict to the Job', () => {
+  const { rows } = listingOf(newest);
+  expect(() => choose({ status }, { before: BEFORE }, { rows })).toThrow(`no backup to restore from before ${BEFORE}`);
+  expect(choose({ status }, {}, { rows }).source).toEqual({});
 });
 
 test.each([
@@ -180,11 +223,13 @@ test.each([
   expect(choose({ status: { backup } }, selector).source).not.toHaveProperty('key');
 });
 
-test('for a time, shows the likely backup as such, with its warnings', () => {
+test('for a time, shows the real backup with its warnings, or else says who chooses', () => {
   const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ retentionHeld }) };
-  expect(describeRestore(cluster as never, choose(cluster, { before: '2026-12-19' }), new Date())).toMatch(
-    /latest before 2026-12-19.*\n +probably \S+18.snap\n.*\nWarning .*may lack data/,
-  );
+  const question = (answer: object) =>
+    describeRestore(cluster as never, choose(cluster, { before: '2026-12-19' }, answer), new Date());
+  expect(question(listingOf(newest))).toMatch(/^Backup +\S+18.snap\n +made .*\nWarning .*may lack data/m);
+  expect(question({})).toMatch(/latest before 2026-12-19.*\n.*own Job chooses/);
+  expect(question({})).not.toContain('.snap');
 });
 
 const lost = { time: newest.time, job: 'job', code: 'report-lost', message: '' };
@@ -198,14 +243,19 @@ test.each([
     'cannot use',
   ],
   ['a newer one is damaged', { unusable: { reason: 'BackupDamaged', backup: 'x' } }, 'x, is damaged'],
-])('takes no backup for the latest if %s', (_what, more, message) => {
+])('without a verdict, takes no backup for the latest if %s', (_what, more, message) => {
   expect(() => choose(withStatus(more), {})).toThrow(message);
 });
 
+test('refuses the latest backup of a listing if the last run stored one that is not listed', () => {
+  const cluster = withStatus({ lastFailure: { ...lost, code: 'backup-unusable' }, lastAttemptTime: lost.time });
+  expect(() => choose(cluster, {}, listingOf(newest))).toThrow('cannot use');
+});
+
 test('guesses no backup for a time if a report was lost', () => {
-  const selector = { before: '2026-12-31' };
-  expect(choose(withStatus({}), selector).known).toBeDefined();
-  expect(choose(withStatus({ targetFailure: lost }), selector).known).toBeUndefined();
+  const [cluster, selector] = [withStatus({ targetFailure: lost }), { before: '2026-12-31' }];
+  expect(choose(cluster, selector, listingOf(made(19))).known).toEqual(made(19));
+  expect(choose(cluster, selector).known).toBeUndefined();
 });
 
 test('leaves the choice to the operator if the bucket has more backups than the status lists', () => {
@@ -218,7 +268,9 @@ test.each([
 ])('with %j, warns that the latest backup is missing', (selector, warning) => {
   const unusable = { reason: 'BackupMissing' as const, backup: 'lost.snap' };
   const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ unusable }) };
-  expect(describeRestore(cluster as never, choose(cluster, selector), new Date())).toContain(`Warning   ${warning}`);
+  expect(describeRestore(cluster as never, choose(cluster, selector, listingOf(newest)), new Date())).toContain(
+    `Warning   ${warning}`,
+  );
 });
 
 test('a backup of the data that a restore has discarded is checked again by the Job, and has a warning', () => {
@@ -227,17 +279,17 @@ test('a backup of the data that a restore has discarded is checked again by the 
     metadata: { name: 'bao', namespace: 'prod' },
     status: { clusterId, backup: { lastSuccess, recent: [lastSuccess] } },
   });
-  expect(choose(clusterWith('1b7b7721-0000'), {}).source).toEqual({ key: lastSuccess.key });
+  expect(choose(clusterWith('1b7b7721-0000'), {}, listingOf(lastSuccess)).source).toEqual({ key: lastSuccess.key });
   const restored = clusterWith('6d5487ce-0000');
-  expect(choose(restored, {}).isLatest).toBe(true);
-  const selected = choose(restored, { before: '2026-12-19' });
+  expect(choose(restored, {}, listingOf(lastSuccess)).asLatest).toEqual({});
+  const selected = choose(restored, { before: '2026-12-19' }, listingOf(lastSuccess));
   expect(describeRestore(restored as never, selected, new Date())).toMatch(/^Warning .*another cluster ID/m);
 });
 
 test('a cluster without backups leaves one predecessor to the executor, and does not choose between two', () => {
   const recent = [newest, older];
   const single = { recent, predecessor: { ...predecessor, backup: newest.key } };
-  expect(choose({ status: { backup: single } }, {})).toEqual({ source: {}, known: newest });
+  expect(choose({ status: { backup: single } }, {})).toEqual({ source: {} });
   expect(() => choose({ status: { backup: { recent, predecessor } } }, {})).toThrow(
     expect.objectContaining({ code: 'config', hint: expect.stringMatching(/18\.snap[^]*old\.snap/) }),
   );
@@ -310,7 +362,7 @@ test('offers candidates by their IDs, with the time', () => {
     string,
   ];
   const verdict = { latest, doubt: { reason: 'Restored' as const, alternative: good } };
-  expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
+  expect(() => choose({}, {}, { verdict })).toThrow(
     expect.objectContaining({
       hint: expect.stringMatching(
         `--backup=${shortId(latest)}\n\n${shortId(good)}: made 2026-12-17[^]*--backup=${shortId(good)}$`,
@@ -324,7 +376,7 @@ test('offers a candidate in the folder of another cluster by its full name', () 
     (name) => `prod/${name}/20261218T030000.000Z-manual-0123abcd.snap`,
   );
   const verdict = { latest, doubt: { reason: 'Restored' as const, alternative: good } };
-  expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
+  expect(() => choose({}, {}, { verdict })).toThrow(
     expect.objectContaining({ hint: expect.stringMatching(new RegExp(`--backup=${good}$`, 'm')) }),
   );
 });
@@ -366,10 +418,10 @@ test.each([
 });
 
 test.each([
-  ['latest', newest.key, true],
-  [`${older.key} bao`, older.key, false],
-  [`bao --backup=${older.key}`, older.key, false],
-])('restore %s creates an OpenBaoRestore of %s', async (line, key, isLatest) => {
+  ['latest', undefined],
+  [`${older.key} bao`, older.key],
+  [`bao --backup=${older.key}`, older.key],
+])('without a listing, restore %s creates an OpenBaoRestore with the key %s', async (line, key) => {
   const kube = new ApiFixture();
   kube.put(OpenBaoClusters, {
     metadata: { name: 'bao', generation: 1 },
@@ -385,6 +437,6 @@ test.each([
   };
   await restoreCommand(context as never).parseAsync([...line.split(' '), '--yes'], { from: 'user' });
   const restores = await kube.client.list(OpenBaoRestores, { namespace: 'team' });
-  expect(restores).toMatchObject([{ spec: { cluster: 'bao', source: { key } } }]);
-  expect(AS_LATEST in { ...restores[0]?.metadata.annotations }).toBe(isLatest);
+  expect(restores.map(({ spec }) => [spec?.cluster, spec?.source?.key])).toEqual([['bao', key]]);
+  expect(AS_LATEST in { ...restores[0]?.metadata.annotations }).toBe(false);
 });

@@ -16,6 +16,7 @@ import type { KubeManifest, Stored } from '../../kube/object.ts';
 import { jobFromCronJob } from '../../model/job-from-cron-job.ts';
 import { namesOf } from '../../model/names.ts';
 import type { Access, ReadOnlyClient } from '../connection/access.ts';
+import type { LatestAnswer, SelectionFlags } from '../state/choose-backup.ts';
 import { findBackupCronJob } from '../state/cron-jobs.ts';
 import { stampOf, withCommand } from './ad-hoc-job.ts';
 import { runForReport } from './check.ts';
@@ -80,32 +81,42 @@ export async function runListing(
     : listJob(await findBackupCronJob(access, cluster), name, flags);
   // The search may read another store than the first.
   const isAsGiven = source !== undefined && progress.copy === undefined;
-  const outcome = await runForReport(access, isAsGiven ? job : withCopy(job, cluster, progress), progress);
+  return reportOfListing(access, isAsGiven ? job : withCopy(job, cluster, progress), progress);
+}
+
+async function reportOfListing(
+  access: Access,
+  job: KubeManifest<Job>,
+  progress: CommandProgress,
+): Promise<ReportedResult | undefined> {
+  const outcome = await runForReport(access, job, progress);
   const failure = jobFailure(outcome);
   if (failure !== undefined) throw failure;
   return outcome.report;
 }
 
 /**
- * The cluster with the executor's whole verdict on `latest`. The status may have room for only some candidates, and has
- * no verdict if an earlier executor has listed the bucket. Unchanged if a listing fails, or has no verdict either.
+ * Asks the executor which backup is the latest of a source, in a temporary Job. If that Job cannot run or fails, this
+ * logs a warning and returns nothing, since a restore needs no right to create Jobs.
  */
-export async function withWholeVerdict(
+export async function askForLatest(
   access: Access,
   cluster: Stored<OpenBaoCluster>,
+  { before, asOf, copy }: SelectionFlags,
   progress: CommandProgress,
-): Promise<Stored<OpenBaoCluster>> {
-  const { backup = {} } = cluster.status ?? {};
-  const isWhole = backup.verdict ? !backup.verdict.moreCandidates : backup.lastSuccess === undefined;
-  if (isWhole) return cluster;
-  const { verdict } =
-    (await runListing(access, cluster, progress).catch((error: unknown) => {
-      if (!(error instanceof Failure) || progress.signal.aborted) throw error;
-      progress.log(warning(`cannot list the backups to check which is the latest: ${error.message}`));
-    })) ?? {};
-  return verdict === undefined
-    ? cluster
-    : { ...cluster, status: { ...cluster.status, backup: { ...backup, verdict } } };
+): Promise<LatestAnswer> {
+  // The times are flags, never variables: an older executor has to refuse them, and not judge another backup.
+  const flags = Object.entries({ before, 'as-of': asOf }).flatMap(([name, time]) => (time ? `--${name}=${time}` : []));
+  try {
+    // The search Job of `spec.initFrom` will not do: it may read another folder than a restore does.
+    const job = listJob(await findBackupCronJob(access, cluster), cluster.metadata.name, flags);
+    const report = await reportOfListing(access, withCopy(job, cluster, { copy }), progress);
+    return { verdict: report?.verdict, rows: parseList(report)?.rows };
+  } catch (error) {
+    if (!(error instanceof Failure) || progress.signal.aborted) throw error;
+    progress.log(warning(`cannot list the backups to name the one that is restored: ${error.message}`));
+    return {};
+  }
 }
 
 /**
@@ -132,12 +143,16 @@ const listSchema = z.object({
   notes: z.array(z.string()).default([]),
 });
 
+function parseList(report: ReportedResult | undefined): z.output<typeof listSchema> | undefined {
+  return report?.cut === true ? undefined : listSchema.safeParse(report).data;
+}
+
 /**
  * The list in a report. Older executors have no rows, only manifests.
  * @throws {Failure} `config` unless the report is complete
  */
 export function readList(report: ReportedResult | undefined): BackupList {
-  const list = report?.cut === true ? undefined : listSchema.safeParse(report).data;
+  const list = parseList(report);
   if (list?.rows !== undefined) return { backups: list.rows, notes: list.notes };
   if (list?.backups === undefined) {
     throw new Failure('config', 'the list of backups could not be read from the log of its Job', {

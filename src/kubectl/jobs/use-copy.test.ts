@@ -64,6 +64,7 @@ test('a restore from a copy needs no backup in the first store, but refuses an u
   const retentionHeld = { reason: 'EntriesLost' as const, message: 'half is gone', backup: KEY };
   const held = { ...cluster, status: { backup: { retentionHeld } } };
   expect(() => choose(held, { copy: 'offsite' })).toThrow('half is gone');
+  expect(() => choose(held, { copy: 'offsite' }, { verdict: { latest: `p/${KEY}` } })).toThrow('half is gone');
 });
 
 test('status and doctor report a failing copy with its fix', () => {

@@ -27,13 +27,13 @@ const KEYS =
 /** Describes what a restore will do, before the user confirms it. */
 export function describeRestore(
   cluster: Stored<OpenBaoCluster>,
-  { source, known }: ChosenBackup,
+  selected: ChosenBackup,
   now: Date,
   disks?: ObservedCluster['disks'],
 ): string {
   const { name, namespace } = cluster.metadata;
   const hasBackups = shownSpecOf(cluster).backup !== undefined;
-  const since = source.key === undefined ? undefined : known?.time;
+  const { source, known } = selected;
   return [
     wrap(
       `This replaces ALL data of the cluster ${name} in the namespace ${namespace}: secrets, policies, ` +
@@ -42,14 +42,14 @@ export function describeRestore(
     ),
     '',
     ...describeId(source.key),
-    ...describeBackup({ source, known }, now),
+    ...describeBackup(selected, now),
     ...describeCopy(cluster, source.copy),
     ...(source.asOf === undefined
-      ? warningsOf(cluster, source.key ?? known?.key).map((warning) => wrap(warning, 10, 'Warning'))
+      ? warningsOf(cluster, source.key).map((warning) => wrap(warning, 10, 'Warning'))
       : [wrap(`as it was before ${source.asOf}`, 10, 'Bucket')]),
     ...describeWait(cluster),
-    wrap(`everything written since ${since ?? 'that backup'}`, 10, 'Lost'),
-    ...describeLaterDisks(disks, source.key ?? known?.key, now),
+    wrap(`everything written since ${known?.time ?? 'that backup'}`, 10, 'Lost'),
+    ...describeLaterDisks(disks, source.key, now),
     wrap(KEYS, 10, 'Keys'),
     wrap(
       hasBackups
@@ -87,9 +87,8 @@ export function describePreviewCommand(
  * What to call the chosen backup in `compare`. Undefined if only the executor can find the backup, since `compare` does
  * not take a time.
  */
-function operandFor({ status }: Stored<OpenBaoCluster>, { source, known }: ChosenBackup): string | undefined {
-  const key = source.key ?? known?.key;
-  if (key !== undefined) return nameOf(key, status?.backup?.lastSuccess?.key ?? '');
+function operandFor({ status }: Stored<OpenBaoCluster>, { source }: ChosenBackup): string | undefined {
+  if (source.key !== undefined) return nameOf(source.key, status?.backup?.lastSuccess?.key ?? '');
   return source.before === undefined ? 'latest' : undefined;
 }
 
@@ -98,12 +97,14 @@ function describeId(key = ''): string[] {
   return parseObjectKey(key) === undefined ? [] : [wrap(shortId(key), 10, 'ID')];
 }
 
-function describeBackup({ source, known }: ChosenBackup, now: Date): string[] {
-  const latest = source.before === undefined ? 'the latest in the bucket' : `the latest before ${source.before}`;
-  const which = wrap(source.key ?? latest, 10, 'Backup');
-  if (known === undefined) return [which];
-  const details = `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
-  return [which, ...(source.key === undefined ? [wrap(`probably ${known.key}`, 10)] : []), wrap(details, 10)];
+function describeBackup({ source: { key, before }, known }: ChosenBackup, now: Date): string[] {
+  if (key === undefined) {
+    const latest = before === undefined ? 'the latest in the bucket' : `the latest before ${before}`;
+    return [wrap(latest, 10, 'Backup'), wrap("not known yet: the restore's own Job chooses it", 10)];
+  }
+  const details =
+    known && `made ${ageOf(known.time, now)} ago (${known.time}), ${known.kind}, ${formatBytes(known.bytes)}`;
+  return [wrap(key, 10, 'Backup'), ...(details ? [wrap(details, 10)] : [])];
 }
 
 function describeLaterDisks(disks: ObservedCluster['disks'], backup: string | undefined, now: Date): string[] {

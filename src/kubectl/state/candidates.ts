@@ -1,10 +1,12 @@
 /** What the status of a cluster says for and against each of its backups. */
 import { type Candidate, type Choice, type ChoiceView, describeChoice } from '../../api/candidates.ts';
 import { firstLosses, lossesInOneLine } from '../../api/losses.ts';
+import type { ReportedVerdict } from '../../api/report.ts';
 import { nameOf } from '../../archive/backup-names.ts';
+import { parseObjectKey } from '../../archive/keys.ts';
 import { Failure, withoutStop } from '../../base/failure.ts';
 import { type Words, words } from '../../base/words.ts';
-import { choiceIn, hasCandidates, mergeCandidates, namedCandidate } from '../../health/candidates.ts';
+import { choiceIn, mergeCandidates, namedCandidate } from '../../health/candidates.ts';
 import { type BackupMade, type BackupStatus, hasSeveralPredecessors, regularBackups } from '../../health/history.ts';
 
 /** The hint of a refusal: every candidate, with the command that chooses it. */
@@ -17,12 +19,8 @@ export function refusal(reason: string, choice: Choice, view: ChoiceView): Failu
   return new Failure('config', `nothing was restored, because ${reason}`, { hint: choiceHint(choice, view) });
 }
 
-/**
- * The candidates of the executor's doubt. Those of an older executor are incomplete, so the status adds what it knows.
- */
-export function candidatesOfDoubt(status: BackupStatus): Choice {
-  const { verdict } = status;
-  if (verdict === undefined || !hasCandidates(verdict)) return candidatesInStatus(status);
+/** The candidates of the executor's doubt. */
+export function candidatesOfVerdict(verdict: ReportedVerdict, status: BackupStatus): Choice {
   const { candidates, moreCandidates } = choiceIn(verdict);
   // Only the status knows what rehearsals have found.
   return {
@@ -31,8 +29,11 @@ export function candidatesOfDoubt(status: BackupStatus): Choice {
   };
 }
 
-/** Every backup that the status has a reason to name. */
-export function candidatesInStatus(status: BackupStatus): Choice {
+/**
+ * Every backup that the status has a reason to name.
+ * @param listed keys of further backups
+ */
+export function candidatesInStatus(status: BackupStatus, listed: readonly string[] = []): Choice {
   const { verdict, lastSuccess, predecessor, retentionHeld } = status;
   const { candidates = [], moreCandidates } = verdict ? choiceIn(verdict) : {};
   const others = [
@@ -42,6 +43,7 @@ export function candidatesInStatus(status: BackupStatus): Choice {
     verdict?.latest,
     lastSuccess?.key,
     ...regularBackups(status).map(({ key }) => key),
+    ...listed,
   ].flatMap((key) => (key === undefined ? [] : [candidateIn(key, status)]));
   const all = mergeCandidates([candidates], others);
   return {
@@ -63,7 +65,7 @@ function candidateIn(key: string, status: BackupStatus): Candidate {
 function roleOf(key: string, status: BackupStatus): string {
   const { predecessor, retentionHeld } = status;
   if (key === retentionHeld?.lastGood) return 'the last backup that has the lost data';
-  if (key !== predecessor?.backup) return `a ${madeIn(key, status)?.kind ?? 'stored'} backup`;
+  if (key !== predecessor?.backup) return `a ${(madeIn(key, status) ?? parseObjectKey(key))?.kind ?? 'stored'} backup`;
   return hasSeveralPredecessors(status)
     ? 'the latest backup of an earlier cluster; the output of kubectl openbao list has older ones too'
     : `the latest of ${predecessor.count} backups of the earlier cluster`;

@@ -1,5 +1,8 @@
+/** From the flags of `restore` to the source of an OpenBaoRestore. Only the executor judges `latest`. */
+import type { BackupRow } from '../../api/backup-rows.ts';
 import type { ChoiceView } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { ReportedVerdict } from '../../api/report.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
@@ -17,10 +20,11 @@ import {
   regularBackups,
 } from '../../health/history.ts';
 import { REPORT_LOST } from '../../health/job-outcome.ts';
+import { backupName } from '../../history/acceptance.ts';
 import type { Stored } from '../../kube/object.ts';
 import { restoreAfter } from '../../model/restores.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
-import { candidatesInStatus, candidatesOfDoubt, isDamaged, lossIn, madeIn, refusal } from './candidates.ts';
+import { candidatesInStatus, candidatesOfVerdict, isDamaged, lossIn, madeIn, refusal } from './candidates.ts';
 
 /** The flags that select a backup. */
 export interface SelectionFlags {
@@ -31,158 +35,203 @@ export interface SelectionFlags {
   readonly copy?: string | undefined;
 }
 
-/** `spec.source` of an OpenBaoRestore, and the status entry of that backup. */
+/** `spec.source` of an OpenBaoRestore. Without a key, the restore's own Job chooses. */
+export interface SelectedSource {
+  readonly key?: string;
+  readonly before?: string;
+  readonly asOf?: string;
+  readonly copy?: string;
+}
+
+/** The backup to restore. */
 export interface ChosenBackup {
-  readonly source: {
-    readonly key?: string;
-    readonly before?: string;
-    readonly asOf?: string;
-    readonly copy?: string;
-  };
-  /** Set if `source.key` stands for the latest backup. The restore's Job then checks that it still is. */
-  readonly isLatest?: true;
-  /** Without `source.key` it is only the likely match: the executor chooses. */
+  readonly source: SelectedSource;
+  /** Set if `source.key` stands for the latest backup, or that before a time. The restore's Job checks that again. */
+  readonly asLatest?: { readonly before?: string | undefined };
+  /** What the listing or the status says about `source.key`. */
   readonly known: BackupMade | undefined;
 }
 
-/**
- * The backup to restore. The latest gets its full name, so a backup made while the user reads the question does not
- * replace it. A time is left to the executor, since `recent` may have gaps. A pre-restore backup is never the latest:
- * it has the data that was replaced.
- * @param view words the candidates of a refusal
- * @throws {Failure} `config` for an invalid time, for a time with `--backup`, if the bucket is empty, and with the
- * candidates if the latest backup is in doubt
- */
-export function chooseBackup(
-  cluster: Pick<OpenBaoCluster, 'status' | 'spec'>,
-  selector: SelectionFlags,
-  view: ChoiceView,
-): ChosenBackup {
-  if (selector.copy !== undefined) return inCopy(cluster, selector, selector.copy, view);
-  const status = cluster.status?.backup ?? {};
-  const { backup, before, asOf } = selector;
-  if (asOf !== undefined && (backup === undefined || before === undefined)) return inPast(selector, asOf);
-  if (backup === undefined) return before === undefined ? latest(status, view) : latestBefore(before, status, view);
-  if (before === undefined) return byKey(backup, status);
-  throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
-    hint: 'Remove one of them.',
-  });
+/** What a listing says about the latest backup. Both fields are absent if none has run. */
+export interface LatestAnswer {
+  /** Absent if no backup can be the latest, and from executors before 0.3.0. */
+  readonly verdict?: ReportedVerdict | undefined;
+  /** All backups of the folder. Absent unless the whole report was read. */
+  readonly rows?: readonly BackupRow[] | undefined;
+}
+
+/** A cluster with the restores of its namespace, and how a refusal words its candidates. */
+export interface ChoiceSite {
+  readonly cluster: Pick<Stored<OpenBaoCluster>, 'metadata' | 'spec' | 'status'>;
+  readonly restores: readonly Stored<OpenBaoRestore>[];
+  readonly view: ChoiceView;
 }
 
 /**
- * Refuses the latest backup if another was restored after it. Operators before 0.3.0 check that only for an
- * OpenBaoRestore without a key.
- * @throws {Failure} `config`, with both backups
+ * The source that the flags describe.
+ * @throws {Failure} `config` for an invalid time, for `--before` with `--backup`, and for an unknown copy
  */
-export function requireNotDiscarded(
-  { metadata, status }: Pick<Stored<OpenBaoCluster>, 'metadata' | 'status'>,
-  { source, known }: ChosenBackup,
-  restores: readonly Stored<OpenBaoRestore>[],
-  view: ChoiceView,
+export function selectedSource(
+  cluster: Pick<OpenBaoCluster, 'spec' | 'status'>,
+  { backup, before, asOf, copy }: SelectionFlags,
+): SelectedSource {
+  if (copy !== undefined) findCopy(shownSpecOf(cluster).backup, copy, '--copy');
+  if (backup !== undefined && before !== undefined)
+    throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
+      hint: 'Remove one of them.',
+    });
+  return {
+    ...(backup !== undefined && { key: backup }),
+    ...(before !== undefined && { before: parseTime(before, '--before').toISOString() }),
+    ...(asOf !== undefined && { asOf: parseAsOf(asOf, new Date()).toISOString() }),
+    ...(copy !== undefined && { copy }),
+  };
+}
+
+/**
+ * The backup to restore. The executor's latest gets its full name, so a backup that is made while the user reads the
+ * question does not replace it. Without a verdict the source stays as it is.
+ * @param answer of a listing of that source, if it has no key
+ * @throws {Failure} `config` if there is no backup, and with the candidates if something speaks against the latest
+ */
+export function chooseBackup(site: ChoiceSite, source: SelectedSource, answer: LatestAnswer): ChosenBackup {
+  const status = site.cluster.status?.backup ?? {};
+  const { key, before, ...store } = source;
+  if (key !== undefined) return { source, known: isPresentFirstStore(source) ? madeIn(key, status) : undefined };
+  const { verdict, rows } = answer;
+  if (verdict === undefined) {
+    requireBackups(site, source, rows);
+    requireNothingRecorded(site, source);
+    return { source, known: undefined };
+  }
+  const { latest } = verdict;
+  requireNoDoubt(verdict, status, site.view);
+  requireNoObjection(site, source, latest, rows);
+  requireNotDiscarded(site, source, latest);
+  return {
+    source: { key: latest, ...store },
+    asLatest: { before },
+    known: madeInRows(latest, rows) ?? madeIn(latest, status),
+  };
+}
+
+function madeInRows(key: string, rows: LatestAnswer['rows']): BackupMade | undefined {
+  const row = rows?.find((each) => each.key === key);
+  return row?.bytes === undefined ? undefined : { key, kind: row.kind, time: row.finished, bytes: row.bytes };
+}
+
+/** Whether a source is the bucket that the status describes. */
+function isPresentFirstStore({ asOf, copy }: SelectedSource): boolean {
+  return asOf === undefined && copy === undefined;
+}
+
+function requireNoDoubt(verdict: ReportedVerdict, status: BackupStatus, view: ChoiceView): void {
+  const { latest, doubt } = verdict;
+  if (doubt === undefined) return;
+  const reason = `the latest backup, ${nameOf(latest)}, ${describeDoubt(doubt, latest)}`;
+  throw refusal(reason, candidatesOfVerdict(verdict, status), view);
+}
+
+/** Refuses a backup for what only the status knows, and no listing shows. */
+function requireNoObjection(
+  { cluster, view }: ChoiceSite,
+  source: SelectedSource,
+  key: string | undefined,
+  rows?: LatestAnswer['rows'],
 ): void {
-  const key = source.key ?? (known ?? regularBackups(status?.backup ?? {})[0])?.key ?? '';
-  const later = restoreAfter(key, restores, { cluster: metadata.name });
+  const status = cluster.status?.backup ?? {};
+  const isRefused = key !== undefined && isPresentFirstStore(source) && isDamaged(key, status);
+  const reason = isRefused ? `a rehearsal found ${nameOf(key)} damaged` : objectionToNewest(status, source, rows);
+  if (reason === undefined) return;
+  // The status has only the newest backups, and none of a copy.
+  const listed = (rows ?? []).filter((row) => row.key <= (key ?? '') && row.kind !== 'pre-restore').slice(-2);
+  throw refusal(
+    reason,
+    candidatesInStatus(
+      status,
+      listed.map((row) => row.key),
+    ),
+    view,
+  );
+}
+
+function objectionToNewest(
+  status: BackupStatus,
+  source: SelectedSource,
+  rows: LatestAnswer['rows'],
+): string | undefined {
+  if (source.before !== undefined || source.asOf !== undefined) return undefined;
+  if (source.copy !== undefined) return describeLoss(lossOfCopy(status, source.copy));
+  if (failedRuns(status).cause === 'backup-unusable')
+    return `the last run stored a backup that latest cannot use: ${status.lastFailure?.message}`;
+  // Retention deletes only older backups.
+  const { latest } = status.verdict ?? {};
+  return latest !== undefined && rows?.every(({ key }) => backupName(key) < backupName(latest))
+    ? `the latest backup in the status, ${nameOf(latest)}, is not listed in the bucket`
+    : undefined;
+}
+
+/**
+ * The loss that applies to a copy, which may lack the backups that show it. With a verdict, a hold alone is no doubt,
+ * and the executor judges the copy's own hold.
+ */
+function lossOfCopy(status: BackupStatus, copy: string): { readonly message: string } | undefined {
+  const { verdict, copies } = status;
+  if (verdict !== undefined) return verdict.doubt && lossIn(status);
+  return lossIn(status) ?? copies?.find(({ name }) => name === copy)?.retentionHeld;
+}
+
+function describeLoss(loss: { readonly message: string } | undefined): string | undefined {
+  return loss && `the latest backup may have lost data: ${loss.message}`;
+}
+
+/**
+ * Refuses the latest backup if another was restored after it. A store has no record of a restore from elsewhere, and
+ * operators before 0.3.0 check that only for an OpenBaoRestore without a key.
+ */
+function requireNotDiscarded({ cluster, restores, view }: ChoiceSite, source: SelectedSource, key: string): void {
+  const later = restoreAfter(key, restores, { cluster: cluster.metadata.name, before: source.before ?? source.asOf });
   if (later === undefined) return;
   const cause = `OpenBaoRestore ${later.metadata.name} has restored another one since`;
   const candidates = mergeCandidates([], [namedCandidate(key, 'the latest backup'), restoredCandidate(later)]);
   throw refusal(`the latest backup may have data that was discarded: ${cause}`, { candidates }, view);
 }
 
-/** The choice for `--as-of`. It is left to the executor, since the status describes the bucket as it is now. */
-function inPast({ backup, before }: SelectionFlags, asOf: string): ChosenBackup {
-  const source = {
-    ...(backup !== undefined && { key: backup }),
-    ...(before !== undefined && { before: parseTime(before, '--before').toISOString() }),
-    asOf: parseAsOf(asOf, new Date()).toISOString(),
-  };
-  return { source, known: undefined };
-}
-
 /**
- * The choice for `--copy`. The status describes the first store, so the executor chooses. Only a suspected loss is true
- * of a copy too.
+ * Refuses to leave the choice to the restore's Job if earlier runs have reported something against it. That Job knows
+ * nothing of rehearsals, and one of an executor before 0.3.0 restores in spite of a loss.
  */
-function inCopy(
-  cluster: Pick<OpenBaoCluster, 'status' | 'spec'>,
-  { backup, before, asOf }: SelectionFlags,
-  copy: string,
-  view: ChoiceView,
-): ChosenBackup {
-  findCopy(shownSpecOf(cluster).backup, copy, '--copy');
-  const status = cluster.status?.backup ?? {};
-  const lost = lossOfCopy(status, copy);
-  if (lost !== undefined && [backup, before, asOf].every((given) => given === undefined))
-    throw refusal(`the latest backup may have lost data: ${lost}`, candidatesOfDoubt(status), view);
-  return { source: { ...chooseBackup({}, { backup, before, asOf }, view).source, copy }, known: undefined };
+function requireNothingRecorded(site: ChoiceSite, source: SelectedSource): void {
+  const status = site.cluster.status?.backup ?? {};
+  const { before } = source;
+  const isNewest = before === undefined && isPresentFirstStore(source);
+  if (isNewest) requireNoAlarm(status, site.view);
+  const recorded = regularBackups(status).find(({ time }) => !before || Date.parse(time) < Date.parse(before));
+  requireNoObjection(site, source, recorded?.key);
+  if (isNewest && recorded !== undefined) requireNotDiscarded(site, source, recorded.key);
 }
 
-/**
- * The message about a suspected loss that applies to a copy. With a verdict, a hold alone is no doubt, and the
- * restore's Job judges the copy's own hold.
- */
-function lossOfCopy(status: BackupStatus, copy: string): string | undefined {
-  const { verdict, copies } = status;
-  if (verdict !== undefined) return verdict.doubt && lossIn(status)?.message;
-  return (lossIn(status) ?? copies?.find(({ name }) => name === copy)?.retentionHeld)?.message;
-}
-
-function byKey(key: string, status: BackupStatus): ChosenBackup {
-  return { source: { key }, known: madeIn(key, status) };
-}
-
-function latest(status: BackupStatus, view: ChoiceView): ChosenBackup {
-  requireNoDoubt(status, view);
-  const { verdict, predecessor, lastSuccess } = status;
-  const isPlain = predecessor === undefined && lastSuccess?.kind !== 'pre-restore';
-  const key = verdict?.latest ?? (isPlain ? lastSuccess?.key : undefined);
-  return key === undefined
-    ? leftToExecutor(status, view)
-    : { ...byKey(requireUndamaged(key, status, view), status), isLatest: true };
-}
-
-/**
- * The choice of the latest backup without a verdict. An executor before 0.3.0 reports no verdict, so its Job chooses.
- */
-function leftToExecutor(status: BackupStatus, view: ChoiceView): ChosenBackup {
-  const { predecessor, lastSuccess } = status;
-  if (predecessor !== undefined && (lastSuccess !== undefined || hasSeveralPredecessors(status))) {
-    const reason = 'the bucket also has backups of an earlier cluster with this name';
-    throw refusal(reason, candidatesInStatus(status), view);
-  }
-  const [newest] = regularBackups(status);
-  if (newest === undefined) requireBackups(status);
-  else requireUndamaged(newest.key, status, view);
-  return { source: {}, known: predecessor && newest };
-}
-
-function requireNoDoubt(status: BackupStatus, view: ChoiceView): void {
-  const outdated = whyOutdated(status);
-  const reason = doubtAboutLatest(status) ?? outdated;
-  if (reason === undefined) return;
-  throw refusal(reason, outdated === undefined ? candidatesOfDoubt(status) : candidatesInStatus(status), view);
-}
-
-/** What the executor has found against the latest backup. Only without a verdict does a hold stand for a doubt. */
-function doubtAboutLatest(status: BackupStatus): string | undefined {
+function requireNoAlarm(status: BackupStatus, view: ChoiceView): void {
   const { verdict } = status;
-  const held = lossIn(status);
-  if (verdict === undefined) return held && `the latest backup may have lost data: ${held.message}`;
-  const { latest: key, doubt, candidates = [] } = verdict;
-  // Reported candidates say what is lost.
-  const lost = held === undefined || candidates.length > 0 ? '' : `: ${held.message}`;
-  return doubt && `the latest backup, ${nameOf(key)}, ${describeDoubt(doubt, key)}${lost}`;
+  if (verdict !== undefined) requireNoDoubt(verdict, status, view);
+  const reason = (verdict ? undefined : alarmOfOlderExecutor(status)) ?? whyOutdated(status);
+  if (reason !== undefined) throw refusal(reason, candidatesInStatus(status), view);
 }
 
-/** Why the executor's verdict may be out of date. */
+function alarmOfOlderExecutor(status: BackupStatus): string | undefined {
+  const { predecessor, lastSuccess } = status;
+  const isAmbiguous = predecessor !== undefined && (lastSuccess !== undefined || hasSeveralPredecessors(status));
+  return (
+    describeLoss(lossIn(status)) ??
+    (isAmbiguous ? 'the bucket also has backups of an earlier cluster with this name' : undefined)
+  );
+}
+
+/** Why the verdict in the status may be out of date. */
 function whyOutdated(status: BackupStatus): string | undefined {
+  const { unusable, lastSuccess } = status;
   if (isReportLost(status))
     return 'the report of the last run was lost: the latest backup may be missing below, or may have lost data';
-  if (failedRuns(status).cause === 'backup-unusable')
-    return `the last run stored a backup that latest cannot use: ${status.lastFailure?.message}`;
-  return damageOfLatest(status);
-}
-
-function damageOfLatest({ unusable, lastSuccess }: BackupStatus): string | undefined {
   return unusable?.reason === 'BackupDamaged' && lastSuccess !== undefined
     ? `the latest backup, ${nameOf(unusable.backup)}, is damaged`
     : undefined;
@@ -192,31 +241,30 @@ function isReportLost(status: BackupStatus): boolean {
   return [failedRuns(status).cause, status.targetFailure?.code].includes(REPORT_LOST);
 }
 
-function latestBefore(before: string, status: BackupStatus, view: ChoiceView): ChosenBackup {
-  const time = parseTime(before, '--before');
-  const known = regularBackups(status).find((made) => Date.parse(made.time) < time.getTime());
-  if (known === undefined) requireBackups(status);
-  else requireUndamaged(known.key, status, view);
-  // The backup of a lost report is not in the status, and may be the match.
-  return { source: { before: time.toISOString() }, known: isReportLost(status) ? undefined : known };
-}
-
-/** Fails early if the bucket was empty. */
-function requireBackups(status: BackupStatus): void {
-  const { count, recent = [], listedTime, lastLoss } = status;
-  if (count !== 0 || recent.length > 0 || isReportLost(status)) return;
-  const listed = listedTime === undefined ? '' : ` when it was listed at ${listedTime}`;
-  throw new Failure('config', `nothing was restored, because the bucket had no backup to restore${listed}`, {
+/** Fails early if a listing without a verdict, or else the status, shows that there is nothing to restore. */
+function requireBackups({ cluster, view }: ChoiceSite, source: SelectedSource, rows: LatestAnswer['rows']): void {
+  const status = isPresentFirstStore(source) ? (cluster.status?.backup ?? {}) : {};
+  const lack = rows === undefined ? lackInStatus(status) : lackInListing(rows, source);
+  if (lack === undefined) return;
+  const { asOf } = status.lastLoss ?? {};
+  throw new Failure('config', `nothing was restored, because the bucket had no backup to restore${lack}`, {
     hint:
-      lastLoss?.asOf === undefined
-        ? 'If backups were put there since, name one with --backup. The command doctor lists the bucket again.'
-        : `It has versions of the deleted ones: run this command again with --as-of=${lastLoss.asOf}`,
+      asOf === undefined
+        ? `To see what it has now, and name a backup with --backup: ${view.listCommand}`
+        : `It has versions of the deleted ones: run this command again with --as-of=${asOf}`,
   });
 }
 
-function requireUndamaged(key: string, status: BackupStatus, view: ChoiceView): string {
-  if (!isDamaged(key, status)) return key;
-  throw refusal(`a rehearsal found ${nameOf(key)} damaged`, candidatesInStatus(status), view);
+function lackInStatus(status: BackupStatus): string | undefined {
+  const { count, recent = [], listedTime } = status;
+  if (count !== 0 || recent.length > 0 || isReportLost(status)) return undefined;
+  return listedTime === undefined ? '' : ` when it was listed at ${listedTime}`;
+}
+
+function lackInListing(rows: readonly BackupRow[], { before }: SelectedSource): string | undefined {
+  // An executor that takes the time gives a verdict whenever there is a backup.
+  if (before !== undefined) return ` from before ${before}`;
+  return rows.length === 0 ? '' : undefined;
 }
 
 /** Whether a backup is known to be of another OpenBao, as those from before a restore may be. */

@@ -8,7 +8,7 @@ import { ageOf } from '../../base/age.ts';
 import { isSameJson } from '../../base/json.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import type { Stored } from '../../kube/object.ts';
-import { AS_LATEST, hasEnded, isInitRestore, isPlanOnly, isRestoreOf } from '../../model/restores.ts';
+import { AS_LATEST, AS_LATEST_BEFORE, hasEnded, isInitRestore, isPlanOnly, isRestoreOf } from '../../model/restores.ts';
 import type { SelectionFlags } from './choose-backup.ts';
 
 type Restore = Stored<OpenBaoRestore>;
@@ -64,12 +64,18 @@ function hasSameStore({ spec }: Restore, flags: SelectionFlags & RestoreLogin, n
   return isOwn && copy === flags.copy && isSameTime && isSameLogin;
 }
 
-function hasSameBackup({ spec, metadata }: Restore, flags: SelectionFlags): boolean {
+function hasSameBackup(restore: Restore, { backup, before }: SelectionFlags): boolean {
+  if (backup === undefined) return isOfLatest(restore, before && parseTime(before, '--before').toISOString());
+  const { key } = restore.spec?.source ?? {};
+  if (key === undefined || before !== undefined) return false;
+  return backup === key || (parseObjectKey(key) !== undefined && backup === shortId(key));
+}
+
+/** Whether a restore was ordered for the latest backup, or for the latest before exactly this time. */
+function isOfLatest({ spec, metadata: { annotations = {} } }: Restore, time: string | undefined): boolean {
   const { key, before } = spec?.source ?? {};
-  if (before !== (flags.before && parseTime(flags.before, '--before').toISOString())) return false;
-  if (key === undefined) return flags.backup === undefined;
-  if (flags.backup === undefined) return metadata.annotations?.[AS_LATEST] !== undefined;
-  return flags.backup === key || (parseObjectKey(key) !== undefined && flags.backup === shortId(key));
+  if (key === undefined) return before === time;
+  return time === undefined ? AS_LATEST in annotations : annotations[AS_LATEST_BEFORE] === time;
 }
 
 /**

@@ -55,7 +55,7 @@ export function verifyArguments(ctx: ReadContext, named: NamedSource): string[] 
   const { key, before, namespace = ctx.names.namespace, cluster = ctx.names.cluster } = named.source;
   const which =
     key === undefined
-      ? ['latest', ...(before === undefined ? [] : [`--before=${before}`])]
+      ? ['latest', ...(before === undefined ? [] : [`--before=${literalArgument(before)}`])]
       : [keyArgument(keyInSource(ctx, named, key))];
   return ['verify', ...which, ...asOfFlags(named.source), `--namespace=${namespace}`, `--cluster=${cluster}`];
 }

@@ -2,6 +2,7 @@ import { backupListing } from '../../../api/backup-rows.ts';
 import type { Choice } from '../../../api/candidates.ts';
 import type { LossList } from '../../../api/losses.ts';
 import { RETENTION_SETTING_NAMES } from '../../../api/retention-settings.ts';
+import { parseTime } from '../../../base/parse-time.ts';
 import { shellWords } from '../../../base/shell.ts';
 import { joinWords, note, type Words } from '../../../base/words.ts';
 import { listKeptLosses } from '../../../history/losses.ts';
@@ -37,6 +38,7 @@ export const listCommand: Command = {
     'With --quiet it prints only the names, and JSON with only the latest manifest. ' +
     'With the retention settings of backup, it gives one reason why each backup is kept, and JSON gives all.',
   settings: [...STORE_SETTINGS, ...LOCATION_SETTINGS, ...LATEST_SETTINGS, ...RETENTION_SETTING_NAMES, 'address'],
+  options: [{ flags: '--before <time>', description: 'judge the latest backup before that time', isHidden: true }],
   examples: [
     {
       comment: 'List the backups in a bucket',
@@ -48,7 +50,8 @@ export const listCommand: Command = {
     },
   ],
   run: async (input) => {
-    const { settings, isTerminal, now, signal } = input;
+    const { settings, options, isTerminal, now, signal } = input;
+    const before = options.before === undefined ? undefined : parseTime(options.before, '--before');
     const policy = policyOf(settings);
     await using repository = await openRepository(settings);
     const catalogue = await repository.list(signal);
@@ -72,7 +75,9 @@ export const listCommand: Command = {
       ...notesOnPlan(plan, policy),
       ...(await notesOnFolder(repository, catalogue, rows.length === 0 && settings.jobName === undefined, signal)),
     ];
-    const reported = toReportedVerdict(catalogue, viewer, verdict);
+    // The time narrows only the reported verdict: rows, notes and retention are about the whole folder.
+    const query = { ...viewer, before };
+    const reported = toReportedVerdict(catalogue, query, before ? evaluateLatest(catalogue, query) : verdict);
     return {
       data: {
         inventory: summarizeBackups(catalogue, viewer, { changes, verdict }),
