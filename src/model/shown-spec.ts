@@ -23,7 +23,7 @@ export interface ShownSpec {
     readonly suspend?: boolean;
     readonly executorImage?: string;
     readonly retention?: Ages;
-    readonly rehearsal?: { readonly copy?: string };
+    readonly rehearsal?: { readonly copy?: string; readonly sealSecretRef?: object };
     readonly copies?: readonly { readonly name: string; readonly retention?: Ages }[];
     readonly authPath?: string;
     readonly jwtAuthRole?: string;

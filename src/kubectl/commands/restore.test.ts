@@ -126,6 +126,23 @@ test('needs a token for external servers only', () => {
   requireLogin({ spec: {} }, {});
 });
 
+test('one refusal names all that a partial restore of external servers lacks', () => {
+  const external = { addresses: ['https://bao:8200'] };
+  const partial = { cluster: 'bao', onlyMissing: true };
+  expect(() => requireLogin({ spec: { external } }, { partial })).toThrow(
+    expect.objectContaining({
+      code: 'config',
+      message: expect.stringMatching(/^--token-secret: .*; --unseal-keys-secret: /),
+      hint: expect.stringMatching(/key token[^]*key keys[^]*sealSecretRef/),
+    }),
+  );
+  const flags = { tokenSecret: 'login', partial };
+  expect(() => requireLogin({ spec: { external } }, flags)).toThrow(/^--unseal-keys-secret: [^;]*$/);
+  requireLogin({ spec: { external } }, { ...flags, partial: { ...partial, unsealKeysSecretRef: { name: 'keys' } } });
+  requireLogin({ spec: { external, backup: { rehearsal: { sealSecretRef: { name: 'seal' } } } } }, flags);
+  requireLogin({ spec: {} }, { partial });
+});
+
 const predecessor = { count: 8, backup: 'prod/bao/old.snap', time: '2026-12-10T03:00:00Z' };
 const retentionHeld = { reason: 'EntriesLost' as const, message: 'secret/ is gone', backup: newest.key };
 const lastFailure = { time: newest.time, job: 'job', code: 'code', message: '', damaged: [newest.key] };

@@ -2,11 +2,13 @@ import type { Command } from 'commander';
 import { action, commandOf } from '../../advice/actions.ts';
 import type { ChoiceView } from '../../api/candidates.ts';
 import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { RestoreChoice } from '../../api/restore.ts';
+import type { OpenBaoRestore, PartialSpec, RestoreChoice } from '../../api/restore.ts';
 import { isShortId } from '../../archive/short-id.ts';
-import { Failure } from '../../base/failure.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
+import type { Stored } from '../../kube/object.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 import { type PartialFlags, selectsPart } from '../../recovery/common/partial-flags.ts';
 import { type Access } from '../connection/access.ts';
 import { copyOption } from '../jobs/use-copy.ts';
@@ -18,7 +20,7 @@ import { listIfAllowed } from '../state/if-allowed.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
 import { addWaitOption, asOfOption } from './flags.ts';
 import { repeatCommand } from './repeat.ts';
-import { orderRestore } from './restore-order.ts';
+import { orderRestore, type RestoreSite } from './restore-order.ts';
 import { addPartialOptions, orderPartialRestore, type PartialRestoreFlags, partialSpecOf } from './restore-partial.ts';
 import { untilRestored } from './restore-wait.ts';
 
@@ -49,7 +51,7 @@ const HELP: HelpText = {
 
 /** `kubectl openbao restore`. */
 export function restoreCommand(context: Context): Command {
-  const { connect, output, log, signal } = context;
+  const { connect, log, signal } = context;
   return addWaitOption(
     addPartialOptions(newCommand('restore', 'restore a backup: all data, or only what was lost', HELP)),
     'wait until the cluster serves the data of the backup',
@@ -68,10 +70,10 @@ export function restoreCommand(context: Context): Command {
       const { name, ...named } = readOperands(command.args, flags, clusters, access);
       const options = { ...flags, ...named };
       const cluster = await findAppliedCluster(access, name, { log, signal });
-      requireLogin(cluster, options);
       const view = viewOf(command, access, cluster.metadata.name, options);
       const restores = await listIfAllowed(access, OpenBaoRestores, []);
       const partial = partialSpecOf(options, cluster.metadata.name, context.process.env);
+      requireLogin(cluster, { ...options, partial });
       const repeated = findRepeated(orderedRestores(cluster, restores), { ...options, partial }, new Date());
       if (repeated !== undefined)
         log(`OpenBaoRestore ${repeated.metadata.name} is this restore, and has not ended. No second one is started.`);
@@ -81,12 +83,46 @@ export function restoreCommand(context: Context): Command {
         (await (partial
           ? orderPartialRestore(context, found, options, partial)
           : orderRestore(context, found, options)));
-      if (ordered === undefined) return;
-      const restore =
-        options.wait === true ? await untilRestored(access, ordered, { ...options, log, signal, view }) : ordered;
-      if (options.wait === true && partial === undefined) log(`\n${describeLoginProofs(cluster, access.typed)}`);
-      output({ restore: restore.metadata.name, ...restore.status });
+      if (ordered !== undefined) await reportRestore(context, found, ordered, options);
     });
+}
+
+/** Waits for a restore if the flags ask for that, and says what is left to do. */
+async function reportRestore(
+  { output, log, signal }: Context,
+  { access, cluster, view }: RestoreSite,
+  ordered: Stored<OpenBaoRestore>,
+  flags: PartialRestoreFlags,
+): Promise<void> {
+  const isWaiting = flags.wait === true;
+  const adviseDeletion = (): void => {
+    for (const line of describeSpentSecrets(cluster, flags, access.typed)) log(line);
+  };
+  const restore = isWaiting
+    ? await untilRestored(access, ordered, { ...flags, log, signal, view }).catch((error: unknown) => {
+        // After any other error, the restore may still need its Secrets.
+        if (['restore-refused', 'restore-unsettled'].includes(asFailure(error).code)) adviseDeletion();
+        throw error;
+      })
+    : ordered;
+  if (isWaiting && ordered.spec?.partial === undefined) log(`\n${describeLoginProofs(cluster, access.typed)}`);
+  adviseDeletion();
+  output({ restore: restore.metadata.name, ...restore.status });
+}
+
+/** The advice to delete the Secrets that the flags name, except those that the cluster uses too. */
+function describeSpentSecrets(
+  { spec }: Pick<OpenBaoCluster, 'spec'>,
+  { tokenSecret, unsealKeysSecret, wait }: PartialRestoreFlags,
+  typed: readonly string[],
+): string[] {
+  // Many fields refer to Secrets, so any mention of the name counts.
+  const isSpent = (name: string): boolean => !JSON.stringify(spec ?? {}).includes(JSON.stringify(name));
+  const names = [...new Set([tokenSecret, unsealKeysSecret])].filter((name) => name !== undefined).filter(isSpent);
+  if (names.length === 0) return [];
+  const when = wait === true ? 'Unless you restore again' : 'Once the restore has ended';
+  const commands = names.map((name) => `  ${commandOf(action('deleteSecret', { name }), typed)}`);
+  return [`\n${when}, delete what you have stored for it:`, ...commands];
 }
 
 /**
@@ -162,15 +198,35 @@ function requireOnlyBackup(argument: string, flag: string | undefined): void {
   });
 }
 
+const MISSING_TOKEN = {
+  flag: '--token-secret',
+  cause: 'the operator has no login to external servers',
+  fix:
+    'With --token-secret, name a Secret that has, under the key token, ' +
+    'an OpenBao token with the capability update on sys/storage/raft/snapshot.',
+};
+
+const MISSING_SEAL = {
+  flag: '--unseal-keys-secret',
+  cause: 'a partial restore has to open the data of external servers',
+  fix:
+    'With --unseal-keys-secret, name a Secret that has the unseal keys under the key keys, one on each line. ' +
+    'For another seal than Shamir, set spec.backup.rehearsal.sealSecretRef instead.',
+};
+
 /**
- * Verifies that a restore can log in.
- * @throws {Failure} `config` for external servers without a token, to which the operator has no login
+ * Verifies that a restore can log in to external servers, and that a partial one can open their data.
+ * @throws {Failure} `config`, with all that is missing
  */
-export function requireLogin(cluster: Pick<OpenBaoCluster, 'spec'>, { tokenSecret }: RestoreLogin): void {
-  if (!isExternal(cluster) || tokenSecret !== undefined) return;
-  throw new Failure('config', '--token-secret: is needed, since the operator has no login to external servers', {
-    hint:
-      'Name a Secret that has, under the key token, ' +
-      'an OpenBao token with the capability update on sys/storage/raft/snapshot.',
+export function requireLogin(
+  cluster: Pick<OpenBaoCluster, 'spec'>,
+  { tokenSecret, partial }: RestoreLogin & { readonly partial?: PartialSpec | undefined },
+): void {
+  if (!isExternal(cluster)) return;
+  const seal = partial?.unsealKeysSecretRef ?? shownSpecOf(cluster).backup?.rehearsal?.sealSecretRef;
+  const missing = [...(tokenSecret === undefined ? [MISSING_TOKEN] : []), ...(partial && !seal ? [MISSING_SEAL] : [])];
+  if (missing.length === 0) return;
+  throw new Failure('config', missing.map(({ flag, cause }) => `${flag}: is needed, since ${cause}`).join('; '), {
+    hint: missing.map(({ fix }) => fix).join('\n'),
   });
 }
