@@ -14,6 +14,7 @@ const MODULES = {
   base: [],
   printed: ['base'],
   api: ['base', 'printed'],
+  'ways-back': ['base', 'printed', 'api'],
   archive: ['base', 'printed', 'api'],
   history: ['base', 'printed', 'api', 'archive'],
   reader: ['base', 'printed', 'api', 'archive'],
@@ -22,11 +23,12 @@ const MODULES = {
   openbao: ['base', 'printed', 'api'],
   sandbox: ['base', 'printed', 'api', 'archive', 'reader', 'openbao'],
   questions: ['base', 'printed', 'api', 'openbao', 'sandbox'],
-  recovery: ['base', 'printed', 'api', 'archive', 'openbao'],
+  recovery: ['base', 'printed', 'api', 'ways-back', 'archive', 'openbao'],
   executor: [
     'base',
     'printed',
     'api',
+    'ways-back',
     'recovery',
     'archive',
     'history',
@@ -42,7 +44,7 @@ const MODULES = {
   model: ['base', 'printed', 'api', 'archive', 'history', 'kube'],
   'seal-keys': ['base', 'printed', 'api', 'kube', 'model'],
   health: ['base', 'printed', 'api', 'archive', 'history', 'kube', 'model', 'seal-keys'],
-  advice: ['base', 'printed', 'api', 'archive', 'history', 'kube', 'model', 'seal-keys', 'health'],
+  advice: ['base', 'printed', 'api', 'ways-back', 'archive', 'history', 'kube', 'model', 'seal-keys', 'health'],
   controller: [
     'base',
     'printed',
@@ -62,6 +64,7 @@ const MODULES = {
     'base',
     'printed',
     'api',
+    'ways-back',
     'recovery',
     'archive',
     'history',
@@ -79,7 +82,7 @@ const MODULES = {
 const LAYERS = {
   controller: ['model', 'manifests', 'openbao', 'cluster', 'restore', 'run'],
   executor: ['repository', 'maintenance', 'inspect', 'operations', 'config', 'cli'],
-  recovery: ['common', 'live', 'kinds', 'items', 'kv', 'views'],
+  recovery: ['common', 'live', 'kinds', 'ways', 'items', 'kv', 'views'],
   kubectl: ['connection', 'redaction', 'state', 'diagnosis', 'jobs', 'live', 'rescue', 'render', 'commands'],
 };
 

@@ -186,6 +186,7 @@ PREVIEW-1: A restore changes exactly the engines, auth methods, policies and KV 
 PREVIEW-2: restore --dry-run and compare BACKUP live show the same preview, from one snapshot that is not stored, and never a value.
 PREVIEW-3: A preview that fails says why, and stops neither a dry run nor a restore.
 PREVIEW-4: After a rekey, the unseal keys of the backup are enough for a preview, unless the encryption key was rotated too.
+WAYS-1: For each kind of loss, the first command that is printed brings the data back, on OpenBao and on Vault.
 PARTIAL-1: restore --only-missing brings back lost mounts, namespaces, policies and identities with their IDs, keeps later writes, and revives no revoked token.
 PARTIAL-2: A partial restore is not applied if a write comes before its last check or a request still runs, unless lost writes are allowed; each write that is lost was acknowledged between the times that it reports.
 PARTIAL-3: A partial restore changes a mount that exists only if it is named, and refuses if a private key or a revocation would be lost.

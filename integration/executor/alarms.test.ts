@@ -248,9 +248,10 @@ test('HISTORY-2: for an engine that shrank, changed and went, the advised backup
   const last = await backUp(server, 'shrunk', '--max-count=2');
   await server.shell('bao secrets disable shrunk');
   const { output } = await server.execute('backup', '--max-count=2', ...storeOf('shrunk'));
-  expect(output).toContain(`last in backup ${last.id} (the older ${largest.id} has 1 secret more)`);
+  expect(output).toContain(`UTC (the older ${largest.id} has 1 secret more)`);
 
-  const advised = /recover it from (\w+)/.exec(output)?.[1];
+  const advised = /last in backup (\w+)/.exec(output)?.[1];
+  expect(advised).toBe(last.id);
   const flags = ['--recursive', '--yes', `--backup=${advised}`, `--seal-file=${server.file}`, ...storeOf('shrunk')];
   expect((await server.execute('recover', 'shrunk/', ...flags)).exitCode).toBe(0);
   expect(await server.shell('bao kv get -field=v shrunk/s1')).toBe('current');

@@ -173,7 +173,7 @@ test('one verification marks a damaged backup of a copy', async () => {
 test('a disabled engine opens a break, which one acceptance ends', async () => {
   await bao.shell('bao secrets disable payments');
   const held = await execute('backup');
-  expect(held).toMatch(/Retention is held[^]*KV 2 engine with 3 secrets[^]*--only-missing[^]*accepted-backup/);
+  expect(held).toMatch(/Retention is held[^]*KV 2 engine with 3 secrets[^]*compare[^]*accepted-backup/);
   const lacking = backupIn(held);
   const [older, newer] = [first[4] ?? '', lacking].map(shortId);
   expect(await execute(`compare ${older} ${newer} --seal-file=/etc/openbao/openbao.hcl`)).toMatch(

@@ -19,6 +19,8 @@ export interface Site extends AsyncDisposable {
   readonly servers: readonly [OwnServer, ...OwnServer[]];
   readonly shell: (script: string) => Promise<string>;
   readonly execute: (...args: readonly string[]) => Promise<CommandResult>;
+  /** Runs a script in which `backup-executor` has the settings of `execute`, as a user would type it. */
+  readonly type: (script: string, env?: Readonly<Record<string, string>>) => Promise<CommandResult>;
   /** As `execute`, with a script at one moment: see `interrupt.ts`. */
   readonly interrupted: (when: string, script: string, ...args: readonly string[]) => Promise<CommandResult>;
   /** Makes a backup, and returns its key. */
@@ -62,6 +64,10 @@ export function sites(): (options: OwnServerOptions & { readonly members?: numbe
       servers,
       shell: (script) => first.shell(script),
       execute,
+      type: async (script, env) => {
+        const own = { ...(await envOf()), VAULT_ADDR: first.address, VAULT_TOKEN: first.token, ...env };
+        return machine().run(['bash', '-c', `backup-executor() { ${EXECUTOR_IN_SHELL} "$@"; }\n${script}`], own);
+      },
       interrupted: async (WHEN, THEN, ...args) => {
         const node = [pinnedNode(), '--import', join(import.meta.dirname, 'interrupt.ts')];
         return machine().run([...node, EXECUTOR, ...args, addresses], { ...(await envOf()), WHEN, THEN });

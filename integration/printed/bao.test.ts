@@ -151,11 +151,14 @@ testCommands(runnerOf(BAO, type), {
     await run({}, { fill: { METHOD: 'approle', NAME: 'copy', FILE: 'role.json' }, env: { BAO_NAMESPACE: 'team' } });
     await expectAppRoleLogin('copy', await inTeam('bao write -f -field=secret_id auth/approle/role/copy/secret-id'));
   },
-  async createNamespace(run) {
+  async createNamespaces(run) {
     await inTeam('bao namespace delete inner');
     await until('the namespace is gone', async () => !(await provoke('bao namespace list -ns=team')).includes('inner'));
     const again = 'team/inner/kv/ --recursive';
-    await run({ namespace: 'team/inner/' }, { printedBy: await refusalOf(again) });
+    await run(
+      { from: 'team/inner/', to: 'team/inner/' },
+      { printedBy: await refusalOf(again), env: { BAO_NAMESPACE: 'team' } },
+    );
     await recover(again);
     expect(await valueAt('inner/kv/db')).toBe('kept');
   },

@@ -185,19 +185,29 @@ testCommands(runnerOf(EXECUTOR_COMMANDS, type), {
     expect(await password()).toBe('later');
   },
   async restoreOnly(run) {
-    const alarm = () => succeed(`backup-executor backup ${live()}`);
-    const recover = () => provoke(`backup-executor recover apps/ --recursive ${live()} ${sealFile()}`);
-    for (const [only, print] of [
-      [undefined, alarm],
-      ['apps/', recover],
-    ] as const) {
-      const backup = await backUp();
-      await bao('bao secrets disable apps');
-      const completedBy = (await print()).replaceAll('--seal-file=FILE', sealFile());
-      await run({ backup: shortId(backup), only, flags: [] }, { completedBy });
-      expect(await password()).toBe('later');
-      expect(await alarm()).not.toContain('Retention is held');
-    }
+    const backup = shortId(await backUp());
+    await bao('bao secrets disable apps');
+    const completedBy = await provoke(`backup-executor recover apps/ --recursive ${live()} ${sealFile()}`);
+    await run({ backup, how: 'only', paths: ['apps/'], flags: [] }, { completedBy });
+    expect(await password()).toBe('later');
+    expect(await succeed(`backup-executor backup ${live()}`)).not.toContain('Retention is held');
+  },
+  async recover(run) {
+    const backup = shortId(await backUp());
+    await bao('bao kv metadata delete apps/db');
+    const completedBy = await provoke(`backup-executor restore ${backup} --only=apps/db ${live()} ${sealFile()}`);
+    await run({ backup, path: 'apps/db', to: 'apps/db', flags: [] }, { completedBy });
+    expect(await password()).toBe('later');
+  },
+  async restore(run) {
+    await bao('bao write sys/quotas/rate-limit/all rate=1000');
+    const backup = shortId(await backUp());
+    await bao('bao delete sys/quotas/rate-limit/all');
+    const completedBy = await provoke(
+      `backup-executor recover sys/quotas/rate-limit/all --backup=${backup} ${live()} ${sealFile()}`,
+    );
+    await run({ backup, flags: [] }, { completedBy });
+    expect(await bao('bao read -field=rate sys/quotas/rate-limit/all')).toBe('1000');
   },
   async allowLostWrites(run) {
     const backup = await backUp();

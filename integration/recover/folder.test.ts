@@ -282,7 +282,7 @@ test('RECOVER-2: nothing is written over another engine, or to one that has move
   expect(await refusal({ atPrompt })).toContain('taken/ of type totp');
   expect(writes).toEqual([]);
 
-  expect((await recover('taken', await backUp('taken'))).output).toMatch(/of type totp.*restore --only/);
+  expect((await recover('taken', await backUp('taken'))).output).toMatch(/of type totp[^]*--reset=taken\//);
 });
 
 test('RECOVER-2: nothing is written if the namespace is gone, not even to an engine that has its name', async () => {

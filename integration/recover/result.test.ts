@@ -159,7 +159,7 @@ describe.each(['bao', 'vault'] as const)('on %s', (program) => {
       await remove('auth/jwt/cel/role/rule');
 
       expect(await executor('recover auth/jwt/ --recursive --yes')).toMatchObject(
-        ends(15, /1 CEL role that cannot come back \(restore --only .*\): cel\/role\/rule/),
+        ends(15, /1 CEL role that cannot come back \(recover does not know .*\): cel\/role\/rule[^]*--reset=auth\//),
       );
     });
   }

@@ -41,6 +41,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/clone/push.test.ts': 3,
   'integration/partial/writes.test.ts': 8,
   'integration/partial/incident.test.ts': 'always',
+  'integration/ways-back/named.test.ts': 7,
   'integration/partial/guards.test.ts': 6,
   'integration/partial/access.test.ts': 5,
   'integration/partial/history.test.ts': 3,

@@ -27,7 +27,7 @@ type Helps = (scene: InKubernetes, command: string) => boolean;
 const ACTIONS: readonly (readonly [begins: string, Action, Helps?])[] = [
   ['kubectl edit openbaocluster', repairAudit, mayRepairAudit],
   ['kubectl logs', makeRoom, (scene, command) => withFullVolume(scene, command.split(' ')) !== undefined],
-  ['kubectl openbao restore', (scene, words) => restoreByPlugin(scene, withSource(scene, words)), isWholeRestore],
+  ['kubectl openbao restore', (scene, words) => restoreByPlugin(scene, withSource(scene, words))],
   ['kubectl openbao recover', recoverEngine],
   ['kubectl openbao seal-key load', ({ site }, words) => site.plugin(['seal-key', 'load', ...words])],
   ['kubectl openbao backup', ({ site }) => site.backUp()],
@@ -41,8 +41,18 @@ const ACTIONS: readonly (readonly [begins: string, Action, Helps?])[] = [
   [CREATE_AGAIN, runCreateAgain, leadsToLiveData],
 ];
 
-/** Whether a printed command changes something. */
-export function isAction(scene: InKubernetes, command: string): boolean {
+/** The commands of some advice that change something, with the ways back that its `compare` leads to. */
+export function actionsIn(scene: InKubernetes, commands: readonly string[]): string[] {
+  const hasRestore = commands.some((command) => command.startsWith('kubectl openbao restore'));
+  const compared = commands.flatMap((command) => /^kubectl openbao compare (\S+) \S+ \S+$/.exec(command)?.[1] ?? []);
+  const recover = compared.map((id) => `kubectl openbao recover PATH/ ${CLUSTER} --recursive --backup=${id}`);
+  // No one backup is right for several losses.
+  const restore = `kubectl openbao restore ${CLUSTER}${compared.length === 1 ? ` --backup=${compared[0]}` : ''}`;
+  const ways = compared.length === 0 ? [] : [...recover, ...(hasRestore ? [] : [restore])];
+  return [...ways, ...commands.filter((command) => isAction(scene, command))];
+}
+
+function isAction(scene: InKubernetes, command: string): boolean {
   return ACTIONS.some(([begins, , helps]) => command.startsWith(begins) && helps?.(scene, command) !== false);
 }
 
@@ -64,11 +74,6 @@ export function wantedBackup({ site, model }: InKubernetes): string | undefined 
     model,
     model.backups().filter(({ snapshot }) => keys.includes(snapshot.sealKey.digest)),
   )?.key;
-}
-
-/** Whether a command restores a whole backup. Partial restores are a step of their own. */
-function isWholeRestore(_scene: InKubernetes, command: string): boolean {
-  return !command.includes('--only');
 }
 
 /**

@@ -8,7 +8,7 @@ import { rootKeyIn } from '../openbao/seal.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { ServerSite } from '../world/server-site.ts';
 import { DAY, HOUR, MINUTE } from '../world/world.ts';
-import { isAction, REMOVE_INIT_FROM, runPrinted, wantedBackup } from './advice.ts';
+import { actionsIn, REMOVE_INIT_FROM, runPrinted, wantedBackup } from './advice.ts';
 import { claimsOf } from './deletions.ts';
 import { CONSENT, restoreByExecutor } from './restores.ts';
 
@@ -138,9 +138,7 @@ function forLostKey({ site }: Scene<KubernetesSite>, status: Status | undefined)
  */
 function chooseAmong(scene: Scene<KubernetesSite>, status: Status | undefined): readonly string[] {
   const commands =
-    status?.attention
-      .map((advice) => advice.commands.filter((command) => isAction(scene, command)))
-      .find(({ length }) => length > 0) ?? [];
+    status?.attention.map((advice) => actionsIn(scene, advice.commands)).find(({ length }) => length > 0) ?? [];
   const firstData = commands.filter((command) => command.includes('openbao.org/init-from'));
   if (firstData.length > 0) return chooseFirstData(scene, firstData);
   // Of two kinds of disks, the person keeps those with the live data.

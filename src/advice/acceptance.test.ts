@@ -49,12 +49,10 @@ test("the text of a report cannot add a line that looks like a command, nor leav
   expect(linesOf({ retentionHeld: { ...HELD_FOR_TWO, losses } })).not.toContain('kubectl delete pvc');
 });
 
-test('with several losses, the advice recovers from the backup of each, and leaves the choice of a restore open', () => {
+test('with several losses, the advice compares the backup of each, and leaves the ways back to that', () => {
   const [advice] = adviceOnHold({ retentionHeld: HELD_FOR_TWO }, 'bao').map((each) => wordAdvice(each, []));
-  expect(advice?.commands.slice(2)).toEqual([
-    ...[OLDEST, BETWEEN].map((id) => `kubectl openbao restore bao --backup=${id} --only=PATH/ --wait`),
-    ...[OLDEST, BETWEEN].map((id) => `kubectl openbao recover PATH/ bao --recursive --backup=${id}`),
-    'kubectl openbao restore bao',
+  expect(advice?.commands).toEqual([
+    ...[OLDEST, BETWEEN].map((id) => expect.stringContaining(`kubectl openbao compare ${id} `)),
     ACCEPT,
   ]);
 });
@@ -106,11 +104,9 @@ test('with keepLostFor, a recovered engine needs nothing more', () => {
   expect([afterRecovery('True', true, spec), afterRecovery('False', true, spec)]).toEqual([[], []]);
 });
 
-test.each([
-  [HELD_FOR_TWO.losses, true],
-  [[{ what: 'the data of another cluster' }], false],
-])('the alarm mentions keepLostFor only for losses within engines', (losses, isMentioned) => {
-  const status = { retentionHeld: { ...HELD_FOR_TWO, losses } };
-  for (const text of [linesOf(status)?.[0], adviceOnHold(status, 'bao')[0]?.says])
-    expect(text?.includes('spec.backup.retention.keepLostFor')).toBe(isMentioned);
+test('a break of the whole cluster also offers a restore, with the token that external servers need', () => {
+  const retentionHeld = { ...HELD_FOR_TWO, reason: 'OtherCluster' as const };
+  const [advice] = adviceOnHold({ retentionHeld }, 'bao', true).map((each) => wordAdvice(each, []));
+  expect(advice?.commands.slice(2)).toEqual(['kubectl openbao restore bao --token-secret=TOKEN-SECRET', ACCEPT]);
+  expect(advice?.says).toContain('needs BAO_ADDR');
 });

@@ -1,5 +1,5 @@
 /** The offer to accept a backup. Wherever it is made, it lists all that it gives up. */
-import { backupsWithLostData, type LossList, mayBeRoutine } from '../api/losses.ts';
+import { backupsWithLostData, type LossList } from '../api/losses.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import type { BackupStatus } from '../health/history.ts';
 import { type Action, action } from './actions.ts';
@@ -63,12 +63,4 @@ export function acceptanceOffer(
       action('acceptBackup', accepted),
     ],
   };
-}
-
-/** A sentence, with a space after it, on the setting that would have spared this alarm; empty if it would not. */
-export function remarkOnKeepLostFor(list: LossList): string {
-  return mayBeRoutine(list)
-    ? 'If secrets engines are removed routinely, ' +
-        'spec.backup.retention.keepLostFor keeps their last backup without an alarm. '
-    : '';
 }

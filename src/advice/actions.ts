@@ -11,7 +11,7 @@ import { type Disk, RETAIN_DISK, SET_ASIDE, SET_DISK_ASIDE } from '../model/disk
 import { type Component, volumeOf } from '../model/names.ts';
 import { PATHS, SERVER, STEP_DOWNS } from '../model/server-pod.ts';
 import { BAO, baoLine } from '../printed/bao.ts';
-import { type BackupChoice, kubectlWith, type OfAnyCluster, sharedKubectlCommands } from '../printed/kubectl.ts';
+import { kubectlWith, type OfAnyCluster, sharedKubectlCommands } from '../printed/kubectl.ts';
 import { LOADED } from '../seal-keys/keys.ts';
 
 /** Flags of `kubectl create secret`, by what the Secret is for. */
@@ -200,8 +200,6 @@ function commandsWith(flags: readonly string[]) {
       kubectl`create job --from=cronjob/${cronJob} ${prefix}-$(date +%H%M%S)`,
     deleteJob: ({ job }: { job: string }) => kubectl`delete job ${job}`,
     cancelRestore: ({ name }: { name: string }) => kubectl`delete openbaorestore ${name}`,
-    recoverFolder: ({ cluster, backup, before }: OfCluster & Pick<BackupChoice, 'backup' | 'before'>) =>
-      kubectl`openbao recover PATH/ ${cluster} --recursive ${{ backup, before }}`,
     /**
      * Chooses the backup that a cluster starts with. For a backup in another store, `source` replaces
      * `spec.initFrom.source`.

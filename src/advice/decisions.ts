@@ -6,7 +6,7 @@ import type { Condition, Finding } from '../api/condition.ts';
 import { type BackupStatus, hasSeveralPredecessors, successorBackup } from '../health/history.ts';
 import { BACKUPS_INTACT, isRecentLoss, type LostBackups } from '../health/intact.ts';
 import type { ClusterPlace } from '../model/names.ts';
-import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
+import { acceptanceOffer } from './acceptance.ts';
 import { action } from './actions.ts';
 import { type Advice, conditionMessage } from './advice.ts';
 
@@ -42,7 +42,7 @@ export function retentionFinding(
   const says =
     reason === 'SnapshotsMissing'
       ? `${cause}. If those backups are no longer needed, ${run}`
-      : `${cause}. ${kept}. ${remarkOnKeepLostFor(retentionHeld)}If its data is right, ${run}`;
+      : `${cause}. ${kept}. If its data is right, ${run}`;
   const message = conditionMessage({ says, ...offer }, namespace);
   return [{ type, status: 'True', reason, message }];
 }

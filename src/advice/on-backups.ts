@@ -1,9 +1,9 @@
 import { DEFAULT_AUDIENCE } from '../api/audience.ts';
 import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { Condition } from '../api/condition.ts';
-import { partialRestoresFor } from '../api/losses.ts';
 import { backupsWithLostData } from '../api/losses.ts';
 import { TOKEN_NOTICE_MS } from '../api/token-end.ts';
+import { nameOf } from '../archive/backup-names.ts';
 import { type FailureCode, withoutStop } from '../base/failure.ts';
 import { shellWord } from '../base/shell.ts';
 import { formatTime } from '../base/units.ts';
@@ -14,7 +14,10 @@ import { LIST_BACKUPS } from '../health/losses.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Stored } from '../kube/object.ts';
 import { shownSpecOf } from '../model/shown-spec.ts';
-import { acceptanceOffer, remarkOnKeepLostFor } from './acceptance.ts';
+import { lossOfHold } from '../ways-back/alarm.ts';
+import { waysBack } from '../ways-back/choose.ts';
+import { secretsFor } from '../ways-back/describe.ts';
+import { acceptanceOffer } from './acceptance.ts';
 import { type Action, action } from './actions.ts';
 import type { Advice } from './advice.ts';
 import { actionsToFixLogin, FIX_BY_TOKEN, isFixedByToken, LOGIN_REASONS } from './backup-login.ts';
@@ -103,14 +106,16 @@ export function adviceOnRetention(subject: Subject): Advice[] {
   const held = conditionOf(subject, 'RetentionHeld', 'True');
   if (held === undefined) return [];
   const status = subject.status.backup ?? {};
-  return status.retentionHeld ? adviceOnHold(status, subject.names.cluster) : [{ says: held.message, actions: [] }];
+  return status.retentionHeld
+    ? adviceOnHold(status, subject.names.cluster, subject.spec.external !== undefined)
+    : [{ says: held.message, actions: [] }];
 }
 
 /**
  * Advice on `retentionHeld`, if there is one. The actions that recover the data come before the one that accepts its
  * loss.
  */
-export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
+export function adviceOnHold(status: BackupStatus, cluster: string, isExternal = false): Advice[] {
   if (status.retentionHeld === undefined) return [];
   const { reason, message, backup, lastGood } = status.retentionHeld;
   if (reason === 'SnapshotsMissing') {
@@ -119,22 +124,19 @@ export function adviceOnHold(status: BackupStatus, cluster: string): Advice[] {
     return [{ says: `Backups are missing: ${message}. ${fix}`, ...acceptanceOffer(status, { cluster, backup }) }];
   }
   const withData = backupsWithLostData(status.retentionHeld);
-  const source = lastGood === undefined ? { cluster, before: 'TIME' } : { cluster, backup: lastGood };
-  // No one backup is right for several losses. Without a name, restore lists all with what each loses.
-  const [from, repairs] =
-    withData.length > 1
-      ? [
-          'the last backup that has it',
-          [...withData.map((id) => action('recoverFolder', { cluster, backup: id })), action('restore', { cluster })],
-        ]
-      : [lastGood ?? 'a backup before the loss', [action('recoverFolder', source), action('restore', source)]];
-  const exact = partialRestoresFor(status.retentionHeld).map((choice) => action('restoreOnly', { cluster, ...choice }));
-  const ways = exact.length === 0 ? 'recover a folder or an engine' : 'restore only what is gone, recover a folder';
+  const actions = waysBack(lossOfHold({ reason }), { isExternal }).flatMap((way) => {
+    // No one backup is right for several losses. Without a name, restore lists all with what each loses.
+    const source = withData.length > 1 ? {} : lastGood === undefined ? { before: 'TIME' } : { backup: lastGood };
+    if (way.command === 'restore') return action('restore', { cluster, ...source, ...secretsFor(way) });
+    // The offer to accept compares the backups of the losses, which older executors do not report.
+    const backups = lastGood === undefined || withData.length > 0 ? [] : [nameOf(lastGood, backup), nameOf(backup)];
+    return backups.length === 0 ? [] : action('compare', { cluster, backups });
+  });
+  const login = isExternal ? ', and needs BAO_ADDR and a token that may take snapshots' : '';
   const says =
-    `Retention is held: ${message}. If data was lost, ${ways}, or restore everything, from ` +
-    `${from}. ${remarkOnKeepLostFor(status.retentionHeld)}Run the last command only if the present data is right: ` +
-    'it lets retention delete the old data.';
-  return [{ says, ...acceptanceOffer(status, { cluster, backup }, [...exact, ...repairs]) }];
+    `Retention is held: ${message}. The command compare shows the paths and how each comes back${login}. ` +
+    'Run the last command only if the present data is right: it lets retention delete the old data.';
+  return [{ says, ...acceptanceOffer(status, { cluster, backup }, actions) }];
 }
 
 /**

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { printable } from '../base/layout.ts';
 import { formatTime } from '../base/units.ts';
-import { joinWords, paragraph, type Words } from '../base/words.ts';
+import { paragraph, type Words } from '../base/words.ts';
 
 const lossSchema = z.object({
   what: z.string().describe('What is lost, with its kind and size.'),
@@ -11,6 +11,7 @@ const lossSchema = z.object({
     .optional()
     .describe('Start of the UUID of the secrets engine, auth method or namespace, if the loss is within one.'),
   backup: z.string().optional().describe('ID of the last backup that has the data, if that still exists.'),
+  since: z.string().meta({ format: 'date-time' }).optional().describe('When that backup was made.'),
   older: z
     .array(
       z.object({
@@ -45,20 +46,13 @@ export function firstLosses<T extends LossList>(list: T, count: number): T {
   return { ...list, losses: losses.slice(0, count), moreLosses: moreLosses + losses.length - count };
 }
 
-/**
- * Whether `keepLostFor` would have spared an alarm. A break of the whole cluster, which it does not cover, would come
- * first.
- */
-export function mayBeRoutine({ losses: [first] = [] }: LossList): boolean {
-  return first?.engine !== undefined && first.until === undefined;
-}
-
 /** One loss in words, with the backups that have its data. */
-export function describeLostData({ what, backup, older = [], until }: ReportedLoss): string {
+export function describeLostData({ what, backup, since, older = [], until }: ReportedLoss): string {
+  const made = since === undefined ? '' : ` of ${formatTime(new Date(since))}`;
   const kept = until === undefined ? '' : `, which is kept until ${formatTime(new Date(until))}`;
   const others = older.map(({ backup: id, more }) => `the older ${id} has ${more ? `${more} more` : 'some of it too'}`);
   const besides = others.length === 0 ? '' : ` (${others.join(', ')})`;
-  return printable(backup === undefined ? what : `${what}, last in backup ${backup}${kept}${besides}`);
+  return printable(backup === undefined ? what : `${what}, last in backup ${backup}${made}${kept}${besides}`);
 }
 
 /** The losses for a sentence: `a; b; and 3 more`. */
@@ -76,31 +70,10 @@ export function backupsWithLostData({ losses = [] }: LossList): string[] {
   return [...last.difference(older), ...older];
 }
 
-/**
- * The partial restores that bring back lost engines. Of several backups each gives only its own engine, whose path the
- * reader fills in: an older one also has outdated values of the others.
- */
-export function partialRestoresFor(hold: LossList & { readonly reason: string }): { backup: string; only?: string }[] {
-  const { reason, losses = [], moreLosses = 0 } = hold;
-  if (reason !== 'EntriesLost') return [];
-  const alarming = losses.filter(({ engine, until }) => engine !== undefined && until === undefined);
-  const last = new Set(alarming.flatMap(({ backup }) => backup ?? []));
-  return [...last].map((backup) => (last.size === 1 && moreLosses === 0 ? { backup } : { backup, only: 'PATH/' }));
-}
-
-/**
- * One line for each loss, and then the commands that name their paths.
- * @param compareCommand compares the backup with this ID with the newest one
- */
-export function describeLosses(list: LossList, compareCommand: (id: string) => string): Words {
-  const { losses = [], moreLosses = 0 } = list;
-  const commands = backupsWithLostData(list).map((id) => `    ${compareCommand(id)}`);
-  return joinWords(
-    [
-      ...losses.map((loss) => paragraph('  - ', describeLostData(loss))),
-      ...(moreLosses > 0 ? [`  - and ${moreLosses} more, which list shows`] : []),
-      ...(commands.length > 0 ? ['  To see the paths and secrets that differ:', ...commands] : []),
-    ],
-    '\n',
-  );
+/** One line for each loss. */
+export function describeLosses({ losses = [], moreLosses = 0 }: LossList): Words[] {
+  return [
+    ...losses.map((loss) => paragraph('  - ', describeLostData(loss))),
+    ...(moreLosses > 0 ? [`  - and ${moreLosses} more, which list shows`] : []),
+  ];
 }

@@ -25,17 +25,17 @@ export const locationSchema = z.object({
   mountId: z.string().optional(),
 });
 
-const mountsSchema = z
-  .array(
-    z.object({
-      namespace: z.string(),
-      /** The mount's API path in its namespace. The path and the type of an auth method begin with `auth/`. */
-      mount: z.string(),
-      type: z.string(),
-      mountId: z.string().optional(),
-    }),
-  )
-  .readonly();
+const listedMountSchema = z.object({
+  namespace: z.string(),
+  /** The mount's API path in its namespace. The path and the type of an auth method begin with `auth/`. */
+  mount: z.string(),
+  type: z.string(),
+  mountId: z.string().optional(),
+});
+const mountsSchema = z.array(listedMountSchema).readonly();
+
+/** The namespaces that lead to a path, each with the UUID of its cubbyhole. One that was created again has another. */
+const namespaceIdsSchema = z.record(z.string(), z.string()).optional();
 
 /** See {@link Origin}. */
 export const originSchema = z.object({
@@ -69,6 +69,10 @@ export const originSchema = z.object({
   passedOver: z.string().optional(),
   /** All its secrets engines and auth methods. Absent if they cannot be read, and from older executors. */
   mounts: mountsSchema.optional(),
+  /** Absent in the root namespace, and from older executors. */
+  namespaceIds: namespaceIdsSchema,
+  /** The program for printed commands, unless it is `bao`. Absent from older executors. */
+  program: z.enum(['bao', 'vault']).optional(),
 });
 
 /** See {@link OlderBackup}. */
@@ -118,8 +122,15 @@ export const missSchema = z.object({
   readPath: z.string().optional(),
   /** Set if the failure names the secrets of a folder: the API path that a token must be allowed to list. */
   listPath: z.string().optional(),
-  /** The path from the root namespace by which `restore --only` brings it back. Absent from older executors. */
-  restorable: z.string().optional(),
+  /** Set if `recover` does not know the kind of the path: its mount in a backup. Absent from older executors. */
+  unrecoverable: listedMountSchema
+    .extend({
+      path: z.string(),
+      backup: z.string(),
+      clusterId: z.string().optional(),
+      namespaceIds: namespaceIdsSchema,
+    })
+    .optional(),
   /** Set if no backup can have such a secret. */
   isFinal: z.boolean().optional(),
   /** What `readPath` and `listPath` were made of, if a KV engine matched. Absent from older executors. */
@@ -131,7 +142,7 @@ export const missSchema = z.object({
 /** The backup that values are from, and the newer ones that may have others. */
 export type Origin = Readonly<z.output<typeof originSchema>>;
 /** A secrets engine or an auth method of a backup. */
-export type ListedMount = Readonly<z.output<typeof mountsSchema>[number]>;
+export type ListedMount = Readonly<z.output<typeof listedMountSchema>>;
 /** An older backup that has more of a folder. */
 export type OlderBackup = Readonly<z.output<typeof olderBackupSchema>>;
 /** Where a backup has a secret. */

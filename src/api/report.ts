@@ -124,6 +124,8 @@ const heldSchema = z.object({
   key: z.string(),
   /** Key of the last backup that has the lost data. */
   lastGood: z.string().optional(),
+  /** Set if that backup has a Shamir seal. Missing from older executors. */
+  isShamir: z.boolean().optional(),
   // All that accepting `key` gives up. Missing from older executors.
   ...lossListSchema.shape,
 });

@@ -13,11 +13,11 @@ const keeping = (engines: string, days = 5) => ({
 const lostFor = (days: number): Day[] => [keeping(BOTH), keeping(BOTH), ...repeatDay(days, keeping(ONE))];
 
 test('the last backup with a lost engine is kept for that long after the first without it, and nothing is held', () => {
-  const until = new Date(7 * DAY_MS).toISOString();
+  const [since, until] = [1, 7].map((day) => new Date(day * DAY_MS).toISOString());
   expect(run(lostFor(5))).toEqual({
     kept: [1, 2, 5, 6],
     keptLosses: {
-      losses: [{ what: expect.stringContaining('UUID branch'), engine: 'branch', backup: dayKey(1), until }],
+      losses: [{ what: expect.stringContaining('UUID branch'), engine: 'branch', backup: dayKey(1), since, until }],
     },
   });
   expect(run(lostFor(6))).toEqual({ kept: [2, 6, 7] });

@@ -83,7 +83,8 @@ function nameBackups(
     const more = surplusOf(first, [key, last], offered);
     return { backup: nameOf(key, offered.newest.key), ...(more !== undefined && { more }) };
   });
-  return { backup: nameOf(last, offered.newest.key), ...(older.length > 0 && { older }) };
+  const since = offered.lineage.find(({ key }) => key === last)?.started.toISOString();
+  return { backup: nameOf(last, offered.newest.key), ...(since && { since }), ...(older.length > 0 && { older }) };
 }
 
 /** Returns, by key, until when the breaks without an alarm keep a backup. Several losses can keep the same one. */

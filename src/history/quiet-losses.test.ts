@@ -223,6 +223,7 @@ describe('old versions of secrets that still exist', () => {
       {
         what: 'the KV 2 engine with 10 secrets (UUID tested)',
         engine: 'tested',
+        since: '1970-01-02T00:00:00.000Z',
         backup: dayKey(1),
         older: [{ backup: dayKey(0), more: '90 versions' }],
       },

@@ -35,6 +35,8 @@ export interface Hold {
   readonly key: string;
   /** All that a person gives up by accepting that backup. */
   readonly losses: ReportedLoss[];
+  /** Set if that backup has a Shamir seal, so that no command that opens it needs a seal file. */
+  readonly isShamir?: true;
 }
 
 /**
@@ -106,7 +108,8 @@ export function holdForBreaks(
   ];
   const more = losses.length > 1 ? `. It is the first of ${losses.length} losses` : '';
   const reason = kind === 'OtherServers' || kind === 'SharedFolder' ? 'OtherCluster' : kind;
-  return { reason, message: message + more, ...(isGone !== true && { lastGood }), key: newest.key, losses };
+  const seal = newest.seal.type === 'shamir' && ({ isShamir: true } as const);
+  return { reason, message: message + more, ...(isGone !== true && { lastGood }), key: newest.key, losses, ...seal };
 }
 
 /**

@@ -6,7 +6,7 @@ export function baoLine(...words: readonly string[]): string {
   return sh`bao ${words.map((word) => word.replace(/\p{Cc}/gu, '?'))}`;
 }
 
-interface InNamespace {
+interface InNamespace extends OfProgram {
   /** With its final slash; empty for the root namespace. */
   readonly namespace: string;
 }
@@ -16,7 +16,7 @@ interface OfSecret extends InNamespace {
 }
 interface OfProgram {
   /** The default is `bao`. */
-  readonly program?: 'bao' | 'vault';
+  readonly program?: 'bao' | 'vault' | undefined;
 }
 interface OfUser {
   readonly mount: string;
@@ -62,6 +62,8 @@ function flags(given: ShellFlags): string[] {
  */
 const within = ({ namespace }: InNamespace): string[] => flags({ namespace: namespace.slice(0, -1) || undefined });
 
+const cli = ({ program = 'bao' }: OfProgram): string => program;
+
 /** Operands, after `--` if the first would be taken for a flag. */
 const operands = (...words: readonly string[]): readonly string[] =>
   words[0]?.startsWith('-') === true ? ['--', ...words] : words;
@@ -90,44 +92,55 @@ function rekeyOf({ program = 'bao', isRecovery }: Rekey): string {
  */
 export const BAO = {
   // Secrets
-  readSecret: (secret: OfSecret): string => sh`bao kv get ${within(secret)} ${pathOf(secret)}`,
-  readMetadata: (secret: OfSecret): string => sh`bao kv metadata get ${within(secret)} ${pathOf(secret)}`,
+  readSecret: (secret: OfSecret): string => sh`${cli(secret)} kv get ${within(secret)} ${pathOf(secret)}`,
+  readMetadata: (secret: OfSecret): string => sh`${cli(secret)} kv metadata get ${within(secret)} ${pathOf(secret)}`,
   undelete: (secret: OfSecret & { readonly version?: number | undefined }): string =>
-    sh`bao kv undelete ${within(secret)} -versions=${String(secret.version ?? 'VERSION')} ${pathOf(secret)}`,
-  rollBack: (secret: OfSecret): string => sh`bao kv rollback ${within(secret)} -version=VERSION ${pathOf(secret)}`,
+    sh`${cli(secret)} kv undelete ${within(secret)}` +
+    sh` -versions=${String(secret.version ?? 'VERSION')} ${pathOf(secret)}`,
+  rollBack: (secret: OfSecret): string =>
+    sh`${cli(secret)} kv rollback ${within(secret)} -version=VERSION ${pathOf(secret)}`,
   putSecret: ({ file, cas, ...secret }: OfSecret & { readonly file: string; readonly cas: boolean }): string => {
-    const put = sh`bao kv put ${within(secret)} ${flags({ cas: cas && '0' })} ${pathOf(secret)}`;
+    const put = sh`${cli(secret)} kv put ${within(secret)} ${flags({ cas: cas && '0' })} ${pathOf(secret)}`;
     // bao takes an argument with = for a key and a value.
     return `${put} ${file.includes('=') ? sh`- < ${file}` : sh`${`@${file}`}`}`;
   },
   /** @param settings flags of the command, not quoted */
   putMetadata: ({ settings, ...secret }: OfSecret & { readonly settings: readonly string[] }): string =>
-    sh`bao kv metadata put ${within(secret)} ${settings} ${pathOf(secret)}`,
-  deleteMetadata: (secret: OfSecret): string => sh`bao kv metadata delete ${within(secret)} ${pathOf(secret)}`,
+    sh`${cli(secret)} kv metadata put ${within(secret)} ${settings} ${pathOf(secret)}`,
+  deleteMetadata: (secret: OfSecret): string =>
+    sh`${cli(secret)} kv metadata delete ${within(secret)} ${pathOf(secret)}`,
 
   // Mounts and namespaces
-  listEngines: (where: InNamespace): string => sh`bao secrets list ${within(where)}`,
+  listEngines: (where: InNamespace): string => sh`${cli(where)} secrets list ${within(where)}`,
   enableKv: (engine: InNamespace & { readonly mount: string; readonly engine: number }): string =>
-    sh`bao secrets enable ${within(engine)} ${flags({ path: engine.mount, version: String(engine.engine) })} kv`,
+    sh`${cli(engine)} secrets enable ${within(engine)}` +
+    sh` ${flags({ path: engine.mount, version: String(engine.engine) })} kv`,
   moveEngine: (move: InNamespace & { readonly from: string; readonly to: string }): string =>
-    sh`bao secrets move ${within(move)} ${operands(move.from, move.to)}`,
+    sh`${cli(move)} secrets move ${within(move)} ${operands(move.from, move.to)}`,
   enableAuthMethod: (method: InNamespace & { readonly type: string; readonly path?: string }): string =>
-    sh`bao auth enable ${within(method)} ${flags({ path: method.path })} ${method.type}`,
-  createNamespace: ({ namespace }: InNamespace): string => sh`bao namespace create ${nameInParent(namespace)}`,
+    sh`${cli(method)} auth enable ${within(method)} ${flags({ path: method.path })} ${method.type}`,
+  /** Creates the namespace `from`, and those inside it down to `to`. */
+  createNamespaces: ({ from, to, ...given }: Renaming): string =>
+    [...to.matchAll(/\//g)]
+      .filter(({ index }) => index + 1 >= from.length)
+      .map(({ index }) => sh`${cli(given)} namespace create ${nameInParent(to.slice(0, index + 1), '//')}`)
+      .join(' && '),
 
   // Transit keys, CAs and roles
   allowKeyVersion: ({ version, ...key }: OfSecret & { readonly version: number }): string =>
-    sh`bao write ${within(key)} ${keyPath(key, 'config')} min_decryption_version=${String(version)}`,
-  undeleteKey: (key: OfSecret): string => sh`bao write -f ${within(key)} ${keyPath(key, 'soft-delete-restore')}`,
-  writeAppRole: (): string => 'bao write auth/METHOD/role/NAME @FILE',
-  createSecretId: (): string => 'bao write -force auth/METHOD/role/NAME/secret-id',
+    sh`${cli(key)} write ${within(key)} ${keyPath(key, 'config')} min_decryption_version=${String(version)}`,
+  undeleteKey: (key: OfSecret): string =>
+    sh`${cli(key)} write -f ${within(key)} ${keyPath(key, 'soft-delete-restore')}`,
+  writeAppRole: (given: OfProgram): string => `${cli(given)} write auth/METHOD/role/NAME @FILE`,
+  createSecretId: (given: OfProgram): string => `${cli(given)} write -force auth/METHOD/role/NAME/secret-id`,
 
   setDefaultIssuer: (engine: InNamespace & { readonly mount: string; readonly issuer: string }): string =>
-    sh`bao write ${within(engine)} ${operands(`${engine.mount}config/issuers`)} default=${engine.issuer}`,
+    sh`${cli(engine)} write ${within(engine)}` +
+    sh` ${operands(`${engine.mount}config/issuers`)} default=${engine.issuer}`,
   moveAlias: ({ of, id, name, ownerId, accessor, ...where }: OfAlias): string => {
     // The alias of an entity keeps its name and its owner by itself, and its name can be a role ID.
     const kept = of === 'group' ? [`name=${name}`, `canonical_id=${ownerId}`] : [];
-    return sh`bao write ${within(where)} ${`identity/${of}-alias/id/${id}`} mount_accessor=${accessor} ${kept}`;
+    return sh`${cli(where)} write ${within(where)} ${`identity/${of}-alias/id/${id}`} mount_accessor=${accessor} ${kept}`;
   },
 
   // What is in the way of a partial restore
@@ -159,7 +172,7 @@ export const BAO = {
     sh`${program} write -f -namespace=/ ${operands(`${mount}rotate-role/${name}`)}`,
 
   // Logins and tokens
-  logIn: (): string => 'bao login',
+  logIn: (given: OfProgram = {}): string => `${cli(given)} login`,
   logInWithPassword: ({ mount, username }: OfUser): string => sh`bao login -method=${mount} username=${username}`,
   createBackupToken: (): string => 'bao token create -orphan -period=168h -policy=backup -field=token',
   revokeOwnToken: (): string => 'bao token revoke -self',

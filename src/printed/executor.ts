@@ -1,7 +1,13 @@
 /** The commands of `backup-executor` that we print. */
-import { sh, withOperands } from '../base/shell.ts';
+import { sh, shellWords, withOperands } from '../base/shell.ts';
 import { type Audience, byPlace, forReader, type Phrase } from '../base/words.ts';
-import { type PartialChoice, sharedKubectlCommands } from './kubectl.ts';
+import {
+  type BackupChoice,
+  type PartialChoice,
+  type RecoverChoice,
+  selectionFlags,
+  sharedKubectlCommands,
+} from './kubectl.ts';
 
 interface Flagged {
   /** Those of the user's flags that lead to the same store and servers, already quoted. */
@@ -11,6 +17,9 @@ interface OfBackup extends Flagged {
   /** The ID or name of the backup. */
   readonly backup: string;
 }
+interface InStore extends Flagged, BackupChoice {
+  readonly withoutManifest?: boolean | undefined;
+}
 interface CommandLine extends Flagged {
   readonly command: string;
   readonly operands: readonly string[];
@@ -18,6 +27,8 @@ interface CommandLine extends Flagged {
 
 const line = (command: string, operands: readonly string[], ...flags: readonly string[]): string =>
   withOperands(`backup-executor ${command}`, operands, flags);
+const sourceFlags = ({ before, asOf, withoutManifest }: Omit<InStore, 'flags'>): string[] =>
+  shellWords({ before, 'as-of': asOf, 'without-manifest': withoutManifest });
 const repeat = ({ command, operands, flags }: CommandLine): string => line(command, operands, ...flags);
 
 /**
@@ -40,8 +51,8 @@ export const EXECUTOR_COMMANDS = {
   verify: ({ backup, flags }: OfBackup): string => line('verify', [backup], ...flags),
   verifyAll: ({ flags }: Flagged): string => line('verify', [], '--all', ...flags),
   rehearse: ({ backup, flags }: OfBackup): string => line('rehearse', [backup], ...flags),
-  compare: ({ backups, flags }: Flagged & { readonly backups: readonly string[] }): string =>
-    line('compare', backups, ...flags),
+  compare: ({ backups, flags, ...source }: InStore & { readonly backups: readonly string[] }): string =>
+    line('compare', backups, ...sourceFlags({ ...source, before: undefined }), ...flags),
   previewRestore: ({ backup, flags }: OfBackup): string => line('restore', [backup], '--dry-run', ...flags),
 
   // Changing
@@ -51,16 +62,12 @@ export const EXECUTOR_COMMANDS = {
   /** One run of the scheduled backup with its own login, if it is set up as in docs/servers/set-up.md. */
   startService: (): string => 'systemctl start backup-executor.service',
   undoRestore: ({ backup, flags }: OfBackup): string => line('restore', [backup], ...flags),
-  restoreOnly: ({ backup, before, asOf, withoutManifest, only, flags }: Flagged & PartialChoice): string => {
-    const own = {
-      before,
-      'as-of': asOf,
-      'without-manifest': withoutManifest,
-      only,
-      'only-missing': only === undefined,
-    };
-    return line('restore', [backup ?? []].flat(), sh`${own}`, ...flags);
-  },
+  restore: ({ backup, flags, ...source }: InStore): string =>
+    line('restore', [backup ?? []].flat(), ...sourceFlags(source), ...flags),
+  restoreOnly: ({ backup, flags, ...choice }: InStore & PartialChoice): string =>
+    line('restore', [backup ?? []].flat(), ...sourceFlags(choice), ...selectionFlags(choice), ...flags),
+  recover: ({ path, recursive, overwrite, to, backup, flags, ...source }: InStore & RecoverChoice): string =>
+    line('recover', [path], ...shellWords({ recursive, overwrite, to, backup }), ...sourceFlags(source), ...flags),
   prune: ({ flags }: Flagged): string => line('prune', [], ...flags),
   deleteBackup: ({ backup, flags }: OfBackup): string => line('prune', [backup], ...flags),
 };
@@ -69,7 +76,7 @@ export const EXECUTOR_COMMANDS = {
 export type RepeatPurpose = 'takeCandidate' | 'resolveDoubt' | 'undoChange' | 'readVersions' | 'allowLostWrites';
 
 /** The commands for which a run can supply the flags. */
-export type CommandWithFlags = 'list' | 'check' | 'verify' | 'rehearse' | 'restore' | 'prune';
+export type CommandWithFlags = 'list' | 'check' | 'verify' | 'rehearse' | 'compare' | 'recover' | 'restore' | 'prune';
 
 /**
  * A command with the flags that lead to the store of the run that prints it. The user of a Job has no such flags, and
@@ -93,13 +100,3 @@ export const LIST_COMMAND: Phrase = inEitherProgram('list', 'listBackups');
 
 /** The command that tests the login and the store of a run, in the program that its user has. */
 export const CHECK_COMMAND: Phrase = inEitherProgram('check', 'doctor');
-
-/** A partial restore with the store, servers and keys of a run, in the program that its user has. */
-export function partialRestoreCommand(choice: PartialChoice): Phrase {
-  return byPlace({
-    machine: withFlagsOfRun('restore', ({ flags }) => EXECUTOR_COMMANDS.restoreOnly({ ...choice, flags })),
-    kubernetes: forReader(({ flagsFor, cluster }) =>
-      sharedKubectlCommands(flagsFor?.('kubectl') ?? []).restoreOnly({ ...choice, cluster }),
-    ),
-  });
-}

@@ -2,7 +2,7 @@
  * The commands of kubectl that the executor and the rules about health print too. advice/actions.ts adds all others,
  * and integration/e2e/kubectl has a case for each.
  */
-import { sh } from '../base/shell.ts';
+import { sh, shellWords, withOperands } from '../base/shell.ts';
 
 /** The cluster that a command is for. Without a name, the plugin takes the only cluster of the namespace. */
 export interface OfAnyCluster {
@@ -12,17 +12,36 @@ export interface OfAnyCluster {
 /** Which backup to take; the latest without any of these. */
 export interface BackupChoice {
   readonly backup?: string | undefined;
-  readonly before?: string;
+  readonly before?: string | undefined;
   readonly asOf?: string | undefined;
   /** Name of the copy to read instead of the first store. */
   readonly copy?: string | undefined;
 }
 
-/** What a partial restore takes from a backup: one path, or else all that is missing. */
+/** What a partial restore takes from a backup. */
 export interface PartialChoice extends BackupChoice {
-  /** Only the executor has this flag. */
-  readonly withoutManifest?: boolean | undefined;
-  readonly only?: string | undefined;
+  /** The flag for the paths. Without any, it takes all that is missing. */
+  readonly how: 'only' | 'reset';
+  readonly paths: readonly string[];
+}
+
+/** The flags that make a restore a partial one, already quoted. */
+export function selectionFlags({ how, paths }: PartialChoice): string[] {
+  return paths.length === 0 ? ['--only-missing'] : paths.flatMap((path) => shellWords({ [how]: path }));
+}
+
+/** What `recover` takes from a backup, and where it writes that. */
+export interface RecoverChoice extends BackupChoice {
+  readonly path: string;
+  readonly to?: string | undefined;
+  readonly recursive?: boolean;
+  readonly overwrite?: boolean;
+}
+
+/** The Secrets that the Jobs of a restore need for external servers. */
+export interface RestoreSecrets {
+  readonly tokenSecret?: string | undefined;
+  readonly unsealKeysSecret?: string | undefined;
 }
 type InStore = OfAnyCluster & Pick<BackupChoice, 'copy' | 'asOf'>;
 
@@ -43,8 +62,9 @@ export interface SharedKubectlCommands {
   readonly doctor: (given: OfAnyCluster) => string;
   readonly listBackups: (given: InStore) => string;
   readonly compare: (given: InStore & { readonly backups: readonly string[] }) => string;
-  readonly restore: (given: OfAnyCluster & BackupChoice & { readonly tokenSecret?: string | undefined }) => string;
-  readonly restoreOnly: (given: OfAnyCluster & PartialChoice) => string;
+  readonly restore: (given: OfAnyCluster & BackupChoice & Pick<RestoreSecrets, 'tokenSecret'>) => string;
+  readonly restoreOnly: (given: OfAnyCluster & PartialChoice & RestoreSecrets) => string;
+  readonly recover: (given: OfAnyCluster & RecoverChoice) => string;
   readonly acceptBackup: (given: { readonly cluster: string; readonly backup: string }) => string;
   /** Loads a seal key for a cluster. Without `fromFile`, the plugin takes the seal key from a running member. */
   readonly loadSealKey: (given: OfAnyCluster & { readonly fromFile?: boolean; readonly add?: boolean }) => string;
@@ -63,9 +83,16 @@ export function sharedKubectlCommands(flags: readonly string[]): SharedKubectlCo
       kubectl`openbao compare ${backups} ${cluster} ${{ 'as-of': asOf, copy }}`,
     restore: ({ cluster, backup, before, asOf, copy, tokenSecret }) =>
       kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf, copy, 'token-secret': tokenSecret }}`,
-    restoreOnly: ({ cluster, backup, before, asOf, copy, only }) => {
-      const source = { backup, before, 'as-of': asOf, copy };
-      return kubectl`openbao restore ${cluster} ${source} ${{ only, 'only-missing': only === undefined }} --wait`;
+    restoreOnly: ({ cluster, tokenSecret, unsealKeysSecret, ...choice }) => {
+      const { backup, before, asOf, copy } = choice;
+      const source = shellWords({ backup, before, 'as-of': asOf, copy });
+      const secrets = shellWords({ 'token-secret': tokenSecret, 'unseal-keys-secret': unsealKeysSecret });
+      const own = [...source, ...selectionFlags(choice), ...secrets, '--wait'];
+      return withOperands('kubectl openbao restore', [cluster ?? []].flat(), [...own, ...flags]);
+    },
+    recover: ({ cluster, path, recursive, overwrite, to, backup, before, asOf, copy }) => {
+      const own = shellWords({ recursive, overwrite, to, backup, before, 'as-of': asOf, copy });
+      return withOperands('kubectl openbao recover', [path, cluster ?? []].flat(), [...own, ...flags]);
     },
     acceptBackup: ({ cluster, backup }) =>
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,

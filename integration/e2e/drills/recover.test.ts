@@ -60,7 +60,7 @@ test(
     expect(await countBulk()).toBe(BULK.length);
     expect(await bao().request('GET', 'secret/config')).toMatchObject({ data: { max_versions: 7 } });
     expect(output + (await space().kubectl('get', 'events,jobs,pods', '--output=json'))).not.toContain('planted');
-    expect(status.output).toMatch(/openbao recover PATH.* --recursive/);
+    expect(status.output).toMatch(/openbao compare /);
     // The new engine has another UUID, so both say what is left to accept.
     for (const text of [status.output, output])
       expect(text).toMatch(/gives up:\n +- [^]*openbao compare [^]*accepted-backup=/);

@@ -32,7 +32,7 @@ const terminal = shared(() => Terminal.withBao(space().name));
 const [cluster, pod, role, sealKey] = ['bao', 'bao-0', 'auth/approle/role/backup', 'bao-unseal-key'];
 const inLogin = { isInLogin: true };
 /** What earlier cases have made. `good` and `bad` are the backups before and after the loss of `apps/`. */
-const made = { bucket: '', job: '', good: '', bad: '', roleId: '' };
+const made = { compared: '', bucket: '', job: '', good: '', bad: '', roleId: '' };
 
 const { type, asAdmin, read } = shortcutsFor(space, terminal);
 const exists = async (object: string) => (await space().kubectl('get', object, '--ignore-not-found')) !== '';
@@ -150,14 +150,16 @@ testCommands(runnerOn<OtherAction>(terminal), {
     expect(await exists(`job/${made.job}`)).toBe(false);
   },
   listBackups: async (run) => expect(await run({ cluster })).toContain(shortId(made.good)),
-  compare: async (run) =>
-    expect(await run({ cluster, backups: [made.good, made.bad].map(shortId) }, inLogin)).toContain('- apps/db'),
+  async compare(run) {
+    made.compared = await run({ cluster, backups: [made.good, made.bad].map(shortId) }, inLogin);
+    expect(made.compared).toContain('- apps/db');
+  },
   async restoreOnly(run) {
-    await run({ cluster, backup: shortId(made.good) });
+    await run({ cluster, backup: shortId(made.good), how: 'only', paths: ['apps/'] }, { printedBy: made.compared });
     expect(await asAdmin('bao read -field=value apps/db && bao secrets disable apps')).toContain('kept');
   },
-  async recoverFolder(run) {
-    await run({ cluster, backup: made.good }, { ...inLogin, fill: { PATH: 'apps' } });
+  async recover(run) {
+    await run({ cluster, backup: made.good, path: 'apps/', recursive: true }, inLogin);
     expect(await asAdmin('bao read -field=value apps/db')).toContain('kept');
   },
   async restoreCandidate(run) {

@@ -113,7 +113,7 @@ test('a disabled engine holds retention until the backup is accepted', async () 
   const annotation = `openbao.org/accepted-backup=${backup?.retentionHeld?.backup ?? ''}`;
   const status = await terminal().type('kubectl openbao status');
   expect(status.output).toMatch(
-    /needs attention[^]*Retention is held[^]*gives up:[^]*openbao compare[^]*--only-missing/,
+    /needs attention[^]*Retention is held[^]*gives up:[^]*openbao compare[^]*accepted-backup/,
   );
   expect(status).toEqual(succeeds(annotation));
   await space().kubectl('annotate', '--overwrite', 'openbaocluster/bao', annotation);

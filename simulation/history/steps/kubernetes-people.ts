@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { isAction, runPrinted, wantedBackup } from '../../people/advice.ts';
+import { actionsIn, runPrinted, wantedBackup } from '../../people/advice.ts';
 import { CONSENT, keyInRow, restoreByExecutor, restoreByPlugin } from '../../people/restores.ts';
 import { noteRecovered, servingLeader } from '../../people/secrets.ts';
 import type { KubernetesSite } from '../../world/kubernetes-site.ts';
@@ -15,10 +15,7 @@ export const KUBERNETES_PEOPLE_STEPS = [
     weight: 6,
     parameters: { line: oneOf(0, 1, 2) },
     async run(scene, { line }) {
-      const commands =
-        (await scene.ask.status())?.attention
-          .flatMap((advice) => advice.commands)
-          .filter((command) => isAction(scene, command)) ?? [];
+      const commands = (await scene.ask.status())?.attention.flatMap((each) => actionsIn(scene, each.commands)) ?? [];
       const command = commands[line % commands.length];
       if (command !== undefined) await runPrinted(scene, command);
       return command && `A person runs a line that status prints: ${command}`;

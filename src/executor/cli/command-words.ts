@@ -63,13 +63,18 @@ export function optionWords({ options: known = [] }: Command, options: Options):
 /** The settings that lead a printed command to the same backups. */
 export const OF_STORE = ['config', ...STORE_SETTINGS, ...LOCATION_SETTINGS] as const;
 
+/** The settings of the commands that open backups, and talk to the servers. */
+const WITH_KEYS = [...OF_STORE, 'origin', ...SERVER_SETTINGS, ...SANDBOX_SETTINGS] as const;
+
 /** The settings that a hint repeats for each command. `prune` must keep all that the run would have kept. */
 export const REPEATED_SETTINGS: Readonly<Record<CommandWithFlags, readonly SettingName[]>> = {
   list: [...OF_STORE, 'origin'],
   verify: OF_STORE,
   rehearse: [...OF_STORE, ...SANDBOX_SETTINGS],
   check: [...OF_STORE, 'origin', ...SERVER_SETTINGS],
-  restore: [...OF_STORE, 'origin', ...SERVER_SETTINGS, ...SANDBOX_SETTINGS],
+  compare: WITH_KEYS,
+  recover: WITH_KEYS,
+  restore: WITH_KEYS,
   prune: [...OF_STORE, 'origin', 'address', ...RETENTION_SETTING_NAMES, 'acceptedBackup'],
 };
 

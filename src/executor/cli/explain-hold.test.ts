@@ -30,14 +30,14 @@ test.each<[string, Settings, string]>([
 test('a hold names the good backup, and whether others are deleted', () => {
   expect(explain(held, {})).toContain('no backup is deleted');
   expect(explain(held, {}, false)).not.toContain('no backup is deleted');
-  expect(explain(held, {}, false)).toContain('recover it from good.snap');
+  expect(explain(held, {}, false)).toContain('last in backup good.snap');
 });
 
 test('a good backup in the folder of another cluster keeps its full name, since its ID is not found here', () => {
   const { key } = backup(0);
   const lastGood = `elsewhere/${backup(1000).key}`;
   const text = explain({ ...held, key, lastGood, losses: [{ what: 'it', backup: lastGood }] }, {});
-  expect(text).toContain(`recover it from ${lastGood}`);
+  expect(text).toContain(`last in backup ${lastGood}`);
   expect(text).toContain(`compare ${lastGood} ${shortId(key)}`);
 });
 
@@ -59,4 +59,9 @@ test('a hold gives the command that shows the loss, with IDs and only the flags 
   });
   expect(text).toContain(`backup-executor compare ${shortId(lastGood)} ${shortId(key)} --bucket=b --seal-file=FILE`);
   expect(text).toContain(`--accepted-backup=${key}`);
+});
+
+test('compare needs a seal file, unless the seal is Shamir', () => {
+  expect(explain(held, {})).toContain('--seal-file=FILE');
+  expect(explain({ ...held, isShamir: true }, {})).not.toContain('--seal-file');
 });

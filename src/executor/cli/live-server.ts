@@ -1,6 +1,7 @@
 import { withLeader } from '../../openbao/leader.ts';
 import { login } from '../../openbao/login.ts';
 import { namespaceIn } from '../../recovery/common/paths.ts';
+import { withProduct } from '../../recovery/live/identity.ts';
 import { LeaderNode } from '../../recovery/live/leader.ts';
 import { type LiveSession, readPermissions } from '../../recovery/live/permissions.ts';
 import { clusterAccess } from '../config/server.ts';
@@ -23,7 +24,7 @@ export function liveServerOf({ settings, env, log, signal }: CommandInput): With
       const session = await login(node, loginCredentials(settings, env), signal);
       try {
         using leader = new LeaderNode(node, { log, signal });
-        const live = { node: leader, token: session.token, namespace: namespaceIn(env), signal };
+        const live = await withProduct({ node: leader, token: session.token, namespace: namespaceIn(env), signal });
         const permissions = await readPermissions(live).catch(session.explain);
         return await work({ live, permissions });
       } finally {

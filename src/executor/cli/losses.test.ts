@@ -14,6 +14,10 @@ async function listed(folder: Folder): Promise<ExecutorReport> {
   return JSON.parse((await execute(['list', ...folder.flags, '-o', 'json'])).stdout) as ExecutorReport;
 }
 
+/** The lines of the losses, without the times of their backups. */
+const lossLines = (output: string): string[] =>
+  output.split('\n').flatMap((line) => (line.startsWith('  - ') ? line.replace(/ of \d{4}-.* UTC/, '') : []));
+
 test('an offer to accept names each lost engine once, with its kind, its size and the command that shows its path', async () => {
   using folder = new Folder();
   const engines = 'other:90 branch:24:10:10 keys:4';
@@ -23,7 +27,7 @@ test('an offer to accept names each lost engine once, with its kind, its size an
     contents: { ...contentsWith('other:90'), lasting: { entries: 90, mounts: 1, engines: 'x' } },
   });
   const { stdout } = await execute(['list', ...folder.flags]);
-  expect(stdout.split('\n').filter((line) => line.startsWith('  - '))).toEqual([
+  expect(lossLines(stdout)).toEqual([
     `  - the KV 2 engine with 10 secrets (UUID branch), last in backup ${good.id}`,
     `  - the transit engine with 2 keys (UUID keys), last in backup ${good.id}`,
   ]);
@@ -54,7 +58,7 @@ test('of 200 engines that are lost at once, each place names as many as fit, and
 
   const { text } = describeRun({ report, settings: {}, env: {}, scheduled: true, took: 0 });
   const [, more] =
-    /; and (\d+) more\. .* set --keep-lost-for\. To see the paths: backup-executor compare \w+ \w+ --seal-file=FILE$/.exec(
+    /; and (\d+) more\. To see the paths and the ways back: backup-executor compare \w+ \w+ --seal-file=FILE$/.exec(
       text,
     ) ?? [];
   expect(text.split('last in backup').length - 1 + Number(more)).toBe(200);
@@ -98,14 +102,16 @@ test.each([
   expect((await listed(folder)).held !== undefined).toBe(isHeld);
 });
 
-test('the alarm for a lost engine mentions the setting, and with it list shows the loss without one', async () => {
+test('the alarm for a lost engine says since when, and with keepLostFor list shows the loss without one', async () => {
   using folder = new Folder();
   const good = folder.add(3, 'other:90 a:9');
   folder.add(2, 'other:90');
   const list = async (): Promise<string> => (await execute(['list', ...folder.flags])).stdout;
-  expect(await list()).toContain('set --keep-lost-for to 30d');
+  expect(await list()).toMatch(new RegExp(`Retention is held.*\n.*last in backup ${good.id} of \\d{4}-.* UTC\n`));
   folder.add(1, 'other:90', { keepLostSeconds: 30 * 86_400 });
-  expect(await list()).toMatch(new RegExp(`\\(UUID a\\), last in backup ${good.id}, which is kept until \\d{4}-`));
+  expect(await list()).toMatch(
+    new RegExp(`\\(UUID a\\), last in backup ${good.id} of .*, which is kept until \\d{4}-`),
+  );
   expect(await list()).not.toContain('Retention is held');
   expect(await listed(folder)).toMatchObject({ keptLosses: { losses: [{ engine: 'a' }] } });
 });
@@ -119,8 +125,6 @@ test.each(['6m', '60m'])('--keep-lost-for=%s is refused, since months may be mea
   ]);
 });
 
-const lossLines = (output: string): string[] => output.split('\n').filter((line) => line.startsWith('  - '));
-
 test('advice begins with the newest backup that has an engine, and the offer names the larger one too', async () => {
   using folder = new Folder();
   const [peak, last] = [folder.add(3, 'other:90 app:14:5:5'), folder.add(2, 'other:90 app:13:4:5')];
@@ -129,7 +133,7 @@ test('advice begins with the newest backup that has an engine, and the offer nam
   expect(lossLines(stdout)).toEqual([
     `  - the KV 2 engine with 5 secrets (UUID app), last in backup ${last.id} (the older ${peak.id} has 1 secret more)`,
   ]);
-  expect(stdout).toContain(`recover it from ${last.id}`);
+  expect(stdout).toContain(`compare ${last.id}`);
   const { held, verdict } = await listed(folder);
   expect(held?.lastGood).toBe(last.key);
   const calledLast = verdict?.candidates?.filter(({ about }) => about.includes('the last backup'));

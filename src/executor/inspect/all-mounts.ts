@@ -1,5 +1,5 @@
 /** The secrets engines and auth methods of all namespaces in a backup. */
-import { type ListedMount } from '../../api/recovered.ts';
+import { type ListedMount, type Origin } from '../../api/recovered.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import { type MountTables } from '../../archive/opened-backup.ts';
 import { mountIn, type MountInBackup } from './items.ts';
@@ -21,4 +21,23 @@ export async function listMounts(backup: MountTables): Promise<ListedMount[]> {
   return (await mountsBelow(backup))
     .filter(({ entry, mount }) => !isBuiltIn(entry) && mount !== 'auth/token/')
     .map(({ namespace, mount, type, entry }) => ({ namespace, mount, type, mountId: entry.uuid }));
+}
+
+/** What tells a namespace from a later one of the same name: the UUID of its cubbyhole, which any token may see. */
+export async function namespaceIdOf(backup: MountTables, namespace: string): Promise<string | undefined> {
+  return (await backup.mounts(namespace, 'mounts')).find(([path]) => path === 'cubbyhole/')?.[1].uuid;
+}
+
+/** The IDs of the open namespaces that lead to a path; undefined if it is in the root namespace. */
+export async function namespaceIdsAlong(backup: MountTables, path: string): Promise<Origin['namespaceIds']> {
+  const ids = new Map<string, string>();
+  let parent = '';
+  for (const name of path.split('/').map((each) => `${each}/`)) {
+    const isChild = (await backup.namespaces(parent)).includes(name);
+    if (!isChild || (await backup.namespaceState(parent, name)) !== 'open') break;
+    parent += name;
+    const id = await namespaceIdOf(backup, parent);
+    if (id !== undefined) ids.set(parent, id);
+  }
+  return ids.size === 0 ? undefined : Object.fromEntries(ids);
 }

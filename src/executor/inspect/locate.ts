@@ -1,14 +1,18 @@
 import { engineOf, isKv } from '../../api/kv-engine.ts';
-import type { Miss, SecretLocation } from '../../api/recovered.ts';
+import type { ListedMount, Miss, SecretLocation } from '../../api/recovered.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
 import type { Mount, MountTables } from '../../archive/opened-backup.ts';
 import { kindsOf } from '../../recovery/kinds/kinds.ts';
-import { onlyRestored } from '../../recovery/kinds/only-restored.ts';
 import { mountIn, type MountInBackup } from './items.ts';
 
 /** A backup does not have what is searched. A miss has a failure if its cause is more specific than "not found". */
 export type NotInBackup =
-  | { readonly miss: Partial<Miss>; readonly deletions?: Deletions; readonly mountId?: string | undefined }
+  | {
+      readonly miss: Partial<Miss>;
+      readonly deletions?: Deletions;
+      readonly mountId?: string | undefined;
+      readonly unrecoverable?: ListedMount & { readonly path: string };
+    }
   /** The namespace of the path is sealed or locked, so the backup may have what is searched. */
   | { readonly closed: Required<Miss['failure']> };
 
@@ -65,14 +69,14 @@ export async function findMount(backup: MountTables, path: string, namespace = '
   const mounts = (await backup.mounts(namespace, table)).map((each) => mountIn(namespace, table, each));
   const mount = mounts.find((each) => folder.startsWith(each.mount));
   if (mount !== undefined) return { mount, rest: folder.slice(mount.mount.length, -1) };
-  if (mounts.some((each) => each.mount.startsWith(folder))) return aboveMounts(path);
+  if (mounts.some((each) => each.mount.startsWith(folder))) return aboveMounts(path, false);
   return table === 'auth' ? { miss: { readPath: path } } : findInChild(backup, path, namespace);
 }
 
 async function findInChild(backup: MountTables, path: string, parent: string): Promise<InMount | NotInBackup> {
   const [name = '', ...others] = path.slice(parent.length).split('/');
   if (!(await backup.namespaces(parent)).includes(`${name}/`)) return { miss: {} };
-  if (others.length === 0) return aboveMounts(path);
+  if (others.length === 0) return aboveMounts(path, true);
   const state = await backup.namespaceState(parent, `${name}/`);
   if (state === 'open') return findMount(backup, path, `${parent}${name}/`);
   const message = `${path}: the namespace ${parent}${name}/ is ${state} in the backup`;
@@ -89,36 +93,24 @@ export function cannotRecover(path: string, within: InMount): NotInBackup {
       ? `is part of an auth method of type ${entry.type}`
       : (BUILT_IN[type] ?? `${namespace}${mount} is a secrets engine of type ${entry.type}`);
   const can = kindsOf(type).map(({ noun, folder }) => `${noun[1]} (${mount}${folder})`);
-  const restorable = restorablePath(within);
   const hint =
-    (can.length === 0 ? 'Nothing of it can be recovered. ' : `Only these can be recovered there: ${can.join(', ')}. `) +
-    howToRestore(restorable, type);
+    can.length === 0 ? 'Nothing of it can be recovered.' : `Only these can be recovered there: ${can.join(', ')}.`;
   // An older backup may have had a KV engine at the path of another engine, or of a namespace.
   const isFinal = namespace === '' && (table === 'auth' || isBuiltIn(entry));
+  const unrecoverable = { namespace, mount, type, mountId: entry.uuid, path: namespace + mount + within.rest };
   return {
-    miss: { readPath: path, isFinal, restorable, failure: { code: 'config', message: `${path}: ${what}`, hint } },
+    unrecoverable,
+    miss: { readPath: path, isFinal, failure: { code: 'config', message: `${path}: ${what}`, hint } },
   };
 }
 
-/**
- * Returns the path that a partial restore can bring back, if there is one. Of the mounts that every namespace has, it
- * takes only the identities and some single entries.
- */
-function restorablePath({ mount: { namespace, mount }, rest }: InMount): string | undefined {
-  if (/^(?:sys\/policies\/password|auth\/token\/roles)\/./.test(mount + rest)) return namespace + mount + rest;
-  return ['sys/', 'cubbyhole/', 'auth/token/'].includes(mount) ? undefined : namespace + mount;
-}
-
-function howToRestore(restorable: string | undefined, type: string): string {
-  if (restorable === undefined)
-    return 'To get it back, restore a whole backup, which undoes all later changes: the sooner, the fewer.';
-  return `restore --only brings back ${restorable} with ${onlyRestored(type) ?? 'its data'}, and keeps all other data.`;
-}
-
-function aboveMounts(path: string): NotInBackup {
-  const message = `${path}: is a namespace, or only the beginning of the path of a secrets engine`;
-  const hint =
-    'Name one secrets engine, or a path in it. The command browse lists what the backup has there. ' +
-    'restore --only brings back a whole namespace.';
-  return { miss: { failure: { code: 'config', message, hint } } };
+/** The miss for a path above mounts. @param isNamespace otherwise it is only the beginning of their paths */
+function aboveMounts(path: string, isNamespace: boolean): NotInBackup {
+  const what = isNamespace ? 'is a namespace' : 'is only the beginning of the path of a secrets engine';
+  const hint = 'Name one secrets engine, or a path in it. The command browse lists what the backup has there.';
+  const unrecoverable = { namespace: `${path}/`, mount: '', type: 'namespace', path: `${path}/` };
+  return {
+    miss: { failure: { code: 'config', message: `${path}: ${what}`, hint } },
+    ...(isNamespace && { unrecoverable }),
+  };
 }

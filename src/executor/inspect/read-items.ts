@@ -76,7 +76,7 @@ function celRolesIn({ storage }: ItemSource, { table }: MountInBackup): ItemCont
   return paths.map((path) => ({
     kind: 'CEL role',
     path,
-    reason: 'restore --only brings back those of an auth method',
+    reason: 'recover does not know the CEL roles of an auth method',
   }));
 }
 

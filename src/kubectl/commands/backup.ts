@@ -3,7 +3,7 @@ import { action, commandOf } from '../../advice/actions.ts';
 import type { Advice } from '../../advice/advice.ts';
 import { adviceOnHold } from '../../advice/on-backups.ts';
 import { makesNoBackup } from '../../advice/subject.ts';
-import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { RETENTION_SETTINGS } from '../../api/retention-settings.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { HelpText } from '../../base/help.ts';
@@ -113,6 +113,11 @@ function warningsBefore(cluster: Stored<OpenBaoCluster>, { typed }: Access): str
  * Advice on a hold in a Job's report. A run that holds retention succeeds, but calls the failure URL. The status does
  * not have its report yet.
  */
-function adviceAfter({ report = {} }: JobOutcome, { metadata, status }: Stored<OpenBaoCluster>): Advice[] {
-  return adviceOnHold({ ...status?.backup, retentionHeld: retentionHeldIn(report) }, metadata.name);
+function adviceAfter({ report = {} }: JobOutcome, cluster: Stored<OpenBaoCluster>): Advice[] {
+  const { metadata, status } = cluster;
+  return adviceOnHold(
+    { ...status?.backup, retentionHeld: retentionHeldIn(report) },
+    metadata.name,
+    isExternal(cluster),
+  );
 }

@@ -18,12 +18,12 @@ import {
 } from '../../recovery/kv/recover-folder.ts';
 import { type SecretOutcome, writeVersion } from '../../recovery/kv/recover-secret.ts';
 import { chooseVersion, describeSecret } from '../../recovery/kv/versions.ts';
-import { withPartialRestore } from '../../recovery/live/exact-way.ts';
 import { liveLocation } from '../../recovery/live/mounts.ts';
 import { findEarlierPath, searchAcrossMove } from '../../recovery/live/moved-engine.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import { unlessAborted } from '../../recovery/live/requests.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
+import { withOtherWays } from '../../recovery/ways/offers.ts';
 import type { CommandProgress } from '../jobs/wait-for-job.ts';
 import { type ClusterBackups, failureFor, type RecoverOptions, search } from './recover-search.ts';
 
@@ -42,6 +42,8 @@ export interface Recovered
       | 'isUndisputed'
       | 'isRestoredSearched'
       | 'mounts'
+      | 'namespaceIds'
+      | 'program'
     > {
   readonly versions: readonly (Omit<RecoveredVersion, 'data'> & { readonly keys: readonly string[] })[];
 }
@@ -101,7 +103,8 @@ export async function recoverInto(
   if ('items' in found) return intoItems(run, found.items);
   if ('secret' in found) return { report: await intoSecret(run, found.secret) };
   source.onMiss?.();
-  throw withPartialRestore(await failureFor(run, found.miss, path, options), found.miss, options, live.namespace);
+  const failure = await failureFor(run, found.miss, path, options);
+  throw await withOtherWays(failure, found.miss, options, { session: run, namespace: live.namespace });
 }
 
 async function intoFolder(run: Run, folder: RecoveredFolder): Promise<FolderOutcome> {

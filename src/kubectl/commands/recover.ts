@@ -6,6 +6,7 @@ import type { BackupStatus } from '../../health/history.ts';
 import type { CommandFor } from '../../recovery/common/doubts.ts';
 import { applyChoice, RECOVER_FLAGS, requireRecoverFlags } from '../../recovery/common/flags.ts';
 import { mayBeItem } from '../../recovery/kinds/kinds.ts';
+import { withProduct } from '../../recovery/live/identity.ts';
 import { LeaderNode } from '../../recovery/live/leader.ts';
 import { copyOption, keyWith } from '../jobs/use-copy.ts';
 import { logAttention } from '../render/attention.ts';
@@ -73,7 +74,8 @@ export function recoverCommand(context: Context): Command {
         };
         const given = { ...options, backup, path };
         using node = new LeaderNode(live.node, { log, signal });
-        const { report, failure } = await recoverInto({ ...live, node }, source, given, { process, log, signal });
+        const server = await withProduct({ ...live, node });
+        const { report, failure } = await recoverInto(server, source, given, { process, log, signal });
         output(report);
         if (failure !== undefined) throw failure;
       });

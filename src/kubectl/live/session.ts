@@ -56,7 +56,11 @@ export async function withLiveServer<T>(
   const { env, log, signal } = input;
   const warn = (line: Words): void => log(warning(line));
   for (const line of unobeyedIn(env)) warn(line);
-  const namespace = namespaceIn(env);
+  const common = {
+    namespace: namespaceIn(env),
+    cluster: { name: cluster.metadata.name, isExternal: isExternal(cluster) },
+    signal,
+  };
   const { given, token, source } = serverIn(env, isExternal(cluster), warn);
   await using resources = new AsyncDisposableStack();
   const connect = ({ address, close, ...options }: Endpoint & ClientOptions): OpenBaoNode => {
@@ -68,8 +72,7 @@ export async function withLiveServer<T>(
     const node = given === undefined ? await forward() : connect(endpointAt(given, env, warn));
     const connectAgain = given === undefined ? forward : () => Promise.resolve(node);
     if (given === undefined) await requireAccepted(node, { token, source, hint: loginHint(access, cluster) }, signal);
-    if (token !== '' || (await addsToken(node, signal)))
-      return await work({ node, connectAgain, token, namespace, signal });
+    if (token !== '' || (await addsToken(node, signal))) return await work({ node, connectAgain, token, ...common });
   }
   const logIn = await requireLogin(cluster, input, loginHint(access, cluster));
   // The password goes only to the cluster that it belongs to.
@@ -77,7 +80,7 @@ export async function withLiveServer<T>(
   const endpoint = await forwardTo(access, cluster, signal);
   const node = connect(endpoint);
   const own = resources.adopt(await logIn(endpoint), (made) => revoke(node, made));
-  return await work({ node, connectAgain: forward, token: own, namespace, signal });
+  return await work({ node, connectAgain: forward, token: own, ...common });
 }
 
 /** How a user gets a token. Without the tunnel of `login`, `bao login` does not reach a managed cluster. */
@@ -107,12 +110,16 @@ async function requireAccepted(
 
 async function requireLogin(
   cluster: Stored<OpenBaoCluster>,
-  { findLogin }: LiveSessionInput,
+  { findLogin, env }: LiveSessionInput,
   hint: string,
 ): Promise<SessionLogin> {
   const logIn = isExternal(cluster) ? undefined : await findLogin?.();
   if (logIn !== undefined) return logIn;
-  throw new Failure('config', 'you have no token for OpenBao', { hint });
+  if (!isExternal(cluster) || variableIn(env, 'ADDR') !== undefined)
+    throw new Failure('config', 'you have no token for OpenBao', { hint });
+  throw new Failure('config', 'you have no token for OpenBao, and BAO_ADDR is not set', {
+    hint: `Set BAO_ADDR to an address at which you reach the external servers. ${hint}`,
+  });
 }
 
 /** Revokes a token. If this fails, the token expires unused: no other process has it. */

@@ -126,12 +126,11 @@ test.each([
 const commandsIn = (name: string, more: Partial<ClusterState>): string[] =>
   overviewOf(stateOf(name, more)).attention.flatMap(({ commands }) => commands);
 
-test('held retention offers recover and restore before accepting the loss', () => {
+test('held retention offers compare before accepting the loss', () => {
   const held = { type: 'RetentionHeld', status: 'True', reason: 'EntriesLost', message: 'lost' };
   const retentionHeld = { reason: 'EntriesLost', message: 'lost', backup: 'a b/new', lastGood: 'a b/good' };
   expect(commandsIn('prod', withConditions([held], undefined, { retentionHeld }))).toEqual([
-    "kubectl openbao recover PATH/ prod --recursive --backup='a b/good'",
-    "kubectl openbao restore prod --backup='a b/good'",
+    "kubectl openbao compare 'a b/good' 'a b/new' prod",
     "kubectl annotate --overwrite openbaocluster prod 'openbao.org/accepted-backup=a b/new'",
   ]);
 });

@@ -142,3 +142,6 @@ function requireValidTo(to: string, { recursive, file }: RecoverFlags): void {
 export function invalidTo(problem: string, hint: string): Failure {
   return new Failure('config', `--to: ${problem}`, { hint });
 }
+
+/** The end of a hint, for what cannot go back to its own path. */
+export const ELSEWHERE = 'For another path, use --to=PATH, or for only the values, --file=NEW-FILE.';

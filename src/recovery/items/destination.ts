@@ -1,15 +1,15 @@
 /** Where items go in the live server, and whether that mount can take them. */
+import { cliOf } from '../../api/product.ts';
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import { isOlder } from '../../base/version.ts';
-import { BAO } from '../../printed/bao.ts';
 import { secretPath } from '../common/paths.ts';
 import type { ItemKind, ItemTarget } from '../kinds/kind.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 import type { ServerIdentity } from '../live/identity.ts';
-import { isSameMount, type LiveEngine, liveEngines, mountPath, namespaceGone, resolvePath } from '../live/mounts.ts';
+import { isSameMount, type LiveEngine, liveEngines, MissingPlace, mountPath, resolvePath } from '../live/mounts.ts';
 import { requireUnmoved } from '../live/moved-engine.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import type { LiveServer, Place } from '../live/server.ts';
@@ -31,8 +31,6 @@ export interface ItemDestination extends Omit<ItemTarget, 'live' | 'log'> {
   readonly name?: string | undefined;
 }
 
-const OTHER_NAMESPACE = 'To write to another namespace, use --to.';
-
 /** Matches a name without a slash. Below an item are other endpoints, which a name with a slash would reach. */
 const ONE_SEGMENT = /^[^/]+$/;
 
@@ -53,7 +51,7 @@ export async function findDestination(
   const { namespace, mount: there, rest } = await resolvePath(live, wantedMount.slice(0, -1));
   // The name of a namespace that is gone must not become part of the path of an engine.
   if (there === undefined && wantedMount.startsWith(found.namespace) && namespace.length < found.namespace.length)
-    throw namespaceGone(found.namespace, OTHER_NAMESPACE);
+    throw new MissingPlace({ ...found, mount: wantedMount.slice(found.namespace.length) }, { path: found.namespace });
   if (to === undefined) await requireAsInBackup(live, found, namespace);
   if (there === undefined) {
     const destination = {
@@ -123,7 +121,7 @@ function formOfPath({ folder, names }: ItemKind): string {
 async function requireAsInBackup(live: LiveServer, found: RecoveredItems, namespace: string): Promise<void> {
   const { mount } = found;
   if (namespace !== found.namespace) {
-    if (namespace.length < found.namespace.length) throw namespaceGone(found.namespace, OTHER_NAMESPACE);
+    if (namespace.length < found.namespace.length) throw new MissingPlace(found, { path: found.namespace });
     const message = `${found.namespace}${mount}: belongs to the namespace ${namespace} now, but not in the backup`;
     throw new Failure('config', message, { hint: 'To write to that namespace or another path, add --to.' });
   }
@@ -154,35 +152,20 @@ function plainType(type: string): string {
   return type.replace(/^auth\//, '');
 }
 
-async function requireCanEnable(
-  { permissions }: LiveSession,
-  { namespace, mount, type, enable }: ItemDestination,
-): Promise<void> {
-  const where = `${namespace}${mount}: does not exist, or your token may not use it`;
-  if (enable === undefined || mount.startsWith('auth/')) {
-    const isAuth = type.startsWith('auth/') && mount.startsWith('auth/');
-    const command = BAO.enableAuthMethod({ namespace, path: plainType(mount).slice(0, -1), type: plainType(type) });
-    throw new Failure('config', where, {
-      hint: isAuth
-        ? 'An auth method does not come back from a backup. ' +
-          `Enable it with ${command}, configure it, and run the command again.`
-        : 'Check the path and the policies of your token.',
-    });
-  }
-  const path = mountPath({ namespace, mount });
-  if (await permissions.allow('update', path)) return;
-  throw new Failure('server-forbidden', where, {
-    hint: `To enable it, the token's policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }`,
-  });
+async function requireCanEnable({ permissions }: LiveSession, destination: ItemDestination): Promise<void> {
+  if (destination.enable === undefined || destination.mount.startsWith('auth/')) throw new MissingPlace(destination);
+  const lacks = mountPath(destination);
+  if (!(await permissions.allow('update', lacks))) throw new MissingPlace(destination, { lacks });
 }
 
 /** How the live server relates to the one that made the backup. */
 export function relationOf(
   { maker }: RecoveredItems,
   { program }: ServerIdentity,
-): Pick<ItemDestination, 'mayLackFields' | 'isMove'> {
+): Pick<ItemDestination, 'mayLackFields' | 'isMove' | 'program'> {
   const isSameProduct = maker !== undefined && (maker.product ?? 'openbao') === program?.product;
   return {
+    program: cliOf(program?.product),
     mayLackFields: !isSameProduct || isOlder(program.version, maker.version),
     isMove: maker?.product === 'vault' && program?.product === 'openbao',
   };

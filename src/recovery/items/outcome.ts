@@ -2,6 +2,7 @@
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
+import { joinWords, type Words } from '../../base/words.ts';
 import type { Caution, Defect } from '../common/cautions.ts';
 import { leadingNames, type MaySee, printableName } from '../common/names.ts';
 import { pathInMount } from '../kinds/kinds.ts';
@@ -70,6 +71,8 @@ export interface Planned {
   readonly maySee: MaySee;
   /** What the paths that the user types are relative to. */
   readonly userNamespace: string;
+  /** The other ways back for something that this run cannot bring. */
+  readonly otherWays?: Words | undefined;
 }
 
 /** The part of a report that the search decides. */
@@ -133,9 +136,9 @@ export function reportOfPlan(
   };
 }
 
-function limitsAfter({ isOwn }: ItemDestination, { sent, written }: ItemWrites): string[] {
+function limitsAfter({ isOwn, program }: ItemDestination, { sent, written }: ItemWrites): string[] {
   const limits = [...sent].flatMap(([item, { state }]) =>
-    written.has(item) ? (item.kind.limitsOf?.(item, { state, isOwn }) ?? []) : [],
+    written.has(item) ? (item.kind.limitsOf?.(item, { state, isOwn, program }) ?? []) : [],
   );
   return [...new Set(limits.map(printableName))];
 }
@@ -157,7 +160,7 @@ export function failureAfter(planned: Planned, writes: ItemWrites): Failure | un
     ) ??
     forbiddenTuningFailure(planned.tuning) ??
     takenFailure(planned) ??
-    unreadableItemsFailure(found, maySee) ??
+    unreadableItemsFailure(found, maySee, planned.otherWays) ??
     defectFailure(found.path, planned.defects ?? []) ??
     (plan.some(({ willWrite }) => willWrite) ? undefined : nothingWritten(planned))
   );
@@ -177,10 +180,14 @@ export function forbiddenItemsFailure(
   });
 }
 
-function takenFailure({ found, destination, plan, maySee, userNamespace }: Planned): Failure | undefined {
+function takenFailure({ found, destination, plan, maySee, userNamespace, otherWays }: Planned): Failure | undefined {
   const taken = plan.filter(({ state }) => state === 'taken');
   const [first] = taken;
   if (first === undefined) return undefined;
+  if (taken.every(({ comparison }) => comparison?.isBehind)) {
+    const behind = nameItems(taken, ' not back, since OpenBao has only earlier versions', maySee).join('; ');
+    return new Failure('object-exists', `${found.path}: ${behind}`, { hint: otherWays });
+  }
   const asTyped = pathIn(destination, first).slice(userNamespace.length);
   const beside = first.kind.onlyWithMount === undefined ? `${asTyped}-recovered` : undefined;
   const how =
@@ -194,7 +201,11 @@ function takenFailure({ found, destination, plan, maySee, userNamespace }: Plann
 }
 
 /** Fails if the backup has items that cannot come back. */
-export function unreadableItemsFailure({ path, unreadable }: RecoveredItems, maySee: MaySee): Failure | undefined {
+export function unreadableItemsFailure(
+  { path, unreadable }: RecoveredItems,
+  maySee: MaySee,
+  otherWays?: Words,
+): Failure | undefined {
   if (unreadable.length === 0) return undefined;
   const paths = unreadable.map((item) => item.path);
   const shown = unreadable.find((item) => maySee(item.path));
@@ -202,7 +213,9 @@ export function unreadableItemsFailure({ path, unreadable }: RecoveredItems, may
     'server-failed',
     `${path}: not all is back: ${paths.length} cannot come back${leadingNames(paths, maySee)}`,
     {
-      hint: shown && `${printableName(shown.path)}: ${printableName(shown.reason)}.`,
+      hint:
+        shown &&
+        joinWords([`${printableName(shown.path)}: ${printableName(shown.reason)}.`, otherWays ?? []].flat(), '\n'),
     },
   );
 }

@@ -5,16 +5,17 @@ import { warning } from '../../base/words.ts';
 import { type CommandFor, doubtAboutItems } from '../common/doubts.ts';
 import type { MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
-import { offerOriginalEngine, type SourcedFlags } from '../live/exact-way.ts';
 import { identifyServer, type ServerIdentity } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
 import { describeTuningPlan, writesTuning } from '../live/tuning.ts';
+import { explainMissingPlace, offerOriginal, type SourcedFlags } from '../ways/offers.ts';
 import { cautionsOfPlan } from './cautions.ts';
 import { requireConsent } from './consent.ts';
 import { describeFound, describeItemPlan } from './describe.ts';
 import { findDestination, planItemTuning, relationOf } from './destination.ts';
+import { findOtherWays, stateOf } from './other-ways.ts';
 import { type ItemsOutcome, type Planned, reportOfPlan } from './outcome.ts';
-import { knownItems, planItems } from './plan.ts';
+import { knownItems, pathIn, planItems } from './plan.ts';
 import { showResult } from './result.ts';
 import { saveItems } from './save.ts';
 import { type ItemAccess, readItemAccess } from './visible.ts';
@@ -67,7 +68,11 @@ async function showPlan(
   const found = { ...given, unreadable };
   log(`\n${describeFound(found, { items, unreadable }, access.maySee)}`);
   const permissions = session.hasKeys === true ? undefined : session.permissions;
-  const destination = { ...(await findDestination(session, found, flags.to)), ...relation, found, permissions };
+  const ownPaths = items.slice(0, 1).map((item) => pathIn(found, item));
+  const place = await findDestination(session, found, flags.to).catch(
+    explainMissingPlace(session, found, { flags, ownPaths }),
+  );
+  const destination = { ...place, ...relation, found, permissions };
   const maySee: MaySee = (path) => destination.name !== undefined || access.maySee(path);
   const overwrite = flags.overwrite === true;
   const plan = await planItems(session, { source: found, items }, destination, overwrite);
@@ -76,7 +81,9 @@ async function showPlan(
   log(
     ['', server.description, ...describeTuningPlan(tuning), ...describeItemPlan(plan, destination, maySee)].join('\n'),
   );
-  for (const line of offerOriginalEngine(found, destination, session, flags)) log(line);
+  if (plan.some(({ willWrite }) => willWrite))
+    for (const line of await offerOriginal(live, found, stateOf(destination), flags)) log(line);
   for (const { text } of cautions) log(warning(text));
-  return { found, destination, plan, tuning, cautions, maySee, userNamespace: live.namespace };
+  const otherWays = await findOtherWays(live, { found, destination, plan, maySee }, flags);
+  return { found, destination, plan, tuning, cautions, maySee, userNamespace: live.namespace, otherWays };
 }

@@ -20,6 +20,8 @@ export interface ItemSource extends Place {
 /** A mount of the live server. */
 export interface ItemTarget extends Place {
   readonly live: LiveServer;
+  /** The program for printed commands. */
+  readonly program?: 'bao' | 'vault' | undefined;
   /** Whether it is the mount that the backup was made of. A default value there is a change, and no gap. */
   readonly isOwn?: boolean | undefined;
   /** Whether the server is another product than the backup's, or older, or does not say. */
@@ -67,6 +69,8 @@ export interface ItemComparison {
    * state.
    */
   readonly lacks?: readonly Right[];
+  /** With `taken`: it is an earlier state of the same key, and has no version that the backup lacks. */
+  readonly isBehind?: boolean;
   /** Fields that are set in the backup, and that this server does not have. They were not compared. */
   readonly dropped?: readonly string[];
 }
@@ -132,7 +136,10 @@ export interface ItemKind<Content = unknown> {
    * What has not come back with an item that was written, as a sentence for the result.
    * @param write the state that it had right before, and whether the mount is the backup's own
    */
-  limitsOf?(item: Item<Content>, write: Pick<ItemComparison, 'state'> & Pick<ItemTarget, 'isOwn'>): string | undefined;
+  limitsOf?(
+    item: Item<Content>,
+    write: Pick<ItemComparison, 'state'> & Pick<ItemTarget, 'isOwn' | 'program'>,
+  ): string | undefined;
   /** What a token needs to compare and write an item, besides `read` on its path. */
   rights(item: Item<Content>, state: LiveState): readonly Right[];
   /** Changes nothing. It is called for the plan, right before `write`, and after it. */

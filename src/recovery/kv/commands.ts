@@ -2,12 +2,9 @@ import type { RecoveredSecret } from '../../api/recovered.ts';
 import { BAO } from '../../printed/bao.ts';
 import type { KvPath } from '../common/paths.ts';
 
-/** The end of a hint, for secrets that cannot go back to their own path. */
-export const ELSEWHERE = 'For another path, use --to=PATH, or for only the values, --file=NEW-FILE.';
-
 /** Instructions for writing a secret back from a file. */
 export function describeWriteBack(
-  secret: KvPath & Pick<RecoveredSecret, 'metadata' | 'mountRequiresCas'>,
+  secret: KvPath & Pick<RecoveredSecret, 'metadata' | 'mountRequiresCas' | 'program'>,
   file: string,
 ): string {
   if (secret.name.endsWith(' ')) {

@@ -10,7 +10,7 @@ import { asFolder, inFolder, type KvPath, pathOf } from '../common/paths.ts';
 import { isSameMount, type LiveEngine, type LivePath } from '../live/mounts.ts';
 
 /** A secret or a folder in a backup. The path of a folder ends in a slash. */
-type Source = SecretLocation & { readonly path: string };
+type Source = SecretLocation & Pick<RecoveredFolder, 'path' | 'program'>;
 
 /**
  * A secret or a folder of the live server. An engine that does not have its `mountId` may get the settings of the one
@@ -66,7 +66,7 @@ function inEngine(source: Source, { namespace, rest: name }: LivePath, found: Li
   if (!isKv({ type })) {
     throw invalidTo(
       `${namespace}${mount} is of type ${type}, not a KV secrets engine`,
-      `Choose a path in an engine of type kv. ${BAO.listEngines({ namespace })} shows them.`,
+      `Choose a path in an engine of type kv. ${BAO.listEngines({ ...source, namespace })} shows them.`,
     );
   }
   const location = { namespace, mount, engine: engineOf(found), name };
@@ -92,7 +92,7 @@ function withoutEngine(source: Source, to: LivePath): SecretLocation {
     return { namespace, mount, engine, name: rest.slice(mount.length), mountId };
   throw invalidTo(
     `${path} is in no secrets engine that your token may use`,
-    `Check the path with ${BAO.listEngines({ namespace })}, or enable a KV engine there. ` +
+    `Check the path with ${BAO.listEngines({ ...source, namespace })}, or enable a KV engine there. ` +
       'Only a whole engine is enabled at a new path.',
   );
 }

@@ -1,19 +1,20 @@
 import { engineOf, isKv } from '../../api/kv-engine.ts';
+import { cliOf } from '../../api/product.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
 import { warning, type Words } from '../../base/words.ts';
 import { BAO } from '../../printed/bao.ts';
+import { ELSEWHERE } from '../common/flags.ts';
 import { asFolder, folderPath, type KvPath, toFlag } from '../common/paths.ts';
 import { NOT_CHECKED, writeAndCheck } from '../live/checked-write.ts';
 import { enableEngine } from '../live/enable.ts';
-import { engineAt, type LiveEngine, liveEngines, mountPath, namespaceGone } from '../live/mounts.ts';
+import { engineAt, type LiveEngine, liveEngines, MissingPlace, mountPath } from '../live/mounts.ts';
 import { type MovedEngine, requireUnmoved } from '../live/moved-engine.ts';
 import { ignoreForbidden, type LiveSession, type Permissions } from '../live/permissions.ts';
 import { isEmptyFolder, requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
-import { ELSEWHERE } from './commands.ts';
 import { hasSettings, lackingSettings, readLiveSettings } from './settings.ts';
 
 /**
@@ -44,7 +45,7 @@ export async function planEngine(
   await requireSameNamespace(live, folder);
   const found = (await engineAt(live, folder)) ?? engines?.find(({ path }) => path.startsWith(mount));
   if (found === undefined) {
-    if (namespace !== '' && engines === undefined) throw namespaceGone(namespace, ELSEWHERE);
+    if (namespace !== '' && engines === undefined) throw new MissingPlace(folder, { path: namespace });
     await requireRightToEnable(permissions, folder);
     return 'enable';
   }
@@ -61,10 +62,11 @@ function hintForMoved(
   const { namespace, mount } = folder;
   const { path } = moved;
   const isTaken = engines.some((other) => other.path.startsWith(mount) || mount.startsWith(other.path));
+  const move = BAO.moveEngine({ program: cliOf(live.product), namespace, from: path, to: mount });
   const moveBack =
     isTaken || moved.namespace !== namespace || engineOf(moved) !== folder.engine
       ? ''
-      : `, or move the engine back: ${BAO.moveEngine({ namespace, from: path, to: mount })}`;
+      : `, or move the engine back: ${move}`;
   const to = toFlag(live.namespace, asFolder({ ...folder, namespace: moved.namespace, mount: path }));
   return `Use the new path if a backup since then has the secrets. Otherwise write them there with ${to}${moveBack}`;
 }
@@ -72,7 +74,8 @@ function hintForMoved(
 function requireSameKind(live: LiveServer, folder: WantedEngine, found: LiveEngine): void {
   const { namespace, mount, mountId, engine } = folder;
   const { path, type = 'kv' } = found;
-  const moveAway = `move that engine away first: ${BAO.moveEngine({ namespace, from: path, to: 'NEW-PATH' })}`;
+  const move = BAO.moveEngine({ program: cliOf(live.product), namespace, from: path, to: 'NEW-PATH' });
+  const moveAway = `move that engine away first: ${move}`;
   if (path !== mount || !isKv({ type })) {
     const message = `${namespace}${mount}: another secrets engine is in its place: ${namespace}${path} of type ${type}`;
     throw new Failure('config', message, { hint: `To recover into this path, ${moveAway}. ${ELSEWHERE}` });
@@ -90,20 +93,11 @@ function requireSameKind(live: LiveServer, folder: WantedEngine, found: LiveEngi
 }
 
 async function requireRightToEnable(permissions: Permissions, folder: WantedEngine): Promise<void> {
-  const { namespace, mount, settings } = folder;
+  const { settings } = folder;
   const paths = [mountPath(folder)];
   // A later run would fill an engine that was left with the defaults.
   if (hasSettings(settings.config)) paths.push(configPath(folder));
-  for (const path of paths) {
-    if (await permissions.allow('update', path)) continue;
-    throw new Failure(
-      'server-forbidden',
-      `${namespace}${mount}: the secrets engine is missing, and your token may not enable it`,
-      {
-        hint: `Its policy needs: path ${JSON.stringify(path)} { capabilities = ["update"] }. ${ELSEWHERE}`,
-      },
-    );
-  }
+  for (const lacks of paths) if (!(await permissions.allow('update', lacks))) throw new MissingPlace(folder, { lacks });
 }
 
 async function planConfig(live: LiveServer, permissions: Permissions, folder: WantedEngine): Promise<EngineAction> {

@@ -116,11 +116,10 @@ test('a secret of an engine without versions is written only if it is as it was 
   expect(live.writes).toEqual([{ path: 'team/secret/app/db', body: { password: 'two' } }]);
 });
 
-test('an engine that is gone, or has another version, is reported with the fix', async () => {
+test('an engine that is gone, or has another version, is refused', async () => {
   const path = 'GET team/sys/internal/ui/mounts/secret/app/db';
   await expect(readCurrent(serverWith({ [path]: forbidden }), SECRET)).rejects.toMatchObject({
-    message: expect.stringContaining('team/secret/: the secrets engine was deleted') as unknown,
-    hint: expect.stringContaining('bao secrets enable -namespace=team -path=secret/ -version=2 kv') as unknown,
+    place: { namespace: 'team/', mount: 'secret/' },
   });
   const other = { [path]: { data: { path: 'secret/', options: { version: '1' } } } };
   await expect(readCurrent(serverWith(other), SECRET)).rejects.toThrow('another version of the KV engine');

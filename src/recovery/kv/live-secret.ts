@@ -1,19 +1,20 @@
 import * as z from 'zod';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
+import { cliOf } from '../../api/product.ts';
 import { type RecoveredSecret, type RecoveredVersion, valuesSchema } from '../../api/recovered.ts';
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { isSameJson } from '../../base/json.ts';
 import { isRefusedFor, notOpenBao } from '../../openbao/refusal.ts';
 import { BAO } from '../../printed/bao.ts';
+import { ELSEWHERE } from '../common/flags.ts';
 import { apiPath, type KvPath, toFlag } from '../common/paths.ts';
 import { changedMeanwhile, IS_MISSING, writeAndCheck } from '../live/checked-write.ts';
-import { engineAt, liveEngines } from '../live/mounts.ts';
+import { engineAt, liveEngines, MissingPlace } from '../live/mounts.ts';
 import { requireUnmoved } from '../live/moved-engine.ts';
 import { ignoreForbidden } from '../live/permissions.ts';
 import { requestServer } from '../live/requests.ts';
 import type { LiveServer } from '../live/server.ts';
-import { ELSEWHERE } from './commands.ts';
 import { requireSameNamespace } from './engine.ts';
 import { isSameValues } from './settings.ts';
 
@@ -110,7 +111,7 @@ async function requireEngine(live: LiveServer, secret: RecoveredSecret): Promise
 }
 
 async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise<Failure> {
-  const { namespace, mount, engine } = secret;
+  const { namespace } = secret;
   await requireUnmoved(
     live,
     secret,
@@ -118,16 +119,7 @@ async function missingEngine(live: LiveServer, secret: RecoveredSecret): Promise
     ({ namespace: there, path }) =>
       `To write the secret there, use ${toFlag(live.namespace, { ...secret, namespace: there, mount: path })}`,
   );
-  const enable = BAO.enableKv({ namespace, mount, engine });
-  return new Failure(
-    'config',
-    `${namespace}${mount}: the secrets engine was deleted since the backup, or your token may not use it`,
-    {
-      hint:
-        `To get the whole engine back, recover ${mount} with --recursive. ` +
-        `For this secret alone, enable the engine: ${enable}. ${ELSEWHERE}`,
-    },
-  );
+  return new MissingPlace(secret);
 }
 
 /**
@@ -167,10 +159,11 @@ export async function writeValues(
   shown: CurrentSecret,
 ): Promise<number | undefined> {
   if (secret.engine === 2 && shown.version === undefined) {
+    const remove = BAO.deleteMetadata({ ...secret, program: cliOf(live.product) });
     throw new Failure('server-failed', `${secret.path}: the running OpenBao returns neither it nor its metadata`, {
       hint:
         'To overwrite it, your token needs read on its metadata. ' +
-        `If that is damaged too, remove all its versions: ${BAO.deleteMetadata(secret)}`,
+        `If that is damaged too, remove all its versions: ${remove}`,
     });
   }
   const body = secret.engine === 1 ? data : { options: { cas: shown.version }, data };

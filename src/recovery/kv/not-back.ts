@@ -12,7 +12,7 @@ const AGAIN = 'run the command again, without --overwrite, with';
 
 /** Fails if the chosen backup or a newer one has values only as deleted. */
 export function notBackFailure(
-  { path }: Pick<RecoveredFolder, 'path'>,
+  { path, program }: Pick<RecoveredFolder, 'path' | 'program'>,
   onlyDeleted: UnrecoverableSecrets['onlyDeleted'],
   maySee: MaySee,
 ): Failure | undefined {
@@ -23,7 +23,7 @@ export function notBackFailure(
       `the backups have ${countSecrets(onlyDeleted.length)} only as deleted${leadingNames(onlyDeleted, maySee)}`,
     {
       hint:
-        `Try ${BAO.undelete(ANY_SECRET)}. Otherwise recover each of them without --recursive. ` +
+        `Try ${BAO.undelete({ ...ANY_SECRET, program })}. Otherwise recover each of them without --recursive. ` +
         'If they were deleted on purpose, nothing is left to do.',
     },
   );

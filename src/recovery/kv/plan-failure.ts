@@ -1,3 +1,4 @@
+import { cliOf } from '../../api/product.ts';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { Failure } from '../../base/failure.ts';
 import { ANY_SECRET, BAO } from '../../printed/bao.ts';
@@ -8,11 +9,15 @@ import type { Destination } from './destination.ts';
 import { type FolderPlan, type FolderSession, leftAs, namesFromBackup, secretNames } from './folder-plan.ts';
 import { discardedNotice, notBackFailure, outdatedFailure, unreadableFailure } from './not-back.ts';
 
+/** A destination, with the program for printed commands. */
+type LiveFolder = Destination & Pick<RecoveredFolder, 'program'>;
+
 /** Why secrets may be missing or wrong although all that was planned is written. */
 export function planFailure(
-  { folder, destination, access: { maySee } }: FolderSession,
+  { live, folder, destination: place, access: { maySee } }: FolderSession,
   plan: FolderPlan,
 ): Failure | undefined {
+  const destination = { ...place, program: cliOf(live.product) };
   return (
     forbiddenFailure(folder, plan.secrets.filter(({ state }) => state === 'forbidden').length) ??
     forbiddenTuningFailure(plan.tuning) ??
@@ -35,7 +40,7 @@ export function forbiddenFailure({ path }: RecoveredFolder, count: number): Fail
   });
 }
 
-function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): Failure | undefined {
+function stillDamaged({ path, program }: LiveFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const left = leftAs(plan, 'damaged');
   if (left.length === 0) return undefined;
   const names = leadingNames(secretNames(left), maySee);
@@ -44,7 +49,7 @@ function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): 
     `${path}: not all is back: the running OpenBao fails to read ${countSecrets(left.length)}${names}`,
     {
       hint:
-        `${BAO.readSecret(ANY_SECRET)} shows the reason. ` +
+        `${BAO.readSecret({ ...ANY_SECRET, program })} shows the reason. ` +
         'To write the values of the backup as a new version, add --overwrite.',
     },
   );
@@ -54,7 +59,7 @@ function stillDamaged({ path }: Destination, plan: FolderPlan, maySee: MaySee): 
  * The failure for secrets that were left out as `changedThenDeleted`. The live server has later values of these than
  * the backup, so `--overwrite` is the second choice.
  */
-function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Failure | undefined {
+function stillDeleted(folder: LiveFolder, plan: FolderPlan, maySee: MaySee): Failure | undefined {
   const left = leftAs(plan, 'changedThenDeleted');
   if (left.length === 0) return undefined;
   const names = leadingNames(secretNames(left), maySee);
@@ -68,14 +73,15 @@ function stillDeleted(folder: Destination, plan: FolderPlan, maySee: MaySee): Fa
   }
   const undeletable = left.filter(({ current }) => current.isDestroyed !== true);
   const first = undeletable.find(({ secret }) => maySee(secret.name));
+  const any = { ...ANY_SECRET, program: folder.program };
   const command = BAO.undelete(
-    first === undefined ? ANY_SECRET : { ...inFolder(folder, first.secret.name), version: first.current.version },
+    first === undefined ? any : { ...any, ...inFolder(folder, first.secret.name), version: first.current.version },
   );
   const later = [
     undeletable.length > 0 && `OpenBao still has the latest ones: undelete each, as in ${command}`,
     undeletable.length < left.length &&
       'Where the latest version is destroyed, OpenBao may have an earlier one: ' +
-        `${BAO.readMetadata(ANY_SECRET)} lists them, and ${BAO.rollBack(ANY_SECRET)} takes one`,
+        `${BAO.readMetadata(any)} lists them, and ${BAO.rollBack(any)} takes one`,
   ];
   return new Failure(
     'object-missing',

@@ -7,8 +7,8 @@ import { warning } from '../../base/words.ts';
 import { type CommandFor, doubtAboutFolder } from '../common/doubts.ts';
 import type { RecoverFlags } from '../common/flags.ts';
 import { countSecrets, leadingNames, type MaySee } from '../common/names.ts';
+import { apiPath, inFolder } from '../common/paths.ts';
 import type { RecoverTerminal } from '../common/run.ts';
-import { offerOriginalEngine, type SourcedFlags } from '../live/exact-way.ts';
 import { identifyServer, requireConsentToOverwrite } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
 import {
@@ -20,6 +20,7 @@ import {
   writesTuning,
 } from '../live/tuning.ts';
 import { failureOfWrites, groupUnwritten, reportUnchecked } from '../live/writes.ts';
+import { explainMissingPlace, offerOriginal, type SourcedFlags } from '../ways/offers.ts';
 import {
   describeEnd,
   describeFolder,
@@ -84,6 +85,9 @@ export interface FolderOutcome {
   readonly failure?: Failure | undefined;
 }
 
+/** What the action for an engine says of that of the backup. */
+const STATE_OF_ENGINE = { enable: 'gone', configure: 'replaced', differs: 'replaced', keep: 'exists' } as const;
+
 /**
  * Shows the plan for a folder, asks, and writes it to the live server or to `file`.
  * @throws {Failure} only before anything is written
@@ -102,7 +106,11 @@ export async function recoverFolder(
   const { maySee } = access;
   log(`\n${describeFolder(folder, maySee)}`);
   if (flags.file !== undefined) return saveFolder(folder, flags.file, { ...access, commandFor }, log);
-  const plan = await planFolder(session, flags.overwrite === true);
+  const part = { ...found, type: 'kv' };
+  const ownPaths = found.secrets.slice(0, 1).map(({ name }) => apiPath(inFolder(found, name), 'data'));
+  const plan = await planFolder(session, flags.overwrite === true).catch(
+    explainMissingPlace(recovery, part, { flags, ownPaths }),
+  );
   const server = await identifyServer(live, folder.clusterId);
   log(['', describeServer(server, destination), ...describeFolderPlan(session, plan)].join('\n'));
   const toWrite = secretNames(plan.secrets.filter(({ willWrite }) => willWrite));
@@ -110,9 +118,7 @@ export async function recoverFolder(
   const report = { ...reportOf(folder, plan.older), ...reportedTo(destination), ...planReport(plan, maySee) };
   const doubt = doubtAboutFolder(folder, toWrite, maySee, commandFor);
   if (doubt !== undefined) return { report: { ...report, written: 0, left: wanted }, failure: doubt };
-  offerOriginalEngine(folder, { action: plan.engine, to: flags.to }, { server, live }, flags).forEach((line) =>
-    log(line),
-  );
+  (await offerOriginal(live, part, STATE_OF_ENGINE[plan.engine], flags)).forEach((line) => log(line));
   if (plan.secrets.some(overwrites) || replacesTuning(plan.tuning)) requireConsentToOverwrite(server, flags);
   const warnings = [
     ...cautionsOfTuning(plan.tuning).map(({ text }) => text),

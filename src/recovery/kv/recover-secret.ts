@@ -1,16 +1,17 @@
+import { cliOf } from '../../api/product.ts';
 import type { RecoveredSecret, RecoveredVersion } from '../../api/recovered.ts';
 import { Failure } from '../../base/failure.ts';
 import { writePrivateFile } from '../../base/new-file.ts';
 import { confirm } from '../../base/prompt.ts';
 import { warning } from '../../base/words.ts';
 import { BAO } from '../../printed/bao.ts';
-import type { Consent, RecoverFlags } from '../common/flags.ts';
 import { whyFileOnly } from '../common/odd-names.ts';
 import { apiPath, secretPath } from '../common/paths.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import { identifyServer, requireConsentToOverwrite } from '../live/identity.ts';
 import { resolvePath } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';
+import { explainMissingPlace, type SourcedFlags } from '../ways/offers.ts';
 import { describeServer } from './describe-folder.ts';
 import { type Destination, destinationAt, inPlace, reportedTo } from './destination.ts';
 import { type CurrentSecret, readCurrent, writeBack } from './live-secret.ts';
@@ -22,7 +23,7 @@ import { describeKeys, SAME_VALUES } from './versions.ts';
 type Target = RecoveredSecret & Destination;
 
 /** The flags for one secret, and where it is reported. */
-type Options = Pick<RecoverFlags, 'file' | 'to' | 'overwrite'> & Consent & RecoverTerminal;
+type Options = SourcedFlags & RecoverTerminal;
 
 /** The end of the recovery of one secret. */
 export interface SecretOutcome {
@@ -54,7 +55,11 @@ export async function writeVersion(
   }
   const destination =
     to === undefined ? inPlace(secret) : destinationAt(secret, await resolvePath(live, secretPath(live.namespace, to)));
-  const written = await writeToServer(session, { ...secret, ...destination }, version, options);
+  const target = { ...secret, ...destination, program: cliOf(live.product) };
+  const ownPaths = [apiPath(secret, 'data')];
+  const written = await writeToServer(session, target, version, options).catch(
+    explainMissingPlace(session, { ...secret, type: 'kv' }, { flags: options, ownPaths }),
+  );
   return { ...reportedTo(destination), written };
 }
 

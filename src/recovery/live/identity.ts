@@ -20,6 +20,11 @@ export async function readHealth({ node, signal }: LiveServer): Promise<ServerHe
   return healthSchema.safeParse(await node.request('GET', 'sys/health', { query, signal }).catch(() => undefined)).data;
 }
 
+/** The server with its product, which decides whether printed commands are those of `bao` or of `vault`. */
+export async function withProduct<Live extends LiveServer>(live: Live): Promise<Live> {
+  return { ...live, product: (await readHealth(live))?.product };
+}
+
 /** Finds out whether a server is the cluster that a backup was made of. */
 export async function identifyServer(live: LiveServer, backupId: string | undefined): Promise<ServerIdentity> {
   const program = await readHealth(live);

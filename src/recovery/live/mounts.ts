@@ -4,7 +4,6 @@ import type { SecretLocation } from '../../api/recovered.ts';
 import type { TableName } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { folderNames } from '../../base/paths.ts';
-import { BAO } from '../../printed/bao.ts';
 import type { KvPath } from '../common/paths.ts';
 import { ignoreForbidden } from './permissions.ts';
 import { requestServer } from './requests.ts';
@@ -118,15 +117,34 @@ export async function liveLocation(live: LiveServer, location: SecretLocation): 
 }
 
 /**
- * The failure for a namespace that the live server does not show.
- * @param otherwise a sentence with the other ways to get the data
+ * The live server does not show a mount or its namespace. That is all that is said of the destination of `--to`. For
+ * the place of the backup, `ways/offers.ts` finds the cause and the ways back.
  */
-export function namespaceGone(namespace: string, otherwise: string): Failure {
-  return new Failure('config', `${namespace}: the namespace is gone, or your token may not use it`, {
-    hint:
-      `Create it with ${BAO.createNamespace({ namespace })}, and run the command again. ` +
-      `Its policies and auth methods do not come back with it. ${otherwise}`,
-  });
+export class MissingPlace extends Failure {
+  readonly place: Place;
+
+  /**
+   * @param path what is missing: the mount, or a namespace above it
+   * @param lacks the API path that the token would have to update to enable the mount
+   */
+  constructor(place: Place, { path = place.namespace + place.mount, lacks }: MissingDetails = {}) {
+    super(
+      lacks === undefined ? 'config' : 'server-forbidden',
+      `${path}: does not exist, or your token may not use it`,
+      {
+        hint:
+          lacks === undefined
+            ? 'Check the path and the policies of your token, or create it first.'
+            : `To enable it, the token's policy needs: path ${JSON.stringify(lacks)} { capabilities = ["update"] }`,
+      },
+    );
+    this.place = place;
+  }
+}
+
+interface MissingDetails {
+  readonly path?: string;
+  readonly lacks?: string;
 }
 
 /** The API path at which a mount is enabled, and below which it is tuned. */

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { cliOf } from '../../api/product.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import { Failure } from '../../base/failure.ts';
 import { BAO } from '../../printed/bao.ts';
@@ -56,7 +57,7 @@ export async function readPermissions(live: LiveServer): Promise<Permissions> {
     const response = await requestServer(live, 'POST', `${home}sys/capabilities-self`, options).catch(ignoreForbidden);
     if (response !== undefined) return response;
     throw new Failure('server-forbidden', 'OpenBao does not accept your token', {
-      hint: `Run ${BAO.logIn()}, or set BAO_TOKEN. The token needs the policy default.`,
+      hint: `Run ${BAO.logIn({ program: cliOf(live.product) })}, or set BAO_TOKEN. The token needs the policy default.`,
     });
   };
   const capabilitiesAt = async (path: string): Promise<readonly string[]> =>

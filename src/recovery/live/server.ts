@@ -1,3 +1,4 @@
+import type { Product } from '../../api/product.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 
 /** The connection to the live OpenBao. */
@@ -16,6 +17,10 @@ export interface LiveServer {
   readonly token: string;
   /** The user's namespace of OpenBao, with a trailing slash; empty for the root namespace. */
   readonly namespace: string;
+  /** Undefined if the server does not show it. */
+  readonly product?: Product | undefined;
+  /** For the plugin: the OpenBaoCluster of the server. */
+  readonly cluster?: { readonly name: string; readonly isExternal: boolean } | undefined;
   readonly signal: AbortSignal;
 }
 

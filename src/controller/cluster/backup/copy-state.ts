@@ -1,4 +1,4 @@
-import { acceptanceOffer, remarkOnKeepLostFor } from '../../../advice/acceptance.ts';
+import { acceptanceOffer } from '../../../advice/acceptance.ts';
 import { type Advice, conditionMessage } from '../../../advice/advice.ts';
 import { type BackupSpec, backupTimeout } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
@@ -93,7 +93,7 @@ function runProblem(
       reason: 'CopyRetentionHeld',
       message:
         `its retention is held: ${retentionHeld.message}. ` +
-        `${remarkOnKeepLostFor(retentionHeld)}If the latest backup is right, accept ${retentionHeld.backup}`,
+        `If the latest backup is right, accept ${retentionHeld.backup}`,
     }
   );
 }

@@ -71,7 +71,7 @@ export const listCommand: Command = {
     const notes = [
       ...listNotes(catalogue, viewer, verdict),
       ...holdNote(verdict, plan ?? (await planOfHold(verdict, planning)), input),
-      ...explainKeptLosses(keptLosses, verdict.latest?.key ?? '', settings, input.flags),
+      ...explainKeptLosses(keptLosses, verdict.latest, settings, input.flags),
       ...notesOnPlan(plan, policy),
       ...(await notesOnFolder(repository, catalogue, rows.length === 0 && settings.jobName === undefined, signal)),
     ];

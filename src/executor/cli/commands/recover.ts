@@ -5,8 +5,8 @@ import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/c
 import { applyChoice, RECOVER_FLAGS, type RecoverFlags, requireRecoverFlags } from '../../../recovery/common/flags.ts';
 import { namespaceIn, secretPath } from '../../../recovery/common/paths.ts';
 import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
-import { withPartialRestore } from '../../../recovery/live/exact-way.ts';
 import { findEarlierPath, searchAcrossMove } from '../../../recovery/live/moved-engine.ts';
+import type { LiveSession } from '../../../recovery/live/permissions.ts';
 import { withAsOf } from '../as-of.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
@@ -165,9 +165,24 @@ async function handOver(run: RecoverRun, found: Found): Promise<CommandResult> {
     requireFlags(run.input.options, false);
     return runRecoverSecret(run, found.secret);
   }
-  const { code, message, hint } = found.miss.failure;
+  throw await failureOfMiss(run.input, found.miss);
+}
+
+/** How long a miss waits for the live server, which may be down. */
+const ASK_LIVE_MS = 5_000;
+
+/** The failure for a miss. Its ways back depend on whether the mount still exists, if the live server says that. */
+async function failureOfMiss(input: CommandInput, miss: Miss): Promise<Failure> {
+  const { code, message, hint } = miss.failure;
   const failure = new Failure(code as FailureCode, message, { hint });
-  throw withPartialRestore(failure, found.miss, run.input.options, namespaceIn(run.input.env));
+  if (miss.unrecoverable === undefined) return failure;
+  const { withOtherWays } = await import('../../../recovery/ways/offers.ts');
+  const explain = (session?: LiveSession): Promise<Failure> =>
+    withOtherWays(failure, miss, input.options, { session, namespace: namespaceIn(input.env) });
+  if (input.options.file !== undefined) return explain();
+  const { liveServerOf } = await import('../live-server.ts');
+  const signal = AbortSignal.any([input.signal, AbortSignal.timeout(ASK_LIVE_MS)]);
+  return Promise.try(() => liveServerOf({ ...input, signal })(explain)).catch(() => explain());
 }
 
 /** Searches, and encrypts the result for the plugin. A miss is encrypted too: the plugin decides who may see it. */

@@ -1,4 +1,4 @@
-import { backupsWithLostData, firstLosses, lossesInOneLine, mayBeRoutine } from '../../../api/losses.ts';
+import { backupsWithLostData, firstLosses, lossesInOneLine } from '../../../api/losses.ts';
 import { CRON_JOB_VARIABLE, type RunStatus } from '../../../api/notify.ts';
 import type { ExecutorReport, ReportedHold } from '../../../api/report.ts';
 import { SETTINGS, type Settings } from '../../../api/settings.ts';
@@ -122,13 +122,12 @@ function describeFailed(failure: NonNullable<ExecutorReport['failure']>): string
 function describeHold(held: ReportedHold, { settings, flags = {} }: NotifiedRun): string {
   const start = `retention is held: ${held.message}`;
   const { losses = [] } = held;
-  const setting = settings.jobName === undefined ? `--${SETTINGS.keepLostFor.flag}` : SETTINGS.keepLostFor.field;
-  const routine = mayBeRoutine(held) ? ` If engines are removed on purpose, set ${setting}.` : '';
   const textWith = (count: number, hasCommands = true): string => {
     const list = firstLosses(held, count);
-    const commands = backupsWithLostData(list).map((id) => compareCommandLine(id, held.key, settings, flags));
-    const paths = commands.length === 0 || !hasCommands ? '' : ` To see the paths: ${commands.join('; ')}`;
-    return `${start}. It lacks: ${lossesInOneLine(list)}.${routine}${paths}`;
+    const commands = backupsWithLostData(list).map((id) => compareCommandLine(id, held, settings, flags));
+    const paths =
+      commands.length === 0 || !hasCommands ? '' : ` To see the paths and the ways back: ${commands.join('; ')}`;
+    return `${start}. It lacks: ${lossesInOneLine(list)}.${paths}`;
   };
   let count = 1;
   while (count < losses.length && textWith(count + 1).length <= MAX_PROBLEM) count += 1;

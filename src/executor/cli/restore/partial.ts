@@ -23,6 +23,7 @@ import type { Repository } from '../../repository/repository.ts';
 import { repeatWith } from '../choice.ts';
 import type { Command, CommandInput, CommandResult } from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
+import { wayReaderOf } from '../way-reader.ts';
 import { nothingToRestore, type PlannedRun, reportOfPartial, resultOfApplied } from './partial-result.ts';
 import { backUpCurrentData } from './pre-restore.ts';
 
@@ -45,6 +46,7 @@ export async function restorePartly(
   }
   const restore = {
     ...given,
+    wayReader: wayReaderOf(input, given.facts),
     allowsLostWrites: options.allowLostWrites === true,
     destination: settings.test === true ? undefined : destination,
     endsWithBackup: settings.jobName === undefined,

@@ -1,4 +1,5 @@
 import type { PartialSelection } from '../../../api/partial-restore.ts';
+import type { WayReader } from '../../../ways-back/describe.ts';
 import type { Repository } from '../../repository/repository.ts';
 import type { SandboxSettings, SettingsFor } from '../open-settings.ts';
 import type { RestoreInput } from '../restore/restore.ts';
@@ -6,6 +7,7 @@ import type { RestoreInput } from '../restore/restore.ts';
 /** What a partial restore works with. */
 export interface PartialInput extends RestoreInput {
   readonly selection: PartialSelection;
+  readonly wayReader: WayReader;
   readonly allowsLostWrites: boolean;
   /** The store that gets its records. A drill has none. */
   readonly destination: Repository | undefined;

@@ -1,15 +1,19 @@
 /** Words the obstacles of a merge, each with its fix. */
 import { PARTIAL_KINDS } from '../../../api/partial-restore.ts';
+import { cliOf } from '../../../api/product.ts';
 import { Failure } from '../../../base/failure.ts';
 import { firstNames } from '../../../base/first-names.ts';
 import { printable } from '../../../base/layout.ts';
 import { formatTime } from '../../../base/units.ts';
+import { joinWords } from '../../../base/words.ts';
 import type { MergeObstacle, Newcomer } from '../../../merge/draft.ts';
 import type { MergeSides, PlacedMount } from '../../../merge/inventory.ts';
 import type { MergePlan } from '../../../merge/plan.ts';
 import { BAO } from '../../../printed/bao.ts';
 import { encodeKeyPart } from '../../../reader/namespace-storage.ts';
 import { countWithNoun } from '../../../recovery/common/names.ts';
+import type { WayReader } from '../../../ways-back/describe.ts';
+import { offerWaysPast } from './obstacle-ways.ts';
 
 type Program = 'bao' | 'vault';
 
@@ -27,10 +31,7 @@ const PLAIN = {
     '--reset takes only a secrets engine or an auth method',
     'Name it with --only, which brings back what is missing of it.',
   ],
-  OwnSeal: [
-    'the namespace has a seal of its own, and cannot be read',
-    `Only a whole restore brings it back. ${LEAVE_OUT}`,
-  ],
+  OwnSeal: ['the namespace has a seal of its own, and cannot be read', LEAVE_OUT],
   BeingDeleted: ['it is being deleted or moved', `Wait for that, or finish it if it is stuck. ${LEAVE_OUT}`],
   HalfDeletedInBackup: ['it was being deleted or moved when the backup was made', 'Name an earlier backup.'],
   NotRestorable: ['a sandbox cannot try quotas and audit devices, so they do not come back', 'Create it again.'],
@@ -90,19 +91,22 @@ export function describeSkipped(obstacle: MergeObstacle): string {
 }
 
 /** The failure for a plan with obstacles. Fixes that begin with the same sentence stand together. */
-export function refuseObstacles({ obstacles, sides, items }: MergePlan, program: Program): Failure {
+export function refuseObstacles({ obstacles, sides, items }: MergePlan, reader: WayReader): Failure {
+  const program = cliOf(reader.servers.product);
   const problems = obstacles.map((each) => describeSkipped(each) + printable(nearMatchOf(each, items)));
   const fixes = Map.groupBy(
     obstacles.map((each) => fixOf(each, sides, program)),
     ([sentence]) => sentence,
   );
   const hint = [...fixes].flatMap(([sentence, all]) => [
-    sentence,
+    ...(sentence === '' ? [] : [sentence]),
     ...new Set(all.flatMap(([, command]) => (command === undefined ? [] : `  ${command}`))),
   ]);
   const isMisspelt = obstacles.some(({ reason }) => MISSPELT.has(reason));
   const message = (problems.length === 1 ? problems : [`${problems.length} obstacles:`, ...problems]).join('\n  ');
-  return new Failure(isMisspelt ? 'config' : 'restore-refused', message, { hint: hint.map(printable).join('\n') });
+  return new Failure(isMisspelt ? 'config' : 'restore-refused', message, {
+    hint: joinWords([...offerWaysPast(obstacles, sides, reader), ...hint.map(printable)], '\n'),
+  });
 }
 
 /** Names the items that an exception may have meant, which have its name at the end of their paths. */
@@ -117,6 +121,7 @@ function nearMatchOf({ reason, path }: MergeObstacle, items: MergePlan['items'])
       )}`;
 }
 
+/** The sentence is empty if the ways back say it all. */
 type Fix = readonly [sentence: string, command?: string];
 
 function fixOf(obstacle: MergeObstacle, sides: MergeSides, program: Program): Fix {
@@ -124,10 +129,8 @@ function fixOf(obstacle: MergeObstacle, sides: MergeSides, program: Program): Fi
   if (obstacle.reason === 'Moved') return moveBack(obstacle.mounts, program);
   if (obstacle.reason === 'MayBeReset')
     return ['Check its data. To discard all its changes since the backup in any case, name it with --reset.'];
-  if (obstacle.reason === 'InsideOf')
-    return [`Name ${obstacle.outer} instead. For single secrets, keys and roles, use the command recover.`];
-  if (obstacle.reason === 'Irreplaceable')
-    return ['These are never given up. Name a later backup, or bring back single keys and roles with recover.'];
+  if (obstacle.reason === 'InsideOf') return [''];
+  if (obstacle.reason === 'Irreplaceable') return ['A reset never gives these up. A later backup may have them.'];
   if (obstacle.reason === 'NeedsDeclared')
     return [`Add a stanza plugin with that type, name and version to each server, and reload them. ${LEAVE_OUT}`];
   return obstacle.reason === 'UnknownEntries' ? [LEAVE_OUT] : [PLAIN[obstacle.reason][1]];
@@ -155,14 +158,13 @@ function moveAside({ kind, namespace, name, alias }: Newcomer, sides: MergeSides
     return [MOVE_MOUNT, BAO.moveMount({ program, from: folder + name, to: folder + to })];
   }
   if (kind === 'policy' && name !== 'default')
-    return [`${OVERWRITE} Or rename the live one:`, BAO.movePolicy({ program, namespace, from: name, to })];
+    return ['Or rename the live one:', BAO.movePolicy({ program, namespace, from: name, to })];
   return [UNMOVABLE[kind] ?? 'It cannot be renamed. Delete it if the one of the backup is to take its place.'];
 }
 
-const OVERWRITE = 'The command recover with --overwrite replaces a policy without a gap.';
 const UNMOVABLE: Partial<Record<Newcomer['kind'], string>> = {
-  policy: OVERWRITE,
-  passwordPolicy: OVERWRITE,
+  policy: '',
+  passwordPolicy: '',
   namespace: `A namespace cannot be moved: move its mounts to another, and delete it once it is empty. ${LEAVE_OUT}`,
 };
 

@@ -1,6 +1,5 @@
 /** All of a partial restore that changes nothing: it reads both sides, plans, and rehearses. */
 import type { LostReference, PartialPlan } from '../../../api/partial-restore.ts';
-import { cliOf } from '../../../api/product.ts';
 import { requireFacts } from '../../../archive/facts.ts';
 import { digestOf } from '../../../base/digest.ts';
 import { countedChunks } from '../../../base/long-step.ts';
@@ -150,7 +149,7 @@ export async function mergeWith(
   const counted = () => countedChunks(backup.chunks(), input.progress, backup.survey.archive.bytes);
   const request = { selection: input.selection, now: input.now(), earlierRuns: earlier.earlierRuns };
   const merge = await planMerge(sides, request, { ...sources, backup: counted });
-  if (merge.obstacles.length > 0) throw refuseObstacles(merge, cliOf(fresh.facts.product));
+  if (merge.obstacles.length > 0) throw refuseObstacles(merge, input.wayReader);
   // A write to a mount that is put back is lost even if it comes before the last snapshot.
   const agreed = merge.items.map((item) => (input.allowsLostWrites ? { ...item, putBack: 'putBack' in item } : item));
   const merged = inventoryAfter(merge);

@@ -1,4 +1,5 @@
 /** Why a search has found nothing. */
+import { cliOf } from '../../../api/product.ts';
 import type { Miss } from '../../../api/recovered.ts';
 import { about, objectProblem, withKey } from '../../../archive/backup-names.ts';
 import { UnreadableEntry } from '../../../archive/opened-backup.ts';
@@ -76,10 +77,11 @@ async function notFound(search: BackupSearch<object>, path: string): Promise<Mis
   const message = `${path}: is not in ${where}${skipped}`;
   const [withDeleted] = [...search.misses].find(([, { deletions }]) => (deletions?.size ?? 0) > 0) ?? [];
   if (withDeleted !== undefined) {
+    const undelete = BAO.undelete({ ...ANY_SECRET, program: cliOf(withDeleted.manifest.product) });
     return {
       code: 'object-missing',
       message: `${message}. ${withDeleted.manifest.key} has secrets there, but only as deleted`,
-      hint: `Try ${BAO.undelete(ANY_SECRET)}. Otherwise recover each of them without --recursive.`,
+      hint: `Try ${undelete}. Otherwise recover each of them without --recursive.`,
     };
   }
   const replaced = await search.input.findReplaced?.();

@@ -1,4 +1,5 @@
 import { isKv } from '../../../api/kv-engine.ts';
+import { cliOf } from '../../../api/product.ts';
 import type { Origin, RecoveredSecret, SearchResult, SecretLocation } from '../../../api/recovered.ts';
 import type { FolderSecret, Found } from '../../../api/recovered-folder.ts';
 import type { RecoveredItems } from '../../../api/recovered-items.ts';
@@ -171,16 +172,16 @@ function mayHavePath(backup: BackupFacts, known: BackupFacts, mountId = ''): boo
 /** The backup that the values are from. */
 async function sourceOf(
   search: BackupSearch<object>,
-  { backup: { manifest, rollback }, clusterId, mounts }: Hit<object>,
-): Promise<
-  Pick<Origin, 'backup' | 'made' | 'clusterId' | 'rolledBackTo' | 'isRestoredSearched' | 'ofOtherServers' | 'mounts'>
-> {
+  { backup: { manifest, rollback }, clusterId, mounts, namespaceIds }: Hit<object>,
+): Promise<Omit<Origin, 'damaged'>> {
   const restored = search.backups.find((each) => each.manifest.key === rollback?.key);
   return {
     backup: manifest.key,
     made: manifest.started.toISOString(),
     clusterId,
     mounts,
+    namespaceIds,
+    ...(manifest.product === 'vault' && { program: cliOf(manifest.product) }),
     rolledBackTo: rollback?.key,
     isRestoredSearched: restored && !restored.rollback && !search.failures.has(restored),
     ofOtherServers: await search.input.findOfOtherServers?.(manifest),

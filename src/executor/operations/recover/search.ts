@@ -4,7 +4,7 @@ import type { BackupFacts } from '../../../archive/facts.ts';
 import { type OpenedBackup, type ReadScope, UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { asFailure, type Failure, unlessInterrupted } from '../../../base/failure.ts';
 import { warning, type Words, words } from '../../../base/words.ts';
-import { listMounts } from '../../inspect/all-mounts.ts';
+import { listMounts, namespaceIdsAlong } from '../../inspect/all-mounts.ts';
 import type { NotInBackup } from '../../inspect/locate.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SearchedBackup, WithBackup } from '../open-backup.ts';
@@ -41,9 +41,17 @@ export interface Hit<T> {
   readonly clusterId: string;
   /** The mounts of the backup. They are read with the path only, and not for other questions. */
   readonly mounts?: Origin['mounts'];
+  readonly namespaceIds?: Origin['namespaceIds'];
 }
 
 type Missing = Extract<NotInBackup, { miss: unknown }>;
+
+/** Adds its backup to the miss for a path that only a restore brings back. */
+function withOrigin(found: Missing, { backup, clusterId, namespaceIds }: Hit<unknown>): Missing {
+  if (found.unrecoverable === undefined) return found;
+  const unrecoverable = { ...found.unrecoverable, backup: backup.manifest.key, clusterId, namespaceIds };
+  return { ...found, miss: { ...found.miss, unrecoverable } };
+}
 
 /** Reads backups for one path, one after the other. Damaged ones are skipped and named. */
 export class BackupSearch<T extends object> {
@@ -119,7 +127,7 @@ export class BackupSearch<T extends object> {
       if (hit === undefined) continue;
       const { found } = hit;
       if (!('miss' in found)) return (await this.#firstOf(leftOut, false)) ?? { ...hit, found };
-      this.misses.set(backup, found);
+      this.misses.set(backup, withOrigin(found, hit));
       if (found.miss.isFinal === true) break;
       if (maySample) sample ??= this.#sampleAfter(backup, found.miss);
     }
@@ -147,16 +155,19 @@ export class BackupSearch<T extends object> {
    */
   async read(backup: Backup, purpose = 'looking into'): Promise<Hit<T | NotInBackup> | undefined> {
     let mounts: Origin['mounts'];
+    let namespaceIds: Origin['namespaceIds'];
     const look = async (opened: OpenedBackup): Promise<T | NotInBackup> => {
       const found = await this.#look(opened);
       // A table of another namespace that cannot be read must not keep the path from coming back.
       if (!('miss' in found) || this.firstMounts === undefined)
         mounts = await listMounts(opened).catch(unlessInterrupted);
       this.firstMounts ??= mounts;
+      if ('path' in this.scope && (!('miss' in found) || found.unrecoverable !== undefined))
+        namespaceIds = await namespaceIdsAlong(opened, this.scope.path).catch(unlessInterrupted);
       return found;
     };
     const hit = await this.readWith(look, backup, purpose);
-    return hit && { ...hit, mounts };
+    return hit && { ...hit, mounts, namespaceIds };
   }
 
   /** As {@link read}, with another question. */

@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import { commandForUser } from '../../../advice/actions.ts';
 import { wayBackTo } from '../../../advice/on-upgrades.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
+import { LIVE } from '../../../api/preview.ts';
 import { nameOf } from '../../../archive/backup-names.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { HelpText } from '../../../base/help.ts';
@@ -122,9 +123,8 @@ function describePlan(
 
 function describeResult({ cluster, version, restored, upgraded, keptDisks }: RolledBack): Words {
   const later = (backup: string): Words[] => [
-    `The backup ${backup} has later writes, and stays until you delete it. To list them, and to get secrets back:`,
-    words`  ${commandForUser('compare', { cluster, backups: [nameOf(restored), backup] })}`,
-    words`  ${commandForUser('recoverFolder', { cluster, backup })}`,
+    `The backup ${backup} has later writes, and stays until you delete it. To see them, and how each comes back:`,
+    words`  ${commandForUser('compare', { cluster, backups: [backup, LIVE] })}`,
   ];
   const lines = [
     `${cluster} runs OpenBao ${version} with the data of ${nameOf(restored)}, and has made a backup.`,

@@ -52,12 +52,12 @@ async function compareRole(target: ItemTarget, item: Item<Values>): Promise<Item
 }
 
 /** For `catch`: explains the refusal of a role ID that another role has. */
-function explainRoleId(error: unknown, name: string): never {
+function explainRoleId(error: unknown, target: ItemTarget, name: string): never {
   if (!isRefusedFor(error, 'role-id-in-use')) throw error;
   throw new Failure('config', `another role of the auth method has the role ID of ${name}`, {
     hint:
       'Give that role another role ID, and run the command again. ' +
-      `Or add --file, remove role_id from the file, and write it: ${BAO.writeAppRole()}`,
+      `Or add --file, remove role_id from the file, and write it: ${BAO.writeAppRole(target)}`,
   });
 }
 
@@ -67,9 +67,9 @@ export const appRole: ItemKind<Values> = {
   noun: ['AppRole role', 'AppRole roles'],
   types: ['auth/approle'],
   parts: [ROLE_ID],
-  limitsOf: ({ content }, { state }) =>
+  limitsOf: ({ content }, { state, program }) =>
     state === 'missing' && content['bind_secret_id'] !== false
-      ? `Secret IDs do not come back with a deleted role. Create new ones with: ${BAO.createSecretId()}`
+      ? `Secret IDs do not come back with a deleted role. Create new ones with: ${BAO.createSecretId({ program })}`
       : undefined,
   list: (source) => listRoles(source, storedSettings),
   read: async (source, name) => {
@@ -90,6 +90,6 @@ export const appRole: ItemKind<Values> = {
     const { name, content } = item;
     const leftOut = [...((await isBesideOriginal(target, item)) ? ['role_id'] : []), ...(found ? [FIXED] : [])];
     const body = withoutFields(replacingBody(content, found), leftOut);
-    await requestLive(target, 'POST', ROLES + name, body).catch((error: unknown) => explainRoleId(error, name));
+    await requestLive(target, 'POST', ROLES + name, body).catch((error: unknown) => explainRoleId(error, target, name));
   },
 };

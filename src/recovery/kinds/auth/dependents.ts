@@ -68,7 +68,7 @@ function describeLost(
   isShown: boolean,
 ): Caution[] {
   const move = (alias: Pick<IdentityAlias, 'id' | 'name' | 'ownerId'>): string =>
-    BAO.moveAlias({ ...alias, of, accessor, namespace: target.namespace });
+    BAO.moveAlias({ ...target, ...alias, of, accessor });
   const owners = [...new Set(lost.map(({ ownerName }) => ownerName))];
   const count = `${owners.length} ${owners.length === 1 ? of : { entity: 'entities', group: 'groups' }[of]}`;
   const anyAlias = move({ id: 'ALIAS-ID', name: 'NAME', ownerId: 'GROUP-ID' });

@@ -126,7 +126,9 @@ async function compareVersions(pair: Pair, usable: readonly KeyVersion[]): Promi
   if (results === undefined) return { state: 'taken', lacks: [['update', `verify/${name}`]], isUnproven };
   const other = provable.find((_version, index) => results[index] !== true);
   if (other !== undefined) return differsAt(pair, other);
-  return lack.length > 0 ? taken(...lack) : { state: 'same', details: disabling };
+  if (lack.length === 0) return { state: 'same', details: disabling };
+  const isBehind = lacking.every(({ number }) => number > live.latest_version);
+  return { ...taken(...lack), ...(isBehind && { isBehind }) };
 }
 
 /** For each version, whether the live key has it. */

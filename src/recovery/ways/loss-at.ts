@@ -1,0 +1,31 @@
+/** What kind of loss a path in a mount is. */
+import { isKv } from '../../api/kv-engine.ts';
+import type { Loss, LostMount } from '../../ways-back/loss.ts';
+import { kindsOf } from '../kinds/kinds.ts';
+
+/** The mounts that every namespace has. A partial restore takes only the identities and single entries of them. */
+const BUILT_IN = ['sys/', 'identity/', 'cubbyhole/', 'auth/token/'];
+const TOKEN_ROLE = /^auth\/token\/roles\/./;
+
+/**
+ * The loss of a path in a mount.
+ * @param within a mount without a path stands for its whole namespace
+ * @param rest the path below the mount. That of a folder ends in a slash, and that of the whole mount is empty
+ */
+export function lossAt(within: LostMount, rest: string): Loss {
+  const { namespace, mount, type } = within;
+  const [whole, path] = [namespace + mount, namespace + mount + rest];
+  const isFolder = path.endsWith('/');
+  if (mount === '') return { kind: 'single', path };
+  if (isKv({ type })) return { kind: isFolder ? 'folder' : 'secret', path, within };
+  const kinds = kindsOf(type).filter(({ folder }) => rest.startsWith(folder) || (isFolder && folder.startsWith(rest)));
+  const around = BUILT_IN.includes(mount) ? {} : { within };
+  if (kinds.some(({ onlyWithMount }) => onlyWithMount !== undefined)) return { kind: 'folder', path: whole, within };
+  if (kinds.length > 0) return { kind: isFolder ? 'folder' : 'item', path, ...around };
+  return BUILT_IN.includes(mount) ? inBuiltIn(within, rest) : { kind: 'stored', path, within };
+}
+
+function inBuiltIn({ namespace, mount }: LostMount, rest: string): Loss {
+  if (mount === 'identity/') return { kind: 'single', path: namespace + mount };
+  return { kind: TOKEN_ROLE.test(mount + rest) ? 'single' : 'setting', path: namespace + mount + rest };
+}
