@@ -122,7 +122,8 @@ testCommands(runnerOf(BAO, type), {
   async enableKv(run) {
     await inTeam('bao secrets disable gone');
     const again = 'team/gone/db --to=team/gone/db';
-    await run({ namespace, mount: 'gone/', engine: 2 }, { printedBy: await refusalOf(again) });
+    // It is printed only for a backup of another cluster.
+    await run({ namespace, mount: 'gone/', engine: 2 });
     await until('the engine is ready', () => recover(again));
     expect(await valueAt('gone/db')).toBe('kept');
   },

@@ -4,7 +4,8 @@ import { type OpenedBackup, type ReadScope, UnreadableEntry } from '../../src/ar
 import { forEachConcurrently } from '../../src/base/concurrently.ts';
 import { parseExactJson } from '../../src/base/json.ts';
 import { Random } from '../../src/base/testing/oracle.ts';
-import { compareContents, type Contents, contentsOf } from '../../src/executor/inspect/compare.ts';
+import { compareContents } from '../../src/executor/inspect/compare.ts';
+import { type Contents, contentsOf } from '../../src/executor/inspect/contents.ts';
 import { findSecret } from '../../src/executor/inspect/find-secret.ts';
 import { readFolder } from '../../src/executor/inspect/read-folder.ts';
 import type { ServerHealth } from '../../src/openbao/node.ts';

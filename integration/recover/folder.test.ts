@@ -277,7 +277,7 @@ test('RECOVER-2: nothing is written over another engine, or to one that has move
   expect(await refusal()).toContain('another secrets engine is in its place: taken/below/');
   await call('DELETE', 'sys/mounts/taken/below');
   const token = await tokenWith('no-mounts', { 'taken/*': ['read', 'list', 'create'] });
-  expect(await refusal({ token })).toContain('your token may not enable it');
+  expect(await refusal({ token })).toMatch(/--only=taken\/[^]*To enable it, the token's policy needs/);
   const atPrompt = () => call('POST', 'sys/mounts/taken', { type: 'totp' }).then(() => 'yes');
   expect(await refusal({ atPrompt })).toContain('taken/ of type totp');
   expect(writes).toEqual([]);

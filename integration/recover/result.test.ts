@@ -91,17 +91,18 @@ describe.each(['bao', 'vault'] as const)('on %s', (program) => {
     expect(output).toContain('the backup has 2 more in this engine');
     const [before = '', after] = output.split('Make it once you have all that you need');
     expect(after).toContain('backup-executor backup');
-    expect(before.match(/^ {2}\S+ \(.*/gm)?.toSorted()).toEqual([
-      '  auth/userpass/ (userpass): only a restore brings back the passwords of its users',
-      '  lost/ (kv): recover brings it back',
-      '  ssh/ (ssh): only a restore brings back the private key of its CA',
-      '  totp/ (totp): only a restore brings back the seeds of its keys',
+    expect(/Still missing of this backup: (.*)/.exec(before)?.[1]?.split(', ').toSorted()).toEqual([
+      'auth/userpass/',
+      'lost/',
+      'ssh/',
+      'totp/',
     ]);
+    expect(before).toMatch(/backup-executor restore \w+( --only=\S+){3}[^]*secrets move .* && .*--only=totp\//);
     expect(await executor('recover lost/ --recursive --yes')).toMatchObject(
       ends(0, 'Enabled again, and not compared by this run: transit/\n'),
     );
     expect(await executor('recover ssh/ --recursive --yes')).toMatchObject(
-      ends(2, /the private key of its CA[^]*backup-executor restore .*--only=ssh\//),
+      ends(2, /of type ssh[^]*backup-executor restore .*--only=ssh\//),
     );
   });
 

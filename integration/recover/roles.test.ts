@@ -260,7 +260,7 @@ describe.each([
     await server().shell('bao auth disable jwt');
     expect(await recover('auth/jwt/role/web', '--yes')).toEqual({
       exitCode: 2,
-      output: expect.stringContaining('bao auth enable -path=jwt jwt'),
+      output: expect.stringMatching(/restore \w+ --only=auth\/jwt\/[^]*(bao|vault) auth enable -path=jwt jwt && /),
     });
     expect(await recover('auth/jwt/role/web', '--to=auth/kubernetes/role/other', '--yes')).toEqual({
       exitCode: 2,

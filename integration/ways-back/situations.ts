@@ -47,7 +47,10 @@ export async function play(site: Site, { setUp, lose, ask, env, first, use }: Si
 
 async function compareOfAlarm(site: Site): Promise<string> {
   const { output } = await site.execute('backup');
-  expect(commandsIn(output)).toEqual([expect.stringMatching(/^backup-executor compare /)]);
+  expect({ commands: commandsIn(output), output }).toEqual({
+    commands: [expect.stringMatching(/^backup-executor compare /)],
+    output,
+  });
   return commandsIn(output).join().replace('--seal-file=FILE', `--seal-file=${site.servers[0].file}`);
 }
 
@@ -181,6 +184,76 @@ export const NAMED: readonly Situation[] = [
     ask: 'recover d/kv/a --to=d/kv/a --yes',
     first: /^backup-executor recover d\/kv\/ --recursive --backup=\w+$/,
     use: reads('kv/a', '-ns=d'),
+    hasNamespaces: true,
+  },
+];
+
+/** The situations in which a user follows the alarm, if there is one, and then `compare`. */
+export const FROM_ALARM: readonly Situation[] = [
+  {
+    name: 'one of two keys',
+    setUp: `bao secrets enable transit; bao write -f transit/keys/stays; bao write -f transit/keys/k
+      bao write transit/keys/k/config deletion_allowed=true; ${encrypt('transit/encrypt/k')}`,
+    lose: 'bao delete transit/keys/k',
+    first: /recover transit\/keys\/k --backup=\w+/,
+    use: decrypts('transit/decrypt/k'),
+  },
+  {
+    name: 'a key that was created again',
+    setUp: encrypt('transit/encrypt/k'),
+    lose: 'bao delete transit/keys/k; bao write -f transit/keys/k',
+    ask: 'compare BACKUP live',
+    first: /recover transit\/keys\/k --to=transit\/keys\/k-recovered --backup=\w+/,
+    use: decrypts('transit/decrypt/k-recovered'),
+  },
+  {
+    name: 'the key of a CA',
+    setUp: `bao secrets enable pki; bao write pki/roles/r allow_any_name=true ttl=1h
+      for n in a b; do
+        bao write pki/root/generate/internal common_name=$n issuer_name=$n key_name=$n key_type=ec
+      done`,
+    lose: 'bao delete pki/issuer/b; bao delete pki/key/b',
+    first: /recover pki\/ --recursive --backup=\w+/,
+    use: 'bao write pki/issuer/b/issue/r common_name=example.test',
+  },
+  {
+    name: 'most secrets of an engine',
+    setUp: `${kv('many')}; for n in $(seq 12); do bao kv put many/app/$n value=kept; done`,
+    lose: 'for n in $(seq 12); do bao kv metadata delete many/app/$n; done; bao kv put many/later value=kept',
+    first: /recover many\/app\/ --recursive --backup=\w+/,
+    use: `${reads('many/app/7')} && ${reads('many/later')}`,
+  },
+  {
+    name: 'the seed of a TOTP key',
+    setUp: `bao secrets enable totp
+      for n in a b; do bao write totp/keys/$n generate=true issuer=i account_name=a; done`,
+    lose: 'bao delete totp/keys/b',
+    ask: 'compare BACKUP live',
+    first: /restore \w+ --reset=totp\//,
+    use: 'bao read totp/code/b',
+  },
+  {
+    name: 'most entities',
+    setUp: 'for n in $(seq 20); do bao write -f identity/entity/name/person-$n; done',
+    lose: 'for n in $(seq 19); do bao delete identity/entity/name/person-$n; done',
+    first: /restore \w+ --only=identity\//,
+    use: 'bao read identity/entity/name/person-7',
+  },
+  {
+    name: 'an engine, an auth method, a policy and a key at once',
+    setUp: `${kv('both')}; ${appRole('both')}; ${policy('both', 'read')}; ${encrypt('transit/encrypt/stays')}`,
+    lose: `bao secrets disable both; bao auth disable both; bao policy delete both
+      bao write transit/keys/stays/config deletion_allowed=true; bao delete transit/keys/stays`,
+    first: [/recover transit\/keys\/stays /, /recover sys\/policies\/acl\/both /, /--only=auth\/both\/ --only=both\//],
+    use: [reads('both/a'), logsIn('both'), 'bao policy read both', decrypts('transit/decrypt/stays')].join(' && '),
+  },
+  {
+    name: 'a namespace, with BAO_NAMESPACE',
+    setUp: namespace('team'),
+    lose: deleteNamespace('team'),
+    env: { BAO_NAMESPACE: 'team' },
+    first: /^BAO_NAMESPACE=\/ backup-executor restore \w+ --only=team\//,
+    use: reads('kv/a', '-ns=team'),
     hasNamespaces: true,
   },
 ];

@@ -42,6 +42,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/partial/writes.test.ts': 8,
   'integration/partial/incident.test.ts': 'always',
   'integration/ways-back/named.test.ts': 7,
+  'integration/ways-back/alarm.test.ts': 2,
   'integration/partial/guards.test.ts': 6,
   'integration/partial/access.test.ts': 5,
   'integration/partial/history.test.ts': 3,

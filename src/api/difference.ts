@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { lossesSchema } from './named-loss.ts';
 
 /** The categories in which backups are compared. */
 export const PARTS = ['namespaces', 'secrets engines', 'auth methods', 'policies', 'secrets'] as const;
@@ -12,6 +13,9 @@ export const MORE_PARTS = ['password policies', 'metadata of secrets', 'versions
 
 /** The category of the secrets engines of which only this is known: whether their lasting entries differ. */
 export const OTHER_ENGINES = 'data of other engines';
+
+/** The category of the private keys of such engines, by the paths at which they are stored. */
+export const OTHER_KEYS = 'keys of other engines';
 
 const names = z.array(z.string());
 const differenceSchema = z.object({ added: names, removed: names, changed: names });
@@ -37,6 +41,8 @@ const comparedSchema = z.object({
   skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })).optional(),
   /** Secrets and folders that OpenBao lists but does not return. Absent from reports of older executors. */
   unreadable: names.optional(),
+  /** Absent from reports of older executors, which compare no identities. */
+  losses: lossesSchema,
 });
 
 /** The names that differ between a backup and an older one. */

@@ -1,6 +1,7 @@
 /** What a restore would change in the live data. It has names, and never a value. */
 import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
+import { lossesSchema } from './named-loss.ts';
 
 /** The argument of `compare` that means the running servers. */
 export const LIVE = 'live';
@@ -28,6 +29,10 @@ export const previewSchema = z.object({
   unreadable: names,
   /** KV engines in which a stored version differs, although the metadata of its secret does not. */
   unfinished: names,
+  /** What the live data lacks. Absent from reports of older executors, which compare no identities. */
+  losses: lossesSchema,
+  /** Set if the live servers have an earlier version than those that made the backup. */
+  isOfLaterVersion: z.boolean().optional(),
 });
 
 /** What a restore of a backup would change. */

@@ -140,7 +140,8 @@ export const BAO = {
   moveAlias: ({ of, id, name, ownerId, accessor, ...where }: OfAlias): string => {
     // The alias of an entity keeps its name and its owner by itself, and its name can be a role ID.
     const kept = of === 'group' ? [`name=${name}`, `canonical_id=${ownerId}`] : [];
-    return sh`${cli(where)} write ${within(where)} ${`identity/${of}-alias/id/${id}`} mount_accessor=${accessor} ${kept}`;
+    const path = `identity/${of}-alias/id/${id}`;
+    return sh`${cli(where)} write ${within(where)} ${path} mount_accessor=${accessor} ${kept}`;
   },
 
   // What is in the way of a partial restore

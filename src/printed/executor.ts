@@ -5,6 +5,7 @@ import {
   type BackupChoice,
   type PartialChoice,
   type RecoverChoice,
+  recoverFlags,
   selectionFlags,
   sharedKubectlCommands,
 } from './kubectl.ts';
@@ -66,8 +67,15 @@ export const EXECUTOR_COMMANDS = {
     line('restore', [backup ?? []].flat(), ...sourceFlags(source), ...flags),
   restoreOnly: ({ backup, flags, ...choice }: InStore & PartialChoice): string =>
     line('restore', [backup ?? []].flat(), ...sourceFlags(choice), ...selectionFlags(choice), ...flags),
-  recover: ({ path, recursive, overwrite, to, backup, flags, ...source }: InStore & RecoverChoice): string =>
-    line('recover', [path], ...shellWords({ recursive, overwrite, to, backup }), ...sourceFlags(source), ...flags),
+  recover: ({ backup, flags, ...choice }: InStore & RecoverChoice): string =>
+    line(
+      'recover',
+      [choice.path],
+      ...recoverFlags(choice),
+      ...shellWords({ backup }),
+      ...sourceFlags(choice),
+      ...flags,
+    ),
   prune: ({ flags }: Flagged): string => line('prune', [], ...flags),
   deleteBackup: ({ backup, flags }: OfBackup): string => line('prune', [backup], ...flags),
 };

@@ -36,6 +36,14 @@ export interface RecoverChoice extends BackupChoice {
   readonly to?: string | undefined;
   readonly recursive?: boolean;
   readonly overwrite?: boolean;
+  /** The version of a secret to save to a file. */
+  readonly version?: number;
+}
+
+/** The flags of `recover` that say what it does, already quoted. */
+export function recoverFlags({ recursive, overwrite, to, version }: RecoverChoice): string[] {
+  const toFile = version === undefined ? {} : { 'secret-version': String(version), file: 'NEW-FILE' };
+  return shellWords({ recursive, overwrite, to, ...toFile });
 }
 
 /** The Secrets that the Jobs of a restore need for external servers. */
@@ -90,8 +98,9 @@ export function sharedKubectlCommands(flags: readonly string[]): SharedKubectlCo
       const own = [...source, ...selectionFlags(choice), ...secrets, '--wait'];
       return withOperands('kubectl openbao restore', [cluster ?? []].flat(), [...own, ...flags]);
     },
-    recover: ({ cluster, path, recursive, overwrite, to, backup, before, asOf, copy }) => {
-      const own = shellWords({ recursive, overwrite, to, backup, before, 'as-of': asOf, copy });
+    recover: (choice) => {
+      const { cluster, path, backup, before, asOf, copy } = choice;
+      const own = [...recoverFlags(choice), ...shellWords({ backup, before, 'as-of': asOf, copy })];
       return withOperands('kubectl openbao recover', [path, cluster ?? []].flat(), [...own, ...flags]);
     },
     acceptBackup: ({ cluster, backup }) =>

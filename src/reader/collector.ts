@@ -96,9 +96,10 @@ export class Collector {
     }
   }
 
-  /** What was collected of a mount, or why it cannot be read; undefined if it is built in. */
+  /** What was collected of a mount, or why it cannot be read; undefined if it is built in and not needed. */
   engineOf(storage: NamespaceStorage, mount: StoredMount): Engine | Failure | undefined {
-    if (isBuiltIn(mount)) return undefined;
+    // Only a comparison reads identities.
+    if (isBuiltIn(mount) && (mount.path !== 'identity/' || 'path' in this.#scope)) return undefined;
     const prefix = `${storage.prefix}logical/${mount.uuid}/`;
     const engine = this.#engines.get(prefix) ?? this.#newEngine(prefix, mount, storage.prefix !== '');
     this.#engines.set(prefix, engine);

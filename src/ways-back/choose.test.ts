@@ -1,9 +1,9 @@
 /** The table of situations. integration/recover/ways-back.test.ts runs their first commands on real servers. */
 import { expect, test } from '@jest/globals';
+import type { Loss, LostMount, PlaceState } from '../api/named-loss.ts';
 import { type Audience, KUBERNETES, render } from '../base/words.ts';
-import { waysBack } from './choose.ts';
+import { type Servers, waysBack } from './choose.ts';
 import { commandOfWay, describeWaysBack, listWaysBack, type WaySource } from './describe.ts';
-import type { Loss, LostMount, PlaceState, Servers } from './loss.ts';
 
 const MACHINE: Audience = { ...KUBERNETES, place: 'machine' };
 const mountOf = (mount: string, type: string, namespace = '') => {
@@ -56,6 +56,11 @@ test.each<[string, Loss, string[]]>([
     secret('replaced'),
     ['recover kv/a --to=kv/a --backup=ID', 'bao secrets move -namespace=/ kv/ kv-new/ && restore ID --only=kv/', WHOLE],
   ],
+  [
+    'an earlier version of a secret',
+    { ...secret('exists'), kind: 'secret-version', version: 2 },
+    ['recover kv/a --secret-version=2 --file=NEW-FILE --backup=ID', 'restore ID --reset=kv/', WHOLE],
+  ],
   ['a key', key('exists'), ['recover transit/keys/k --backup=ID', 'restore ID --reset=transit/', WHOLE]],
   ['a key of a lost engine', key('gone'), ['restore ID --only=transit/', 'recover transit/keys/k --backup=ID', WHOLE]],
   [
@@ -107,11 +112,11 @@ test.each<[string, Loss, string[]]>([
 });
 
 test('a backup of another cluster gets no partial restore', () => {
-  expect(commandsFor(role('gone'), { isOtherCluster: true })).toEqual([
+  expect(commandsFor(role('gone'), { isForeignBackup: true })).toEqual([
     expect.stringMatching(/^bao auth enable/),
     WHOLE,
   ]);
-  expect(commandsFor(databaseRole('gone'), { isOtherCluster: true })).toEqual([WHOLE]);
+  expect(commandsFor(databaseRole('gone'), { isForeignBackup: true })).toEqual([WHOLE]);
 });
 
 test('Vault gets its own program', () => {

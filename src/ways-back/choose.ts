@@ -1,12 +1,23 @@
 /** The one place that chooses between `recover`, a partial restore and a whole restore. */
-import { cliOf } from '../api/product.ts';
+import type { Loss, LostMount } from '../api/named-loss.ts';
+import { cliOf, type Product } from '../api/product.ts';
 import { BAO } from '../printed/bao.ts';
-import type { Loss, LostMount, Servers } from './loss.ts';
+
+/** The servers that are to get something back. What is not known counts as OpenBao that the operator runs. */
+export interface Servers {
+  readonly product?: Product | undefined;
+  readonly isShamir?: boolean | undefined;
+  /** Whether they belong to an OpenBaoCluster with `spec.external`, to which the operator has no login. */
+  readonly isExternal?: boolean | undefined;
+  /** Whether the backup is of another cluster, or of a later version. A partial restore takes no such backup. */
+  readonly isForeignBackup?: boolean | undefined;
+}
 
 /** What a way costs, from the least to the most. `describe.ts` has the sentence for each. */
 export const COSTS = [
   'look',
   'nothing',
+  'file',
   'by-hand',
   'later-values',
   'other-name',
@@ -40,6 +51,8 @@ export interface Way {
   readonly path: string;
   /** For `recover`: the path to write to, if it has to be named. */
   readonly to?: string | undefined;
+  /** For `recover`: the version of a secret, which goes to a file. */
+  readonly version?: number | undefined;
   /** The commands of `bao` or `vault` that come first. */
   readonly first?: readonly string[];
   readonly needs: Needs;
@@ -49,7 +62,7 @@ type Choice = Omit<Way, 'needs'>;
 
 /** The ways back for a loss, the least costly first. There is always one. */
 export function waysBack(loss: Loss, servers: Servers = {}): [Way, ...Way[]] {
-  const { isShamir = false, isExternal = false, isOtherCluster = false } = servers;
+  const { isShamir = false, isExternal = false, isForeignBackup = false } = servers;
   const isPartial = ({ command }: Choice): boolean => command === 'only' || command === 'reset';
   const withNeeds = (way: Choice): Way => ({
     ...way,
@@ -60,7 +73,7 @@ export function waysBack(loss: Loss, servers: Servers = {}): [Way, ...Way[]] {
   if (loss.kind === 'unnamed') return [look];
   if (loss.kind === 'cluster') return [look, whole];
   const [first, ...others] = waysForPart(loss, servers)
-    .filter((way) => !(isOtherCluster && isPartial(way)))
+    .filter((way) => !(isForeignBackup && isPartial(way)))
     .map(withNeeds);
   return first === undefined ? [whole] : [first, ...others, whole];
 }
@@ -115,7 +128,8 @@ function besideReplacement(loss: Loss, within: LostMount, servers: Servers): Cho
 }
 
 /** The way of `recover` into a mount that is there, if it knows the kind. */
-function copy({ kind, path, isChanged }: Loss): Choice[] {
+function copy({ kind, path, version, isChanged }: Loss): Choice[] {
+  if (kind === 'secret-version') return [{ cost: 'file', command: 'recover', path, version }];
   if (kind === 'key-versions') return [{ cost: 'other-name', command: 'recover', path, to: `${path}-recovered` }];
   if (kind !== 'secret' && kind !== 'item' && kind !== 'folder') return [];
   const cost = isChanged === true ? 'later-values' : 'nothing';

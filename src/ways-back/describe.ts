@@ -1,4 +1,5 @@
 /** The ways back in words, each with its command in the program that the reader has. */
+import type { Loss } from '../api/named-loss.ts';
 import { printable } from '../base/layout.ts';
 import { type Audience, forReader, joinWords, type Phrase, type Words, words } from '../base/words.ts';
 import { EXECUTOR_COMMANDS } from '../printed/executor.ts';
@@ -8,8 +9,7 @@ import {
   type RestoreSecrets,
   sharedKubectlCommands,
 } from '../printed/kubectl.ts';
-import { type Cost, COSTS, type Way, waysBack } from './choose.ts';
-import type { Loss, Servers } from './loss.ts';
+import { type Cost, COSTS, type Servers, type Way, waysBack } from './choose.ts';
 import { onlyRestored } from './only-restored.ts';
 
 /** Which backup a way reads, and who types its command. */
@@ -96,6 +96,7 @@ function describeCost({ cost, path }: Way, { within }: Loss): string {
   const sentences: Record<Cost, string> = {
     look: 'see what is missing, and how each part comes back',
     nothing: 'copy it back, which changes nothing else',
+    file: 'save an earlier version to a file, which changes nothing',
     'later-values': 'copy it back, which replaces what is there now',
     'other-name': 'copy the key of the backup to another name, which its clients then have to use',
     'by-hand': `create it again by hand, which changes nothing else${lacks === undefined ? '' : `, without ${lacks}`}`,
@@ -134,7 +135,8 @@ interface TypedWay extends Way {
   readonly paths: readonly string[];
 }
 
-function recoverChoice({ path, to, cost }: Way): RecoverChoice {
+function recoverChoice({ path, to, cost, version }: Way): RecoverChoice {
+  if (version !== undefined) return { path, version };
   // One secret is replaced after the question alone.
   return { path, to, recursive: path.endsWith('/'), overwrite: cost === 'later-values' && to === undefined };
 }

@@ -2,6 +2,7 @@
 import process from 'node:process';
 import { nameOf } from '../../archive/backup-names.ts';
 import { sideOf } from '../../archive/facts.ts';
+import { withWaysBack } from '../../recovery/views/describe-losses.ts';
 import { describePreview } from '../../recovery/views/describe-preview.ts';
 import { clusterAccess } from '../config/server.ts';
 import { loginCredentials } from '../config/server-login.ts';
@@ -15,6 +16,7 @@ import { previewRestore, requireReadable } from '../operations/preview/preview.t
 import { backupOpener } from './backup-opener.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 import { type LiveSource, readPluginInput } from './plugin-input.ts';
+import { wayReaderOf } from './way-reader.ts';
 
 /**
  * Where the live data comes from: the plugin, or the servers of the settings.
@@ -55,5 +57,6 @@ export async function compareWithLive(
     live: { ...sideOf(live.facts), entries: live.stored, clusterId: preview.clusters?.live },
     isForced: false,
   });
-  return { data: { preview, keys }, text: describePreview(preview, name, keys) };
+  const text = withWaysBack(describePreview(preview, name, keys), preview, wayReaderOf(input, backup.facts));
+  return { data: { preview, keys }, text };
 }

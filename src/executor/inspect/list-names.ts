@@ -220,8 +220,7 @@ function unlisted({ path }: Walk, mount: MountInBackup, kinds: readonly ItemKind
     kinds.length === 0
       ? `the contents of ${place}, of type ${mount.entry.type}, cannot be listed`
       : `only the ${nounsOf(kinds)} of ${place} can be listed`;
-  const hint =
-    'The backup may have it. restore --only-missing --dry-run lists the mounts and identities that only it has.';
+  const hint = 'The backup may have it. The command compare, with live, lists what only the backup has.';
   return { code: 'config', message: `${path}: ${cause}`, hint };
 }
 

@@ -1,5 +1,6 @@
 import type { Preview } from '../../api/preview.ts';
-import { compareContents, type Contents } from './compare.ts';
+import { compareContents } from './compare.ts';
+import { type Contents } from './contents.ts';
 
 const VERSIONS = 'versions of secrets';
 
@@ -21,15 +22,17 @@ export function previewOf(backup: Contents, live: Contents, unfinished: Readonly
       [part, { disappears: removed, changes: changed, comesBack: added }] as const,
   );
   // A comparison lists only the versions that are lost.
+  const reverse = compareContents(after, before);
   const versions = {
     disappears: moreParts?.[VERSIONS]?.removed ?? [],
     changes: [],
-    comesBack: compareContents(after, before).moreParts?.[VERSIONS]?.removed ?? [],
+    comesBack: reverse.moreParts?.[VERSIONS]?.removed ?? [],
   };
   return {
     ...(clusters && { clusters: { backup: clusters.to, live: clusters.from } }),
     parts: { ...Object.fromEntries(effects), [VERSIONS]: versions },
     comparesItems: true,
+    losses: reverse.losses,
     skipped,
     unreadable,
     unfinished: [...backup.engineIds].filter(([, uuid]) => unfinished.has(uuid)).map(([path]) => path),

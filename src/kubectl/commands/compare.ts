@@ -7,11 +7,16 @@ import { nameOf } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
 import { SNAPSHOT_PATH } from '../../openbao/snapshot.ts';
+import { withProduct } from '../../recovery/live/identity.ts';
 import { readPermissions } from '../../recovery/live/permissions.ts';
 import type { LiveServer } from '../../recovery/live/server.ts';
 import { describeCompared } from '../../recovery/views/describe-compared.ts';
+import { withWaysBack } from '../../recovery/views/describe-losses.ts';
 import { describePreview } from '../../recovery/views/describe-preview.ts';
 import { SNAPSHOT_HINT } from '../../recovery/views/unread.ts';
+import { readServers } from '../../recovery/ways/live-state.ts';
+import { sourceOf } from '../../recovery/ways/offers.ts';
+import type { WayReader } from '../../ways-back/describe.ts';
 import { execInSandboxPod, type ExecOptions, unreadableResult } from '../jobs/exec-executor.ts';
 import { type CopyFlag, copyOption, keyWith } from '../jobs/use-copy.ts';
 import { withLiveServer } from '../live/session.ts';
@@ -33,7 +38,8 @@ type CompareFlags = AsOfFlag & CopyFlag & OpenFlags;
 
 const HELP: HelpText = {
   details:
-    'Lists the secrets engines, auth methods, policies and secrets that were added (+), removed (-) or changed (~). ' +
+    'Lists the secrets engines, auth methods, policies, secrets, keys and identities that were added (+), ' +
+    'removed (-) or changed (~), and the commands that bring back what is missing. ' +
     `With ${LIVE} in place of one backup, it shows what a restore of the other would change in the running OpenBao. ` +
     `Values are never shown. Your token needs read on ${SNAPSHOT_PATH}. ` +
     'Without a token, it logs in as the administrator.',
@@ -79,12 +85,16 @@ export function compareCommand(context: Context): Command {
       const findLogin = () => administratorLogin(access, cluster, { log, signal });
       await withLiveServer(access, cluster, { env: process.env, log, signal, findLogin }, async (live) => {
         await requireAllNames(live);
+        const servers = await readServers(await withProduct(live), undefined);
+        const readerOf = (key: string): WayReader => ({ servers, source: sourceOf(key, options, live) });
         if (isLive) {
           const { preview = unreadableResult(), keys } = await compare((done) => streamLiveSnapshot(live, done));
-          context.output({ preview, keys }, () => describePreview(preview, nameOf(preview.backup), keys));
+          context.output({ preview, keys }, () =>
+            withWaysBack(describePreview(preview, nameOf(preview.backup), keys), preview, readerOf(preview.backup)),
+          );
         } else {
           const compared = readCompared((await compare()).compared) ?? unreadableResult();
-          context.output(compared, () => describeCompared(compared));
+          context.output(compared, () => withWaysBack(describeCompared(compared), compared, readerOf(compared.from)));
         }
       });
     });

@@ -6,6 +6,7 @@ import { type Command, Option } from 'commander';
 import { commandForUser } from '../../advice/actions.ts';
 import type { PartialPlan } from '../../api/partial-restore.ts';
 import type { OpenBaoRestore, PartialSpec } from '../../api/restore.ts';
+import { nameOf } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import { collectRepeated } from '../../base/help.ts';
 import { joinWords, sentences, words } from '../../base/words.ts';
@@ -105,6 +106,7 @@ export async function orderPartialRestore(
 ): Promise<Stored<OpenBaoRestore> | undefined> {
   const { output, log, signal } = context;
   const { access, cluster } = found;
+  const { asOf, copy } = options;
   const selected = await selectBackupToRestore(found, options, context);
   const planning = { ...options, partial: { ...partial, dryRun: true }, signal };
   const { metadata } = await createRestore(access, cluster, selected, planning).catch(ofOlderCrd);
@@ -114,7 +116,7 @@ export async function orderPartialRestore(
   const sides = [`Cluster ${partial.cluster} in the namespace ${metadata.namespace}`, `Backup  ${key}`];
   const text =
     plan.items.length === 0
-      ? describeNothingToRestore(plan, key)
+      ? describeNothingToRestore(plan, key, { backup: nameOf(key), cluster: partial.cluster, asOf, copy })
       : describePartialPlan(plan, sides, namespaceIn(context.process.env));
   if (plan.items.length === 0 || partial.dryRun === true) {
     output({ key, partialPlan: plan }, () => text);

@@ -205,13 +205,15 @@ test.each(['Restored', 'Unusable', 'OfALaterRelease'] as DoubtReason[])(
   "refuses the latest backup for the executor's doubt %s, and offers both",
   (reason) => {
     const verdict = { latest: newest.key, doubt: { reason, alternative: older.key } };
-    const offer = expect.objectContaining({
-      code: 'config',
-      hint: expect.stringMatching(`--backup=${newest.key}[^]*--backup=${older.key}`),
-    });
-    for (const selector of [{}, { before: BEFORE }, { asOf: '2020-01-01' }])
-      expect(() => choose({}, selector, { verdict })).toThrow(offer);
-    expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(offer);
+    const hint = expect.stringMatching(`--backup=${newest.key}[^]*--backup=${older.key}`);
+    expect(() => choose({}, {}, { verdict })).toThrow(expect.objectContaining({ code: 'config', hint }));
+    for (const selector of [{ before: BEFORE }, { asOf: '2020-01-01' }])
+      expect(() => choose({}, selector, { verdict })).toThrow(
+        expect.objectContaining({ code: 'restore-refused', hint }),
+      );
+    expect(() => choose({ status: { backup: { verdict } } }, {})).toThrow(
+      expect.objectContaining({ code: 'config', hint }),
+    );
   },
 );
 

@@ -199,6 +199,7 @@ function requireOnlyBackup(argument: string, flag: string | undefined): void {
 }
 
 const MISSING_TOKEN = {
+  code: 'config' as const,
   flag: '--token-secret',
   cause: 'the operator has no login to external servers',
   fix:
@@ -207,6 +208,8 @@ const MISSING_TOKEN = {
 };
 
 const MISSING_SEAL = {
+  // Scripts know missing keys as a restore that has failed.
+  code: 'restore-refused' as const,
   flag: '--unseal-keys-secret',
   cause: 'a partial restore has to open the data of external servers',
   fix:
@@ -225,8 +228,12 @@ export function requireLogin(
   if (!isExternal(cluster)) return;
   const seal = partial?.unsealKeysSecretRef ?? shownSpecOf(cluster).backup?.rehearsal?.sealSecretRef;
   const missing = [...(tokenSecret === undefined ? [MISSING_TOKEN] : []), ...(partial && !seal ? [MISSING_SEAL] : [])];
-  if (missing.length === 0) return;
-  throw new Failure('config', missing.map(({ flag, cause }) => `${flag}: is needed, since ${cause}`).join('; '), {
-    hint: missing.map(({ fix }) => fix).join('\n'),
-  });
+  if (missing[0] === undefined) return;
+  throw new Failure(
+    missing[0].code,
+    missing.map(({ flag, cause }) => `${flag}: is needed, since ${cause}`).join('; '),
+    {
+      hint: missing.map(({ fix }) => fix).join('\n'),
+    },
+  );
 }

@@ -6,7 +6,7 @@ import type { ReportedVerdict } from '../../api/report.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
-import { Failure } from '../../base/failure.ts';
+import { Failure, type FailureCode } from '../../base/failure.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { mergeCandidates, namedCandidate, restoredCandidate } from '../../health/candidates.ts';
 import { findCopy } from '../../health/copies.ts';
@@ -105,7 +105,7 @@ export function chooseBackup(site: ChoiceSite, source: SelectedSource, answer: L
     return { source, known: undefined };
   }
   const { latest } = verdict;
-  requireNoDoubt(verdict, status, site.view);
+  requireNoDoubt(verdict, status, site.view, codeOfListed(source));
   requireNoObjection(site, source, latest, rows);
   requireNotDiscarded(site, source, latest);
   return {
@@ -125,11 +125,18 @@ function isPresentFirstStore({ asOf, copy }: SelectedSource): boolean {
   return asOf === undefined && copy === undefined;
 }
 
-function requireNoDoubt(verdict: ReportedVerdict, status: BackupStatus, view: ChoiceView): void {
+/**
+ * The code of a refusal that only a listing shows. With a time or a copy, scripts know it as that of a failed restore.
+ */
+function codeOfListed(source: SelectedSource): FailureCode {
+  return source.before === undefined && isPresentFirstStore(source) ? 'config' : 'restore-refused';
+}
+
+function requireNoDoubt(verdict: ReportedVerdict, status: BackupStatus, view: ChoiceView, code: FailureCode): void {
   const { latest, doubt } = verdict;
   if (doubt === undefined) return;
   const reason = `the latest backup, ${nameOf(latest)}, ${describeDoubt(doubt, latest)}`;
-  throw refusal(reason, candidatesOfVerdict(verdict, status), view);
+  throw refusal(reason, candidatesOfVerdict(verdict, status), view).with({ code });
 }
 
 /** Refuses a backup for what only the status knows, and no listing shows. */
@@ -213,7 +220,7 @@ function requireNothingRecorded(site: ChoiceSite, source: SelectedSource): void 
 
 function requireNoAlarm(status: BackupStatus, view: ChoiceView): void {
   const { verdict } = status;
-  if (verdict !== undefined) requireNoDoubt(verdict, status, view);
+  if (verdict !== undefined) requireNoDoubt(verdict, status, view, 'config');
   const reason = (verdict ? undefined : alarmOfOlderExecutor(status)) ?? whyOutdated(status);
   if (reason !== undefined) throw refusal(reason, candidatesInStatus(status), view);
 }
@@ -247,7 +254,8 @@ function requireBackups({ cluster, view }: ChoiceSite, source: SelectedSource, r
   const lack = rows === undefined ? lackInStatus(status) : lackInListing(rows, source);
   if (lack === undefined) return;
   const { asOf } = status.lastLoss ?? {};
-  throw new Failure('config', `nothing was restored, because the bucket had no backup to restore${lack}`, {
+  const code = lackInStatus(status) === undefined ? codeOfListed(source) : 'config';
+  throw new Failure(code, `nothing was restored, because the bucket had no backup to restore${lack}`, {
     hint:
       asOf === undefined
         ? `To see what it has now, and name a backup with --backup: ${view.listCommand}`

@@ -35,14 +35,14 @@ export class IdentityBuckets {
    */
   constructor(side: SnapshotInventory | undefined, namespace: PlacedNamespace, family: keyof typeof FOLDERS) {
     this.#folder = identityFolderOf(namespace);
-    this.#type = `type.googleapis.com/identity.${family}`;
+    this.#type = typeOf(family);
     if (side === undefined) return;
     this.keys.push(...keysBelow(namespace, this.#folder + FOLDERS[family]));
     for (const key of this.keys) {
-      const bucket = key.slice(this.#folder.length);
-      const content = requirePair(unpackFrames(side.plaintext(key)));
-      if (textField(content, NAME) !== bucket) throw unknownIdentities();
-      for (const item of repeatedField(content, CONTENT)) this.#read(requirePair(item), bucket);
+      for (const item of itemsInBucket(family, key.slice(this.#folder.length), side.plaintext(key))) {
+        if (this.items.has(item.id)) throw unknownIdentities();
+        this.items.set(item.id, item);
+      }
     }
   }
 
@@ -68,12 +68,25 @@ export class IdentityBuckets {
       return [this.#folder + bucket, packFrames(encodePair(bucket, packed))];
     });
   }
+}
 
-  #read(item: Buffer, bucket: string): void {
-    const [id, any] = [textField(item, NAME), requirePair(bytesField(item, CONTENT))];
-    if (textField(any, NAME) !== this.#type || this.items.has(id)) throw unknownIdentities();
-    this.items.set(id, { id, bucket, message: bytesField(any, CONTENT) });
-  }
+/**
+ * The items of one bucket.
+ * @param bucket its key, relative to the identity store
+ * @throws {UnknownLayout}
+ */
+export function itemsInBucket(family: keyof typeof FOLDERS, bucket: string, plaintext: Buffer): PackedItem[] {
+  const content = requirePair(unpackFrames(plaintext));
+  if (textField(content, NAME) !== bucket) throw unknownIdentities();
+  return repeatedField(content, CONTENT).map((item) => {
+    const any = requirePair(bytesField(requirePair(item), CONTENT));
+    if (textField(any, NAME) !== typeOf(family)) throw unknownIdentities();
+    return { id: textField(item, NAME), bucket, message: bytesField(any, CONTENT) };
+  });
+}
+
+function typeOf(family: keyof typeof FOLDERS): string {
+  return `type.googleapis.com/identity.${family}`;
 }
 
 function encodePair(name: string, contents: readonly Buffer[]): Buffer {

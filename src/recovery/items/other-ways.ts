@@ -1,6 +1,6 @@
 /** The ways back for the items that a plan cannot bring. */
+import type { Loss, PlaceState } from '../../api/named-loss.ts';
 import type { Words } from '../../base/words.ts';
-import type { Loss, PlaceState } from '../../ways-back/loss.ts';
 import { pathInMount } from '../kinds/kinds.ts';
 import type { LiveServer } from '../live/server.ts';
 import { lossAt } from '../ways/loss-at.ts';

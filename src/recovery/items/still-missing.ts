@@ -1,11 +1,11 @@
 /** What the live server still lacks of a backup. A user reads it before being offered to accept the loss. */
+import type { Loss } from '../../api/named-loss.ts';
 import type { ListedMount } from '../../api/recovered.ts';
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { TableName } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import type { Words } from '../../base/words.ts';
 import { listWaysBack } from '../../ways-back/describe.ts';
-import type { Loss } from '../../ways-back/loss.ts';
 import { printableName } from '../common/names.ts';
 import { allMounts, isSameMount, type LiveEngine } from '../live/mounts.ts';
 import type { LiveServer, Place } from '../live/server.ts';

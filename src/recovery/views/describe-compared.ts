@@ -3,6 +3,8 @@ import type { Preview } from '../../api/preview.ts';
 import { printableName } from '../common/names.ts';
 
 const NOT_COMPARED =
+  'Not compared: users and settings of auth methods, fields of identities, issued certificates, and other settings.';
+const NOT_COMPARED_WITHOUT_LOSSES =
   'Not compared: users and settings of auth methods, identities, issued certificates, and other settings.';
 const NOT_COMPARED_BY_OLDER =
   'Not compared: users and roles of auth methods, identities, settings, and the data of engines other than KV.';
@@ -41,12 +43,14 @@ export function describeGaps({
   skipped,
   unreadable = [],
   comparesItems,
-}: Pick<Compared, 'skipped' | 'unreadable'> & Pick<Preview, 'comparesItems'>): string[] {
+  losses,
+}: Pick<Compared, 'skipped' | 'unreadable' | 'losses'> & Pick<Preview, 'comparesItems'>): string[] {
   const namespaces = skipped?.map(
     ({ namespace, reason }) => `Not compared: the namespace ${printableName(namespace)}, which is ${reason}.`,
   );
+  const ofOlder = comparesItems === true ? NOT_COMPARED_WITHOUT_LOSSES : NOT_COMPARED_BY_OLDER;
   return [
-    comparesItems === true ? NOT_COMPARED : NOT_COMPARED_BY_OLDER,
+    losses === undefined ? ofOlder : NOT_COMPARED,
     ...(namespaces ?? [OLDER_EXECUTOR]),
     ...unreadable.map((path) => `Not compared: ${printableName(path)}, which OpenBao lists but does not return.`),
   ];

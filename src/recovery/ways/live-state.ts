@@ -1,7 +1,8 @@
 /** Asks the live server what has become of the mount and the namespaces of a backup. */
 import * as z from 'zod';
+import type { Loss, LostMount, PlaceState } from '../../api/named-loss.ts';
 import type { Origin, SecretLocation } from '../../api/recovered.ts';
-import type { Loss, LostMount, PlaceState, Servers } from '../../ways-back/loss.ts';
+import type { Servers } from '../../ways-back/choose.ts';
 import { identifyServer } from '../live/identity.ts';
 import { allMounts, type LiveEngine, liveEngines } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';
@@ -82,6 +83,6 @@ export async function readServers(live: LiveServer, clusterId: string | undefine
     product,
     isShamir: sealSchema.safeParse(seal).data?.type === 'shamir',
     isExternal: cluster?.isExternal,
-    isOtherCluster: (await identifyServer(live, clusterId)).isOther,
+    isForeignBackup: (await identifyServer(live, clusterId)).isOther,
   };
 }

@@ -1,6 +1,6 @@
 /** What kind of loss a path in a mount is. */
 import { isKv } from '../../api/kv-engine.ts';
-import type { Loss, LostMount } from '../../ways-back/loss.ts';
+import type { Loss, LostMount } from '../../api/named-loss.ts';
 import { kindsOf } from '../kinds/kinds.ts';
 
 /** The mounts that every namespace has. A partial restore takes only the identities and single entries of them. */

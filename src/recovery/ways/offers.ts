@@ -1,11 +1,11 @@
 /** The messages of `recover` that offer other ways back, because it gives only a likeness, or nothing. */
+import type { Loss, PlaceState } from '../../api/named-loss.ts';
 import type { Miss, Origin } from '../../api/recovered.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import { joinWords, note, type Words, words } from '../../base/words.ts';
 import { waysBack } from '../../ways-back/choose.ts';
 import { describeWay, describeWaysBack, type WaySource } from '../../ways-back/describe.ts';
-import type { Loss, PlaceState } from '../../ways-back/loss.ts';
 import { ELSEWHERE, type RecoverFlags } from '../common/flags.ts';
 import { isSameMount, MissingPlace } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';

@@ -4,7 +4,9 @@ import { Failure } from '../../../base/failure.ts';
 import { note, words } from '../../../base/words.ts';
 import { LIST_COMMAND } from '../../../printed/executor.ts';
 import { describeCompared } from '../../../recovery/views/describe-compared.ts';
-import { compareContents, contentsOf } from '../../inspect/compare.ts';
+import { withWaysBack } from '../../../recovery/views/describe-losses.ts';
+import { compareContents } from '../../inspect/compare.ts';
+import { contentsOf } from '../../inspect/contents.ts';
 import type { BackupToOpen } from '../../operations/open-backup.ts';
 import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
@@ -20,6 +22,7 @@ import {
   STORE_SETTINGS,
 } from '../command.ts';
 import { compareWithLive, liveSourceOf } from '../compare-live.ts';
+import { wayReaderOf } from '../way-reader.ts';
 import { ifUnloadable } from '../with-backup.ts';
 
 /** `compare`: shows how the contents of two backups differ, or those of a backup and the live data. */
@@ -27,8 +30,9 @@ export const compareCommand: Command = {
   name: 'compare',
   summary: 'show the differences between two backups, or with the live data',
   details:
-    'Opens both with --seal-file or unseal keys, and names the secrets engines, auth methods, ' +
-    'policies and secrets that were added (+), removed (-) or changed (~) from the older to the newer one. ' +
+    'Opens both with --seal-file or unseal keys, and names the secrets engines, auth methods, policies, secrets, ' +
+    'keys and identities that were added (+), removed (-) or changed (~) from the older to the newer one. ' +
+    'It ends with the commands that bring back what is missing. ' +
     'Values are never shown. ' +
     `With ${LIVE} in place of one backup, it shows what a restore of the other would change. ` +
     'That needs a login that may read a snapshot.',
@@ -83,7 +87,8 @@ export const compareCommand: Command = {
       to: newer.facts.key,
       ...compareContents(...contents),
     };
-    return withNotesOf(opener, { data: { compared }, text: describeCompared(compared) });
+    const text = withWaysBack(describeCompared(compared), compared, wayReaderOf(input, older.facts));
+    return withNotesOf(opener, { data: { compared }, text });
   },
 };
 

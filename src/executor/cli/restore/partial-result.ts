@@ -66,7 +66,7 @@ export function reportOfPartial(
 
 /** The result of a run that has found all data in place. */
 export function nothingToRestore(run: PlannedRun): CommandResult {
-  const text = describeNothingToRestore(run.prepared.plan, run.restore.backup.key);
+  const text = describeNothingToRestore(run.prepared.plan, run.restore.backup.key, run.restore.wayReader.source);
   const lines = [text, ...earlierFollowUpLines(run.input, run.prepared.followUp)];
   return { data: reportOfPartial(run, { state: 'NothingToRestore' }), text: joinWords(lines, '\n') };
 }

@@ -1,11 +1,11 @@
 /** The other ways back for what a partial restore refuses. */
 import { engineOf } from '../../../api/kv-engine.ts';
+import type { Loss, LostMount } from '../../../api/named-loss.ts';
 import type { Words } from '../../../base/words.ts';
 import type { MergeObstacle } from '../../../merge/draft.ts';
 import type { MergeSides, PlacedMount } from '../../../merge/inventory.ts';
 import { lossAt } from '../../../recovery/ways/loss-at.ts';
 import { describeWaysBack, listWaysBack, type WayReader } from '../../../ways-back/describe.ts';
-import type { Loss, LostMount } from '../../../ways-back/loss.ts';
 
 /** The lines with the ways back that some obstacles leave open. */
 export function offerWaysPast(obstacles: readonly MergeObstacle[], sides: MergeSides, reader: WayReader): Words[] {

@@ -3,11 +3,12 @@ import { LIVE, type Preview, VIA_BACKUP } from '../../../api/preview.ts';
 import type { VerifiedArchive } from '../../../archive/archive.ts';
 import { requireFacts } from '../../../archive/facts.ts';
 import { Failure } from '../../../base/failure.ts';
+import { isOlder } from '../../../base/version.ts';
 import { type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
 import { readPairOnce } from '../../../reader/read-pair.ts';
 import { withLiveHint } from '../../../recovery/views/unread.ts';
-import { contentsOf } from '../../inspect/compare.ts';
+import { contentsOf } from '../../inspect/contents.ts';
 import { previewOf } from '../../inspect/preview.ts';
 import type { BackupOpener, ProvenBackup, TriedKeys } from '../open-backup.ts';
 import type { LiveData } from './live-data.ts';
@@ -44,7 +45,8 @@ export async function previewRestore(
     const { archive } = pair[0];
     requireFacts(backup.facts, archive);
     const contents = [await contentsOf(pair[0].backup), await contentsOf(pair[1].backup)] as const;
-    return { preview: { backup: backup.facts.key, ...previewOf(...contents, unfinished) }, archive };
+    const isLater = isOlder(live.facts.openbao.version, backup.facts.openbao.version) && { isOfLaterVersion: true };
+    return { preview: { backup: backup.facts.key, ...previewOf(...contents, unfinished), ...isLater }, archive };
   } catch (error) {
     throw error instanceof UnknownLayout ? needsSandbox(error.words) : withLiveHint(error);
   }

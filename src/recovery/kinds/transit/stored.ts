@@ -120,6 +120,23 @@ export function apiFields(text: string): Values | undefined {
   };
 }
 
+const versionsSchema = z.object({
+  latest_version: z.number(),
+  min_available_version: z.number().default(0),
+  keys: z.record(z.string(), z.string()),
+});
+
+/** Whether a key lacks versions that the key of its name had before. Both are as {@link apiFields} has them. */
+export function lacksVersionsOf(now: Values, before: Values): boolean {
+  const [later, earlier] = [now, before].map((fields) => versionsSchema.safeParse(fields).data);
+  if (later === undefined || earlier === undefined) return false;
+  return (
+    later.latest_version < earlier.latest_version ||
+    later.min_available_version > Math.max(1, earlier.min_available_version) ||
+    Object.entries(earlier.keys).some(([number, digest]) => (later.keys[number] ?? digest) !== digest)
+  );
+}
+
 /**
  * A digest that shows whether a version has changed. The HMAC key is random, so it identifies a version. Its private
  * key and its certificates can be added later.

@@ -4,6 +4,7 @@ import { nameOf } from '../../../archive/backup-names.ts';
 import { printable, section } from '../../../base/layout.ts';
 import { joinWords, note, toned, type Words, words } from '../../../base/words.ts';
 import { IN_FLIGHT_PATH } from '../../../openbao/running-requests.ts';
+import { describeWaysBack, type WaySource } from '../../../ways-back/describe.ts';
 import { describeReplaced, describeResets, describeReturning, describeRevived, describeSandboxTrial } from './items.ts';
 import { describePartialWarnings, describeWeakened, leftOutOf } from './warnings.ts';
 
@@ -34,9 +35,10 @@ export function describePartialPlan(plan: PartialPlan, sides: readonly string[],
 }
 
 /** The result for a plan without items. */
-export function describeNothingToRestore(plan: PartialPlan, key: string): Words {
+export function describeNothingToRestore(plan: PartialPlan, key: string, source: WaySource): Words {
   const has = `the cluster has all that you asked for from ${nameOf(key)}`;
-  const inside = 'Mounts that exist are not compared. --reset puts a whole one back, and recover a part of one.';
+  const look = describeWaysBack({ kind: 'unnamed', path: '' }, {}, source);
+  const inside = words`Mounts that exist are not compared. ${look}`;
   const notes = [...leftOutOf(plan), inside].map((each) => note(each, '  '));
   return joinWords([words`${toned('good', 'Nothing to restore:')} ${has}`, ...notes], '\n');
 }
