@@ -197,8 +197,8 @@
   says: An offer to accept names only the largest loss.
   plant:
     file: history/retention-holds.ts
-    replace: 'key: newest.key, losses }'
-    with: 'key: newest.key, losses: losses.slice(0, 1) }'
+    replace: 'key: newest.key, losses,'
+    with: 'key: newest.key, losses: losses.slice(0, 1),'
   history:
     site: servers
     seed: 1

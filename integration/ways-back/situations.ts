@@ -244,7 +244,7 @@ export const FROM_ALARM: readonly Situation[] = [
     setUp: `${kv('both')}; ${appRole('both')}; ${policy('both', 'read')}; ${encrypt('transit/encrypt/stays')}`,
     lose: `bao secrets disable both; bao auth disable both; bao policy delete both
       bao write transit/keys/stays/config deletion_allowed=true; bao delete transit/keys/stays`,
-    first: [/recover transit\/keys\/stays /, /recover sys\/policies\/acl\/both /, /--only=auth\/both\/ --only=both\//],
+    first: [/recover sys\/policies\/acl\/both /, /recover transit\/keys\/stays /, /--only=auth\/both\/ --only=both\//],
     use: [reads('both/a'), logsIn('both'), 'bao policy read both', decrypts('transit/decrypt/stays')].join(' && '),
   },
   {

@@ -15,7 +15,7 @@ export const MORE_PARTS = ['password policies', 'metadata of secrets', 'versions
 export const OTHER_ENGINES = 'data of other engines';
 
 /** The category of the private keys of such engines, by the paths at which they are stored. */
-export const OTHER_KEYS = 'keys of other engines';
+export const SSH_AND_TOTP_KEYS = 'keys of other engines';
 
 const names = z.array(z.string());
 const differenceSchema = z.object({ added: names, removed: names, changed: names });

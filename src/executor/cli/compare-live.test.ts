@@ -118,6 +118,13 @@ test('names what a restore would do, with the counts first', async () => {
     '',
     expect.stringMatching(/^Not compared: users and settings/),
     '',
+    "How what is missing comes back, with an administrator's token:",
+    '',
+    expect.stringMatching(/^Restore what is gone/),
+    expect.stringMatching(/^ {2}backup-executor restore \S+ --only=plain\/ /),
+    expect.stringMatching(/^Or restore the whole backup/),
+    expect.stringMatching(/^ {2}backup-executor restore \S+ --seal-file/),
+    '',
   ]);
 });
 
@@ -140,7 +147,11 @@ test('a version that was destroyed since comes back, although its secret does no
   const live = backup.clone();
   new Namespace(live).kv2('secret/').put('db', [{}, data('second')]);
   const { stdout } = await compare(backup, live, sealOf(own));
-  expect(stdout.match(/^.*\n {2}\w.*$/gm)).toEqual(['versions of secrets\n  comes back  secret/db: 1']);
+  expect(stdout.match(/^.*\n {2}\w.*$/gm)).toEqual([
+    'versions of secrets\n  comes back  secret/db: 1',
+    expect.stringContaining('recover secret/db --secret-version=1 --file'),
+    expect.stringContaining('Or restore the whole backup'),
+  ]);
 });
 
 test('an engine with a half-deleted secret is named, in place of a second snapshot', async () => {

@@ -1,8 +1,8 @@
 /** The difference between the contents of two backups. */
-import { type Compared, type DifferencePart, OTHER_ENGINES, OTHER_KEYS, PARTS } from '../../api/difference.ts';
+import { type Compared, type DifferencePart, OTHER_ENGINES, PARTS,SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
 import { ITEM_KINDS } from '../../recovery/kinds/kinds.ts';
 import type { Contents } from './contents.ts';
-import { findLosses } from './find-losses.ts';
+import { findNamedLosses } from './find-losses.ts';
 import { IDENTITY_CATEGORIES } from './identities.ts';
 
 /**
@@ -47,7 +47,7 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
     skipped,
     unreadable,
   };
-  return { ...difference, losses: findLosses(older, newer, difference) };
+  return { ...difference, losses: findNamedLosses(older, newer, difference) };
 }
 
 /**
@@ -59,7 +59,7 @@ function compareItems(older: Contents, newer: Contents, isCompared: (name: strin
   const differences = [
     ...ITEM_KINDS.map(({ noun }) => noun[1]),
     ...Object.keys(IDENTITY_CATEGORIES),
-    OTHER_KEYS,
+    SSH_AND_TOTP_KEYS,
     OTHER_ENGINES,
   ].map((category) => {
     const all = differenceOf(older.items.get(category) ?? none, newer.items.get(category) ?? none, isCompared);

@@ -1,6 +1,6 @@
 /** Lists all names in a backup, for a comparison. */
 import { hash } from 'node:crypto';
-import { type DifferencePart, OTHER_ENGINES, OTHER_KEYS, PARTS } from '../../api/difference.ts';
+import { type DifferencePart, OTHER_ENGINES, PARTS,SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { beforePlaceholder, PRIVATE_KEYS } from '../../archive/engine-storage.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
@@ -18,7 +18,7 @@ import { kindsOf, pathInMount } from '../../recovery/kinds/kinds.ts';
 import { transitKey } from '../../recovery/kinds/transit/key.ts';
 import { changedSettings } from '../../recovery/kv/settings.ts';
 import { namespaceIdOf } from './all-mounts.ts';
-import { listIdentities } from './identities.ts';
+import { readIdentityNames } from './identities.ts';
 import { listItems, mountIn, type MountInBackup } from './items.ts';
 import { walkFolder } from './walk-folder.ts';
 
@@ -118,7 +118,7 @@ async function addMount(backup: OpenedBackup, mount: MountInBackup, found: Conte
   found.mounts.set(prefix, mount);
   try {
     if (mount.type === 'identity') {
-      for (const { category, path, id } of await listIdentities(backup, mount.namespace))
+      for (const { category, path, id } of await readIdentityNames(backup, mount.namespace))
         addItem(found, category, path, id);
     } else if (!isBuiltIn(mount.entry) && !isKv(mount.entry)) await addItems(backup, mount, found);
   } catch (error) {
@@ -146,7 +146,7 @@ async function addItems(backup: OpenedBackup, mount: MountInBackup, found: Conte
   );
   for (const [key, digest] of digests)
     if (patterns.some((each) => key.startsWith(beforePlaceholder(each))))
-      addItem(found, OTHER_KEYS, prefix + key, digest);
+      addItem(found, SSH_AND_TOTP_KEYS, prefix + key, digest);
 }
 
 async function digestsOf(storage: MountStorage): Promise<[key: string, digest: string][]> {

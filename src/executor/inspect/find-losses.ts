@@ -13,7 +13,7 @@ import type { MountInBackup } from './items.ts';
 type Difference = Pick<Compared, 'parts' | 'moreParts' | 'items' | 'skipped'>;
 
 /** What `newer` lacks of `older`. What was moved or renamed is no loss. */
-export function findLosses(older: Contents, newer: Contents, difference: Difference): Loss[] {
+export function findNamedLosses(older: Contents, newer: Contents, difference: Difference): Loss[] {
   const namespaces = lostNamespaces(older, newer, difference);
   const gone = namespaces.filter(({ state }) => state === 'gone');
   const removed = removedPaths(older, newer, difference);

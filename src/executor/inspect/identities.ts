@@ -20,7 +20,7 @@ export interface NamedIdentity {
  * Lists the identities of a namespace. Where two backups are read in step, those that share a bucket are left out.
  * @throws {UnreadableEntry} also for an unknown format, which a sandbox would read no better
  */
-export async function listIdentities(backup: OpenedBackup, namespace: string): Promise<NamedIdentity[]> {
+export async function readIdentityNames(backup: OpenedBackup, namespace: string): Promise<NamedIdentity[]> {
   const storage = await backup.storage(namespace, 'mounts', 'identity/');
   const found: NamedIdentity[] = [];
   for (const category of ['entities', 'groups'] as const) {
