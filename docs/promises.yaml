@@ -186,6 +186,9 @@ PREVIEW-1: A restore changes exactly the engines, auth methods, policies and KV 
 PREVIEW-2: restore --dry-run and compare BACKUP live show the same preview, from one snapshot that is not stored, and never a value.
 PREVIEW-3: A preview that fails says why, and stops neither a dry run nor a restore.
 PREVIEW-4: After a rekey, the unseal keys of the backup are enough for a preview, unless the encryption key was rotated too.
+NAMED-1: A role whose policies are gone names them with their commands, does not exit with 0, and needs consent if one denied something.
+NAMED-2: A recovered manual chain is the chain that its issuer hands out.
+NAMED-3: recover does not exit with 0 for a named policy that has expired.
 WAYS-1: For each kind of loss, the first command that is printed brings the data back, on OpenBao and on Vault.
 PARTIAL-1: restore --only-missing brings back lost mounts, namespaces, policies and identities with their IDs, keeps later writes, and revives no revoked token.
 PARTIAL-2: A partial restore is not applied if a write comes before its last check or a request still runs, unless lost writes are allowed; each write that is lost was acknowledged between the times that it reports.
@@ -214,7 +217,7 @@ ITEM-1: The plugin shows and recovers policies and keys only as far as the token
 ITEM-2: recover never replaces a policy that changes after the plan.
 CHECKED-1: recover counts a write only once it has read it back as the backup has it, and says so if it could not.
 CHECKED-2: recover takes only a 404 for a missing entry, and never an empty response, one that awaits approval, or a listing that was cut.
-CHECKED-3: recover succeeds at the first run through a load balancer or a standby, and across a change of the leader.
+CHECKED-3: recover succeeds at the first run through a load balancer or a standby, however that lags, and across a change of the leader.
 WEAKER-1: recover takes content only from a sandbox that knows its fields, and names each field that the live server lacks.
 WEAKER-2: recover leaves each revocation on its CRL, and replaces a setting of the backup's own engine only with --overwrite.
 WEAKER-3: recover compares the tuning of a mount with the backup's, and writes what a mount that was enabled again lacks.

@@ -50,7 +50,7 @@ export async function runPlugin(
     return response;
   };
   const { report, failure } = await recoverInto(
-    { node: { request, address: 'live', mayBeBehind: (at) => leader.mayBeBehind(at) }, token, namespace, signal },
+    { node: { request, address: 'live', mayBeElecting: () => leader.mayBeElecting() }, token, namespace, signal },
     source,
     { path, yes: atPrompt === undefined, ...options },
     {

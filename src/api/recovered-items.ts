@@ -53,6 +53,8 @@ const dependentsSchema = z
     /** The names of the login enforcements that demand MFA of it. */
     enforcements: z.array(z.string()).readonly(),
     hasConfig: z.boolean(),
+    /** With roles: the policies of the namespace that have not expired, each with whether it denies something. */
+    grantable: z.array(z.object({ name: z.string(), denies: z.boolean() })).readonly(),
   })
   .partial();
 

@@ -6,6 +6,7 @@ import { isAboutCertificate } from '../base/network.ts';
 import { withoutPassword } from '../base/urls.ts';
 import type { Words } from '../base/words.ts';
 import { type Call, Connection, responseTo } from './connection.ts';
+import { type JsonCall, type RawResponse, sendToLeader } from './forwarded.ts';
 import { withinQuota } from './rate-limit.ts';
 import { awaitsApproval, isNotFound, notOpenBao, refused, ServerFailure, STATE_PATH } from './refusal.ts';
 import { type ClientOptions, type Route, routeTo } from './route.ts';
@@ -34,13 +35,6 @@ export interface ClusterAccess extends ClientOptions {
 export interface StandIn {
   readonly open: (address: string) => OpenBaoNode;
   readonly sleep: (milliseconds: number, signal?: AbortSignal) => Promise<void>;
-}
-
-/** The whole response to a request. */
-export interface RawResponse {
-  readonly status: number;
-  readonly location?: string | undefined;
-  readonly body: string;
 }
 
 // Go leaves a field out if it is marked `omitempty`: then it has its zero value. So these schemas demand only what
@@ -152,6 +146,8 @@ export interface RequestOptions {
   readonly readNotFound?: boolean;
   /** Refuse a success without `data`, so that only a 404 means that nothing is there. */
   readonly needsData?: boolean;
+  /** Have the leader answer, even if this is a standby: see {@link sendToLeader}. */
+  readonly fromLeader?: boolean;
   /** Size limit of the response in bytes. The default is 4 MiB, and a few kB for the state of a server. */
   readonly maxBytes?: number;
   readonly signal?: AbortSignal;
@@ -272,23 +268,27 @@ export class OpenBaoNode {
   async #exchange(
     method: string,
     path: string,
-    { token, body, signal, query, maxBytes, ...reading }: RequestOptions & { readonly signal: AbortSignal },
+    { token, body, signal, query, maxBytes, fromLeader, ...reading }: RequestOptions & { readonly signal: AbortSignal },
   ): Promise<unknown> {
     signal.throwIfAborted();
+    const limit = maxBytes ?? (STATE_PATH.test(path) ? STATE_LIMIT : undefined);
+    const send = (call: JsonCall): Promise<RawResponse> => this.#sendJson(call, signal, limit);
+    const call = { method, path, query, token, body };
+    const response = await (fromLeader === true ? sendToLeader(this.address, send, call) : send(call));
+    return this.#parse(method, path, response, reading);
+  }
+
+  #sendJson({ token, body, ...call }: JsonCall, signal: AbortSignal, limit?: number): Promise<RawResponse> {
     const content = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const headers: OutgoingHttpHeaders = {
+      ...call.headers,
       ...(token && { 'x-vault-token': token }),
       ...(content && {
-        'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+        'content-type': call.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
         'content-length': content.length,
       }),
     };
-    const limit = maxBytes ?? (STATE_PATH.test(path) ? STATE_LIMIT : undefined);
-    const response = await withinQuota(
-      () => this.send({ method, path, query, headers, signal }, content, limit),
-      signal,
-    );
-    return this.#parse(method, path, response, reading);
+    return withinQuota(() => this.send({ ...call, headers, signal }, content, limit), signal);
   }
 
   #parse(method: string, path: string, response: RawResponse, options: RequestOptions): unknown {

@@ -154,7 +154,7 @@ export function notOpenBao(server: string, path: string): Failure {
 }
 
 /**
- * The failure for a response with `wrap_info`. We never ask for one, so a control group has held the request back.
+ * The failure for a response with `wrap_info`. We have not asked for one, so a control group has held the request back.
  * @param request its method and path
  */
 export function awaitsApproval(server: string, request: string, accessor: unknown): Failure {

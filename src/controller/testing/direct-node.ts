@@ -1,5 +1,6 @@
 import type { Fields } from '../../../simulation/openbao/messages.ts';
-import { OpenBaoNode, type RawResponse } from '../../openbao/node.ts';
+import type { RawResponse } from '../../openbao/forwarded.ts';
+import { OpenBaoNode } from '../../openbao/node.ts';
 import type { CannedResponse } from '../../openbao/testing/replay-server.ts';
 
 /** A request as the client sends it. */

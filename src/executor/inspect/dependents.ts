@@ -93,6 +93,10 @@ async function ofAuthMethod(
   });
   return {
     accessor,
+    grantable: await unexpired(
+      source,
+      policies.map(([name]) => ({ name, denies: denying.has(name) })),
+    ),
     aliases: aliases.toSorted((one, other) => one.ownerName.localeCompare(other.ownerName)),
     unreadAliases: all.length - aliases.length,
     policies: policiesNaming(policies, [accessor]),
@@ -101,6 +105,15 @@ async function ofAuthMethod(
       .map(({ name }) => name),
     hasConfig: (await readApi(`${namespace}${mount}config`).catch(ifMissing)) !== undefined,
   };
+}
+
+async function unexpired<T extends { name: string }>({ backup, namespace }: ItemSource, policies: T[]): Promise<T[]> {
+  const kept: T[] = [];
+  for (const policy of policies) {
+    const { expiration = '' } = await backup.policySettings(namespace, policy.name);
+    if (!(Date.parse(expiration) <= Date.now())) kept.push(policy);
+  }
+  return kept;
 }
 
 async function readEnforcements(read: Identities['read']): Promise<Enforcement[]> {

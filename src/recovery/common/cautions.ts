@@ -1,4 +1,5 @@
 /** What will not be as it was: a user learns it before the question, or else from the result. */
+import type { Loss } from '../../api/named-loss.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
 import type { Consent } from './flags.ts';
 
@@ -8,6 +9,8 @@ export interface Caution {
   readonly text: string;
   /** Whether a client may then be able to do what the backup forbids. */
   readonly endsRestriction?: boolean;
+  /** What else has to come back to end this. */
+  readonly losses?: readonly Loss[];
 }
 
 /** Whether any of these ends a restriction. */
@@ -31,6 +34,13 @@ export interface Defect {
   /** A sentence without its period. It has no secret. */
   readonly text: string;
   readonly hint?: string | undefined;
+  /** What else has to come back to end this. */
+  readonly losses?: readonly Loss[];
   /** The default is `server-failed`. */
   readonly code?: FailureCode;
+}
+
+/** All that has to come back to end some cautions or defects. */
+export function lossesIn(found: readonly (Caution | Defect)[]): Loss[] {
+  return found.flatMap(({ losses = [] }) => losses);
 }

@@ -1,6 +1,6 @@
 /** Whether the items that the live server has at the end of a run do what they did in the backup. */
 import { asFailure, Failure } from '../../base/failure.ts';
-import { warning, type Words } from '../../base/words.ts';
+import { joinWords, warning, type Words } from '../../base/words.ts';
 import type { Defect } from '../common/cautions.ts';
 import { printableName } from '../common/names.ts';
 import type { ItemTarget } from '../kinds/kind.ts';
@@ -35,10 +35,17 @@ export async function findDefects(
   return defects.map((each) => ({ ...each, text: printableName(each.text) }));
 }
 
-/** The failure for the first of some defects. */
-export function defectFailure(path: string, [first, ...others]: readonly Defect[]): Failure | undefined {
+/** The failure for the first of some defects. @param cures lines with the commands that end any of them */
+export function defectFailure(
+  path: string,
+  [first, ...others]: readonly Defect[],
+  cures: readonly Words[] = [],
+): Failure | undefined {
   if (first === undefined) return undefined;
   const more = others.length === 0 ? '' : `; the warnings have ${others.length} more`;
   const message = `${path}: does not work as before: ${first.text}${more}`;
-  return new Failure(first.code ?? 'server-failed', message, { hint: first.hint });
+  const hints = [first.hint ?? [], cures].flat();
+  return new Failure(first.code ?? 'server-failed', message, {
+    hint: hints.length > 0 ? joinWords(hints, '\n') : undefined,
+  });
 }

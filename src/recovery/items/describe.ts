@@ -9,12 +9,13 @@ import type { KnownItem, PlannedItem } from './plan.ts';
 
 type Named = Pick<PlannedItem, 'kind' | 'name' | 'willWrite'>;
 
-const STATES: Readonly<Record<PlannedItem['state'], string>> = {
+const STATES: Readonly<Record<PlannedItem['state'] | 'expired', string>> = {
   missing: 'missing',
   incomplete: 'partly there',
   changed: 'changed since the backup',
   taken: 'not back, since OpenBao has another of that name',
   kept: 'left as OpenBao has it',
+  expired: 'expired, and not written',
   forbidden: 'not permitted for your token',
   same: 'the same',
 };
@@ -76,7 +77,7 @@ export function describeItemPlan(plan: readonly PlannedItem[], destination: Item
   const { namespace, mount, action, type, to } = destination;
   const isEnabled = action === 'enable' && plan.some(({ willWrite }) => willWrite);
   const rows = Object.entries(STATES).flatMap(([state, label]) => {
-    const items = plan.filter((item) => item.state === state);
+    const items = plan.filter((item) => (item.comparison?.hasExpired === true ? 'expired' : item.state) === state);
     const effect = items[0]?.willWrite === true ? `, to be ${state === 'changed' ? 'overwritten' : 'written'}` : '';
     return nameItems(items, ` ${label}${effect}`, maySee).map((row) => `  ${row}`);
   });

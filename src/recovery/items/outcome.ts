@@ -68,6 +68,8 @@ export interface Planned {
   readonly cautions: readonly Caution[];
   /** Known only after the writes. */
   readonly defects?: readonly Defect[];
+  /** The lines with the commands that bring back what those lack. */
+  readonly cures?: readonly Words[];
   readonly maySee: MaySee;
   /** What the paths that the user types are relative to. */
   readonly userNamespace: string;
@@ -161,7 +163,7 @@ export function failureAfter(planned: Planned, writes: ItemWrites): Failure | un
     forbiddenTuningFailure(planned.tuning) ??
     takenFailure(planned) ??
     unreadableItemsFailure(found, maySee, planned.otherWays) ??
-    defectFailure(found.path, planned.defects ?? []) ??
+    defectFailure(found.path, planned.defects ?? [], planned.cures) ??
     (plan.some(({ willWrite }) => willWrite) ? undefined : nothingWritten(planned))
   );
 }
@@ -228,6 +230,11 @@ function nothingWritten({ found: { path, older, recreated }, plan }: Planned): F
   if (!path.endsWith('/') && plan[0]?.state === 'changed') {
     return new Failure('object-exists', `${path}: nothing was written, since it has changed since the backup`, {
       hint: 'To replace it, add --overwrite. To keep both, add --to with another name.',
+    });
+  }
+  if (!path.endsWith('/') && plan[0]?.comparison?.hasExpired === true) {
+    return new Failure('object-missing', `${path}: nothing was written, since it has expired`, {
+      hint: 'A server refuses it with that time of expiry. To get its text, add --file=NEW-FILE.',
     });
   }
   const [other] = [...older, ...recreated];

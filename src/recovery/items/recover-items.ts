@@ -2,13 +2,14 @@
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { asFailure } from '../../base/failure.ts';
 import { warning } from '../../base/words.ts';
+import { lossesIn } from '../common/cautions.ts';
 import { type CommandFor, doubtAboutItems } from '../common/doubts.ts';
 import type { MaySee } from '../common/names.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import { identifyServer, type ServerIdentity } from '../live/identity.ts';
 import type { RecoveringUser } from '../live/permissions.ts';
 import { describeTuningPlan, writesTuning } from '../live/tuning.ts';
-import { explainMissingPlace, offerOriginal, type SourcedFlags } from '../ways/offers.ts';
+import { explainMissingPlace, offerCommands, offerOriginal, type SourcedFlags } from '../ways/offers.ts';
 import { cautionsOfPlan } from './cautions.ts';
 import { requireConsent } from './consent.ts';
 import { describeFound, describeItemPlan } from './describe.ts';
@@ -52,7 +53,7 @@ export async function recoverItems(
   }
   const mayWeaken = flags.allowLostRestrictions;
   const writes = await writeItems(session.live, { destination, wanted, tuning, mayWeaken, log });
-  return showResult(session.live, planned, writes, log);
+  return showResult(session.live, planned, writes, { flags, log });
 }
 
 /** Holds a backup against the live server, and shows the result. */
@@ -84,6 +85,7 @@ async function showPlan(
   if (plan.some(({ willWrite }) => willWrite))
     for (const line of await offerOriginal(live, found, stateOf(destination), flags)) log(line);
   for (const { text } of cautions) log(warning(text));
+  for (const line of await offerCommands(live, lossesIn(cautions), found, flags)) log(line);
   const otherWays = await findOtherWays(live, { found, destination, plan, maySee }, flags);
   return { found, destination, plan, tuning, cautions, maySee, userNamespace: live.namespace, otherWays };
 }

@@ -1,8 +1,10 @@
 /** What a run says after its writes. */
 import { note, warning } from '../../base/words.ts';
+import { lossesIn } from '../common/cautions.ts';
 import type { RecoverTerminal } from '../common/run.ts';
 import type { LiveServer } from '../live/server.ts';
 import { groupUnwritten } from '../live/writes.ts';
+import { offerCommands, type SourcedFlags } from '../ways/offers.ts';
 import { laterCautions } from './cautions.ts';
 import { findDefects } from './defects.ts';
 import { countItems, nameItems, warningsAboutItems } from './describe.ts';
@@ -15,13 +17,14 @@ export async function showResult(
   live: LiveServer,
   planned: Planned,
   writes: ItemWrites,
-  log: RecoverTerminal['log'],
+  { flags, log }: Pick<RecoverTerminal, 'log'> & { readonly flags: SourcedFlags },
 ): Promise<ItemsOutcome> {
   const { found, destination, maySee } = planned;
   const plan = planned.plan.map((item) => (writes.kept.has(item) ? asKept(item) : item));
   const later = laterCautions(planned.cautions, destination, writes.sent);
   const defects = await findDefects({ ...destination, live, isGone: false }, plan, writes, log);
-  const done = { ...planned, plan, cautions: [...planned.cautions, ...later], defects };
+  const cures = await offerCommands(live, lossesIn(defects), found, flags);
+  const done = { ...planned, plan, cautions: [...planned.cautions, ...later], defects, cures };
   const report = reportOfPlan(done, writes);
   log(`\n${destination.to ?? found.path}: ${describeResult(done, writes)}`);
   for (const limit of report.limits ?? []) log(note(limit));

@@ -5,13 +5,12 @@ import type { RecoveredItems } from '../../api/recovered-items.ts';
 import type { TableName } from '../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../base/concurrently.ts';
 import type { Words } from '../../base/words.ts';
-import { listWaysBack } from '../../ways-back/describe.ts';
 import { printableName } from '../common/names.ts';
 import { allMounts, isSameMount, type LiveEngine } from '../live/mounts.ts';
 import type { LiveServer, Place } from '../live/server.ts';
-import { findLostNamespace, readServers, stateAmong } from '../ways/live-state.ts';
+import { findLostNamespace, stateAmong } from '../ways/live-state.ts';
 import { lossAt } from '../ways/loss-at.ts';
-import { type SourcedFlags, sourceOf } from '../ways/offers.ts';
+import { offerCommands, type SourcedFlags } from '../ways/offers.ts';
 
 /** What a run has recovered. */
 export interface RecoveredPart extends Pick<RecoveredItems, 'mounts' | 'others' | 'backup' | 'clusterId'>, Place {
@@ -41,8 +40,7 @@ export async function findStillMissing(
     mounts.filter((each) => !isSameMount(each, recovered)),
   );
   const paths = (losses: readonly Loss[]): string => losses.map((each) => printableName(each.path)).join(', ');
-  const source = sourceOf(recovered.backup, flags, live);
-  const ways = missing.length === 0 ? [] : listWaysBack(missing, await readServers(live, recovered.clusterId), source);
+  const ways = await offerCommands(live, missing, recovered, flags);
   return [
     ...rest,
     missing.length > 0 ? `Still missing of this backup: ${paths(missing)}` : undefined,

@@ -69,6 +69,8 @@ export interface ItemComparison {
    * state.
    */
   readonly lacks?: readonly Right[];
+  /** With `kept`: the server does not have it, and refuses it, because its time is over. */
+  readonly hasExpired?: boolean;
   /** With `taken`: it is an earlier state of the same key, and has no version that the backup lacks. */
   readonly isBehind?: boolean;
   /** Fields that are set in the backup, and that this server does not have. They were not compared. */

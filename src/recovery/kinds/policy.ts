@@ -66,8 +66,10 @@ const GRANTING = [
 
 function comparePolicy(found: Policy | undefined, backup: Policy): ItemComparison {
   // The server would refuse it too.
-  if (Date.parse(backup.expiration ?? '') <= Date.now())
-    return { state: 'kept', details: [`the policy of the backup has expired at ${backup.expiration}`] };
+  if (Date.parse(backup.expiration ?? '') <= Date.now()) {
+    const details = [`the policy of the backup has expired at ${backup.expiration}`];
+    return { state: 'kept', details, hasExpired: found === undefined };
+  }
   if (found === undefined) return { state: 'missing' };
   const now = policySettingsIn(found);
   const details = [

@@ -1,6 +1,7 @@
 import type { Values } from '../../archive/opened-backup.ts';
 import { Failure } from '../../base/failure.ts';
 import { Refused, ServerFailure } from '../../openbao/refusal.ts';
+import { ignoreForbidden } from '../live/permissions.ts';
 import { listAll, type Method, requestServer } from '../live/requests.ts';
 import type { ItemTarget } from './kind.ts';
 
@@ -51,4 +52,15 @@ export function hideServerText(error: unknown, instead?: readonly [problem: stri
 /** Whether the user may see the names in a folder. @param path relative to the namespace */
 export async function mayList({ permissions, namespace }: ItemTarget, path: string): Promise<boolean> {
   return permissions === undefined || (await permissions.allow('list', namespace + path));
+}
+
+/** Reads a path that is relative to the namespace. @returns `unknown` if the token may not read it */
+export function readInNamespace(
+  { live, namespace }: ItemTarget,
+  path: string,
+): Promise<Values | undefined | 'unknown'> {
+  return requestServer(live, 'GET', namespace + path).catch((error: unknown) => {
+    ignoreForbidden(error);
+    return 'unknown' as const;
+  });
 }

@@ -8,8 +8,8 @@ const REFUSED = new Failure('config', 'was changed in the meantime');
 
 /** Each send and each read takes the next of its results. @returns the failure, and how many were left */
 async function write(sends: (Failure | 'accepted')[], reads: (Failure | 'there' | 'missing')[], lags = 0) {
-  const mayBeBehind = () => Promise.resolve(lags-- > 0);
-  const live = { node: { mayBeBehind }, signal: new AbortController().signal } as unknown as LiveServer;
+  const mayBeElecting = () => Promise.resolve(lags-- > 0);
+  const live = { node: { mayBeElecting }, signal: new AbortController().signal } as unknown as LiveServer;
   const take = <T>(results: (Failure | T)[]): Promise<T> => {
     const result = results.shift() ?? new Failure('internal', 'one request too many');
     return result instanceof Failure ? Promise.reject(result) : Promise.resolve(result);
@@ -23,11 +23,11 @@ async function write(sends: (Failure | 'accepted')[], reads: (Failure | 'there' 
   return failure;
 }
 
-test('a write that a standby shows late is sent once, and counts', async () => {
+test('a write that a new leader shows late is sent once, and counts', async () => {
   expect(await write(['accepted'], ['missing', 'missing', 'there'], 5)).toBeUndefined();
 });
 
-test('a write that never shows does not count, however long a standby may lag', async () => {
+test('a write that never shows does not count, however long an election may take', async () => {
   expect(await write(['accepted'], ['missing', 'missing', 'missing'], 2)).toMatchObject({ reason: NOT_AS_SENT });
 });
 

@@ -14,7 +14,7 @@ const NOT_FOUND_AFTERWARDS = 'not-found-afterwards';
 /** What {@link Write.findDifference} returns if the server has nothing at the path. */
 export const IS_MISSING = 'it is missing';
 
-/** How long a write waits for a standby or an election. */
+/** How long a write waits for an election. */
 const PATIENCE_MS = 30_000;
 const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [10, 500];
 
@@ -43,16 +43,16 @@ export async function writeAndCheck(live: LiveServer, write: Write): Promise<voi
     mayBeWritten ||= refusal === undefined || !isFinal(refusal);
     const failure = mayBeWritten ? await readBack(write, refusal) : refusal;
     if (failure === undefined) return;
-    if (!(await isWorthWaiting(live, sentAt, mayBeWritten))) throw failure;
+    if (!(await isWorthWaiting(live, sentAt))) throw failure;
     await sleep(pause);
     if (refusal !== undefined) refusal = await send();
   }
 }
 
 /** @param sentAt in milliseconds of `performance.now()` */
-async function isWorthWaiting({ node, signal }: LiveServer, sentAt: number, mayBeWritten: boolean): Promise<boolean> {
+async function isWorthWaiting({ node, signal }: LiveServer, sentAt: number): Promise<boolean> {
   if (signal.aborted || performance.now() > sentAt + PATIENCE_MS) return false;
-  return (await node.mayBeBehind?.(mayBeWritten ? sentAt : undefined)) === true;
+  return (await node.mayBeElecting?.()) === true;
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * A standby of OpenBao 2.5 or later serves reads from its own state, which lags behind the leader's. A recovery reads
- * its own writes, so it talks to the leader if its address can lead there.
+ * its own writes, and decides by what it reads. So it talks to the leader, or has each request forwarded there.
  */
 import { asFailure } from '../../base/failure.ts';
 import { note, type Words } from '../../base/words.ts';
@@ -8,8 +8,6 @@ import { pinConnection } from '../../openbao/leader.ts';
 import type { OpenBaoNode, RequestOptions } from '../../openbao/node.ts';
 import type { LiveNode } from './server.ts';
 
-/** How long a standby may need to show a write. */
-const LAG_MS = 5_000;
 /** How long a cluster may need to elect a leader. */
 const ELECTION_MS = 20_000;
 /**
@@ -36,14 +34,16 @@ interface Surroundings {
   readonly signal: AbortSignal;
 }
 
-/** The leader behind an address, over one connection for each concurrent request; or else whichever server is there. */
+/** The leader behind an address, over one connection for each concurrent request; or else through a standby. */
 export class LeaderNode implements LiveNode, Disposable {
   readonly address: string;
   readonly #node: OpenBaoNode;
   readonly #surroundings: Surroundings;
   readonly #idle: Pinned[] = [];
   #reachesLeader: Promise<boolean> | undefined;
-  #mayBeBehindUntil = 0;
+  /** False for a server without high availability. */
+  #mayHaveStandbys = true;
+  #mayBeElectingUntil = 0;
 
   /** Sends no request. @param node stays open when this is disposed of */
   constructor(node: OpenBaoNode, surroundings: Surroundings) {
@@ -56,11 +56,10 @@ export class LeaderNode implements LiveNode, Disposable {
   async request(method: string, path: string, options: RequestOptions = {}): Promise<unknown> {
     const connection = await this.#take(options.signal ?? this.#surroundings.signal);
     try {
-      const response = await (connection ?? this.#node).request(method, path, options);
-      if (connection === undefined && method !== 'LIST' && method !== 'GET') this.#allowFor(LAG_MS);
-      return response;
+      if (connection !== undefined) return await connection.request(method, path, options);
+      return await this.#node.request(method, path, { ...options, fromLeader: this.#mayHaveStandbys });
     } catch (error) {
-      if (isOfElection(error)) this.#allowFor(ELECTION_MS);
+      if (isOfElection(error)) this.#expectElection();
       throw error;
     } finally {
       if (connection !== undefined) this.#idle.push({ connection, lastUsed: performance.now() });
@@ -68,13 +67,12 @@ export class LeaderNode implements LiveNode, Disposable {
   }
 
   /** See {@link LiveNode}. */
-  async mayBeBehind(writtenAt = -Infinity): Promise<boolean> {
+  async mayBeElecting(): Promise<boolean> {
     const { signal } = this.#surroundings;
-    if ((await this.#reachesLeader) === false && performance.now() < writtenAt + LAG_MS) return true;
     for (const { connection } of this.#idle.splice(0)) {
       if (await this.#stillLeads(connection, signal)) this.#idle.push({ connection, lastUsed: performance.now() });
     }
-    return performance.now() < this.#mayBeBehindUntil;
+    return performance.now() < this.#mayBeElectingUntil;
   }
 
   [Symbol.dispose](): void {
@@ -90,7 +88,7 @@ export class LeaderNode implements LiveNode, Disposable {
     }
     return pinConnection(this.#node, signal).catch((error: unknown) => {
       signal.throwIfAborted();
-      this.#allowFor(ELECTION_MS);
+      this.#expectElection();
       // The next request tries again, unless only standbys have responded.
       if (asFailure(error).code === 'no-leader') this.#reachesLeader = Promise.resolve(false);
       return undefined;
@@ -110,11 +108,11 @@ export class LeaderNode implements LiveNode, Disposable {
       connection?.close();
     }
     // A server without high availability never calls itself the leader, and knows no other.
-    if ((await this.#node.leadership(signal).catch(() => undefined))?.leaderAddress)
+    const leadership = await this.#node.leadership(signal).catch(() => undefined);
+    this.#mayHaveStandbys = leadership?.leaderAddress !== '';
+    if (leadership?.leaderAddress)
       this.#surroundings.log(
-        note(
-          `${this.address} leads to a standby: each write waits until it shows there. The leader's address is faster`,
-        ),
+        note(`${this.address} leads to a standby, which forwards each request. The leader's address is faster`),
       );
     return false;
   }
@@ -123,12 +121,12 @@ export class LeaderNode implements LiveNode, Disposable {
   async #stillLeads(connection: OpenBaoNode, signal: AbortSignal): Promise<boolean> {
     if ((await connection.leadership(signal).catch(() => undefined))?.isSelf === true) return true;
     connection.close();
-    this.#allowFor(ELECTION_MS);
+    this.#expectElection();
     return false;
   }
 
-  #allowFor(milliseconds: number): void {
-    this.#mayBeBehindUntil = Math.max(this.#mayBeBehindUntil, performance.now() + milliseconds);
+  #expectElection(): void {
+    this.#mayBeElectingUntil = performance.now() + ELECTION_MS;
   }
 }
 

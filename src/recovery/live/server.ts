@@ -3,11 +3,8 @@ import type { OpenBaoNode } from '../../openbao/node.ts';
 
 /** The connection to the live OpenBao. */
 export interface LiveNode extends Pick<OpenBaoNode, 'request' | 'address'> {
-  /**
-   * After an unexpected response: whether a standby or an election may be its cause, so that it can still change.
-   * @param writtenAt the time of a write that the response should show, in milliseconds of `performance.now()`
-   */
-  mayBeBehind?(writtenAt?: number): Promise<boolean>;
+  /** After an unexpected response: whether an election may be its cause, so that it can still change. */
+  mayBeElecting?(): Promise<boolean>;
 }
 
 /** The live OpenBao, with the user's token. */

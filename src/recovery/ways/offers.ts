@@ -5,7 +5,7 @@ import { nameOf } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import { joinWords, note, type Words, words } from '../../base/words.ts';
 import { waysBack } from '../../ways-back/choose.ts';
-import { describeWay, describeWaysBack, type WaySource } from '../../ways-back/describe.ts';
+import { describeWay, describeWaysBack, listWaysBack, type WaySource } from '../../ways-back/describe.ts';
 import { ELSEWHERE, type RecoverFlags } from '../common/flags.ts';
 import { isSameMount, MissingPlace } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';
@@ -59,6 +59,18 @@ export async function offerWaysBack(
   flags: SourcedFlags,
 ): Promise<Words> {
   return describeWaysBack(loss, await readServers(live, clusterId), sourceOf(backup, flags, live));
+}
+
+/** The least costly command for each of some losses, from the backup of a run. */
+export async function offerCommands(
+  live: LiveServer,
+  losses: readonly Loss[],
+  { backup, clusterId }: Pick<FoundPart, 'backup' | 'clusterId'>,
+  flags: SourcedFlags,
+): Promise<Words[]> {
+  return losses.length === 0
+    ? []
+    : listWaysBack(losses, await readServers(live, clusterId), sourceOf(backup, flags, live));
 }
 
 /**

@@ -11,6 +11,7 @@ import { requestLive } from '../requests.ts';
 import { compareFields, listRoles, readRole, unreturnedFields } from '../role-fields.ts';
 import { cautionsOfMethod } from './dependents.ts';
 import { AUTH_ROLE, replacingBody, settingsOf } from './role.ts';
+import { cautionsOfPolicies } from './role-policies.ts';
 
 const ROLE_ID = '/role-id';
 /**
@@ -82,9 +83,10 @@ export const appRole: ItemKind<Values> = {
   lostFields: (source, name, listed) => unreturnedFields(source, withoutFields(listed, ['role_id']), ROLES + name),
   compare: (target, item) =>
     compareKnown(target, `${ROLES}any`, item.content, (content) => compareRole(target, { ...item, content })),
-  cautionsOf: (target, items) => {
+  cautionsOf: async (target, items) => {
     const roleIds = new Set(items.map(({ content }) => content['role_id']));
-    return cautionsOfMethod(target, (alias) => roleIds.has(alias));
+    const ofMethod = await cautionsOfMethod(target, (alias) => roleIds.has(alias));
+    return [...ofMethod, ...(await cautionsOfPolicies(target, items))];
   },
   write: async (target, item, { found }) => {
     const { name, content } = item;

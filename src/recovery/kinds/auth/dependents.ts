@@ -3,7 +3,6 @@
  * have the old one, so its logins get new entities, to which none of that applies.
  */
 import type { Dependents, IdentityAlias } from '../../../api/recovered-items.ts';
-import type { Values } from '../../../archive/opened-backup.ts';
 import { forEachConcurrently } from '../../../base/concurrently.ts';
 import { BAO } from '../../../printed/bao.ts';
 import type { Caution, Defect } from '../../common/cautions.ts';
@@ -12,7 +11,7 @@ import { ignoreForbidden } from '../../live/permissions.ts';
 import { requestServer } from '../../live/requests.ts';
 import type { ItemTarget } from '../kind.ts';
 import { namesWord } from '../policy-text.ts';
-import { mayList, requestLive } from '../requests.ts';
+import { mayList, readInNamespace, requestLive } from '../requests.ts';
 
 /** The live auth method, and the backup's. */
 interface Succession {
@@ -121,14 +120,6 @@ async function ofEnforcements({ target, dependents, accessor }: Succession): Pro
     cautions.push({ text, endsRestriction: true });
   }
   return cautions;
-}
-
-/** Reads a path that is relative to the namespace. @returns `unknown` if the token may not read it */
-function readInNamespace({ live, namespace }: ItemTarget, path: string): Promise<Values | undefined | 'unknown'> {
-  return requestServer(live, 'GET', namespace + path).catch((error: unknown) => {
-    ignoreForbidden(error);
-    return 'unknown' as const;
-  });
 }
 
 /**

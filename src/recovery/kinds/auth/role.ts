@@ -8,6 +8,7 @@ import { compareKnown } from '../known-fields.ts';
 import { PLAIN_NAME, requestLive } from '../requests.ts';
 import { compareFields, listRoles, readRole, unreturnedFields } from '../role-fields.ts';
 import { cautionsOfMethod, defectsOfMethod } from './dependents.ts';
+import { cautionsOfPolicies, defectsOfPolicies } from './role-policies.ts';
 
 /**
  * Deprecated fields, each with the one that replaces it. A server returns both if the role was written with the
@@ -61,7 +62,11 @@ export const AUTH_ROLE = {
   schema: valuesSchema,
   needsSandbox: true,
   grantsAccess: true,
-  cautionsOf: (target) => cautionsOfMethod(target),
+  cautionsOf: async (target, items) => [
+    ...(await cautionsOfMethod(target)),
+    ...(await cautionsOfPolicies(target, items)),
+  ],
+  defectsOf: defectsOfPolicies,
   rights: ({ name }, state) => [[state === 'missing' ? 'create' : 'update', ROLES + name]],
 } satisfies Partial<ItemKind<Values>>;
 
@@ -74,7 +79,10 @@ function roleKind(noun: string, types: readonly string[], defaults: Values): Ite
     ...AUTH_ROLE,
     noun: [noun, `${noun}s`],
     types,
-    defectsOf: defectsOfMethod,
+    defectsOf: async (target, items) => [
+      ...(await defectsOfMethod(target)),
+      ...(await defectsOfPolicies(target, items)),
+    ],
     list: (source) => listRoles(source, (stored) => settingsOf(stored, defaults)),
     read: (source, name) => readRole(source, ROLES + name),
     lostFields: (source, name, listed) => unreturnedFields(source, listed, ROLES + name),

@@ -21,6 +21,7 @@ const issuerSchema = z.looseObject({
   certificate: certificateSchema,
   usage: z.string(),
   manual_chain: z.array(z.string()).nullish(),
+  ca_chain: z.array(certificateSchema).nullish(),
   revoked: z.boolean().default(false),
 });
 const keySchema = z.object({

@@ -1,9 +1,16 @@
 import * as z from 'zod';
 import type { MountStorage, Values } from '../../../archive/opened-backup.ts';
 import type { ItemKind } from '../kind.ts';
-import { issuerWith, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
+import { issuerWith, type LiveIssuer, liveIssuers, requireIssuer, updateIssuer } from './live-ca.ts';
 import { PART_OF_CA } from './part-of-ca.ts';
-import { compareReferring, referringSchema, withCertificates, withLabels, withLiveIds } from './references.ts';
+import {
+  compareReferring,
+  type Referring,
+  referringSchema,
+  withCertificates,
+  withLabels,
+  withLiveIds,
+} from './references.ts';
 import { displayName, requireIntact, storedCa, type StoredIssuer } from './stored-ca.ts';
 
 const schema = referringSchema.extend({
@@ -32,13 +39,22 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
     const chain = live?.manual_chain ?? [];
     // If the backup's own issuer has no chain, a user has removed it.
     if (chain.length === 0 && (live === undefined || live.issuer_id !== content.id)) return { state: 'missing' };
-    return compareReferring(target, { manual_chain: chain }, content);
+    const comparison = await compareReferring(target, { manual_chain: chain }, content);
+    // An old ID that has become a name looks right, but a stored chain resolves only IDs.
+    return comparison.state === 'same' && !handsOut(live, content)
+      ? { state: 'incomplete', details: ['The issuer does not hand out the certificates of that chain.'] }
+      : comparison;
   },
   write: async (target, { content }) => {
     const live = requireIssuer(await liveIssuers(target), content.certificate);
     await updateIssuer(target, live, await withLiveIds(target, content));
   },
 };
+
+/** Whether an issuer hands out the certificate of each issuer in the chain of the backup. */
+function handsOut(live: LiveIssuer | undefined, { issuers }: Referring): boolean {
+  return Object.values(issuers).every((certificate) => live?.ca_chain?.includes(certificate));
+}
 
 async function chainsIn(storage: MountStorage): Promise<Map<string, StoredIssuer & { fields: Values }>> {
   const { byId } = await storedCa(storage);
