@@ -186,6 +186,7 @@ PREVIEW-1: A restore changes exactly the engines, auth methods, policies and KV 
 PREVIEW-2: restore --dry-run and compare BACKUP live show the same preview, from one snapshot that is not stored, and never a value.
 PREVIEW-3: A preview that fails says why, and stops neither a dry run nor a restore.
 PREVIEW-4: After a rekey, the unseal keys of the backup are enough for a preview, unless the encryption key was rotated too.
+OUTSIDE-1: The plans of both restores say what they do to users and passwords of a database, and that the undo does not cover it.
 NAMED-1: A role whose policies are gone names them with their commands, does not exit with 0, and needs consent if one denied something.
 NAMED-2: A recovered manual chain is the chain that its issuer hands out.
 NAMED-3: recover does not exit with 0 for a named policy that has expired.

@@ -31,6 +31,8 @@ export const previewSchema = z.object({
   unfinished: names,
   /** What the live data lacks. Absent from reports of older executors, which compare no identities. */
   losses: lossesSchema,
+  /** What the restore does in other systems, in sentences. */
+  outside: z.array(z.string()).optional(),
   /** Set if the live servers have an earlier version than those that made the backup. */
   isOfLaterVersion: z.boolean().optional(),
 });

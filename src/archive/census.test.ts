@@ -11,3 +11,17 @@ test.each([
   for (const key of keys) census.add(Buffer.from(key));
   expect(census.contents.mounts).toBe(mounts);
 });
+
+test.each([
+  ['a database', ['config/db', 'role/app'], true],
+  ['LDAP with a static role', ['config', 'static-role/app'], true],
+  ['a database without roles', ['config/db'], false],
+  ['PKI', ['config/issuers', 'role/web'], false],
+  ['SSH', ['config/ca_private_key', 'roles/admin'], false],
+])('whether %s reaches outside', (_what, names, expected) => {
+  const census = new Census();
+  for (const name of names) census.add(Buffer.from(`logical/id/${name}`));
+  expect(census.reachesOutside).toBe(expected);
+  census.add(Buffer.from('logical/other/a'));
+  expect(census.reachesOutside).toBe(expected);
+});

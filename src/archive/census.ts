@@ -57,6 +57,9 @@ const VERSIONS = Buffer.from('/versions/');
 const CERTS = Buffer.from('certs/');
 const REVOKED = Buffer.from('revoked/');
 const ISSUERS = Buffer.from('config/issuers');
+const CONNECTIONS = Buffer.from(STORED.database.connections);
+const ROLES = Buffer.from(STORED.database.roles);
+const STATIC_ROLES = Buffer.from(STORED.database.staticRoles);
 
 /** The mount table that lists an engine. Vault stores each table as one encrypted entry, so there it is unknown. */
 type MountTable = 'mounts' | 'local-mounts';
@@ -70,6 +73,8 @@ class EngineCounter {
   #isCubbyhole: boolean;
   #hasOnlyWords = true;
   #isPki = false;
+  #hasConnection = false;
+  #hasRoles = false;
 
   constructor(name: Pick<EngineContents, 'id' | 'namespace' | 'sealable'>, table: MountTable | undefined) {
     this.#name = name;
@@ -88,6 +93,11 @@ class EngineCounter {
     return { ...this.#name, ...counts, ...this.#lasting.contents(counts.entries), ...withSecrets };
   }
 
+  /** Whether it has a connection to another system, and roles for its users. PKI has keys of the same names. */
+  get reachesOutside(): boolean {
+    return this.#hasConnection && this.#hasRoles && !this.#isPki;
+  }
+
   /** @param at where the engine's own part of the key begins */
   add(key: Buffer, at: number, bytes: number): void {
     this.#counts.entries += 1;
@@ -97,9 +107,15 @@ class EngineCounter {
     else if (hasAt(key, METADATA, folder)) this.#counts.secrets += 1;
     else if (hasAt(key, CERTS, at) || hasAt(key, REVOKED, at)) this.#counts.certificates += 1;
     else {
-      this.#isPki ||= key.length === at + ISSUERS.length && hasAt(key, ISSUERS, at);
+      this.#noteType(key, at);
       this.#lasting.add(key, at, bytes);
     }
+  }
+
+  #noteType(key: Buffer, at: number): void {
+    this.#isPki ||= key.length === at + ISSUERS.length && hasAt(key, ISSUERS, at);
+    this.#hasConnection ||= hasAt(key, CONNECTIONS, at);
+    this.#hasRoles ||= hasAt(key, ROLES, at) || hasAt(key, STATIC_ROLES, at);
   }
 
   /** Returns whether a cubbyhole can have this key. */
@@ -108,8 +124,6 @@ class EngineCounter {
     return CUBBYHOLE.test(path) || (this.#isLocal && HASHED_CUBBYHOLE.test(path));
   }
 }
-
-const STATIC_ROLES = Buffer.from(STORED.database.staticRoles);
 
 /** Counts storage keys, in total and per secrets engine. Keys must come sorted, as they do in a snapshot. */
 export class Census {
@@ -121,6 +135,7 @@ export class Census {
   #mounts = 0;
   #sealableNamespaces = 0;
   #hasStaticRoles = false;
+  #reachesOutside = false;
   #lastSealable: string | undefined;
   /** Prefix of the keys that are counted like the last one. */
   #group: Buffer | undefined;
@@ -162,6 +177,11 @@ export class Census {
   /** Whether an engine has static roles. A secret of KV version 1 in a folder of that name counts too. */
   get hasStaticRoles(): boolean {
     return this.#hasStaticRoles;
+  }
+
+  /** Whether an engine manages users of another system, such as a database. */
+  get reachesOutside(): boolean {
+    return this.#reachesOutside || this.#engine?.reachesOutside === true;
   }
 
   /**
@@ -223,6 +243,7 @@ export class Census {
 
   #endEngine(): void {
     const engine = this.#engine?.contents;
+    this.#reachesOutside = this.reachesOutside;
     this.#engine = undefined;
     if (engine === undefined) return;
     this.#entries += engine.entries;

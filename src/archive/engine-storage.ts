@@ -8,8 +8,8 @@
 export const STORED = {
   approle: { secretIds: 'secret_id/' },
   cert: { revocations: 'crls/*' },
-  /** LDAP has static roles in the same folder. */
-  database: { staticRoles: 'static-role/' },
+  /** LDAP has its roles in the same folders, and so have AWS and RabbitMQ. */
+  database: { connections: 'config', roles: 'role/', staticRoles: 'static-role/' },
   identity: {
     /** Each family has 256 buckets, which stay when they are empty. */
     buckets: {

@@ -37,6 +37,8 @@ export interface StateSummary {
   /** Namespaces with a seal of their own. */
   readonly sealableNamespaces?: number;
   readonly hasStaticRoles?: true;
+  /** Set if an engine manages users of another system, such as a database. */
+  readonly reachesOutside?: true;
   /** The seal key that encrypts the stored root key, if the seal names it. */
   readonly rootKeyId?: string;
   readonly hasAuditDevices?: boolean;
@@ -84,6 +86,7 @@ export class StateReader {
       ids,
       sealableNamespaces,
       ...(this.#census.hasStaticRoles && { hasStaticRoles: true }),
+      ...(this.#census.reachesOutside && { reachesOutside: true }),
       ...(rootKeyId !== undefined && { rootKeyId }),
       hasAuditDevices: this.#hasAuditDevices,
       databaseBytes: this.#databaseBytes,

@@ -13,6 +13,7 @@ import { formatBytes } from '../../base/units.ts';
 import type { Stored } from '../../kube/object.ts';
 import { describeUnusedDisks, laterDisks } from '../../model/disks.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
+import { outsideOfUnread } from '../../recovery/views/outside-effects.ts';
 import { warningsAbout } from '../state/candidates.ts';
 import { type ChosenBackup, isOfOtherCluster } from '../state/choose-backup.ts';
 
@@ -51,6 +52,7 @@ export function describeRestore(
     wrap(`everything written since ${known?.time ?? 'that backup'}`, 10, 'Lost'),
     ...describeLaterDisks(disks, source.key, now),
     wrap(KEYS, 10, 'Keys'),
+    wrap(outsideOfUnread().join(' '), 10, 'Outside'),
     wrap(
       hasBackups
         ? 'the present data is backed up first: restore that backup to return to it'

@@ -19,7 +19,7 @@ type Part = readonly [title: string, names: Preview['parts'][string]];
 /**
  * Formats a preview: the counts, the first names, and what was not compared.
  * @param backup what to call its backup
- * @param keys those that the restore puts back, unless a plan shows them
+ * @param keys those that the restore puts back, unless a plan shows them and its effects outside
  */
 export function describePreview(preview: Preview, backup: string, keys?: KeyChanges): string {
   const { clusters, unfinished } = preview;
@@ -32,7 +32,7 @@ export function describePreview(preview: Preview, backup: string, keys?: KeyChan
     ...(parts.length === 0
       ? [`${restore} would change no ${PARTS.slice(0, -1).join(', ')} or KV secrets.`]
       : [`${restore} would change this in the live data:`, '', describeCounts(parts), ...describeNames(parts)]),
-    ...(keys === undefined ? [] : ['', ...describeKeys(keys)]),
+    ...(keys === undefined ? [] : ['', ...describeKeys(keys), ...describeOutside(preview)]),
     '',
     ...describeGaps(preview),
     ...unfinished.map(
@@ -46,6 +46,10 @@ export function describePreview(preview: Preview, backup: string, keys?: KeyChan
 function describeKeys(keys: KeyChanges): string[] {
   const effects = describeKeyChanges(keys);
   return effects.length === 0 ? ['No key changes.'] : ['keys', ...effects.map((effect) => wrap(effect, 2))];
+}
+
+function describeOutside({ outside }: Preview): string[] {
+  return outside === undefined ? [] : ['', 'outside OpenBao', ...outside.map((effect) => wrap(effect, 2))];
 }
 
 function describeCounts(parts: readonly Part[]): string {

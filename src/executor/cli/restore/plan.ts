@@ -3,6 +3,7 @@ import process from 'node:process';
 import { describeKeyChanges } from '../../../api/key-changes.ts';
 import { toleratedWarning } from '../../../archive/archive.ts';
 import { joinWords, note, warning, type Words } from '../../../base/words.ts';
+import { outsideOfWhole } from '../../../recovery/views/outside-effects.ts';
 import { hasStore } from '../../config/repository.ts';
 import { rootKeyWarning, rootSealKeyOf } from '../../operations/check/root-key.ts';
 import { absenteeWarnings } from '../../operations/restore/absentees.ts';
@@ -37,6 +38,7 @@ export function logLines({ settings }: CommandInput, prepared: Prepared): Words[
   return [
     ...plan.waived.lines.map((line) => warning(`--force: ${line}`)),
     ...describeKeyChanges(plan.keys).map((line) => note(line)),
+    ...outsideOfWhole(plan.archive).map((line) => note(line)),
     ...(trial.opened ? [trial.words] : lacksKeys ? [warning(trial.words)] : []),
     ...(settings.jobName === undefined ? auditOf(prepared) : []),
   ];

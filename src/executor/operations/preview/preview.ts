@@ -7,6 +7,7 @@ import { isOlder } from '../../../base/version.ts';
 import { type Words, words } from '../../../base/words.ts';
 import { UnknownLayout } from '../../../reader/failures.ts';
 import { readPairOnce } from '../../../reader/read-pair.ts';
+import { outsideOfWhole } from '../../../recovery/views/outside-effects.ts';
 import { withLiveHint } from '../../../recovery/views/unread.ts';
 import { contentsOf } from '../../inspect/contents.ts';
 import { previewOf } from '../../inspect/preview.ts';
@@ -46,7 +47,9 @@ export async function previewRestore(
     requireFacts(backup.facts, archive);
     const contents = [await contentsOf(pair[0].backup), await contentsOf(pair[1].backup)] as const;
     const isLater = isOlder(live.facts.openbao.version, backup.facts.openbao.version) && { isOfLaterVersion: true };
-    return { preview: { backup: backup.facts.key, ...previewOf(...contents, unfinished), ...isLater }, archive };
+    const outside = outsideOfWhole(archive);
+    const more = { ...isLater, ...(outside.length > 0 && { outside }) };
+    return { preview: { backup: backup.facts.key, ...previewOf(...contents, unfinished), ...more }, archive };
   } catch (error) {
     throw error instanceof UnknownLayout ? needsSandbox(error.words) : withLiveHint(error);
   }

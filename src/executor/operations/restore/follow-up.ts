@@ -18,6 +18,8 @@ export interface FollowUp {
   /** The paths of the namespaces with a seal of their own. */
   readonly sealableNamespaces: readonly string[] | 'Unnamed';
   readonly staticRoles: readonly StaticRole[] | 'Unnamed';
+  /** Whether the leases and passwords of other systems are those of the backup. */
+  readonly reachesOutside?: boolean;
 }
 
 /** The step for standbys, where their addresses are not known. */
@@ -30,7 +32,11 @@ export const RESTART_STANDBYS =
  */
 export function describeFollowUp(followUp: FollowUp, { isOfJob }: { readonly isOfJob: boolean }): string[] {
   const most = isOfJob ? 2 : 30;
-  const steps = [...reopenNamespaces(followUp, most), ...rotateStaticRoles(followUp, most)];
+  const steps = [
+    ...reopenNamespaces(followUp, most),
+    ...renewCredentials(followUp),
+    ...rotateStaticRoles(followUp, most),
+  ];
   return steps.map(printable);
 }
 
@@ -41,6 +47,13 @@ function reopenNamespaces({ sealableNamespaces: all }: FollowUp, most: number): 
   if (all === 'Unnamed') return [step('each namespace with its own seal', 'NAMESPACE/')];
   const others = all.length > most ? [`Do the same for ${firstNames(all.slice(most), most)}.`] : [];
   return [...all.slice(0, most).map((path) => step(path, path)), ...others];
+}
+
+function renewCredentials({ reachesOutside }: FollowUp): string[] {
+  const step =
+    'Have applications fetch new credentials for databases and other systems: their users can be dropped ' +
+    'at any time. If an engine cannot log in there, set its password anew on both sides.';
+  return reachesOutside === true ? [step] : [];
 }
 
 function rotateStaticRoles({ staticRoles: all, program }: FollowUp, most: number): string[] {

@@ -11,6 +11,7 @@ import { flag, joinWords, type Words, words } from '../../../base/words.ts';
 import { isFromElsewhere } from '../../../history/addresses.ts';
 import { hasOperatorOrigin } from '../../../history/backup.ts';
 import type { Absentees } from '../../../openbao/membership.ts';
+import { outsideOfWhole } from '../../../recovery/views/outside-effects.ts';
 import type { ResolvedBackup } from '../../repository/select.ts';
 import { describeFollowUp, type FollowUp } from './follow-up.ts';
 
@@ -63,6 +64,7 @@ export function describeRestorePlan(
     ...section('Keys', [...(ofKeys.length === 0 ? ['No key changes.'] : ofKeys), tried]),
     ...section('Audit', audit),
     ...section('Forced', waived.lines),
+    ...section('Outside', outsideOfWhole(plan.archive)),
     `Undo    ${undo}`,
     ...then.map((line, index) => `${index === 0 ? 'Then' : '    '}    ${index + 1}. ${line}`),
   ];

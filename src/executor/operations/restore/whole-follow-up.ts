@@ -19,6 +19,7 @@ export async function findWholeFollowUp(
     hasReadingStandbys: hasStandbyReads({ product, version }),
     sealableNamespaces: hasSealableNamespaces(archive) ? await askForNamespaces(input) : [],
     staticRoles: archive.hasStaticRoles === true ? 'Unnamed' : [],
+    reachesOutside: archive.reachesOutside === true,
   };
 }
 

@@ -5,6 +5,7 @@ import { printable, section } from '../../../base/layout.ts';
 import { joinWords, note, toned, type Words, words } from '../../../base/words.ts';
 import { IN_FLIGHT_PATH } from '../../../openbao/running-requests.ts';
 import { describeWaysBack, type WaySource } from '../../../ways-back/describe.ts';
+import { outsideOfPartial } from '../outside-effects.ts';
 import { describeReplaced, describeResets, describeReturning, describeRevived, describeSandboxTrial } from './items.ts';
 import { describePartialWarnings, describeWeakened, leftOutOf } from './warnings.ts';
 
@@ -26,6 +27,7 @@ export function describePartialPlan(plan: PartialPlan, sides: readonly string[],
     Reset: describeResets(plan),
     Warning: describePartialWarnings(plan),
     Weaker: weakened.length > 0 ? [...weakened, 'This restore needs --allow-lost-restrictions.'] : [],
+    Outside: outsideOfPartial(plan.items),
     Writes: describeWrites(plan),
     Then: plan.followUp ?? [],
     Undo: ['the current data is backed up first'],

@@ -1,13 +1,8 @@
 /** What is not as in the backup after a partial restore. */
 import type { PartialItem, PartialPlan } from '../../../api/partial-restore.ts';
-import { WITH_STATIC_ROLES } from '../../../archive/engine-storage.ts';
 import { printable } from '../../../base/layout.ts';
 import { formatTime } from '../../../base/units.ts';
-import { countWithNoun } from '../../common/names.ts';
 import { itemsOfKinds, listPaths, summarizePartial } from './summary.ts';
-
-/** The built-in types of mounts that keep passwords of other systems, and may have changed them. */
-const ROTATING: ReadonlySet<string | undefined> = new Set([...WITH_STATIC_ROLES, 'aws', 'azure', 'gcp']);
 
 /** The restrictions of the backup that do not hold after a restore, in sentences. */
 export function describeWeakened(plan: PartialPlan): string[] {
@@ -21,7 +16,7 @@ export function describePartialWarnings(plan: PartialPlan): string[] {
     ...(plan.sideEffects ?? []),
     ...laterStates(plan),
     ...missingRestrictions(plan),
-    ...plan.items.flatMap(outsideOf),
+    ...plan.items.flatMap(lostPasswords),
   ];
 }
 
@@ -58,14 +53,12 @@ function laterStates({ newer = [] }: PartialPlan): string[] {
   );
 }
 
-function outsideOf({ kind, path, type, staticRoles = 0, putBack, untried }: PartialItem): string[] {
+function lostPasswords({ path, putBack, untried }: PartialItem): string[] {
   if (putBack?.passwords)
     return [`${path} LOSES the current passwords of ${listPaths(putBack.passwords)}. They may be the only ones.`];
-  if (putBack && untried === 'ExternalPlugin')
-    return [`${path}: of a plugin, only private keys in PEM are recognized.`];
-  if (kind !== 'engine' || !ROTATING.has(type)) return [];
-  const resumes = `, and resumes the rotation of ${countWithNoun(staticRoles, ['static role', 'static roles'])}`;
-  return [`${path} has the passwords of the backup, even if it has rotated them since${staticRoles ? resumes : ''}.`];
+  return putBack && untried === 'ExternalPlugin'
+    ? [`${path}: of a plugin, only private keys in PEM are recognized.`]
+    : [];
 }
 
 /** Warns of logins without their entities, groups or MFA: they can do more than they could before. */
