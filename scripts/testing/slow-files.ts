@@ -45,6 +45,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/ways-back/alarm.test.ts': 2,
   'integration/recover/named.test.ts': 4,
   'integration/partial/outside.test.ts': 8,
+  'integration/partial/mistakes.test.ts': 8,
   'integration/partial/guards.test.ts': 6,
   'integration/partial/access.test.ts': 5,
   'integration/partial/history.test.ts': 3,

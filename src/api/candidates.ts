@@ -30,6 +30,9 @@ export type Candidate = z.output<typeof candidateSchema>;
 /** See {@link choiceSchema}. */
 export type Choice = z.output<typeof choiceSchema>;
 
+/** How `about` begins for the backup that `latest` would be. */
+export const IS_LATEST = 'what latest means';
+
 /** How a program shows a choice. */
 export interface ChoiceView {
   /** The time from which ages are counted. Absent for a text that is stored, in which an age would go out of date. */
@@ -68,7 +71,10 @@ function describeAge(time: string | undefined, now: Date | undefined): string {
 
 /** A block of lines for each candidate, which ends with its command. */
 export function describeChoice({ candidates = [], moreCandidates = 0 }: Choice, view: ChoiceView): Words {
-  const blocks = candidates.map((candidate) => {
+  // A partial restore is for what was lost, and the latest backup is in doubt because it may lack that.
+  const rank = ({ about }: Candidate): number => Number(view.isPartial === true && about.startsWith(IS_LATEST));
+  const ordered = candidates.toSorted((a, b) => rank(a) - rank(b));
+  const blocks = ordered.map((candidate) => {
     const [heading = [], ...facts] = candidateFacts(view.isPartial ? { ...candidate, loses: [] } : candidate, view.now);
     const remark = view.remarkOn?.(candidate);
     const lines = facts.map(([label, text]) =>

@@ -162,6 +162,8 @@ export function requireKnownRules(env: Readonly<Record<string, string | undefine
   );
   if (unknown === undefined) return;
   throw new Failure('config', `${unknown}: is not a retention rule`, {
-    hint: `Use one of ${known.filter(isRule).join(', ')}.`,
+    hint: /KEEP_(LAST|LATEST)$/.test(unknown)
+      ? `Write ${RETENTION_SETTINGS.maxCount.env}.`
+      : `Use one of ${known.filter(isRule).join(', ')}.`,
   });
 }

@@ -2,7 +2,7 @@
  * Lists the candidates for a person to choose from while `latest` is in doubt: the backups that may have the live data,
  * each with what choosing it would lose.
  */
-import type { Candidate } from '../api/candidates.ts';
+import { type Candidate, IS_LATEST } from '../api/candidates.ts';
 import type { DoubtReason } from '../api/report.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { parseObjectKey } from '../archive/keys.ts';
@@ -58,7 +58,7 @@ export function findCandidates(
 ): Candidate[] {
   const { latest } = verdict;
   const reasons: Reason[] = [
-    { key: latest.key, about: `what latest means${seemsEmpty(latest) ? ', and it has no secrets' : ''}` },
+    { key: latest.key, about: `${IS_LATEST}${seemsEmpty(latest) ? ', and it has no secrets' : ''}` },
     ...verdict.restores.flatMap((restore) => {
       const key = restoredKey(history.backups, restore);
       const { servers = restore.addresses } = restore;

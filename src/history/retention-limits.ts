@@ -158,7 +158,8 @@ function exceededLimit(
   // No count applies if only `maxAge` is set, because the user then expects every backup to reach that age.
   const isCounted = maxCount > 0 || maxAge === 0;
   const limit = kind.startsWith('pre-') && isCounted ? KEPT_BEFORE_CHANGES : maxCount || Infinity;
-  if (count >= limit && !mayBeOnlyCopy) return `${count} backups are newer, and the limit is ${limit}`;
+  if (count >= limit && !mayBeOnlyCopy)
+    return `${count} ${count === 1 ? 'backup is' : 'backups are'} newer, and the limit is ${limit}`;
   const isOld = maxAge > 0 && now.getTime() - started.getTime() > maxAge;
   return isOld ? `is older than ${formatDuration(maxAge)}` : undefined;
 }

@@ -2,6 +2,7 @@ import tab from '@bomb.sh/tab/commander';
 import { Command, CommanderError } from 'commander';
 import { causeOfEnd, Failure, FAILURES, sentence, tonedLabel } from '../base/failure.ts';
 import { addHelp, addTopics, HELP_LAYOUT, type HelpText, IN_TOPIC } from '../base/help.ts';
+import { withoutWeakeningGuess } from '../base/likeness.ts';
 import { renderFor } from '../base/terminal.ts';
 import { causesOf, debugLine, traceRequests } from '../base/verbose.ts';
 import { type Audience, isAlarming, KUBERNETES, render, type Words, words } from '../base/words.ts';
@@ -143,6 +144,7 @@ export function rootCommand(version: string): Command {
     .version(version)
     .configureHelp({ ...HELP_LAYOUT, subcommandTerm: (command) => command.name() })
     .helpCommand('help [name]', 'show the help of a command or a topic')
+    .configureOutput({ outputError: (error, write) => write(withoutWeakeningGuess(error)) })
     .exitOverride();
   for (const option of programOptions()) program.addOption(option.helpGroup(IN_TOPIC));
   return addHelp(program, HELP);

@@ -75,6 +75,8 @@ export class Draft {
   readonly unmatched: Set<string>;
   /** The paths to leave out that have covered no item of the backup so far. */
   readonly unusedExceptions: Set<string>;
+  /** The paths of all items that could have been named so far. */
+  readonly nameable: string[] = [];
   readonly now: Date;
   readonly #request: MergeRequest;
   readonly #named: ReadonlySet<string>;
@@ -110,6 +112,7 @@ export class Draft {
    */
   claim(path: string, isImplied: boolean): boolean {
     const isExcepted = this.claimException(path);
+    this.nameable.push(path);
     this.unmatched.delete(bare(path));
     return this.isNamed(path) || (isImplied && !isExcepted);
   }

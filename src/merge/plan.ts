@@ -9,7 +9,10 @@ import { writeRows } from './rows.ts';
 import type { MergeSources } from './sorted-entries.ts';
 
 /** A merge. It may be written only if it has no obstacles. */
-export type MergePlan = Pick<Draft, 'sides' | 'changes' | 'items' | 'obstacles' | 'skipped' | 'backAlready'>;
+export type MergePlan = Pick<
+  Draft,
+  'sides' | 'changes' | 'items' | 'obstacles' | 'skipped' | 'backAlready' | 'nameable'
+>;
 
 /**
  * Plans a merge. The snapshots are read only if a named mount still exists.

@@ -18,6 +18,8 @@ export interface ServerState {
    * active server or a standby.
    */
   readonly leaderAddress?: string;
+  /** The address of that server as a member of Raft, which no other member has. */
+  readonly raftAddress?: string;
   readonly version?: string;
   readonly clusterId?: string | undefined;
   readonly appliedIndex?: number;
@@ -60,6 +62,14 @@ export async function readState(node: OpenBaoNode, signal: AbortSignal): Promise
     const description = failure instanceof ServerFailure ? failure.problem : failure.message;
     return { address, role: 'unknown', description, failure };
   }
+}
+
+/** Leaves out each further name of a leader, such as a floating one. A standby does not report which server it is. */
+export function oncePerLeader(states: readonly ServerState[]): ServerState[] {
+  const identityOf = ({ role, clusterId, raftAddress }: ServerState): string | undefined =>
+    role === 'active' && raftAddress !== undefined ? `${clusterId} ${raftAddress}` : undefined;
+  const identities = states.map(identityOf);
+  return states.filter((_state, at) => identities[at] === undefined || identities.indexOf(identities[at]) === at);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { ServerState } from './state.ts';
+import { oncePerLeader, type ServerState } from './state.ts';
 import { ReplayServer } from './testing/replay-server.ts';
 import { waitUntilRestored, whatIsMissing } from './wait-until-restored.ts';
 
@@ -23,6 +23,12 @@ test.each<[string, ServerState[], RegExp | undefined]>([
   const problem = whatIsMissing(states);
   if (missing) expect(problem).toMatch(missing);
   else expect(problem).toBeUndefined();
+});
+
+test('two names of one leader are one server, and a deposed leader is another', () => {
+  const leader = (raftAddress: string) => server('active', { raftAddress, leaderAddress: 'https://balancer' });
+  expect(whatIsMissing(oncePerLeader([leader('a:8201'), server('standby'), leader('a:8201')]))).toBeUndefined();
+  expect(whatIsMissing(oncePerLeader([leader('a:8201'), leader('b:8201')]))).toMatch(/more than one/);
 });
 
 test.each([

@@ -12,7 +12,7 @@ import type { ClusterAccess } from './node.ts';
 import { readLagging } from './replication.ts';
 import type { PostedSnapshot } from './restore.ts';
 import { type MarkerState, readMarker, type RestoreMarker } from './restore-marker.ts';
-import { hasStandbyReads, readState, type ServerState } from './state.ts';
+import { hasStandbyReads, oncePerLeader, readState, type ServerState } from './state.ts';
 
 /** How {@link waitUntilRestored} waits. */
 export interface RestoreWait {
@@ -145,7 +145,7 @@ function observe(
 ): Promise<{ states: ServerState[]; markerState: MarkerState | undefined }> {
   return withNodes(cluster, async (nodes) => {
     const all = await Promise.all(nodes.map((node) => readState(node, signal)));
-    const states = membersAmong(all, notMembers).map((state) =>
+    const states = oncePerLeader(membersAmong(all, notMembers)).map((state) =>
       withCommand(state, steps !== undefined, keepsKeys === true ? 'its current keys' : 'the keys of the backup'),
     );
     const leader = nodes[all.findIndex(({ role }) => role === 'active')];

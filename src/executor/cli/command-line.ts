@@ -17,6 +17,7 @@ import {
 } from './help-topics.ts';
 import type { CommandOption } from './options.ts';
 import type { RunInput } from './run.ts';
+import { explainUnknownWord } from './unknown-words.ts';
 
 /** What a command line gives to a run. */
 export type ParsedLine = Pick<RunInput, 'argument' | 'flags' | 'options' | 'misspeltRule'>;
@@ -39,6 +40,7 @@ export function describeProgram(program: Program): Program {
     .description('Backs up OpenBao. A backup exists only after it was verified.')
     .configureHelp({ ...HELP_LAYOUT, subcommandTerm: (command) => command.name() })
     .helpCommand('help [name]', 'show the help of a command or a topic')
+    .configureOutput({ outputError: (error, write) => write(explainUnknownWord(error)) })
     .exitOverride();
   addTopics(program, topics);
   return addHelp(program, {

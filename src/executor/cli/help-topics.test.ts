@@ -61,6 +61,11 @@ test('a misspelt flag of a topic gets a suggestion', () => {
   expect(outputOf('list', '--buket=b')).toContain('Did you mean --bucket?');
 });
 
+test('a command of another program leads to ours', () => {
+  expect(outputOf('status')).toMatch(/unknown command 'status'\nThe command list /);
+  expect(outputOf('delete', 'x')).toContain('prune');
+});
+
 test('the table of exit codes has each command once, and hides those that the help hides', async () => {
   const commands = await Promise.all([...COMMANDS.values()].map((load) => load()));
   const names = (all: readonly { name: string; isHidden?: true }[]): string[] =>
@@ -73,5 +78,5 @@ test('help exit-codes COMMAND shows only the codes of that command, with their m
   expect(page).toMatch(/ 11 server-sealed: OpenBao is sealed[^:]*Also: the path.* 25 object-missing: .*in doubt/);
   expect(page).not.toMatch(/an object with this key|restore-unsettled|kubernetes/);
   expect(outputOf('exit-codes', 'recover')).toBe(outputOf('help', 'exit-codes', 'recover'));
-  expect(outputOf('help', 'exit-codes', 'doctor')).toBe("error: unknown command 'doctor'\n");
+  expect(outputOf('help', 'exit-codes', 'rescue')).toBe("error: unknown command 'rescue'\n");
 });

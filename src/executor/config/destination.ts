@@ -30,6 +30,11 @@ export async function destinationOf(file: string, source: Settings, env: NodeJS.
   const { namespace, cluster } = locationOf(source);
   // The source's faults come first.
   targetOf(source);
+  if (/^[a-z\d]+:\/\//i.test(file)) {
+    throw new Failure('config', '--to: takes a file with the settings of the destination, not a URL', {
+      hint: 'Write its provider, bucket and credentials-dir into a file of the same form as --config.',
+    });
+  }
   const { settings: own, failure } = await readSettings({ config: file }, {}, undefined, '--to');
   if (failure !== undefined) throw failure;
   const { origin, address, acceptedBackup, listingWait, keepLostFor } = source;

@@ -14,6 +14,8 @@ test('paths are relative to the namespace, and --only-missing stays within it', 
 test.each([
   [{ only: [''] }, '--only: the path is empty'],
   [{ only: ['/'] }, '--only: the path is empty'],
+  [{ only: ['a'], except: ['a/'] }, '--except: a is also named'],
+  [{ reset: ['a'], except: ['a'] }, '--except: a is also named'],
   [{ except: ['a'] }, '--except: needs --only'],
   [{ allowLostWrites: true }, '--allow-lost-writes: needs --only'],
   [{ reset: ['a'], only: ['b'] }, '--reset: cannot be combined'],
@@ -22,4 +24,8 @@ test.each([
   [{ only: ['a'], skipBackup: true }, '--skip-backup: cannot be combined'],
 ])('%j is refused, and never a whole restore', (flags, message) => {
   expect(() => partialSelectionOf(flags, () => '')).toThrow(message);
+});
+
+test('a policy has its older path too', () => {
+  expect(partialSelectionOf({ only: ['sys/policy/App'] }, () => '')?.only).toEqual(['sys/policies/acl/app']);
 });

@@ -85,23 +85,28 @@ export function partialSelectionOf(
   return isPartial ? selectionIn(flags, namespaceOf()) : undefined;
 }
 
+/** The path of an ACL policy, also in its older form. Servers store its name in lower case. */
+const ACL_POLICY = /(?<=^|\/)sys\/(?:policies\/acl|policy)\/(.+)/;
+
 function selectionIn(flags: PartialFlags, namespace: string): PartialSelection {
   const { only = [], reset = [], except = [], managed = [], onlyMissing = false } = flags;
   const resolve = (name: string, paths: readonly string[]): string[] =>
     paths.map(cleanPath).map((path) => {
-      // Servers store the names of ACL policies in lower case.
       if (path !== '')
-        return namespace + path.replace(/(?<=(?:^|\/)sys\/policies\/acl\/).+/, (own) => own.toLowerCase());
+        return namespace + path.replace(ACL_POLICY, (_all, own: string) => `sys/policies/acl/${own.toLowerCase()}`);
       throw new Failure('config', `${name}: the path is empty`, { hint: 'Write it as in secret/ or auth/userpass/.' });
     });
   const within = onlyMissing && namespace !== '' ? [cleanPath(namespace)] : [];
-  return {
+  const selection = {
     only: [...new Set([...within, ...resolve('--only', only)])],
     onlyMissing: onlyMissing && namespace === '',
     reset: resolve('--reset', reset),
     except: resolve('--except', except),
     managed,
   };
+  const both = selection.except.find((path) => [...selection.only, ...selection.reset].includes(path));
+  if (both === undefined) return selection;
+  throw new Failure('config', `--except: ${both} is also named to be restored`, { hint: 'Remove one of the two.' });
 }
 
 /** Whether flags ask for a partial restore. */

@@ -3,6 +3,7 @@ import { engineOf, isKv } from '../../api/kv-engine.ts';
 import type { SecretLocation } from '../../api/recovered.ts';
 import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import { trimSlashes } from '../../base/paths.ts';
+import { warning, type Words } from '../../base/words.ts';
 import { BAO } from '../../printed/bao.ts';
 import { invalidTo } from '../common/flags.ts';
 import { whyFileOnly } from '../common/odd-names.ts';
@@ -54,6 +55,13 @@ export function destinationAt(source: Source, to: LivePath): Destination {
     isNamed: true,
     isUnrelated: !isSameEngine || location.name !== source.name,
   };
+}
+
+/** The warnings for a `--to` that looks like a path of the API, unless the original has such a folder too. */
+export function warnOfApiPath({ engine, name, path }: Destination, source: Pick<Source, 'name'>): Words[] {
+  const [folder] = /^(?:data|metadata)(?=\/|$)/.exec(name) ?? [];
+  if (engine !== 2 || folder === undefined || `${source.name}/`.startsWith(`${folder}/`)) return [];
+  return [warning(`${path} is in a folder named ${folder}. --to takes a path as bao kv put does, without ${folder}/`)];
 }
 
 /** The field `to` of the JSON output. */

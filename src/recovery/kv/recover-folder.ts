@@ -28,7 +28,7 @@ import {
   describeLostMetadata,
   describeServer,
 } from './describe-folder.ts';
-import { reportedTo } from './destination.ts';
+import { reportedTo, warnOfApiPath } from './destination.ts';
 import type { EngineAction } from './engine.ts';
 import type { FolderAccess } from './folder-access.ts';
 import {
@@ -113,6 +113,7 @@ export async function recoverFolder(
   );
   const server = await identifyServer(live, folder.clusterId);
   log(['', describeServer(server, destination), ...describeFolderPlan(session, plan)].join('\n'));
+  warnOfApiPath(destination, folder).forEach((line) => log(line));
   const toWrite = secretNames(plan.secrets.filter(({ willWrite }) => willWrite));
   const wanted = toWrite.length;
   const report = { ...reportOf(folder, plan.older), ...reportedTo(destination), ...planReport(plan, maySee) };

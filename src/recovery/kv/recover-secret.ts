@@ -13,7 +13,7 @@ import { resolvePath } from '../live/mounts.ts';
 import type { LiveSession } from '../live/permissions.ts';
 import { explainMissingPlace, type SourcedFlags } from '../ways/offers.ts';
 import { describeServer } from './describe-folder.ts';
-import { type Destination, destinationAt, inPlace, reportedTo } from './destination.ts';
+import { type Destination, destinationAt, inPlace, reportedTo, warnOfApiPath } from './destination.ts';
 import { type CurrentSecret, readCurrent, writeBack } from './live-secret.ts';
 import { closeMetadataGap, readMetadataGap, writeMetadata } from './metadata.ts';
 import { isSameTime, isSameValues } from './settings.ts';
@@ -55,6 +55,7 @@ export async function writeVersion(
   }
   const destination =
     to === undefined ? inPlace(secret) : destinationAt(secret, await resolvePath(live, secretPath(live.namespace, to)));
+  warnOfApiPath(destination, secret).forEach((line) => log(line));
   const target = { ...secret, ...destination, program: cliOf(live.product) };
   const ownPaths = [apiPath(secret, 'data')];
   const written = await writeToServer(session, target, version, options).catch(

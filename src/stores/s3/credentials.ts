@@ -2,6 +2,7 @@ import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { loginKeysIn, type StoreCredentials } from '../../api/credentials.ts';
 import type { Target } from '../../api/target.ts';
 import { Failure, messageOf } from '../../base/failure.ts';
+import { readText } from '../../base/given-text.ts';
 import { byPlace, field, flag, joinWords, type Words, words } from '../../base/words.ts';
 import { connectionFailure, isRetryableStatus, LoginFailure } from '../common/failure.ts';
 import type { StoreContext } from '../common/transport.ts';
@@ -70,7 +71,7 @@ async function providerFor(identity: S3Identity): Promise<CredentialsProvider> {
 /** The provider, with errors that report that the login failed, not a request to the store. */
 function explained(identity: S3Identity): CredentialsProvider {
   let chosen: Promise<CredentialsProvider> | undefined;
-  return async (options) => {
+  const provide: CredentialsProvider = async (options) => {
     try {
       chosen ??= providerFor(identity);
       return await (
@@ -86,6 +87,13 @@ function explained(identity: S3Identity): CredentialsProvider {
         })
       );
     }
+  };
+  return async (options) => {
+    const keys = await provide(options);
+    // The SDK takes variables as they are, also the placeholders of our sample.
+    readText(Buffer.from(keys.accessKeyId), 'the access key ID (AWS_ACCESS_KEY_ID)', 'name');
+    readText(Buffer.from(keys.secretAccessKey), 'the secret key (AWS_SECRET_ACCESS_KEY)', 'password');
+    return keys;
   };
 }
 

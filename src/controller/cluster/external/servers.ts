@@ -5,7 +5,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import type { Failure } from '../../../base/failure.ts';
 import { isAboutCertificate } from '../../../base/network.ts';
 import { readStates } from '../../../openbao/leader.ts';
-import { NOT_RAFT, type ServerState } from '../../../openbao/state.ts';
+import { NOT_RAFT, oncePerLeader, type ServerState } from '../../../openbao/state.ts';
 import { tlsProblemOf } from '../../../openbao/tls.ts';
 import { BAO } from '../../../printed/bao.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -23,7 +23,7 @@ export async function readServerStates({ openbao, signal }: ReadContext): Promis
   let states: readonly ServerState[] = [];
   const deadline = performance.now() + ROUNDS_DEADLINE_MS;
   for (let round = 0; round < ROUNDS && performance.now() < deadline; round += 1) {
-    states = await readStates(access, signal);
+    states = oncePerLeader(await readStates(access, signal));
     signal.throwIfAborted();
     if (states.some(({ role }) => role === 'active') || states.every(({ role }) => role !== 'standby')) break;
   }

@@ -13,6 +13,7 @@ import { BAO } from '../../../printed/bao.ts';
 import { encodeKeyPart } from '../../../reader/namespace-storage.ts';
 import { countWithNoun } from '../../../recovery/common/names.ts';
 import type { WayReader } from '../../../ways-back/describe.ts';
+import { describeNearPaths } from './near-paths.ts';
 import { offerWaysPast } from './obstacle-ways.ts';
 
 type Program = 'bao' | 'vault';
@@ -91,9 +92,13 @@ export function describeSkipped(obstacle: MergeObstacle): string {
 }
 
 /** The failure for a plan with obstacles. Fixes that begin with the same sentence stand together. */
-export function refuseObstacles({ obstacles, sides, items }: MergePlan, reader: WayReader): Failure {
+export function refuseObstacles(plan: MergePlan, reader: WayReader): Failure {
+  const { obstacles, sides } = plan;
   const program = cliOf(reader.servers.product);
-  const problems = obstacles.map((each) => describeSkipped(each) + printable(nearMatchOf(each, items)));
+  const nearTo = (obstacle: MergeObstacle): string | undefined => nearMatchOf(obstacle, plan, reader);
+  const problems = obstacles.map((each) =>
+    [describeSkipped(each), nearTo(each) ?? []].flat().map(printable).join('. '),
+  );
   const fixes = Map.groupBy(
     obstacles.map((each) => fixOf(each, sides, program)),
     ([sentence]) => sentence,
@@ -109,16 +114,12 @@ export function refuseObstacles({ obstacles, sides, items }: MergePlan, reader: 
   });
 }
 
-/** Names the items that an exception may have meant, which have its name at the end of their paths. */
-function nearMatchOf({ reason, path }: MergeObstacle, items: MergePlan['items']): string {
-  const nameIn = (each: string): string | undefined => /[^/]+(?=\/?$)/.exec(each.toLowerCase())?.[0];
-  const near = reason === 'NothingToLeaveOut' ? items.filter((item) => nameIn(item.path) === nameIn(path)) : [];
-  return near.length === 0
-    ? ''
-    : `. The plan has ${firstNames(
-        near.map((item) => item.path),
-        3,
-      )}`;
+/** What a path that matches nothing may have meant. */
+function nearMatchOf({ reason, path }: MergeObstacle, plan: MergePlan, { source }: WayReader): string | undefined {
+  const namespace = source.userNamespace ?? '';
+  if (reason === 'NotInBackup') return describeNearPaths(path, plan.nameable, namespace);
+  const planned = plan.items.map((item) => item.path);
+  return reason === 'NothingToLeaveOut' ? describeNearPaths(path, planned, namespace, 'plan') : undefined;
 }
 
 /** The sentence is empty if the ways back say it all. */
