@@ -328,7 +328,7 @@ describe('logins', () => {
       signal: testTimeout(),
     };
     // With an address it needs nothing of Kubernetes.
-    const found = await withLiveServer({} as never, { spec: {} } as never, input, ({ node, token }) =>
+    const found = await withLiveServer({} as never, { metadata: {}, spec: {} } as never, input, ({ node, token }) =>
       node.request('GET', 'auth/token/lookup-self', { token }),
     );
     expect(found).toMatchObject({ data: { policies: ['backup', 'default'] } });

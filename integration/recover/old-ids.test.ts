@@ -34,7 +34,9 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
 
   /** Sends each printed command that moves one alias. */
   async function moveAliases(output: string): Promise<void> {
-    for (const [, path = '', fields = ''] of output.matchAll(/To keep it: bao write (\S+) (.*)/g))
+    for (const [, path = '', fields = ''] of output.matchAll(
+      new RegExp(`To keep it: ${program} write (\\S+) (.*)`, 'g'),
+    ))
       await write(path, Object.fromEntries(fields.split(' ').map((field) => field.split('=') as [string, string])));
   }
 

@@ -274,7 +274,9 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
       'drift/config/keys': matching(/^changed disable_upsert/),
       many: 'same',
       rotated: 'same',
-      raised: matching(/^same .* version 1 .*bao write drift\/keys\/raised\/config min_decryption_version=1$/),
+      raised: matching(
+        new RegExp(`^same .* version 1 .*${program} write drift/keys/raised/config min_decryption_version=1$`),
+      ),
       beyond: matching(/^taken .* no usable version .* versions 1 to 2 .*min_decryption_version=1$/),
       trimmed: 'taken The live key lacks version 1 of the backup.',
       behind: 'taken The live key lacks version 3 of the backup.',
