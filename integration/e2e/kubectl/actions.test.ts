@@ -163,7 +163,10 @@ testCommands(runnerOn<OtherAction>(terminal), {
     expect(await asAdmin('bao read -field=value apps/db')).toContain('kept');
   },
   async restoreCandidate(run) {
-    await asAdmin('bao write apps/db value=wrong');
+    // The partial restore has ended the first alarm.
+    made.good = await backUp();
+    await asAdmin('bao secrets disable apps');
+    made.bad = await backUp();
     const completedBy = await refusalOf('kubectl openbao restore --wait');
     await run(
       { command: 'restore', operands: [cluster], options: ['--wait', `--backup=${shortId(made.good)}`] },
