@@ -336,3 +336,15 @@
       - { do: backUp }
       - { do: deletePrivateKey, type: pki }
       - { do: backUp }
+
+- id: roll-back/owns-spec
+  says: A roll-back leaves the fields of the new resource to the plugin.
+  plant:
+    file: kubectl/commands/roll-back/recreate.ts
+    replace: 'managedFields: restoredOwners(managedFields, present),'
+    with: ''
+  history:
+    site: kubernetes
+    seed: 1
+    setup: *keepsAll
+    steps: [{ do: rollBack, strategy: RollingUpdate, stopsAfter: 0, how: kill, isSynced: false }]

@@ -19,11 +19,12 @@ import { quietLoss } from './quiet-loss.ts';
 import { reachesHealth } from './reaches-health.ts';
 import { ready } from './ready.ts';
 import { retention } from './retention.ts';
+import { rollBack } from './roll-back.ts';
 import { sameVerdict } from './same-verdict.ts';
 
 /** Every invariant. */
 export const CHECKERS: readonly Checker[] = [
-  ...[noCrash, noBusyLoop, ready, oneCluster, oldDisk, disksNamed, lastCopy, fullOffer, lastKey, retention],
+  ...[noCrash, noBusyLoop, ready, rollBack, oneCluster, oldDisk, disksNamed, lastCopy, fullOffer, lastKey, retention],
   ...[lastBeforeLoss, latest, greenBackup, quietLoss, greenStatus, sameVerdict, oldBackupsNamed],
   ...[noAlarm, backupsResume, reachesHealth, comesToRest],
 ];

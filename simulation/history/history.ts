@@ -14,6 +14,7 @@ import { KUBERNETES_LIFE_STEPS } from './steps/kubernetes-life.ts';
 import { KUBERNETES_PEOPLE_STEPS } from './steps/kubernetes-people.ts';
 import { PARTIAL_RESTORE_STEPS } from './steps/partial-restores.ts';
 import { QUIET_LOSS_STEPS } from './steps/quiet-losses.ts';
+import { ROLL_BACK_STEPS } from './steps/roll-backs.ts';
 import { SERVER_STEPS } from './steps/servers.ts';
 import { STORE_STEPS } from './steps/store.ts';
 
@@ -62,6 +63,7 @@ export const STEP_KINDS: {
     ...KUBERNETES_DISASTER_STEPS,
     ...KUBERNETES_PEOPLE_STEPS,
     ...AUDIT_STEPS,
+    ...ROLL_BACK_STEPS,
     ...PARTIAL_RESTORE_STEPS,
   ],
 };

@@ -129,11 +129,13 @@ export class ApiServer {
 
   /**
    * Deletes an object, or begins to if it has finalizers or is a running pod.
-   * @throws {Refusal} if it is missing, or has another UID
+   * @throws {Refusal} if it is missing, or has another UID or resource version
    */
   delete(kind: AnyKind, ref: Ref, options: DeleteOptions = {}): AnyObject {
     const before = this.#require(kind, ref);
     requireUid(kind, before, options.uid);
+    if ((options.resourceVersion ?? before.metadata.resourceVersion) !== before.metadata.resourceVersion)
+      throw conflict(kind, ref, 'the ResourceVersion in the precondition does not match');
     return this.#store(before, markedForDeletion(before, options, this.#clock.now()), undefined);
   }
 
@@ -184,7 +186,9 @@ export class ApiServer {
     const now = withGeneration(admitted(withinResource(before, object, how.subresource), before), before);
     if (before === undefined && kind.kind === Pod.kind) this.#requireAccount(now);
     const writer = { manager, ...how, time: this.now() };
-    this.#owners.set(now.metadata.uid, ownersAfter(this.ownersOf(now), { before: before ?? {}, now, patch }, writer));
+    // A write may name the owners, except of the fields that it changes.
+    const owners = metadata.managedFields?.length ? ownersIn(metadata.managedFields) : this.ownersOf(now);
+    this.#owners.set(now.metadata.uid, ownersAfter(owners, { before: before ?? {}, now, patch }, writer));
     return this.#store(before, now, manager) as Stored<T>;
   }
 

@@ -117,18 +117,28 @@ function removedFields(before: Json, now: Json, prefix = ''): string[] {
 
 /** The opposite of {@link managedFieldsOf}. */
 export function ownersIn(entries: NonNullable<NonNullable<KubeObject['metadata']>['managedFields']>): Ownership[] {
-  return entries.map(({ manager = '', operation, time = '', fieldsV1 = {} }) => ({
+  const pathsIn = (tree: Json): string[] =>
+    Object.entries(tree).flatMap(([key, below]) => {
+      const [name, paths] = [key.replace('f:', ''), pathsIn(below as Json)];
+      return paths.length === 0 ? [name] : paths.map((path) => name + SEPARATOR + path);
+    });
+  return entries.map(({ manager = '', operation, subresource, time = '', fieldsV1 = {} }) => ({
     manager,
     operation: operation === 'Apply' ? operation : 'Update',
+    subresource: subresource === 'status' ? subresource : undefined,
     time,
-    fields: new Set(Object.keys(fieldsV1 as Json).map((name) => name.replace('f:', ''))),
+    fields: new Set(pathsIn(fieldsV1 as Json)),
   }));
 }
 
-/** `metadata.managedFields`, with only the first level of fields. */
+/** `metadata.managedFields`. Clients read only the first level of the status, which is large. */
 export function managedFieldsOf(owners: readonly Ownership[]): Json[] {
-  return owners.map(({ fields, ...owner }) => ({
-    ...owner,
-    fieldsV1: Object.fromEntries([...fields].map((field) => [`f:${field.split(SEPARATOR, 1).join()}`, {}])),
-  }));
+  return owners.map(({ fields, ...owner }) => {
+    const fieldsV1: Record<string, object> = {};
+    for (const field of fields) {
+      const names = field.split(SEPARATOR, owner.subresource ? 1 : undefined);
+      names.reduce((tree, name) => (tree[`f:${name}`] ??= {}) as typeof tree, fieldsV1);
+    }
+    return { ...owner, fieldsV1 };
+  });
 }

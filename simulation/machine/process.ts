@@ -46,6 +46,7 @@ export class SimulatedProcess {
   readonly #clock: SimulatedClock;
   readonly #cleanups = new Set<() => void>();
   #writesLeft: number;
+  #lastSignal: 'SIGINT' | undefined;
   #questions = 0;
 
   constructor(clock: SimulatedClock, launch: Launch) {
@@ -103,7 +104,13 @@ export class SimulatedProcess {
   /** A server calls this when a write of this process has taken effect. */
   wrote(): void {
     this.#writesLeft -= 1;
-    if (this.#writesLeft <= 0) this.end(KILLED);
+    if (this.#writesLeft > 0) return;
+    if (this.#lastSignal === undefined) {
+      this.end(KILLED);
+      return;
+    }
+    this.#writesLeft = Infinity;
+    this.signal(this.#lastSignal);
   }
 
   /** Whether it has asked its user a question. */
@@ -117,8 +124,9 @@ export class SimulatedProcess {
     return this.launch.answers?.[this.#questions - 1] ?? '';
   }
 
-  /** Has it killed after this many further writes. */
-  dieAfter(writes: number): void {
+  /** Has it killed after this many further writes, or sends it a signal then. */
+  dieAfter(writes: number, signal?: 'SIGINT'): void {
+    this.#lastSignal = signal;
     this.#writesLeft = writes;
   }
 

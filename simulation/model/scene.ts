@@ -33,6 +33,8 @@ export const SITUATIONS = [
   'data is restored by an order',
   'data is restored by initFrom',
   'a restore is given up',
+  'a roll-back is given up',
+  'a roll-back replaces the cluster',
   'a secret is recovered',
   'an engine is back by a partial restore',
   'a rotation completes',

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../src/api/cluster/resource.ts';
 import { type Condition, findCondition } from '../../src/api/condition.ts';
 import type { ConditionType } from '../../src/api/reasons.ts';
-import { Deployment, Namespace, PersistentVolume, Secret, ServiceAccount } from '../../src/kube/kinds.ts';
+import { Deployment, Namespace, PersistentVolume, Secret, ServiceAccount, StorageClass } from '../../src/kube/kinds.ts';
 import type { Stored } from '../../src/kube/object.ts';
 import { OpenBaoClusters } from '../../src/model/clusters.ts';
 import type { Container, ContainerStart } from '../kubernetes/kubelet/runtime.ts';
@@ -73,6 +73,8 @@ export class KubernetesSite implements Site {
     world.openbao.reviewToken = (token) => this.kubernetes.tokens.review(token);
     const { api } = this.kubernetes;
     this.keys = new SealKeys(api, this.workstation);
+    const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+    api.create(StorageClass, { metadata: { name: 'standard', annotations }, provisioner: 'simulation' });
     api.create(Namespace, { metadata: { name: OPERATOR.namespace } });
     api.create(ServiceAccount, { metadata: { ...OPERATOR, name: OPERATOR_ENV.OPERATOR_LOGIN_ACCOUNT } });
     const env = Object.entries(OPERATOR_ENV).map(([name, value]) => ({ name, value }));
@@ -175,6 +177,11 @@ export class KubernetesSite implements Site {
 
   /** Runs `kubectl openbao`. Its user confirms every question, and presses Ctrl-C after `patience` milliseconds. */
   plugin(args: readonly string[], launch: Partial<Launch> = {}, patience = MINUTE): Promise<Run> {
+    return this.#world.finish(this.startPlugin(args, launch), patience);
+  }
+
+  /** Starts what {@link plugin} runs. */
+  startPlugin(args: readonly string[], launch: Partial<Launch> = {}): SimulatedProcess {
     const given = {
       owner: 'person',
       args,
@@ -182,7 +189,7 @@ export class KubernetesSite implements Site {
       files: this.workstation,
       answers: [CLUSTER],
     };
-    return this.#world.finish(this.#world.start('plugin', { ...given, ...launch }), patience);
+    return this.#world.start('plugin', { ...given, ...launch });
   }
 
   get bucket(): Bucket {

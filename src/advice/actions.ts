@@ -215,8 +215,8 @@ function commandsWith(flags: readonly string[]) {
     // Upgrades
     acceptDifferences: ({ cluster, digest }: OfCluster & { digest: string }) =>
       kubectl`annotate openbaocluster ${cluster} --overwrite ${`${ACCEPTED_DIFFERENCES}=${digest}`}`,
-    rollBack: ({ cluster, backup }: OfCluster & { backup?: string }) =>
-      kubectl`openbao roll-back ${cluster} ${{ backup }}`,
+    rollBack: ({ cluster, backup, skipBackup }: OfCluster & { backup?: string; skipBackup?: boolean }) =>
+      kubectl`openbao roll-back ${cluster} ${{ backup, 'skip-backup': skipBackup }}`,
 
     // Seal keys
     saveSealKey: ({ cluster, file = 'FILE' }: OfAnyCluster & { file?: string }) =>

@@ -146,6 +146,7 @@ const DATA_AT_RISK: ReadonlySet<Reason<'Stalled'> | undefined> = new Set([
   'OtherData',
   'BackupAhead',
   'DataMissing',
+  'RollingBack',
   'NeedsAttention',
 ]);
 

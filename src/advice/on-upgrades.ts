@@ -2,8 +2,10 @@
 import type { ClusterStatus } from '../api/cluster/status.ts';
 import type { UpgradeRehearsalStatus } from '../api/cluster/upgrade.ts';
 import type { Condition } from '../api/condition.ts';
+import type { Reason } from '../api/reasons.ts';
 import { backupForVersion, type VersionBackup } from '../api/version-backups.ts';
 import { nameOf } from '../archive/backup-names.ts';
+import { isOlder } from '../base/version.ts';
 import { shownVersionOf } from '../model/shown-spec.ts';
 import { action } from './actions.ts';
 import type { Advice } from './advice.ts';
@@ -38,12 +40,12 @@ export function wayBackTo(version: string, { backup, upgrade }: ClusterStatus): 
 
 /**
  * Why a version is refused, and the way back to it. `writer` is the version that has written the data, and `wanted` is
- * the older version of the spec.
+ * the older version of the spec. A cluster that `isDown` cannot be backed up first.
  */
 export function adviceOnDowngrade(
   cluster: string,
   status: ClusterStatus,
-  { writer, wanted }: Readonly<Record<'writer' | 'wanted', string>>,
+  { writer, wanted, isDown }: { readonly writer: string; readonly wanted: string; readonly isDown: boolean },
 ): Advice {
   const refusal =
     `spec.version: the data was written by OpenBao ${writer}, and ${wanted} may not be able to read it. ` +
@@ -53,28 +55,42 @@ export function adviceOnDowngrade(
   if (key === undefined) {
     return {
       says: `${refusal}. No backup of ${wanted} is known. If there is one from before the upgrade, go back to it`,
-      actions: [action('listBackups', { cluster }), action('rollBack', { cluster, backup: 'ID' })],
+      actions: [action('listBackups', { cluster }), action('rollBack', { cluster, backup: 'ID', skipBackup: isDown })],
     };
   }
   return {
     says: `${refusal}. Or go back to ${key}, the newest backup of ${version}`,
-    actions: [action('rollBack', { cluster, backup: nameOf(key) })],
+    actions: [action('rollBack', { cluster, backup: nameOf(key), skipBackup: isDown })],
   };
 }
 
 /** The advice for a stall that the desired version has caused; undefined for any other. */
 export function adviceOnVersion(stall: Condition<'Stalled'> | undefined, subject: Subject): Advice[] | undefined {
+  return onStall(stall?.reason, subject)?.map((each) => ({
+    ...each,
+    says: `${each.says}${each.actions.length > 0 ? ':' : '.'}`,
+  }));
+}
+
+function onStall(reason: Reason<'Stalled'> | undefined, subject: Subject): Advice[] | undefined {
   const { names, status } = subject;
-  const rehearsal = stall?.reason === 'AnswersDiffer' ? status.upgrade?.rehearsal : undefined;
-  const advice =
-    stall?.reason === 'Downgrade'
-      ? onRefusedVersion(subject)
-      : rehearsal && adviceOnDifferences(names.cluster, rehearsal);
-  return advice?.map((each) => ({ ...each, says: `${each.says}${each.actions.length > 0 ? ':' : '.'}` }));
+  if (reason === 'Downgrade') return onRefusedVersion(subject);
+  if (reason === 'RollingBack') return onRollBack(subject);
+  const rehearsal = reason === 'AnswersDiffer' ? status.upgrade?.rehearsal : undefined;
+  return rehearsal && adviceOnDifferences(names.cluster, rehearsal);
 }
 
 function onRefusedVersion({ names, spec, status, members }: Subject): Advice[] | undefined {
   const writer = members.find(({ active }) => active)?.version ?? status.version;
   const wanted = shownVersionOf(spec);
-  return writer && wanted ? [adviceOnDowngrade(names.cluster, status, { writer, wanted })] : undefined;
+  // Without a leader, only the operator may know the writer, from the volumes.
+  if (writer === undefined || wanted === undefined || !isOlder(wanted, writer)) return undefined;
+  return [adviceOnDowngrade(names.cluster, status, { writer, wanted, isDown: status.leader === undefined })];
+}
+
+function onRollBack({ names, status }: Subject): Advice[] {
+  // Only the cluster with the upgraded data is initialized, and has to be backed up again.
+  const skipBackup = status.initialized === true && status.leader === undefined;
+  const says = 'A roll-back has begun, and the operator makes no changes. If its command no longer runs, finish it';
+  return [{ says, actions: [action('rollBack', { cluster: names.cluster, skipBackup })] }];
 }

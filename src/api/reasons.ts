@@ -55,6 +55,9 @@ export const CLUSTER_CONDITIONS = {
       NeedsAttention: 'The message names the field or object to correct. Until then the operator makes no changes.',
       ScheduleNotValid:
         'Correct the schedule or the time zone in the message. Until then the last valid schedule runs.',
+      RollingBack:
+        'A [roll-back](../run/upgrades.md#roll-back) runs, or was cut off: run the command again. The ConfigMap ' +
+        '`<cluster>-roll-back` is its record, and the operator makes no changes until it is finished.',
       InitBlocked: '`spec.initFrom` cannot continue. `Initialized` has the reason.',
       SetUpFailed:
         'OpenBao rejected a request of `selfInit`. The message has the request and the error. ' +

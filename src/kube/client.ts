@@ -26,6 +26,8 @@ export interface ConsistentList<T extends KubeObject> {
 export interface DeleteOptions {
   /** Precondition: delete only the object with this UID. */
   readonly uid?: string;
+  /** Precondition: delete only if the object has not changed since this version. */
+  readonly resourceVersion?: string;
   /** Propagation policy for owned objects. Default: Background. */
   readonly dependents?: 'Background' | 'Foreground' | 'Orphan';
   readonly gracePeriodSeconds?: number;
@@ -197,8 +199,8 @@ export class KubeClient {
 
   /** Resolves once the server accepts the deletion, which finalizers may delay. False if the object did not exist. */
   async delete(kind: Kind<KubeObject>, ref: Ref, options: DeleteOptions = {}, signal?: AbortSignal): Promise<boolean> {
-    const { uid, dependents = 'Background', gracePeriodSeconds } = options;
-    const body = { propagationPolicy: dependents, gracePeriodSeconds, preconditions: { uid } };
+    const { uid, resourceVersion, dependents = 'Background', gracePeriodSeconds } = options;
+    const body = { propagationPolicy: dependents, gracePeriodSeconds, preconditions: { uid, resourceVersion } };
     try {
       await this.#transport.json({ ...requestFor('delete', kind, ref), body }, signal);
       return true;

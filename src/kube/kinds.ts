@@ -89,6 +89,14 @@ export const PersistentVolume: Kind<PersistentVolume> = {
   namespaced: false,
 };
 
+export type StorageClass = Wire<k8s.V1StorageClass>;
+export const StorageClass: Kind<StorageClass> = {
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
+  plural: 'storageclasses',
+  namespaced: false,
+};
+
 export type ResourceQuota = Wire<k8s.V1ResourceQuota>;
 export const ResourceQuota: Kind<ResourceQuota> = {
   apiVersion: 'v1',

@@ -8,6 +8,7 @@ export interface ShownSpec {
   readonly version?: string;
   readonly image?: string;
   readonly deletionPolicy?: string;
+  readonly storage?: { readonly size?: string; readonly storageClassName?: string };
   readonly auditStorage?: object;
   readonly paused?: boolean;
   readonly unseal: { readonly type: string };

@@ -18,6 +18,7 @@ import { setReclaimPolicy } from './disks.ts';
 import { CONFIRMATIONS } from './drill.ts';
 
 const TIMEOUT_MS = 600_000;
+const APPLY = 'kubectl apply --server-side --filename=manifests/';
 const { openbao: OLD, nextOpenbao: NEW } = VERSIONS;
 
 const examples = examplesFor(import.meta.filename);
@@ -53,7 +54,7 @@ async function apply(spec: object): Promise<void> {
   const backup = { target: made.target, retention: { maxCount: 1 } };
   const all = { ...fixed, backup, deletionPolicy: 'Delete', upgrade: { rehearse: true }, ...spec };
   await writeManifests(terminal(), all as never, s3());
-  await type('kubectl apply --filename=manifests/');
+  await type(APPLY);
 }
 
 async function untilRuns(version: string): Promise<void> {
@@ -132,18 +133,20 @@ test(
     const replace = { 'kubectl openbao roll-back bao --backup=qgpwjvdk': command };
     const output = await typeFromManual('Roll back', { replace, replies: CONFIRMATIONS });
 
-    await type('kubectl apply --filename=manifests/');
+    await type(APPLY);
     await untilRuns(OLD);
     expect([await identity(), await read(`pv/${made.disk}`, '.status.phase')]).toEqual([before, 'Released']);
     const throughService = 'kubectl exec bao-0 -- bao status -tls-skip-verify -address=https://bao:8200';
     expect(await type(throughService)).toContain(OLD);
     await expectDenyHolds();
     await asAdmin('! bao read secret/later');
-    expect(await type(printed(output, 'compare'))).toContain('later');
-    await type(printed(output, 'recover').replace('PATH/', 'secret/'));
+    await asAdmin(printed(await asAdmin(printed(output, 'compare')), 'recover'));
     expect(await asAdmin('bao read secret/later')).toContain('after');
     await type('kubectl openbao backup --wait');
     expect(await type('kubectl openbao status')).toContain(': healthy');
+    // Git can still remove a field.
+    await apply({ version: OLD, deletionPolicy: undefined });
+    expect(await read('openbaocluster/bao', '.spec.deletionPolicy')).toBe('Retain');
   },
   TIMEOUT_MS,
 );

@@ -19,7 +19,7 @@ function sealKeyOfData(scene: Scene): string | undefined {
 }
 
 /** Applies the next version, and returns it. */
-function upgrade(site: KubernetesSite, strategy: ClusterSettings['strategy']): string {
+export function upgrade(site: KubernetesSite, strategy: ClusterSettings['strategy']): string {
   const version = site.cluster.version.replace(/\d+$/, (patch) => String(Number(patch) + 1));
   site.cluster = { ...site.cluster, version, strategy };
   site.apply();

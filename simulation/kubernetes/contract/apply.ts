@@ -42,6 +42,24 @@ export const APPLY: Scenarios = {
     expect((await client.apply(ConfigMap, { metadata: ref })).data).toEqual({ b: '1' });
   },
 
+  async 'a patch can give fields back to their earlier owners'({ client, other, ref }) {
+    await other.apply(ConfigMap, { metadata: ref, data: { a: '1', b: '1' } });
+    const { managedFields } = (await client.get(ConfigMap, ref))?.metadata ?? {};
+    await client.delete(ConfigMap, ref);
+    await client.create(ConfigMap, { metadata: { ...ref, managedFields }, data: { a: '1', b: '1' } });
+    expect((await other.apply(ConfigMap, { metadata: ref, data: { b: '1' } })).data).toEqual({ a: '1', b: '1' });
+    await client.patch(ConfigMap, ref, { metadata: { managedFields, labels: { c: '1' } } });
+    const now = await other.apply(ConfigMap, { metadata: ref, data: { b: '1' } });
+    expect([now.data, now.metadata.labels]).toEqual([{ b: '1' }, { c: '1' }]);
+  },
+
+  async 'a deletion can demand that nobody has written since'({ client, other, ref }) {
+    const { resourceVersion } = (await client.create(ConfigMap, { metadata: ref })).metadata;
+    const { metadata } = await other.apply(ConfigMap, { metadata: ref, data: { a: '1' } });
+    await expect(client.delete(ConfigMap, ref, { resourceVersion })).rejects.toThrow('precondition');
+    expect(await client.delete(ConfigMap, ref, { resourceVersion: metadata.resourceVersion })).toBe(true);
+  },
+
   async 'the data of a Secret stays when its applied text is dropped'({ client, ref }) {
     await client.apply(Secret, { metadata: ref, stringData: { a: 'x' } });
     expect((await client.apply(Secret, { metadata: ref })).data).toEqual({ a: 'eA==' });

@@ -1,7 +1,7 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { findCondition, type Finding } from '../../api/condition.ts';
-import type { ConditionType } from '../../api/reasons.ts';
-import { type Failure, sentence } from '../../base/failure.ts';
+import type { ConditionType, Reason } from '../../api/reasons.ts';
+import { sentence } from '../../base/failure.ts';
 import { scheduleProblem } from '../../health/schedule.ts';
 import type { ReadContext } from '../model/context.ts';
 import { isObserved } from '../model/rollout.ts';
@@ -13,7 +13,7 @@ import type { BackupReport } from './backup/report.ts';
 import { externalFindings } from './external/findings.ts';
 import { leaderFindings } from './leader-check.ts';
 import { apartFindings, clusterFindings, weakQuorumFindings } from './member-findings.ts';
-import type { Mode } from './mode.ts';
+import type { Mode, StalledMode } from './mode.ts';
 import type { ClusterObservation } from './observe.ts';
 import { productionFinding } from './production.ts';
 import { runningVersion } from './running-version.ts';
@@ -73,8 +73,8 @@ export function unservedConditions({ metadata }: OpenBaoCluster): readonly Findi
 }
 
 /** The conditions of a stalled cluster that cannot be observed. */
-export function unobservedConditions(failure: Failure): readonly Finding[] {
-  return consistent(modeFindings({ name: 'stalled', failure }), false);
+export function unobservedConditions(mode: StalledMode): readonly Finding[] {
+  return consistent(modeFindings(mode), false);
 }
 
 /** A finding from inside OpenBao. That is checked only now and then, so the stored condition counts in between. */
@@ -127,12 +127,12 @@ function knowsVotes(ctx: ReadContext, { members }: ClusterObservation, done: Don
   return isComplete && lastFinding(OPERATOR_ACCESS, ctx, done)?.status === 'True';
 }
 
-function needsAttention(message: string): Finding {
-  return { type: 'Stalled', status: 'True', reason: 'NeedsAttention', message };
+function needsAttention(message: string, reason: Reason<'Stalled'> = 'NeedsAttention'): Finding {
+  return { type: 'Stalled', status: 'True', reason, message };
 }
 
 function modeFindings(mode: Mode): Finding[] {
-  if (mode.name === 'stalled') return [needsAttention(sentence(mode.failure))];
+  if (mode.name === 'stalled') return [needsAttention(sentence(mode.failure), mode.reason)];
   const message = 'spec.paused is true: reconciliation is paused';
   return mode.name === 'paused' ? [{ type: 'Reconciling', status: 'False', reason: 'Paused', message }] : [];
 }
@@ -161,14 +161,16 @@ function consistent(found: readonly Finding[], mayBeReady = true): readonly Find
   return [...findings, { ...stalled, type: 'Reconciling', status: 'False' }, ...notReady];
 }
 
+const URGENT: ReadonlySet<Reason> = new Set(['NeedsAttention', 'RollingBack', 'LastCopy']);
+
 /**
  * Lets a lost quorum override other findings. A lost quorum causes other findings, whose advice may be to delete a
- * volume. Only a risk to key or volume is more urgent.
+ * volume. Only a risk to key or volume, or a roll-back, is more urgent.
  */
 function quorumFirst(findings: readonly Finding[]): readonly Finding[] {
   const lost = findings.find(({ reason }) => reason === 'QuorumLost');
   if (lost === undefined) return findings;
-  const urgent = findings.filter(({ reason }) => reason === 'NeedsAttention' || reason === 'LastCopy');
+  const urgent = findings.filter(({ reason }) => URGENT.has(reason));
   const ready = findings.filter(({ type }) => type === 'Ready').slice(0, 1);
   return [...findings, ...ready, lost, ...urgent];
 }

@@ -16,6 +16,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { isPartOf, memberNames, memberSets, namesOf, selectorOf, volumeOf } from '../../model/names.ts';
 import type { Operator } from '../model/operator.ts';
 import { keptSecretNames } from './kept-secrets.ts';
+import { isDeletedByRollBack } from './roll-back.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
 
@@ -64,8 +65,12 @@ export async function finalizeCluster(operator: Operator, known: Cluster, signal
   // The policy of this moment counts, not that of the cache.
   const cluster = await client.get(OpenBaoClusters, known.metadata, signal);
   if (cluster?.metadata.uid !== known.metadata.uid || !hasFinalizer(cluster, FINALIZER)) return;
-  if (hasAccess && deletesData(cluster) && !(await isOrphaning(operator, cluster, signal)))
-    await deleteData(operator, cluster, signal);
+  const keepsData =
+    !hasAccess ||
+    !deletesData(cluster) ||
+    (await isOrphaning(operator, cluster, signal)) ||
+    (await isDeletedByRollBack({ operator, cluster, signal }));
+  if (!keepsData) await deleteData(operator, cluster, signal);
   await releaseCluster(client, cluster, signal);
 }
 

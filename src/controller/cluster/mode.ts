@@ -10,9 +10,15 @@ import type { ReadContext } from '../model/context.ts';
  * - `paused`: nothing else, because of `spec.paused`
  * - `stalled`: nothing else, because a reconcile in another mode has met a `failure` that a user has to fix
  */
-export type Mode =
-  | { readonly name: 'running' | 'restoring' | 'external' | 'paused' }
-  | { readonly name: 'stalled'; readonly failure: Failure };
+export type Mode = { readonly name: 'running' | 'restoring' | 'external' | 'paused' } | StalledMode;
+
+/** The mode of a cluster that waits for a user. */
+export interface StalledMode {
+  readonly name: 'stalled';
+  readonly failure: Failure;
+  /** Reason of the condition `Stalled`, if it is not `NeedsAttention`. */
+  readonly reason?: 'RollingBack';
+}
 
 /** The mode in which a reconcile starts. */
 export function modeOf({ operator, names, spec }: ReadContext): Mode {

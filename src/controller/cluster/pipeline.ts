@@ -26,6 +26,8 @@ export async function runPipeline(given: ClusterContext, mode: Mode): Promise<nu
   const ctx = mode.name === 'running' ? { ...given, diskCheck: await advanceDiskCheck(given) } : given;
   const hasUnchecked = mode.name === 'running' && (await checkDisks(ctx));
   const old = await guardVolumes(ctx, mode);
+  // A roll-back replaces all volumes, whatever is wrong with them.
+  if (mode.name === 'stalled' && mode.reason === 'RollingBack') return runPass(ctx, mode);
   const failure = old?.failure ?? diskCheckFailure(ctx);
   if (failure === undefined)
     return Math.min(hasUnchecked ? RECHECK_INTERVAL_MS : Infinity, diskCheckInterval(ctx), await runPass(ctx, mode));

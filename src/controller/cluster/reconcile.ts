@@ -1,4 +1,4 @@
-import { asFailure, type Failure } from '../../base/failure.ts';
+import { asFailure } from '../../base/failure.ts';
 import type { Result } from '../../kube/controller.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { type Key, refOf } from '../../kube/object.ts';
@@ -11,9 +11,10 @@ import { unobservedConditions, unservedConditions } from './conditions.ts';
 import { finalizeCluster, followDeletionPolicy } from './deletion.ts';
 import { removeEarlierOwners } from './earlier-owners.ts';
 import { serveEmergencyLogin } from './emergency-login.ts';
-import { modeOf } from './mode.ts';
+import { modeOf, type StalledMode } from './mode.ts';
 import { runPipeline } from './pipeline.ts';
 import { RECHECK_INTERVAL_MS } from './requeue.ts';
+import { followRollBack, type RollBackWait } from './roll-back.ts';
 import { writeStatus } from './status.ts';
 import { deleteStrayJobs } from './stray-jobs.ts';
 
@@ -44,6 +45,8 @@ export async function reconcileCluster(operator: Operator, key: Key, signal: Abo
   const subject = { operator, cluster, secrets, signal };
   try {
     if (!(await operator.namespaces.watch(namespace, signal))) return await waitForPermissions(subject);
+    const wait = await followRollBack(subject);
+    if (wait !== undefined) return await waitForRollBack(subject, wait);
     await removeEarlierOwners(subject);
     await followDeletionPolicy(operator, cluster, signal);
     const ctx = contextOf(operator, cluster, signal, { secrets });
@@ -56,6 +59,12 @@ export async function reconcileCluster(operator: Operator, key: Key, signal: Abo
   }
 }
 
+/** Only reports. The members and volumes that a new cluster would see are still those of the old one. */
+async function waitForRollBack(subject: Subject, { mode, isReplaced }: RollBackWait): Promise<Result> {
+  await (isReplaced ? stall(subject, mode) : writeStatus(subject, { findings: unobservedConditions(mode) }));
+  return { requeueAfter: RECHECK_INTERVAL_MS };
+}
+
 /**
  * Reports a failure that a user has to fix. All but `config` are also rethrown, so that they are retried with backoff.
  */
@@ -65,21 +74,21 @@ async function handleFailure(subject: Subject, error: unknown): Promise<Result> 
     return waitForPermissions(subject);
   const failure = asFailure(error);
   if (failure.code === 'config' || isRefusal(error, 'Forbidden', 'Invalid', 'BadRequest'))
-    await stall(subject, failure);
+    await stall(subject, { name: 'stalled', failure });
   if (failure.code !== 'config') throw error;
   // The cause may be an object that is not watched, such as a Secret.
   return { requeueAfter: RECHECK_INTERVAL_MS };
 }
 
 /** Runs the pipeline again without touching the members, so that backups and conditions stay current. */
-async function stall(subject: Subject, failure: Failure): Promise<void> {
+async function stall(subject: Subject, mode: StalledMode): Promise<void> {
   const { operator, cluster, secrets, signal } = subject;
   try {
-    await runPipeline(contextOf(operator, cluster, signal, { secrets }), { name: 'stalled', failure });
+    await runPipeline(contextOf(operator, cluster, signal, { secrets }), mode);
   } catch (error) {
     signal.throwIfAborted();
     operator.log.warn({ err: error, cluster: cluster.metadata.name }, 'cannot read the state of a cluster');
-    await writeStatus(subject, { findings: unobservedConditions(failure) });
+    await writeStatus(subject, { findings: unobservedConditions(mode) });
   }
 }
 

@@ -96,7 +96,7 @@ function describeMembers(members: readonly Member[], { spec }: OpenBaoCluster): 
     readyReplicas: ready.length,
     sealed: members.some(({ sealed }) => sealed === true),
     ...(versions.size === 1 && version !== undefined && { version }),
-    ...(leader !== undefined && { leader }),
+    leader,
   };
 }
 

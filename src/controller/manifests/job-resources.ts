@@ -2,8 +2,8 @@ import type { BackupSpec } from '../../api/cluster/backup.ts';
 import type { RehearsalSpec } from '../../api/cluster/rehearsal.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import { SPACE_FACTOR } from '../../api/sandbox.ts';
-import { parseBytes } from '../../base/units.ts';
 import type { Pod } from '../../kube/kinds.ts';
+import { quantityValue } from '../../kube/quantity.ts';
 
 type Resources = NonNullable<NonNullable<Pod['spec']>['containers'][number]['resources']>;
 
@@ -100,23 +100,13 @@ function memoryLimit({ target: { partSize, concurrency } }: BackupSpec): number 
 
 /** MiB of memory among requests or limits. */
 function memoryIn(amounts: Resources['requests']): number | undefined {
-  return amounts?.memory === undefined ? undefined : Math.ceil(valueOf(amounts.memory) / MEBIBYTE);
+  return amounts?.memory === undefined ? undefined : Math.ceil(quantityValue(amounts.memory) / MEBIBYTE);
 }
 
 function smaller(amount: string, other: string | undefined): string {
-  return other !== undefined && valueOf(other) < valueOf(amount) ? other : amount;
+  return other !== undefined && quantityValue(other) < quantityValue(amount) ? other : amount;
 }
 
 function larger(amount: string, other: string | undefined): string {
-  return other !== undefined && valueOf(other) > valueOf(amount) ? other : amount;
-}
-
-const FRACTIONS: Readonly<Record<string, number>> = { m: 1e-3, u: 1e-6, n: 1e-9 };
-
-/** The value of a Kubernetes quantity, such as `0.5`, `1e9`, `250m` or `2Gi`. */
-function valueOf(quantity: string): number {
-  const plain = Number(quantity);
-  if (!Number.isNaN(plain)) return plain;
-  const fraction = FRACTIONS[quantity.slice(-1)];
-  return fraction === undefined ? parseBytes(quantity, 'resources') : Number.parseFloat(quantity) * fraction;
+  return other !== undefined && quantityValue(other) > quantityValue(amount) ? other : amount;
 }

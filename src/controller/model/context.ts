@@ -1,9 +1,11 @@
 import type { DiskCheck } from '../../api/cluster/disk-check.ts';
+import { initFromSchema } from '../../api/cluster/init-from.ts';
 import { type OpenBaoCluster, specOf } from '../../api/cluster/resource.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
-import type { Stored } from '../../kube/object.ts';
+import { keyOf, type Stored } from '../../kube/object.ts';
 import { versionOf } from '../../model/image-version.ts';
 import { type ClusterNames, memberAddresses, namesOf } from '../../model/names.ts';
+import { rollBackIn, rollBackRef } from '../../model/roll-back.ts';
 import { imageIn } from '../../model/server-pod.ts';
 import { withBackupLogin } from './default-logins.ts';
 import { findMemberSets, type MemberSets } from './member-sets.ts';
@@ -63,7 +65,7 @@ export function contextOf(
   const given = withPullSecrets(specOf(cluster, version), operator.settings);
   const wanted = withPodIds(withBackupLogin(given, cluster), cluster, operator.settings);
   const size = (keepsSize && sets.active?.spec?.replicas) || wanted.replicas;
-  const spec = { ...wanted, replicas: size as typeof wanted.replicas };
+  const spec = { ...wanted, replicas: size as typeof wanted.replicas, ...startOfRollBack(operator, cluster) };
   const names = namesOf(cluster, sets.name);
   const addresses = allAddresses({ cluster, names, sets, spec });
   const openbao = operator.connect({ cluster, names, spec, addresses, secrets, signal });
@@ -78,6 +80,19 @@ export function contextOf(
     signal,
     diskCheck: cluster.status?.diskCheck,
   };
+}
+
+/**
+ * The `initFrom` of a cluster that a roll-back has created, until it has its data. It is not in the spec, where a sync
+ * from Git could remove it. The annotation of the cluster names the backup.
+ */
+function startOfRollBack(
+  { configMaps }: Operator,
+  { metadata, status }: Stored<OpenBaoCluster>,
+): Partial<Pick<ClusterSpec, 'initFrom'>> {
+  if (status?.initialized === true) return {};
+  const { successor } = rollBackIn(configMaps.get(keyOf(rollBackRef(metadata)))) ?? {};
+  return successor === metadata.uid ? { initFrom: initFromSchema.parse({}) } : {};
 }
 
 /**

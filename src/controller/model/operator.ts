@@ -4,7 +4,7 @@ import type { Applier } from '../../kube/apply.ts';
 import type { KubeClient } from '../../kube/client.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Informer } from '../../kube/informer.ts';
-import type { CronJob, Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
+import type { ConfigMap, CronJob, Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/object.ts';
 import type { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import type { Logger } from '../../telemetry/log.ts';
@@ -41,6 +41,7 @@ export interface Operator {
   readonly claims: Informer<PersistentVolumeClaim>;
   readonly jobs: Informer<Job>;
   readonly cronJobs: Informer<CronJob>;
+  readonly configMaps: Informer<ConfigMap>;
   readonly events: EventRecorder;
   /** Creates the client for the OpenBao of a cluster. */
   readonly connect: (target: OpenBaoTarget) => OpenBao;

@@ -106,13 +106,14 @@ export function keptMembers(operator: Pick<ReadOperator, 'claims'>, names: SetNa
   return memberNames(names.members).findIndex((member) => volumeOf(member) === last) + 1;
 }
 
-/** A version that has written the data of a set of members and is newer than `version`, if there is one. */
+/** The newest version that has written the data of a set of members, if that is newer than `version`. */
 export function newerWriter(
   operator: Pick<ReadOperator, 'claims'>,
   names: SetNames,
   version: string | undefined,
 ): string | undefined {
-  return volumesOf(operator, names)
+  const newer = volumesOf(operator, names)
     .map(({ metadata }) => metadata.annotations?.[WRITTEN_BY])
-    .find((writer) => isOlder(version, writer));
+    .filter((writer) => isOlder(version, writer));
+  return newer.find((one) => !newer.some((other) => isOlder(one, other)));
 }

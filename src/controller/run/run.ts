@@ -43,13 +43,12 @@ import { slowWhenQuiet } from './quiet.ts';
 import { clusterSource, restoreSources } from './sources.ts';
 
 const OURS = 'app.kubernetes.io/managed-by=openbao-operator';
-/** What clusters are made of besides StatefulSets and CronJobs. */
+/** What clusters are made of besides StatefulSets, ConfigMaps and CronJobs. */
 const APPLIED: readonly Kind<KubeObject>[] = [
   ServiceAccount,
   Role,
   RoleBinding,
   Service,
-  ConfigMap,
   PodDisruptionBudget,
   NetworkPolicy,
 ];
@@ -91,7 +90,11 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
   const claims = watch(PersistentVolumeClaim, 'app.kubernetes.io/name=openbao');
   const jobs = watch(Job, OURS);
   const cronJobs = watch(CronJob, OURS);
-  const owned = [...APPLIED.map((kind) => watch(kind, OURS)), cronJobs as unknown as Informer<KubeObject>];
+  const configMaps = watch(ConfigMap, OURS);
+  const owned = [
+    ...APPLIED.map((kind) => watch(kind, OURS)),
+    ...([configMaps, cronJobs] as unknown as Informer<KubeObject>[]),
+  ];
   const events = new EventRecorder({ client, controller: 'openbao.org/operator', instance, log });
   // The informers are needed until the last backup is resumed.
   const ended = new AbortController();
@@ -106,6 +109,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     claims,
     jobs,
     cronJobs,
+    configMaps,
     events,
     log,
     disowned: new Set(),

@@ -27,7 +27,7 @@ const BATCH_WINDOW_MS = 250;
  * @param applied informers for the objects that clusters own, except StatefulSets
  */
 export function clusterSource(operator: Operator, applied: readonly Informer<KubeObject>[]): WatchSource {
-  const { clusters, statefulSets, pods, jobs, claims, restores } = operator;
+  const { clusters, statefulSets, pods, jobs, claims, configMaps, restores } = operator;
   return batched([
     reconciles(clusters, ofCluster),
     ...applied.map((informer) => owns(informer, OpenBaoClusters, ofApplied)),
@@ -35,6 +35,8 @@ export function clusterSource(operator: Operator, applied: readonly Informer<Kub
     watches(pods, clusterOf, ofPod),
     watches(jobs, clusterOf, ofJob),
     watches(claims, clusterOf, ofClaim),
+    // The record of a roll-back has no owner.
+    watches(configMaps, clusterOf, ofApplied),
     watches(restores, (restore) => [`${restore.metadata.namespace}/${clusterNameIn(restore)}`], ofRestore),
     sealKeyChanges(operator),
     leaderChanges(operator),

@@ -109,6 +109,7 @@ export class OperatorFixture extends ApiFixture {
       restores: informer(OpenBaoRestores),
       jobs: informer(Job),
       cronJobs: informer(CronJob, OURS),
+      configMaps: informer(ConfigMap, OURS),
       events: {
         record: (_object: unknown, event: EventDetails) => this.events.push(event),
         write: (_object: unknown, event: EventDetails) => {

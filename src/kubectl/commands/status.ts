@@ -1,7 +1,9 @@
 import type { Command } from 'commander';
-import { commandForUser } from '../../advice/actions.ts';
+import { action, commandForUser, commandOf } from '../../advice/actions.ts';
 import type { HelpText } from '../../base/help.ts';
-import { sentences, type Words, words } from '../../base/words.ts';
+import { sentences, warning, type Words, words } from '../../base/words.ts';
+import { OpenBaoClusters } from '../../model/clusters.ts';
+import { type Access, flagsTo, type ReadOnlyClient } from '../connection/access.ts';
 import { overviewOf } from '../diagnosis/overview.ts';
 import { describeClusters } from '../render/cluster-table.ts';
 import { describeCluster } from '../render/status.ts';
@@ -9,6 +11,7 @@ import { readClusterStates } from '../state/cluster-state.ts';
 import { findCluster, listClusters, OTHER_NAMESPACES_HINT } from '../state/find-cluster.ts';
 import { clusterCommand, type Context } from './context.ts';
 import { type OperatorFlags, operatorNamespaceOption } from './flags.ts';
+import { listRollBacks } from './roll-back/record.ts';
 
 interface StatusFlags extends OperatorFlags {
   readonly allNamespaces?: boolean;
@@ -26,13 +29,14 @@ const HELP: HelpText = {
 };
 
 /** `kubectl openbao status`. */
-export function statusCommand({ connect, output, process }: Context): Command {
+export function statusCommand({ connect, output, process, log }: Context): Command {
   return clusterCommand('status', 'show members, seal, backups, and what needs attention', HELP)
     .option('-A, --all-namespaces', 'list the clusters of all namespaces')
     .addOption(operatorNamespaceOption())
     .action(async (name: string | undefined, { allNamespaces = false, operatorNamespace }: StatusFlags) => {
       const access = await connect('read');
       const namespace = allNamespaces ? undefined : access.namespace;
+      for (const line of await cutOffRollBacks(access, namespace)) log(warning(line));
       const clusters = name === undefined ? await listClusters(access, namespace) : [await findCluster(access, name)];
       const now = new Date();
       const states = await readClusterStates(access, clusters, { namespace, operatorNamespace, now });
@@ -45,6 +49,22 @@ export function statusCommand({ connect, output, process }: Context): Command {
           : describeClusters(overviews, now, access.typed, process.stdout.isTTY);
       });
     });
+}
+
+/** The roll-backs that have deleted their cluster, and not created it again. Others show in the cluster's status. */
+async function cutOffRollBacks(
+  { client, typed }: Access<ReadOnlyClient>,
+  namespace: string | undefined,
+): Promise<Words[]> {
+  const lines: Words[] = [];
+  for (const { ref, version } of await listRollBacks(client, namespace)) {
+    if ((await client.get(OpenBaoClusters, ref)) !== undefined) continue;
+    const flags = namespace === undefined ? flagsTo(ref.namespace ?? '', typed) : typed;
+    const finish = commandOf(action('rollBack', { cluster: ref.name }), flags);
+    const state = `${ref.name} is down for a roll-back to OpenBao ${version}`;
+    lines.push(`${state}. If its command no longer runs, finish it: ${finish}`);
+  }
+  return lines;
 }
 
 const IF_LOST = sentences(

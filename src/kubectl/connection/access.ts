@@ -4,6 +4,9 @@ import { asArguments, asShellWords, flagValue, type GlobalFlags } from './global
 import { ProxyConnection } from './proxy-connection.ts';
 import { type KubeTarget, readKubeconfig, selectTarget } from './target.ts';
 
+/** The name under which the plugin writes, and owns fields. */
+export const PLUGIN_AGENT = 'kubectl-openbao';
+
 /** The part of a client that cannot write. */
 export type ReadOnlyClient = Pick<KubeClient, 'get' | 'list' | 'read'>;
 
@@ -36,7 +39,7 @@ export async function openAccess(given: GlobalFlags, env: NodeJS.ProcessEnv, sig
   const namespace = flagValue(given, 'namespace') ?? target.defaultNamespace;
   const connection = new ProxyConnection(target, signal);
   return {
-    client: new KubeClient(connection, { agent: 'kubectl-openbao' }),
+    client: new KubeClient(connection, { agent: PLUGIN_AGENT }),
     namespace,
     target,
     flags: [...asArguments({ ...target.pinned, namespace: [] }), `--namespace=${namespace}`],

@@ -88,9 +88,11 @@ function imageNow(
   if (sets.active !== undefined) return imageIn(sets.active);
   // Pods that have outlived their StatefulSet get another version only by an upgrade, too.
   const running = members.map(({ image }) => image).filter(Boolean);
-  if (running.length > 0) return running.includes(wanted) ? wanted : running[0];
   const version = versionOf(wanted) ?? '';
   const writer = newerWriter(operator, names, version);
+  // Beside data of a newer version, any other image is the safer one.
+  const preferred = running.find((image) => (image === wanted) === (writer === undefined));
+  if (running.length > 0) return preferred ?? running[0];
   if (writer === undefined) return undefined;
   const { key = `the newest backup of ${version}` } = wayBackTo(version, cluster.status ?? {}) ?? {};
   throw new Failure(
@@ -158,7 +160,7 @@ function needsNewSet({ cluster, spec, sets }: ReadContext, { wanted, given, memb
 
 function obstacleToJoin(ctx: ReadContext, input: PlanInput): CurrentPhase | undefined {
   const { cluster, sets } = ctx;
-  const { version: lastVersion, upgrade: last } = cluster.status ?? {};
+  const [last, lastVersion] = [cluster.status?.upgrade, lastWriter(ctx)];
   if (last?.failure?.generation === cluster.metadata.generation) return phase('rolledBack', last.failure.message);
   if (sets.other === undefined)
     return missingHeartbeats({ ...input, lastVersion }) ?? lockedOut(ctx) ?? occupied(ctx) ?? findObstacle(ctx, input);
@@ -190,13 +192,18 @@ function occupied(ctx: ReadContext): CurrentPhase | undefined {
   return volume === undefined ? undefined : phase('foreignVolume', volume);
 }
 
+/** The last version that is known to have written the data. The volumes know it also where the status does not. */
+function lastWriter({ operator, names, cluster }: ReadContext): string | undefined {
+  return newerWriter(operator, names, cluster.status?.version ?? '0.0.0') ?? cluster.status?.version;
+}
+
 function findObstacle(ctx: ReadContext, input: PlanInput): CurrentPhase | undefined {
   const { cluster, spec } = ctx;
-  const { version: lastVersion, upgrade: last } = cluster.status ?? {};
+  const last = cluster.status?.upgrade;
   return obstacleTo({
     ...input,
     cluster,
-    lastVersion,
+    lastVersion: lastWriter(ctx),
     replicas: spec.replicas,
     snapshot: wantedSnapshot(ctx, input),
     // That snapshot was not rehearsed for this version.
@@ -227,7 +234,7 @@ export interface UpgradeSituation {
   readonly given: string;
   readonly members: readonly Member[];
   readonly replicas: number;
-  /** Version that all members ran when they were ready the last time. */
+  /** The last version that is known to have written the data. */
   readonly lastVersion: string | undefined;
   /** The state of the pre-upgrade backup. Undefined where none is wanted. */
   readonly snapshot: PreUpgradeBackup | undefined;
@@ -268,9 +275,10 @@ function downgrade(change: Change & Pick<UpgradeSituation, 'cluster'>): CurrentP
   const { version: writer = '', next: wanted = '' } = versionsOf(change);
   if (!isOlder(wanted, writer)) return undefined;
   const { metadata, status = {} } = change.cluster;
+  const isDown = !change.members.some(({ active }) => active);
   return phase(
     'downgrade',
-    conditionMessage(adviceOnDowngrade(metadata.name, status, { writer, wanted }), metadata.namespace),
+    conditionMessage(adviceOnDowngrade(metadata.name, status, { writer, wanted, isDown }), metadata.namespace),
   );
 }
 

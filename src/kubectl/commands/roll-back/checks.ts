@@ -9,8 +9,9 @@ import { differ } from '../../../archive/fit.ts';
 import { Failure } from '../../../base/failure.ts';
 import { isOlder } from '../../../base/version.ts';
 import { words } from '../../../base/words.ts';
-import { type CronJob, PersistentVolume, PersistentVolumeClaim, Service } from '../../../kube/kinds.ts';
+import { ConfigMap, type CronJob, PersistentVolume, PersistentVolumeClaim, Service } from '../../../kube/kinds.ts';
 import type { Kind, KubeObject, Stored } from '../../../kube/object.ts';
+import type { Verb } from '../../../kube/request.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { clusterNameIn, hasEnded, OpenBaoRestores } from '../../../model/restores.ts';
 import { shownSpecOf, shownVersionOf } from '../../../model/shown-spec.ts';
@@ -63,15 +64,12 @@ export async function requireRollBackPossible(
   const running = restores.find((restore) => clusterNameIn(restore) === name && !hasEnded(restore));
   if (running !== undefined)
     throw new Failure('config', `the OpenBaoRestore ${running.metadata.name} has not ended`, { hint: 'Wait for it.' });
-  const requireRight = async (
-    verb: 'patch' | 'delete' | 'create',
-    kind: Kind<KubeObject>,
-    otherwise = '',
-  ): Promise<void> => {
+  const requireRight = async (verb: Verb, kind: Kind<KubeObject>, otherwise = ''): Promise<void> => {
     if (await access.client.isAllowed(verb, [kind], namespace, signal)) return;
     throw new Failure('config', `you may not ${verb} ${kind.plural}`, { hint: `Ask for that permission.${otherwise}` });
   };
   for (const verb of ['patch', 'delete', 'create'] as const) await requireRight(verb, OpenBaoClusters);
+  for (const verb of ['list', 'create', 'patch', 'delete'] as const) await requireRight(verb, ConfigMap);
   await requireRight('patch', Service);
   await requireRight('delete', PersistentVolumeClaim);
   if (deleteDisks !== true) await requireRight('patch', PersistentVolume, ' Or give up the disks with --delete-disks.');
