@@ -242,7 +242,8 @@ ACCESS-5: An application in another namespace logs in with its ServiceAccount as
 ACCESS-6: The token of kubectl openbao login is revoked when its shell ends, and tokens that were created with it stay valid.
 LOAD-1: A backup that a sandbox cannot load fails at once with the sandbox's error and the backup to try, and is not marked as damaged.
 ASK-1: A rehearsal fails for a namespace, a mount, a policy, a database connection, the plugin catalog or an audit option that does not work in the sandbox, and names it.
-ASK-2: rehearse --upgrade-to lists what a new version answers otherwise, with gained access first, the policy and who is affected, and without a value.
+ASK-2: rehearse --upgrade-to lists what a new version answers otherwise, ordered by harm, with the policy, who is affected and the remedy of a known cause, and without a value.
+ASK-3: rehearse --upgrade-to asks each rule or names it as left out, and a difference that no real request can show stops nothing.
 MEMBER-1: A restore names a server that was removed from its cluster before it sends anything, and waits only for members.
 FILE-1: A file that is no snapshot is named for what it is, and none of it reaches a server.
 CHECK-1: check passes a login without the policy default that backups succeed with, and fails one that may not read a snapshot.

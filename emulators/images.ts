@@ -1,3 +1,4 @@
+import { FIXED_VERSIONS } from './fixed-versions.ts';
 import { BUILDABLE_OPENBAO, OPENBAO_VARIABLES } from './openbao.ts';
 
 /**
@@ -14,6 +15,7 @@ export const IMAGES = {
   openbao: process.env[OPENBAO_VARIABLES.openbao] || BUILDABLE_OPENBAO.openbao,
   nextOpenbao: process.env[OPENBAO_VARIABLES.nextOpenbao] || BUILDABLE_OPENBAO.nextOpenbao,
   vault: 'hashicorp/vault:2.0.1',
+  ...FIXED_VERSIONS,
   // Its makers have withdrawn their images.
   minio: 'localhost/openbao-operator/minio:test',
   seaweedfs: 'chrislusf/seaweedfs:4.18',

@@ -48,6 +48,18 @@ test.concurrent('ASK-1: a stored audit option that the program refuses fails the
   expect(await site.execute('rehearse')).toMatchObject(ended(44, /does not work: audit device file\/: .*format/));
 });
 
+test.concurrent('ASK-1: a policy that Vault reads only with a variable passes with that variable', async () => {
+  const name = 'VAULT_ALLOW_PENDING_REMOVAL_DUPLICATE_HCL_ATTRIBUTES';
+  await using site = await start({ port: 8260, program: `env ${name}=true vault` });
+  await site.shell(
+    `echo 'path "a" { capabilities = ["list"], capabilities = ["read"] }' | bao write sys/policies/acl/twice policy=-`,
+  );
+  await site.backUp();
+
+  expect(await site.execute('rehearse')).toMatchObject(ended(44, /does not work: policy twice/));
+  expect(await site.type('backup-executor rehearse', { [name]: 'true' })).toMatchObject(ended(0, /level 3 of 4/));
+});
+
 const BROKEN_LEASE = 'bao write sys/raw/sys/expire/id/auth/token/create/broken value=no-json';
 const EMPTIED_NAMESPACE = `
   remove() {

@@ -1,7 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { enterKey } from '../servers/enter-key.ts';
-import type { ServerProgram } from '../servers/openbao.ts';
 import { until } from '../servers/until.ts';
 import type { CommandResult, ExecutorContainer } from './executor-container.ts';
 
@@ -10,7 +9,8 @@ const PATH = '/openbao:/usr/bin';
 /** What a server starts with. */
 export interface OwnServerOptions {
   readonly port: number;
-  readonly program?: ServerProgram;
+  /** What starts it: `bao`, `vault`, or another command. */
+  readonly program?: string;
   /** Its `node_id`, which has to differ from those of the servers that it joins. */
   readonly id?: string;
   /** Its stanza `seal`; a Shamir seal without one. */
@@ -33,7 +33,7 @@ export class OwnServer implements AsyncDisposable {
   /** As many unseal or recovery keys as it needs. */
   keys: readonly string[] = [];
   readonly #machine: ExecutorContainer;
-  readonly #options: OwnServerOptions;
+  #options: OwnServerOptions;
 
   private constructor(machine: ExecutorContainer, folder: string, options: OwnServerOptions) {
     this.#machine = machine;
@@ -93,6 +93,13 @@ export class OwnServer implements AsyncDisposable {
         `${program} server -config=${this.file} >>${data}.log 2>&1 & echo $! >${data}.pid`,
     );
     await until('the server has started', () => this.shell(`grep 'server started' ${data}.log`));
+  }
+
+  /** Starts it again with another program, and enters its unseal keys. */
+  async upgrade(program: string): Promise<void> {
+    this.#options = { ...this.#options, program };
+    await this.restart();
+    await this.enter('bao operator unseal', this.keys);
   }
 
   /** Runs a command once for each key. */

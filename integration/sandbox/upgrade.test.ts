@@ -34,14 +34,16 @@ test.concurrent('ASK-2: a move from Vault lists what differs, and a live OpenBao
   await vault.shell(`${withOddUser}
     bao secrets enable consul; bao write consul/roles/r consul_policies=p
     bao write transit/keys/mac type=hmac key_size=32
-    echo 'path "q" { capabilities = ["update"], denied_parameters = { l = ["a"] } }' | bao policy write lists -
+    echo 'path "secret/q" { capabilities = ["update"], denied_parameters = { l = ["a"] } }' | bao policy write lists -
     bao operator raft snapshot save /tmp/vault.snap`);
 
   const { exitCode, output } = await vault.execute('rehearse', '/tmp/vault.snap', TO_BAO, '--output=json', '--quiet');
 
   const result = readReport(output.slice(output.indexOf('{'), output.lastIndexOf('}') + 1))?.upgradeRehearsal;
   expect(result?.differences.map(describeAnswerDifference) ?? output).toEqual([
-    expect.stringMatching(/^access gained: denied_parameters l of q: now allows that value in a list.*policy lists/),
+    expect.stringMatching(
+      /^access gained: denied_parameters l of secret\/q: now allows that value in a list.*policy lists/,
+    ),
     `access gained: ${TEAM}: now allows read; policy teams; affects entity odd`,
     'does not work: secrets engine consul/: its plugin consul does not run',
     'changed: type of key transit/keys/mac: was hmac, is xchacha20-poly1305',
@@ -68,6 +70,21 @@ test.concurrent('ASK-2: ordinary data passes, and without the old program nothin
       ended(2, /(?=.*Rehearsed only OpenBao.*its mounts and policies work)(?=.*no answers were compared)/s),
     );
   }
+});
+
+test.concurrent('ASK-3: a rule that no question reaches is counted and named', async () => {
+  await using site = await start({ port: 8240 });
+  await site.shell(`echo 'path "${TEAM}" { capabilities = ["deny"] }' | bao policy write teams -`);
+  await site.backUp();
+
+  const result = await site.execute('rehearse', TO_BAO);
+
+  expect(result).toMatchObject(
+    ended(0, /left out: \d+ rules of default, teams: no entity was asked with that template/),
+  );
+  const [asked, all, named] =
+    /(\d+) of (\d+) rules.*left out: (\d+) rules/s.exec(result.output)?.slice(1).map(Number) ?? [];
+  expect(Number(asked) + Number(named)).toBe(all);
 });
 
 test.concurrent('a new program that does not start, or is no upgrade, is refused', async () => {

@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import renovate from '../../.github/renovate.json' with { type: 'json' };
+import { FIXED_VERSIONS } from '../../emulators/fixed-versions.ts';
 import { IMAGES } from '../../emulators/images.ts';
 import { TOOLS } from '../tools.ts';
 
@@ -23,9 +24,9 @@ const pinsIn = (path: string): string[] =>
     .map(({ name = '', version = '' }) => `${name}:${version}`)
     .sort();
 
-test('Renovate finds every published image with a version, except OpenBao', () => {
+test('Renovate finds every published image with a version, except OpenBao and the fixed ones', () => {
   const others = Object.entries(IMAGES).flatMap(([key, image]) =>
-    /openbao/i.test(key) ? [] : [image.replace(/-arm64$/, '')],
+    /openbao/i.test(key) || key in FIXED_VERSIONS ? [] : [image.replace(/-arm64$/, '')],
   );
   expect(pinsIn('emulators/')).toEqual(others.filter((image) => /:v?\d/.test(image)).sort());
 });

@@ -41,7 +41,7 @@ import {
   unfinishedRotation,
 } from './on-seal-keys.ts';
 import { adviceOnUnusedDisks, hintOnUnusedDisks } from './on-unused-disks.ts';
-import { adviceOnVersion } from './on-upgrades.ts';
+import { adviceOnVersion, hintOnOtherTag } from './on-upgrades.ts';
 import { conditionOf, GRACE_PERIOD_MS, makesNoBackup, millisecondsSince, type Subject } from './subject.ts';
 
 /** What needs attention, the most urgent first. */
@@ -113,6 +113,7 @@ export function hintsFor(subject: Subject, needsAttention: boolean): Advice[] {
     ...hintOnEarlierSealKeys(subject),
     ...hintOnEarlierHolds(subject),
     ...hintOnToken(subject),
+    ...hintOnOtherTag(subject),
     ...hintOnPause(subject),
     ...hintOnSchedule(subject),
     ...retentionWarnings(subject.spec.backup).map((says) => ({ says, actions: [] })),

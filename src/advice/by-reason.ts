@@ -61,6 +61,7 @@ const FIXES: Fixes<ConditionType> = {
   NeedsAttention: [edit],
   ScheduleNotValid: [edit],
   ChangedTooLate: [edit],
+  VersionMismatch: [edit],
   StorageCannotGrow: [edit],
   VolumeGrowing: [describeAll('pvc', 'server')],
   MemberStuck: [edit],

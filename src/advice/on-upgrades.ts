@@ -1,4 +1,5 @@
 /** What to do about an upgrade that waits, or a version that is refused. */
+import type { OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterStatus } from '../api/cluster/status.ts';
 import type { UpgradeRehearsalStatus } from '../api/cluster/upgrade.ts';
 import type { Condition } from '../api/condition.ts';
@@ -6,14 +7,15 @@ import type { Reason } from '../api/reasons.ts';
 import { backupForVersion, type VersionBackup } from '../api/version-backups.ts';
 import { nameOf } from '../archive/backup-names.ts';
 import { isOlder } from '../base/version.ts';
-import { shownVersionOf } from '../model/shown-spec.ts';
+import { describeOtherTag } from '../model/image-version.ts';
+import { shownSpecOf, shownVersionOf } from '../model/shown-spec.ts';
 import { action } from './actions.ts';
 import type { Advice } from './advice.ts';
-import type { Subject } from './subject.ts';
+import { conditionOf, type Subject } from './subject.ts';
 
 /** The differences that the rehearsal of an upgrade has found, and the two ways on. */
 export function adviceOnDifferences(cluster: string, rehearsal: UpgradeRehearsalStatus): Advice[] {
-  const { job, differences = [], count = 0, digest = '' } = rehearsal;
+  const { job, differences = [], remedies = [], count = 0, digest = '' } = rehearsal;
   const more = count - differences.length;
   return [
     {
@@ -23,6 +25,7 @@ export function adviceOnDifferences(cluster: string, rehearsal: UpgradeRehearsal
     },
     {
       says: 'Correct the causes in OpenBao, and back up. The upgrade is then rehearsed again',
+      ...(remedies.length > 0 && { items: remedies }),
       actions: [action('backUp', { cluster })],
     },
     {
@@ -43,13 +46,21 @@ export function wayBackTo(version: string, { backup, upgrade }: ClusterStatus): 
  * the older version of the spec. A cluster that `isDown` cannot be backed up first.
  */
 export function adviceOnDowngrade(
-  cluster: string,
-  status: ClusterStatus,
+  resource: Pick<OpenBaoCluster, 'metadata' | 'spec' | 'status'>,
   { writer, wanted, isDown }: { readonly writer: string; readonly wanted: string; readonly isDown: boolean },
 ): Advice {
+  const {
+    metadata: { name: cluster },
+    status = {},
+  } = resource;
+  const { image, version: inSpec = '' } = shownSpecOf(resource);
+  const [field, fix] =
+    image === undefined
+      ? ['spec.version', 'Set']
+      : ['spec.image', `The tag decides, not spec.version (${inSpec}). Set the tag`];
   const refusal =
-    `spec.version: the data was written by OpenBao ${writer}, and ${wanted} may not be able to read it. ` +
-    `Set ${writer} or later`;
+    `${field}: the data was written by OpenBao ${writer}, and ${wanted} may not be able to read it. ` +
+    `${fix} ${writer} or later`;
   if (status.backup === undefined) return { says: `${refusal}. There is no backup to go back to`, actions: [] };
   const { key, version } = wayBackTo(wanted, status) ?? {};
   if (key === undefined) {
@@ -80,12 +91,12 @@ function onStall(reason: Reason<'Stalled'> | undefined, subject: Subject): Advic
   return rehearsal && adviceOnDifferences(names.cluster, rehearsal);
 }
 
-function onRefusedVersion({ names, spec, status, members }: Subject): Advice[] | undefined {
+function onRefusedVersion({ cluster, spec, status, members }: Subject): Advice[] | undefined {
   const writer = members.find(({ active }) => active)?.version ?? status.version;
   const wanted = shownVersionOf(spec);
   // Without a leader, only the operator may know the writer, from the volumes.
   if (writer === undefined || wanted === undefined || !isOlder(wanted, writer)) return undefined;
-  return [adviceOnDowngrade(names.cluster, status, { writer, wanted, isDown: status.leader === undefined })];
+  return [adviceOnDowngrade(cluster, { writer, wanted, isDown: status.leader === undefined })];
 }
 
 function onRollBack({ names, status }: Subject): Advice[] {
@@ -93,4 +104,10 @@ function onRollBack({ names, status }: Subject): Advice[] {
   const skipBackup = status.initialized === true && status.leader === undefined;
   const says = 'A roll-back has begun, and the operator makes no changes. If its command no longer runs, finish it';
   return [{ says, actions: [action('rollBack', { cluster: names.cluster, skipBackup })] }];
+}
+
+/** A tag that contradicts `spec.version`, unless a condition reports that. The version may be only the default. */
+export function hintOnOtherTag(subject: Subject): Advice[] {
+  const says = conditionOf(subject, 'Upgraded', 'False') ? undefined : describeOtherTag(subject.spec);
+  return says === undefined ? [] : [{ says: `${says}.`, actions: [] }];
 }

@@ -212,6 +212,8 @@ export const CLUSTER_CONDITIONS = {
       Downgrade:
         'The data was written by a newer version. [Roll back](../run/upgrades.md#roll-back) with a backup. ' +
         'Also sets `Stalled`.',
+      VersionMismatch:
+        '`spec.version` was changed, but the tag of `spec.image` is another version. Change both. Also sets `Stalled`.',
       SealNeedsPlugin:
         'The new version does not include the seal of the cluster: ' +
         'configure [its plugin](../run/production.md#seal-plugins). Also sets `Stalled`.',
@@ -249,7 +251,7 @@ export const CLUSTER_CONDITIONS = {
   ProductionReady: {
     description: 'What a cluster lacks for [production](../run/production.md). It changes nothing.',
     reasons: {
-      Complete: 'It lacks nothing.',
+      Complete: 'It lacks nothing. The message may recommend `upgrade.rehearse`.',
       Incomplete: 'The message lists what it lacks, field by field, and the known critical advisories of its OpenBao.',
     },
   },

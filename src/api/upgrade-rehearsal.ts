@@ -1,11 +1,13 @@
 /** The result of rehearsing an upgrade: the answers in which two servers differ on one backup. */
 import * as z from 'zod';
 import { Failure } from '../base/failure.ts';
+import { firstNames } from '../base/first-names.ts';
 import { joinWords, toned, type Words } from '../base/words.ts';
 import { knownName } from './schema.ts';
+import { describeCause, type UpgradeCause } from './upgrade-causes.ts';
 
-/** The kinds of differences with their labels, in the order in which they are listed. */
-export const DIFFERENCE_KINDS = {
+/** The kinds of differences with their labels. */
+const DIFFERENCE_KINDS = {
   AccessGained: 'access gained',
   Broken: 'does not work',
   AccessLost: 'access lost',
@@ -30,6 +32,10 @@ const differenceSchema = z.object({
   who: names.optional(),
   /** How many entities, roles and groups it affects. */
   affected: z.int().min(0).optional(),
+  /** Its cause, if that is a known one. */
+  cause: knownName<UpgradeCause>().optional(),
+  /** A request that shows it, if the subject is none: `LIST auth/approle/role`. */
+  request: z.string().optional(),
 });
 
 /** One answer that differs. It has names, and no value of a secret. */
@@ -46,10 +52,21 @@ export const upgradeRehearsalSchema = z.object({
   differences: z.array(differenceSchema).readonly(),
   /** How many answers differ. */
   count: z.int().min(0),
+  /** The differences that no real request can show. They are not counted, and stop nothing. */
+  notes: z.array(differenceSchema).readonly().optional(),
   /** Stands for both versions and all differences, with all who are affected. An acceptance names it. */
   digest: z.string().regex(/^[0-9a-f]+$/),
   /** How much was asked. */
-  asked: z.object({ parts: z.int(), items: z.int(), paths: z.int(), entities: z.int() }).optional(),
+  asked: z
+    .object({
+      parts: z.int(),
+      items: z.int(),
+      paths: z.int(),
+      entities: z.int(),
+      rules: z.int().optional(),
+      ofRules: z.int().optional(),
+    })
+    .optional(),
   /** The questions that were left out for this backup. */
   leftOut: names.optional(),
   /** The questions that are never asked. */
@@ -59,17 +76,24 @@ export const upgradeRehearsalSchema = z.object({
 /** See {@link upgradeRehearsalSchema}. */
 export type UpgradeRehearsal = Readonly<z.output<typeof upgradeRehearsalSchema>>;
 
+/** The place of a difference in the order of harm. The listing of one folder comes last, since it shows only names. */
+export function harmRank({ kind, cause }: AnswerDifference): number {
+  if (cause === 'ListRule') return kind === 'AccessGained' ? 5 : 6;
+  return cause === 'EndpointGone' ? 3 : { AccessGained: 0, Broken: 1, AccessLost: 2, Changed: 4 }[kind];
+}
+
 /** The most names of those affected in a line. */
 export const MAX_NAMED_AFFECTED = 3;
 
 /** A difference in one line. */
 export function describeAnswerDifference(difference: AnswerDifference): string {
-  const { kind, subject, before, after, policies = [], who = [], affected = who.length } = difference;
+  const { kind, subject, before, after, request, policies = [], who = [], affected = who.length } = difference;
   const named = who.slice(0, MAX_NAMED_AFFECTED);
   const more = affected > named.length ? ` and ${affected - named.length} more` : '';
   return [
     `${labelOf(kind)}: ${subject}: ${before === undefined ? after : `was ${before}, is ${after}`}`,
-    ...(policies.length > 0 ? [`policy ${policies.join(', ')}`] : []),
+    ...(request === undefined ? [] : [`as in ${request}`]),
+    ...(policies.length > 0 ? [`policy ${firstNames(policies, MAX_NAMED_AFFECTED)}`] : []),
     ...(affected > 0 ? [`affects ${named.join(', ')}${more}`] : []),
   ].join('; ');
 }
@@ -79,26 +103,61 @@ function labelOf(kind: string): string {
   return Object.hasOwn(DIFFERENCE_KINDS, kind) ? DIFFERENCE_KINDS[kind as Kind] : kind;
 }
 
-/** The whole result for people. */
-export function describeUpgradeRehearsal(result: UpgradeRehearsal): Words {
-  const { key, from, to, differences, asked, leftOut = [], notAsked = [] } = result;
+/** The lines of one cause that fit a screen beside those of others. */
+const MAX_LINES_OF_CAUSE = 4;
+
+/**
+ * The result for people, grouped by cause.
+ * @param isWhole whether to list every difference and note, as the log of a Job does for an acceptance
+ */
+export function describeUpgradeRehearsal(result: UpgradeRehearsal, isWhole = false): Words {
+  const { key, from, to, differences, notes = [], asked, leftOut = [], notAsked = [] } = result;
   const allWell = from === undefined ? 'its mounts and policies work' : 'no answer differs';
+  const groups = Map.groupBy(differences, (each) =>
+    each.cause === 'ListRule' ? each.cause : `${each.kind} ${each.cause ?? ''}`,
+  );
   const lines = [
-    ...(differences.length === 0 ? [allWell] : []),
-    ...differences.map((each) =>
-      toned(each.kind === 'AccessGained' ? 'bad' : 'warning', describeAnswerDifference(each)),
-    ),
-    ...(asked === undefined
-      ? []
-      : [
-          `asked: ${asked.parts} mounts and policies; ${asked.items} keys, roles and identities; ` +
-            `access to ${asked.paths} paths`,
-        ]),
+    ...(differences.length === 0 ? [notes.length === 0 ? allWell : `${allWell} in a real request`] : []),
+    ...[...groups.values()].flatMap((group) => describeGroup(group, isWhole ? Infinity : MAX_LINES_OF_CAUSE)),
+    ...describeNotes(notes, isWhole),
+    ...(asked === undefined ? [] : [describeAsked(asked)]),
     ...leftOut.map((what) => `left out: ${what}`),
     ...notAsked.map((what) => `not asked: ${what}`),
   ];
   const heading = from === undefined ? `Rehearsed only ${to}` : `Rehearsed the upgrade from ${from} to ${to}`;
   return joinWords([`${heading}: ${key}`, ...lines], '\n  ');
+}
+
+const IN_JSON = '--output json lists them';
+
+function describeGroup(group: readonly AnswerDifference[], most: number): Words[] {
+  const gained = group.filter(({ kind }) => kind === 'AccessGained').length;
+  const [first] = group;
+  const heading = `only listing changes: ${gained} folders can now be listed, ${group.length - gained} no longer`;
+  const cause = first && describeCause(first);
+  return [
+    ...(first?.cause === 'ListRule' && group.length > 1 ? [heading] : []),
+    ...group
+      .slice(0, most)
+      .map((each) => toned(each.kind === 'AccessGained' ? 'bad' : 'warning', describeAnswerDifference(each))),
+    ...(group.length > most ? [`  and ${group.length - most} more: ${IN_JSON}`] : []),
+    ...(cause === undefined ? [] : [`  ${cause}`]),
+  ];
+}
+
+function describeNotes(notes: readonly AnswerDifference[], isWhole: boolean): string[] {
+  if (isWhole) return notes.map((note) => `stops nothing: ${describeAnswerDifference(note)}`);
+  const which = 'where nothing is mounted or stored, or that only a wide rule reaches';
+  return notes.length === 0 ? [] : [`stops nothing: changes at ${notes.length} paths ${which}: ${IN_JSON}`];
+}
+
+function describeAsked({ parts, items, paths, rules, ofRules }: NonNullable<UpgradeRehearsal['asked']>): string {
+  return [
+    `asked: ${parts} mounts and policies`,
+    `${items} keys, roles and identities`,
+    `access to ${paths} paths`,
+    ...(rules === undefined ? [] : [`${rules} of ${ofRules ?? rules} rules`]),
+  ].join('; ');
 }
 
 /** The failure of a result that has differences. */
@@ -108,7 +167,7 @@ export function differingAnswers({ from = '', to, count }: UpgradeRehearsal): Fa
     'answers-differ',
     `${count === 1 ? '1 answer differs' : `${count} answers differ`} between ${from} and ${to}`,
     {
-      hint: 'Correct the causes on the servers, make a new backup, and rehearse again before you upgrade.',
+      hint: 'Correct what is due before the upgrade, make a new backup, and rehearse again.',
     },
   );
 }

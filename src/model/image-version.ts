@@ -37,3 +37,20 @@ export function haveCompatibleHeartbeats(one: string | undefined, other: string 
   const [older, newer] = isOlder(one, other) ? [one, other] : [other, one];
   return !isOlder(older, since) || isOlder(newer, since) || !isOlder(newer, until);
 }
+
+/** Says that the tag of a spec's own image is another version than `spec.version`; undefined if it is not. */
+export function describeOtherTag({
+  image,
+  version,
+}: {
+  readonly image?: string | undefined;
+  readonly version?: string | undefined;
+}): string | undefined {
+  const tag = versionOf(image ?? '');
+  // The tags of another major version may count something else.
+  if (tag?.startsWith('2.') !== true || !(isOlder(tag, version) || isOlder(version, tag))) return undefined;
+  return (
+    `spec.version is ${version ?? ''}, but spec.image has the tag ${tag}, and the image decides what runs. ` +
+    'Give both the same version'
+  );
+}

@@ -95,6 +95,7 @@ const REASONS = [
   ['leadership-lost', /leadership lost|not the leader/],
   ['string-too-long', /JSON string value exceeds allowed length/],
   ['mount-without-plugin', /route entry found, but backend is nil/],
+  ['no-mount', /route entry not found/],
   // It is being disabled or moved.
   ['mount-tainted', /route entry (or namespace )?is tainted/],
   ['unsupported-path', /^unsupported path$/],

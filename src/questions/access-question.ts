@@ -1,4 +1,5 @@
 import type { Caller, TokenRecipe } from './callers.ts';
+import type { PolicyRule } from './policy-rules.ts';
 
 /** Who may do what? It is asked with one token, whose answer holds for all in `who`. */
 export interface AccessQuestion {
@@ -13,17 +14,37 @@ export interface AccessQuestion {
 export interface PathQuestion extends AccessQuestion {
   /** From the root namespace, without a slash at its end. */
   readonly path: string;
+  /** The rules that cover the path, the widest first. */
+  readonly rules: readonly CoveringRule[];
+  /** Whether the same rules cover another path, so that the answer holds there too. */
+  readonly holdsAt: (path: string) => boolean;
+}
+
+/** A rule that covers the path of a question. */
+export interface CoveringRule {
+  readonly rule: PolicyRule;
+  /** For a template: the kinds of characters in its values. */
+  readonly shape: string | undefined;
+  /** Whether it covers the path only with a slash at its end, or only without. */
+  readonly isAtEdge: boolean;
 }
 
 /** A question that only real requests answer. */
 export interface TrialQuestion extends AccessQuestion {
   /** Where the requests write, within the namespace of the asker. The token gets a policy for that path. */
   readonly path: string;
-  /** Further lines for the rule of that policy. */
-  readonly restriction?: string;
-  /** The bodies, by the words for what they ask for. */
-  readonly requests: Readonly<Record<string, object>>;
+  /** For a rule about a parameter: that rule, and its copy for the policy of the token. */
+  readonly parameter?: { readonly pattern: string; readonly name: string; readonly restriction: string };
+  /** For a template of a certificate role: the kinds of characters in its values. */
+  readonly template?: { readonly shape: string };
+  /** The bodies, by the words for what they ask for. That is allowed if one of them is. */
+  readonly requests: Readonly<Record<string, readonly object[]>>;
 }
 
 /** What a server allows, or why it gave no answer. */
 export type AccessAnswer = { readonly allowed: readonly string[] } | { readonly problem: string };
+
+/** What an answer allows; undefined without one. */
+export function allowedIn(answer: AccessAnswer | undefined): readonly string[] | undefined {
+  return answer !== undefined && 'allowed' in answer ? answer.allowed : undefined;
+}

@@ -1,7 +1,7 @@
 /** Asks a sandbox who may do what. This writes aliases, roles and policies, so whatever only reads comes before it. */
 import { forEachConcurrently } from '../base/concurrently.ts';
 import { asFailure } from '../base/failure.ts';
-import { isRefusedFor, Refused } from '../openbao/refusal.ts';
+import { Refused } from '../openbao/refusal.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
 import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
 import type { AccessAnswer, AccessQuestion, PathQuestion, TrialQuestion } from './access-question.ts';
@@ -13,10 +13,9 @@ const OWN = 'backup-executor-rehearsal';
 /** The most questions in one request. A server takes 1,000 strings in a request, and each question has two. */
 const QUESTIONS_PER_REQUEST = 200;
 /** The capabilities for folders. A server adds a slash to the path of these requests, and to no other. */
-const OF_FOLDERS = ['list', 'scan'];
-
-/** For a list of which only the refusal matters. */
-const SHORT_LIST = { query: { limit: '1' }, maxBytes: 4_096 };
+export const OF_FOLDERS: readonly string[] = ['list', 'scan'];
+/** For a request of which only the refusal matters. */
+const SHORT_LIST = { maxBytes: 4_096 };
 
 /** The answers of one sandbox. */
 export async function askAccess(
@@ -37,13 +36,16 @@ export async function askAccess(
       for (let at = 0; at < own.length; at += QUESTIONS_PER_REQUEST) {
         const some = own.slice(at, at + QUESTIONS_PER_REQUEST);
         const allowedAt = await readCapabilities(sandbox, token, some);
-        for (const question of some) answers.set(question, { allowed: allowedAt(question.path) });
+        for (const question of some) {
+          const allowed = await withRealRequests({ ...sandbox, token }, question, allowedAt(question.path));
+          answers.set(question, { allowed });
+        }
       }
     }),
   );
   await forEachConcurrently(trials.entries(), ([at, trial]) =>
     orProblem([trial], async () => {
-      const { asker, path, restriction = '' } = trial;
+      const { asker, path, parameter: { restriction = '' } = {} } = trial;
       const policy = `path ${JSON.stringify(path)} {\ncapabilities = ["create", "update"]\n${restriction}\n}`;
       await requestSandbox(sandbox, 'PUT', `${asker.namespace}sys/policies/acl/${OWN}-${at}`, { body: { policy } });
       const token = await tokenFor({ ...asker, tokenPolicies: [`${OWN}-${at}`] });
@@ -64,31 +66,27 @@ function byToken(paths: readonly PathQuestion[]): (readonly [TokenRecipe, PathQu
   });
 }
 
-/**
- * Corrects `after` where the answers differ only in listing a path that cannot be listed. Versions differ in which rule
- * decides about listing a folder. Where nothing can be listed that changes nobody's access, so there the answer of the
- * old server stands.
- */
-export async function ignoreUnlistable(
-  sandbox: SandboxLogin,
-  paths: readonly PathQuestion[],
-  before: ReadonlyMap<AccessQuestion, AccessAnswer>,
-  after: Map<AccessQuestion, AccessAnswer>,
-): Promise<void> {
-  const allowedBy = (answer: AccessAnswer | undefined) => (answer && 'allowed' in answer ? answer.allowed : undefined);
-  await forEachConcurrently(paths, async (question) => {
-    const [was, is] = [allowedBy(before.get(question)), allowedBy(after.get(question))];
-    if (was === undefined || is === undefined) return;
-    const idle = new Set<string>();
-    for (const capability of OF_FOLDERS.filter((each) => was.includes(each) !== is.includes(each))) {
-      // Any other failure leaves it open, as in a sealed namespace.
-      const error = await requestSandbox(sandbox, capability.toUpperCase(), `${question.path}/`, SHORT_LIST).catch(
-        asFailure,
-      );
-      if (isRefusedFor(error, 'unsupported-path') || isRefusedFor(error, 'unsupported-operation')) idle.add(capability);
-    }
-    after.set(question, { allowed: [...new Set(is).symmetricDifference(idle)] });
-  });
+/** Matches the paths at which newer servers compare a rule with the name in small letters. */
+const WITH_CAPITALS = /(^|\/)(auth\/.+\/(roles?|users|groups|certs)|sys\/(policy|policies\/acl))\/[^/]*[A-Z][^/]*$/;
+
+/** Replaces the capabilities in which `sys/capabilities` can be wrong by the results of real requests. */
+async function withRealRequests(
+  caller: SandboxLogin,
+  { path, rules }: PathQuestion,
+  said: string[],
+): Promise<string[]> {
+  const requests = [
+    // It takes `scan` for `list`.
+    ...(rules.some(({ rule }) => rule.capabilities.includes('scan')) ? [['scan', 'SCAN', `${path}/`] as const] : []),
+    ...(WITH_CAPITALS.test(path) ? [['read', 'GET', path] as const] : []),
+  ];
+  const allowed = new Set(said);
+  for (const [capability, method, target] of requests) {
+    const failure = await requestSandbox(caller, method, target, SHORT_LIST).then(() => undefined, asFailure);
+    if (failure?.httpStatus === 403) allowed.delete(capability);
+    else allowed.add(capability);
+  }
+  return [...allowed];
 }
 
 async function readCapabilities(
@@ -111,12 +109,16 @@ async function readCapabilities(
  */
 async function sendTrial(
   sandbox: SandboxLogin,
-  { asker, path, requests, restriction }: TrialQuestion,
+  { asker, path, requests, parameter }: TrialQuestion,
 ): Promise<string[]> {
   const allowed: string[] = [];
-  for (const [what, body] of Object.entries(requests)) {
-    const { refused } = await askSandbox(sandbox, 'PUT', asker.namespace + path, { body });
-    if (refused === undefined || (restriction !== undefined && refused.httpStatus === 404)) allowed.push(what);
+  for (const [what, bodies] of Object.entries(requests)) {
+    for (const body of bodies) {
+      const { refused } = await askSandbox(sandbox, 'PUT', asker.namespace + path, { body });
+      if (refused !== undefined && (parameter === undefined || refused.httpStatus !== 404)) continue;
+      allowed.push(what);
+      break;
+    }
   }
   return allowed;
 }

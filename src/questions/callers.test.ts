@@ -1,13 +1,23 @@
 import { expect, test } from '@jest/globals';
-import { findCallers } from './callers.ts';
+import { type Caller, findCallers } from './callers.ts';
 import { findAnswerDifferences } from './differences.ts';
 import { activeEntitiesAmong, fillTemplate } from './entities.ts';
 import type { FirstInterview } from './interview.ts';
+import { findMeetings } from './meetings.ts';
+import { choosePathQuestions } from './path-questions.ts';
+import { rulesOfPolicy } from './policy-rules.ts';
 import type { StoredItem } from './stored-items.ts';
+import { accountForRules } from './unasked-rules.ts';
 
 function item(noun: string, name: string, fields: object, accessor = ''): StoredItem {
   const kind = { noun, compared: Object.keys(fields) };
-  return { kind, name, path: name, mount: { namespace: '', accessor }, fields } as unknown as StoredItem;
+  return {
+    kind,
+    name,
+    path: name,
+    mount: { namespace: '', accessor, type: accessor.replace('auth_', '') },
+    fields,
+  } as unknown as StoredItem;
 }
 
 function entity(name: string, accessor: string, metadata: object, more = {}): StoredItem {
@@ -37,19 +47,76 @@ const items = [
 ];
 const entities = activeEntitiesAmong(items);
 
+function rulesOf(policies: Record<string, string>) {
+  const read = (name: string, path: string) =>
+    rulesOfPolicy({ namespace: '', name, text: `path "${path}" { capabilities = ["read"] }` }) ?? [];
+  return new Map(Object.entries(policies).map(([name, path]) => [name, read(name, path)]));
+}
+
+const inWords = (callers: readonly Caller[]) =>
+  callers.map(({ labels, policies }) => `${labels.join()}: ${policies.join()}`);
+
+function meetingsOf(own: StoredItem[], paths: Record<string, string>, limit?: number) {
+  const rules = rulesOf(paths);
+  const policies = Object.keys(paths).map((name) => ({ namespace: '', name }));
+  return findMeetings(findCallers({ entities: activeEntitiesAmong(own), items: own, policies, rules }), rules, limit);
+}
+
 test('each entity has the policies of its groups and of the role that it logs in with', () => {
-  const rule = { policy: 'templated', pattern: '{{identity.entity.id}}', isDeny: false, parameters: [] };
   const policies = ['own', 'unused'].map((name) => ({ namespace: '', name }));
-  const { callers } = findCallers({ entities, items, policies, rules: new Map([['templated', [rule]]]) });
-  expect(callers.map((caller) => `${caller.label}: ${caller.policies.join()}`)).toEqual([
+  const rules = rulesOf({ templated: '{{identity.entity.id}}' });
+  const callers = findCallers({ entities, items, policies, rules });
+  expect(inWords([...callers, ...findMeetings(callers, rules).callers])).toEqual([
     'entity anna: default,own,staff',
-    'entity entity_1 (ci): ci',
-    'entity entity_2 (web): default,templated',
+    'login ci: ci',
+    'login web: default',
     'role ci: ci',
     'role web: default,templated',
     'role db: db,default,templated',
     'tokens with unused: unused',
+    'login web: default,templated',
   ]);
+});
+
+test('a role is asked with the entities of its mount whose policies meet its own, once for all that are alike', () => {
+  const own = [
+    ...['a', 'b'].map((name) => entity(name, 'jwt', { role: 'other' }, { policies: ['wide', name] })),
+    entity('apart', 'jwt', {}, { policies: ['elsewhere'] }),
+    entity('foreign', 'oidc', {}, { policies: ['wide'] }),
+    item('role', 'pay', { token_policies: ['pay'] }, 'jwt'),
+    item('role', 'bound', { token_policies: ['pay'], user_claim: 'sub', bound_subject: 'nobody' }, 'jwt'),
+  ];
+  const { callers } = meetingsOf(own, { wide: 'kv/*', pay: 'kv/pay/*', elsewhere: 'pki/*' });
+  expect(inWords(callers)).toEqual(['entity a,entity b: a,default,pay,wide']);
+});
+
+test('groups of one mount, and the policies that a token role allows, are asked in the pairs that meet', () => {
+  const paths = { 'a-wide': 'kv/*', 'a-private': 'kv/+/private', 'a-apart': 'pki/*' };
+  const groups = Object.keys(paths).map((name) => item('role', name, { policies: [name] }, 'ldap'));
+  const tokenRole = item('role', 'any', { allowed_policies_glob: ['a-*'] }, 'token');
+  expect(inWords(meetingsOf([...groups, tokenRole], paths).callers)).toEqual([
+    'role a-wide with role a-private: a-private,a-wide,default',
+    'role any: a-private,a-wide,default',
+  ]);
+  expect(meetingsOf([...groups, tokenRole], paths, 1).leftOut).toEqual([expect.stringMatching(/^1 of 2 logins/)]);
+});
+
+test('each rule that no answered question covers is counted, and so is each field that is never asked', () => {
+  const text = `path "a" { capabilities = ["read"], max_wrapping_ttl = "1h" }
+    path "b" { capabilities = ["read"] } path "c/{{identity.entity.name}}" { capabilities = ["deny"] }`;
+  const rules = new Map([['p', rulesOfPolicy({ namespace: '', name: 'p', text }) ?? []]]);
+  const callers = findCallers({ entities: [], items: [], policies: [{ namespace: '', name: 'p' }], rules });
+  const { questions: paths } = choosePathQuestions(callers, rules);
+  const access = new Map(paths.map((each) => [each, each.path === 'a' ? { allowed: [] } : { problem: 'no' }]));
+  expect(accountForRules({ rules, paths, trials: [], access })).toEqual({
+    asked: 1,
+    total: 3,
+    leftOut: [
+      '1 rule of p: no entity was asked with that template',
+      '1 rule of p: no question was answered there',
+      'max_wrapping_ttl in 1 rule of p',
+    ],
+  });
 });
 
 test.each([
@@ -63,9 +130,12 @@ test.each([
 });
 
 test('the members that a group gains come before those that it loses, both by name', () => {
-  const answers = { parts: [], access: new Map() };
-  const before = { ...answers, items } as unknown as FirstInterview;
-  expect(findAnswerDifferences([], { before, after: { ...answers, items: [staff('gone')] } })).toMatchObject([
+  const none = new Map<never, never>();
+  const answers = { parts: [], access: none, endpoints: none, effects: none, removed: none };
+  const before = { ...answers, items, paths: [], trials: [], rules: none } as unknown as FirstInterview;
+  expect(
+    findAnswerDifferences([], { before, after: { ...answers, items: [staff('gone')] } }).differences,
+  ).toMatchObject([
     { kind: 'AccessGained', subject: 'group staff', policies: ['staff'], who: ['entity gone'] },
     { kind: 'AccessLost', subject: 'group staff', policies: ['staff'], who: ['entity anna'] },
   ]);

@@ -1,8 +1,9 @@
 /** Who can call a server, and with which policies. */
-import { stringsIn } from './ask.ts';
-import { type ActiveEntity, type EntityAlias, isTemplate } from './entities.ts';
+import type { ActiveEntity } from './entities.ts';
+import { coversPath, widestPatternOf } from './path-patterns.ts';
 import type { RulesByPolicy } from './policy-rules.ts';
-import { labelOfItem, type StoredItem } from './stored-items.ts';
+import { isOfTokenStore, type LoginRole, loginRolesAmong, loginsOf } from './roles.ts';
+import type { StoredItem } from './stored-items.ts';
 
 /** What a token is made of. */
 export interface TokenRecipe {
@@ -14,9 +15,14 @@ export interface TokenRecipe {
 
 /** An entity after one of its logins, a role, or a token with one policy. */
 export interface Caller extends TokenRecipe {
-  readonly label: string;
+  /** Whom it stands for. */
+  readonly labels: readonly string[];
   /** The policies of its token and of its entity, each after the path of its namespace. */
   readonly policies: readonly string[];
+  /** Of a role: the entities that may log in with it. */
+  readonly entities?: () => readonly ActiveEntity[];
+  /** Of a role: roles with the same value here can be in one token together. */
+  readonly combinesIn?: string | undefined;
 }
 
 /** What callers are made from. */
@@ -27,88 +33,68 @@ export interface CallerSources {
   readonly rules: RulesByPolicy;
 }
 
-/** Roles that one entity is asked with at most. */
-const MAX_LOGINS = 10;
-
 /**
- * All callers of a backup: each entity with the roles that it logs in with, each role by itself, and a token for each
+ * The callers that a backup names: each entity as it has last logged in, each role by itself, and a token for each
  * policy that none of those has.
  */
-export function findCallers(sources: CallerSources): { readonly callers: Caller[]; readonly leftOut: string[] } {
-  const { entities, items, policies } = sources;
-  const roles = items.filter(({ kind }) => kind.noun === 'role' || kind.noun === 'user');
-  const rolesOf = roleFinder(roles, sources.rules);
-  const used = new Set<StoredItem>();
-  let cut = 0;
+export function findCallers({ entities, items, policies, rules }: CallerSources): Caller[] {
+  const roles = loginRolesAmong(items, policies);
+  const { lastRoleOf, entitiesOf } = loginsOf(roles, entities);
+  const used = new Set<LoginRole>();
   const ofEntities = entities.flatMap((entity) => {
-    const own = entity.aliases.flatMap((alias) => rolesOf(entity, alias));
-    if (own.length > MAX_LOGINS) cut += 1;
-    const asked = own.slice(0, MAX_LOGINS);
-    for (const role of asked) used.add(role);
-    const logins = asked.length === 0 ? [['default']] : asked.map(policiesOf);
+    const own = entity.aliases.flatMap((alias) => lastRoleOf(alias) ?? []);
+    for (const role of own) used.add(role);
+    const logins = own.length === 0 ? [['default']] : own.map(({ tokenPolicies }) => tokenPolicies);
     return logins.map((tokenPolicies) =>
-      callerOf(entity.label, { namespace: entity.namespace, tokenPolicies, entity }),
+      callerOf([entity.label], { namespace: entity.namespace, tokenPolicies, entity }),
     );
   });
   const ofRoles = roles
-    .filter((role) => role.kind.noun === 'role' || !used.has(role))
-    .map((role) => callerOf(labelOfItem(role), { namespace: role.mount.namespace, tokenPolicies: policiesOf(role) }));
+    .filter((role) => role.item.kind.noun === 'role' || !used.has(role))
+    .map((role): Caller => {
+      const { item, label, namespace, tokenPolicies, combinesIn } = role;
+      const entitiesOfRole = (): ActiveEntity[] => [
+        ...new Set([...entitiesOf(role), ...(isOfTokenStore(item) ? creatorsOf(item, ofEntities, rules) : [])]),
+      ];
+      return { ...callerOf([label], { namespace, tokenPolicies }), combinesIn, entities: entitiesOfRole };
+    });
   const held = new Set([...ofEntities, ...ofRoles].flatMap((caller) => caller.policies));
   const ofPolicies = policies
     .filter(({ namespace, name }) => !held.has(namespace + name))
-    .map(({ namespace, name }) => callerOf(`tokens with ${namespace}${name}`, { namespace, tokenPolicies: [name] }));
-  return {
-    callers: [...ofEntities, ...ofRoles, ...ofPolicies],
-    leftOut: cut > 0 ? [`further roles of ${cut} entities: the limit is ${MAX_LOGINS} for each`] : [],
-  };
+    .map(({ namespace, name }) => callerOf([`tokens with ${namespace}${name}`], { namespace, tokenPolicies: [name] }));
+  return [...ofEntities, ...ofRoles, ...ofPolicies];
+}
+
+/** The entities that may create a token with a role of the token store. That token belongs to them too. */
+function creatorsOf({ mount, name }: StoredItem, callers: readonly Caller[], rules: RulesByPolicy): ActiveEntity[] {
+  return holdersOf(callers, policiesGranting([`${mount.path}create/${name}`], rules)).flatMap(({ entity }) =>
+    entity?.namespace === mount.namespace ? entity : [],
+  );
+}
+
+/** The policies with a rule that may allow a request to one of some paths. */
+export function policiesGranting(paths: readonly string[], rules: RulesByPolicy): string[] {
+  return [...rules]
+    .filter(([, own]) =>
+      own.some(({ isDeny, pattern }) => !isDeny && paths.some((path) => coversPath(widestPatternOf(pattern), path))),
+    )
+    .map(([policy]) => policy)
+    .sort();
 }
 
 /** The callers that have any of some policies. */
 export function holdersOf(callers: readonly Caller[], policies: readonly string[]): Caller[] {
-  return callers.filter((caller) => caller.policies.some((policy) => policies.includes(policy)));
+  const wanted = new Set(policies);
+  return callers.filter((caller) => caller.policies.some((policy) => wanted.has(policy)));
 }
 
-function callerOf(label: string, recipe: TokenRecipe): Caller {
-  const { namespace, tokenPolicies, entity } = recipe;
+/** Whom some callers stand for. */
+export function labelsAmong(callers: readonly Caller[]): string[] {
+  return callers.flatMap(({ labels }) => labels);
+}
+
+/** The caller with a token of this recipe. */
+export function callerOf(labels: readonly string[], { namespace, tokenPolicies, entity }: TokenRecipe): Caller {
   const policies = new Set([...tokenPolicies.map((name) => namespace + name), ...(entity?.policies ?? [])]);
-  return { ...recipe, label, policies: [...policies].sort() };
-}
-
-function policiesOf({ fields }: StoredItem): string[] {
-  const names = [fields.token_policies, fields.policies, fields.allowed_policies].flatMap(stringsIn);
-  return [...names, ...(fields.token_no_default_policy === true ? [] : ['default'])]
-    .map((name) => name.toLowerCase())
-    .filter((name) => name !== 'root');
-}
-
-/**
- * Finds the roles that an entity logs in with. Most aliases name theirs. For the others any role may be the one, and
- * that matters only with a template: without one, the role by itself gets the same answers.
- */
-function roleFinder(
-  roles: readonly StoredItem[],
-  rules: RulesByPolicy,
-): (entity: ActiveEntity, alias: EntityAlias) => StoredItem[] {
-  const keyOf = (accessor: string, noun: string, name: string): string => `${accessor} ${noun} ${name.toLowerCase()}`;
-  const byName = new Map(roles.map((role) => [keyOf(role.mount.accessor, role.kind.noun, role.name), role]));
-  const hasTemplate = (policy: string): boolean =>
-    !/(^|\/)default$/.test(policy) && (rules.get(policy) ?? []).some(({ pattern }) => isTemplate(pattern));
-  const shared = roles.filter(({ kind }) => kind.noun === 'role');
-  const templated = shared.filter((role) => policiesOf(role).some((name) => hasTemplate(role.mount.namespace + name)));
-  const [all, withTemplate] = [shared, templated].map((each) => Map.groupBy(each, ({ mount }) => mount.accessor));
-  return (entity, { mount_accessor: accessor, name, metadata }) => {
-    const named = ['role', 'role_name', 'cert_name'].map((field) => metadata?.[field]).find(Boolean);
-    if (named !== undefined) return [byName.get(keyOf(accessor, 'role', named)) ?? []].flat();
-    const possible = (entity.policies.some(hasTemplate) ? all : withTemplate)?.get(accessor) ?? [];
-    return [byName.get(keyOf(accessor, 'user', name)) ?? [], possible.filter((role) => admits(role, metadata))].flat();
-  };
-}
-
-/** Whether a role may admit the ServiceAccount of an alias. Other roles than those for Kubernetes bind none. */
-function admits({ fields }: StoredItem, metadata: EntityAlias['metadata']): boolean {
-  return ['service_account_name', 'service_account_namespace'].every((field) => {
-    const [bound, actual] = [stringsIn(fields[`bound_${field}s`]), metadata?.[field]];
-    if (bound.length === 0 || actual === undefined) return true;
-    return bound.some((glob) => (glob.includes('*') ? actual.includes(glob.replaceAll('*', '')) : glob === actual));
-  });
+  return { namespace, tokenPolicies, entity, labels, policies: [...policies].sort() };
 }

@@ -1,35 +1,42 @@
 /** Compares the answers of two servers. What only the new one has, such as a built-in mount, is no difference. */
 import type { PartFault } from '../api/faults.ts';
-import { type AnswerDifference, DIFFERENCE_KINDS } from '../api/upgrade-rehearsal.ts';
+import { type AnswerDifference, harmRank } from '../api/upgrade-rehearsal.ts';
 import { printable } from '../base/layout.ts';
-import type { AccessAnswer, AccessQuestion } from './access-question.ts';
+import { findAccessDifferences, type OpenDifference } from './access-differences.ts';
 import { stringsIn } from './ask.ts';
-import { type Caller, holdersOf } from './callers.ts';
+import { holdersOf, labelsAmong } from './callers.ts';
 import { type CheckedPart, isWorking } from './check-parts.ts';
-import { type FirstInterview, POLICIES_OF_THE_SERVER, type ServerAnswers } from './interview.ts';
+import { labelOfIdentity } from './entities.ts';
+import { findGoneEndpoints } from './gone-endpoints.ts';
+import { type FirstInterview, POLICIES_OF_THE_SERVER, type SecondInterview, type ServerAnswers } from './interview.ts';
 import { labelOfItem, type StoredItem } from './stored-items.ts';
 
 /**
- * All differences, with gained access first. The same answers always give the same list.
+ * All differences, the most harmful first, and those that no real request can show. The same answers always give the
+ * same lists.
  * @param faults of the new server. They count even if the old one has them too, since the live servers may not
  * @param answers undefined if the old server was not asked
  */
 export function findAnswerDifferences(
   faults: readonly PartFault[],
-  answers: { readonly before: FirstInterview; readonly after: ServerAnswers } | undefined,
-): AnswerDifference[] {
+  answers: { readonly before: FirstInterview; readonly after: SecondInterview } | undefined,
+): Record<'differences' | 'notes', AnswerDifference[]> {
   const broken = faults.map((fault) => brokenPart(fault, answers?.before));
-  if (answers === undefined) return merged(broken);
+  if (answers === undefined) return { differences: merged(broken), notes: [] };
   const { before, after } = answers;
   const parts = new Map(after.parts.map((part) => [subjectOf(part), part]));
   const items = new Map(after.items.map((item) => [item.path, item]));
-  const labels = new Map(before.items.map((item) => [item.name, labelOfItem(item)]));
-  return merged([
+  const byName = new Map(before.items.map((item) => [item.name, item]));
+  const found = [findAccessDifferences(before, after), findGoneEndpoints(before, after.removed)];
+  const differences = merged([
     ...broken,
     ...before.parts.filter(isWorking).flatMap((part) => ofPart(part, parts.get(subjectOf(part)), before)),
-    ...before.items.flatMap((item) => ofItem(item, items.get(item.path) ?? item, labels)),
-    ...[...after.access].flatMap(([question, answer]) => ofAccess(question, before.access.get(question), answer)),
+    ...before.items.flatMap((item) => ofItem(item, items.get(item.path) ?? item, byName)),
+    ...found.flatMap((each) => each.differences),
   ]);
+  const counted = new Set(differences.map(({ kind, subject }) => kind + subject));
+  const notes = merged(found.flatMap((each) => each.notes)).filter(({ kind, subject }) => !counted.has(kind + subject));
+  return { differences, notes };
 }
 
 /** The questions that the old server has not answered, in words. */
@@ -39,16 +46,24 @@ export function unansweredBy({ access }: ServerAnswers): string[] {
 }
 
 const subjectOf = ({ kind, name }: CheckedPart): string => `${kind} ${name}`;
-const labelsOf = (callers: readonly Caller[]): string[] => callers.map(({ label }) => label);
+
+/** The causes of parts that do not work, by their kinds. */
+const CAUSES: Readonly<Partial<Record<PartFault['kind'], AnswerDifference['cause']>>> = {
+  policy: 'PolicyText',
+  'secrets engine': 'PluginMissing',
+  'auth method': 'PluginMissing',
+  'database connection': 'PluginMissing',
+};
 
 function brokenPart(fault: PartFault, { parts = [], callers = [] }: Partial<FirstInterview> = {}): AnswerDifference {
   const subject = subjectOf(fault);
   const wasBroken = parts.some((part) => part.problem !== undefined && subjectOf(part) === subject);
   return {
     kind: 'Broken',
+    cause: CAUSES[fault.kind],
     subject,
     after: wasBroken ? `${fault.problem} (nor did it in the old sandbox)` : fault.problem,
-    who: fault.kind === 'policy' ? labelsOf(holdersOf(callers, [fault.name])) : [],
+    who: fault.kind === 'policy' ? labelsAmong(holdersOf(callers, [fault.name])) : [],
   };
 }
 
@@ -59,12 +74,12 @@ function ofPart(part: CheckedPart, now: CheckedPart | undefined, before: FirstIn
   const problem = now.excuse === 'ExternalPlugin' ? 'it needs an external plugin' : now.problem;
   if (problem !== undefined) return [brokenPart({ ...part, problem }, before)];
   if (policy?.text === now.policy?.text) return [];
-  const who = labelsOf(holdersOf(before.callers, [part.name]));
+  const who = labelsAmong(holdersOf(before.callers, [part.name]));
   return [{ kind: 'Changed', subject: subjectOf(part), after: 'it has another text', who }];
 }
 
-/** @param labels of entities and groups, by their IDs */
-function ofItem(item: StoredItem, now: StoredItem, labels: ReadonlyMap<string, string>): AnswerDifference[] {
+/** @param byName has entities and groups under their IDs */
+function ofItem(item: StoredItem, now: StoredItem, byName: ReadonlyMap<string, StoredItem>): AnswerDifference[] {
   const subject = labelOfItem(item);
   if (now.problem !== undefined) return [{ kind: 'Broken', subject, after: now.problem }];
   return item.kind.compared.flatMap((field): AnswerDifference[] => {
@@ -75,7 +90,11 @@ function ofItem(item: StoredItem, now: StoredItem, labels: ReadonlyMap<string, s
       return [{ kind: 'Changed', subject: `${field} of ${subject}`, before: shown(before), after: shown(after) }];
     const [members, membersNow] = [new Set(stringsIn(before)), new Set(stringsIn(after))];
     const policies = stringsIn(item.fields.policies).map((name) => item.mount.namespace + name);
-    const named = (ids: ReadonlySet<string>): string[] => [...ids].map((id) => labels.get(id) ?? id);
+    const named = (ids: ReadonlySet<string>): string[] =>
+      [...ids].map((id) => {
+        const member = byName.get(id);
+        return member === undefined ? id : labelOfIdentity(member);
+      });
     return [
       { kind: 'AccessGained' as const, after: 'it has new members', who: named(membersNow.difference(members)) },
       { kind: 'AccessLost' as const, after: 'it has lost members', who: named(members.difference(membersNow)) },
@@ -87,33 +106,33 @@ function shown(value: unknown): string {
   return [value ?? []].flat().map(String).sort().join(', ') || 'none';
 }
 
-function ofAccess(question: AccessQuestion, before: AccessAnswer | undefined, after: AccessAnswer): AnswerDifference[] {
-  if (before === undefined || 'problem' in before) return [];
-  const { subject, policies, who } = question;
-  if ('problem' in after) return [{ kind: 'Broken', subject: 'tokens', after: after.problem, who: labelsOf(who) }];
-  const change = (kind: AnswerDifference['kind'], verb: string, what: readonly string[]): AnswerDifference[] =>
-    what.length === 0 ? [] : [{ kind, subject, after: `${verb} ${what.join(', ')}`, policies, who: labelsOf(who) }];
-  const gained = after.allowed.filter((each) => !before.allowed.includes(each));
-  const lost = before.allowed.filter((each) => !after.allowed.includes(each));
-  return [...change('AccessGained', 'now allows', gained), ...change('AccessLost', 'now denies', lost)];
-}
-
-/** Joins the differences that are equal but for who is affected, and sorts them. */
-function merged(differences: readonly AnswerDifference[]): AnswerDifference[] {
-  const byKey = new Map<string, { readonly first: AnswerDifference; readonly who: Set<string> }>();
-  for (const difference of differences.map(asPrintable)) {
-    const { kind, subject, before, after, policies, who = [] } = difference;
-    const key = JSON.stringify([Object.keys(DIFFERENCE_KINDS).indexOf(kind), subject, before, after, policies]);
-    const known = byKey.get(key) ?? { first: difference, who: new Set() };
-    for (const label of who) known.who.add(printable(label));
-    byKey.set(key, known);
-  }
-  return [...byKey]
-    .sort(([one], [other]) => (one < other ? -1 : 1))
-    .map(([, { first, who }]) => ({ ...first, who: [...who].sort(), affected: who.size }));
-}
-
-function asPrintable({ kind, subject, before, after, policies = [], who }: AnswerDifference): AnswerDifference {
-  const texts = { subject: printable(subject), before: before && printable(before), after: printable(after) };
-  return { kind, ...texts, policies: policies.map(printable), who };
+/** Joins the differences of one subject and cause, whatever other policies stand beside them, and sorts them. */
+function merged(differences: readonly OpenDifference[]): AnswerDifference[] {
+  const keyOf = ({ kind, cause, subject, before, after }: AnswerDifference): string =>
+    JSON.stringify([kind, cause, subject, before, after]);
+  const all = [...Map.groupBy(differences, keyOf).values()].flatMap((alike) => {
+    const union = (field: 'changes' | 'policies' | 'who'): string[] =>
+      [...new Set(alike.flatMap((each) => each[field] ?? []))].map(printable).sort();
+    const [request] = alike.flatMap((each) => each.request ?? []).sort();
+    const who = union('who');
+    return alike.slice(0, 1).map(({ kind, cause, subject, before, after }) => ({
+      kind,
+      subject: printable(subject),
+      before: before && printable(before),
+      after: printable(`${after} ${union('changes').join(', ')}`.trimEnd()),
+      policies: union('policies'),
+      who,
+      affected: who.length,
+      cause,
+      request: request && printable(request),
+    }));
+  });
+  const text = (one: string, other: string): number => Number(one > other) - Number(one < other);
+  return all.sort(
+    (one, other) =>
+      harmRank(one) - harmRank(other) ||
+      text(one.cause ?? '', other.cause ?? '') ||
+      other.affected - one.affected ||
+      text(keyOf(one), keyOf(other)),
+  );
 }

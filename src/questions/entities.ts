@@ -10,7 +10,9 @@ const namedSchema = z.object({
   metadata: metadataSchema,
   custom_metadata: metadataSchema,
 });
-const aliasesSchema = z.array(namedSchema.extend({ mount_accessor: z.string() })).nullish();
+const aliasesSchema = z
+  .array(namedSchema.extend({ mount_accessor: z.string(), mount_path: z.string().optional() }))
+  .nullish();
 
 type Named = z.output<typeof namedSchema>;
 
@@ -44,7 +46,7 @@ export function activeEntitiesAmong(items: readonly StoredItem[]): ActiveEntity[
       const aliases = aliasesSchema.parse(item.fields.aliases) ?? [];
       return {
         ...own,
-        label: labelOfItem(item) + loginNameOf(own, aliases),
+        label: labelOfIdentity(item),
         namespace: item.mount.namespace,
         aliases,
         groups,
@@ -54,14 +56,21 @@ export function activeEntitiesAmong(items: readonly StoredItem[]): ActiveEntity[
 }
 
 /**
- * The name by which an entity logs in, in parentheses; empty if the entity needs none or none may be shown. A login
- * gives a new entity a random name. The name of an AppRole's alias is its role ID, which is not shown.
+ * An item for people, like {@link labelOfItem}. A login gives a new entity a random name, so such an entity is called
+ * as it logs in: `login anna at auth/oidc/`. The name of an AppRole's alias is its role ID, which is not shown.
  */
-function loginNameOf({ name }: Named, [alias]: readonly EntityAlias[]): string {
-  if (alias === undefined || !name.startsWith('entity_')) return '';
-  const known = alias.metadata?.role_name ?? alias.metadata?.service_account_name;
-  if (known === undefined && alias.mount_accessor.startsWith('auth_approle')) return '';
-  return ` (${known ?? alias.name})`;
+export function labelOfIdentity(item: StoredItem): string {
+  const isRandom = item.kind.noun === 'entity' && String(item.fields.name).startsWith('entity_');
+  const [alias] = (isRandom ? aliasesSchema.parse(item.fields.aliases) : undefined) ?? [];
+  const name = alias && loginNameOf(alias);
+  if (alias === undefined || name === undefined) return labelOfItem(item);
+  return `login ${name}${alias.mount_path ? ` at ${item.mount.namespace}${alias.mount_path}` : ''}`;
+}
+
+function loginNameOf({ name, metadata, mount_accessor: accessor }: EntityAlias): string | undefined {
+  const { role_name: role, service_account_name: account, service_account_namespace: namespace } = metadata ?? {};
+  if (account !== undefined) return namespace === undefined ? account : `${namespace}/${account}`;
+  return accessor.startsWith('auth_approle') ? role : name;
 }
 
 /** Matches each placeholder of a template. */

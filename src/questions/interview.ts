@@ -1,13 +1,23 @@
 /** Puts the same questions to the old and the new server. They are made from what the old one has read. */
+import { forEachConcurrently } from '../base/concurrently.ts';
 import type { SandboxLogin } from '../sandbox/login.ts';
-import type { AccessAnswer, AccessQuestion, PathQuestion, TrialQuestion } from './access-question.ts';
+import {
+  type AccessAnswer,
+  type AccessQuestion,
+  allowedIn,
+  type PathQuestion,
+  type TrialQuestion,
+} from './access-question.ts';
 import { askSandbox, problemOfRead } from './ask.ts';
-import { askAccess, ignoreUnlistable } from './ask-access.ts';
+import { askAccess } from './ask-access.ts';
 import { type Caller, findCallers } from './callers.ts';
 import { type CheckedPart, isWorking } from './check-parts.ts';
+import { type EndpointsByType, findRemovedEndpoints, readEndpointsByType, typeOfMount } from './endpoints.ts';
 import { activeEntitiesAmong } from './entities.ts';
+import { findMeetings } from './meetings.ts';
 import { choosePathQuestions } from './path-questions.ts';
-import { rulesOfPolicy } from './policy-rules.ts';
+import { type RulesByPolicy, rulesOfPolicy } from './policy-rules.ts';
+import { type RealEffect, RealEffects } from './real-effects.ts';
 import { listStoredItems, readStoredItems, type StoredItem } from './stored-items.ts';
 import { chooseTrialQuestions } from './trial-questions.ts';
 
@@ -16,11 +26,20 @@ export interface ServerAnswers {
   readonly parts: readonly CheckedPart[];
   readonly items: readonly StoredItem[];
   readonly access: ReadonlyMap<AccessQuestion, AccessAnswer>;
+  readonly endpoints: EndpointsByType;
+}
+
+/** The answers of the new server. */
+export interface SecondInterview extends ServerAnswers {
+  /** Of the answers that differ. */
+  readonly effects: ReadonlyMap<AccessQuestion, RealEffect>;
+  readonly removed: EndpointsByType;
 }
 
 /** The answers of the old server, with the questions. */
 export interface FirstInterview extends ServerAnswers {
   readonly callers: readonly Caller[];
+  readonly rules: RulesByPolicy;
   readonly paths: readonly PathQuestion[];
   readonly trials: readonly TrialQuestion[];
   /** What could not be asked about this backup, in words. */
@@ -51,22 +70,30 @@ export async function interviewOld(sandbox: SandboxLogin, parts: readonly Checke
     .flatMap(({ policy }) => (policy === undefined || POLICIES_OF_THE_SERVER.includes(policy.name) ? [] : policy));
   const parsed = policies.map((policy) => [policy.namespace + policy.name, rulesOfPolicy(policy)] as const);
   const rules = new Map(parsed.map(([name, own = []]) => [name, own]));
-  const { callers, ...ofCallers } = findCallers({ entities: activeEntitiesAmong(items), items, policies, rules });
-  const [paths, trials] = [choosePathQuestions(callers, rules), chooseTrialQuestions(callers, rules, items)];
+  const named = findCallers({ entities: activeEntitiesAmong(items), items, policies, rules });
+  const meetings = findMeetings(named, rules);
+  const callers = [...named, ...meetings.callers];
+  const [paths, trials] = [choosePathQuestions(callers, rules), chooseTrialQuestions(named, rules, items)];
   const questions = { paths: paths.questions, trials: trials.questions };
-  await removeBrokenPolicies(sandbox, parts);
+  const endpoints = await readEndpointsByType(sandbox, mounts);
+  const broken = await removeBrokenPolicies(sandbox, parts);
+  const undocumented = new Set(mounts.filter((mount) => !endpoints.has(typeOfMount(mount))).map(({ type }) => type));
   return {
     ...questions,
     callers,
+    rules,
     items,
+    endpoints,
     parts: [...parts, ...(await readKeyBackups(sandbox)).filter(isWorking)],
     access: await askAccess(sandbox, mounts, questions),
     leftOut: [
-      ...[listed, ofCallers, paths, trials].flatMap(({ leftOut }) => leftOut),
+      ...[listed, meetings, paths, trials].flatMap(({ leftOut }) => leftOut),
       ...read.flatMap(({ path, problem }) => (problem === undefined ? [] : `${path}: ${problem}`)),
       ...parsed.flatMap(([name, own]) =>
         own === undefined ? `the rules of ${name}: its text was not understood` : [],
       ),
+      ...broken.map((name) => `the rules of ${name}: the old server does not read it`),
+      ...[...undocumented].map((type) => `the endpoints of ${type}: the old server does not list them`),
     ],
   };
 }
@@ -76,7 +103,7 @@ export async function interviewNew(
   sandbox: SandboxLogin,
   parts: readonly CheckedPart[],
   first: FirstInterview,
-): Promise<ServerAnswers> {
+): Promise<SecondInterview> {
   const mounts = workingMounts(parts);
   const working = new Set(mounts.map(({ uuid }) => uuid));
   const items = await readStoredItems(
@@ -87,8 +114,37 @@ export async function interviewNew(
   const canAsk = ({ policies }: AccessQuestion): boolean => !policies.some((name) => broken.includes(name));
   const questions = { paths: first.paths.filter(canAsk), trials: first.trials.filter(canAsk) };
   const access = await askAccess(sandbox, mounts, questions);
-  await ignoreUnlistable(sandbox, questions.paths, first.access, access);
-  return { items, parts: [...parts, ...(await readKeyBackups(sandbox))], access };
+  const endpoints = await readEndpointsByType(sandbox, mounts);
+  return {
+    items,
+    access,
+    endpoints,
+    parts: [...parts, ...(await readKeyBackups(sandbox))],
+    effects: await findEffects(sandbox, first, access),
+    removed: await findRemovedEndpoints(sandbox, mounts, { before: first.endpoints, after: endpoints }),
+  };
+}
+
+async function findEffects(
+  sandbox: SandboxLogin,
+  { parts, paths, trials, access: before }: FirstInterview,
+  after: ServerAnswers['access'],
+): Promise<SecondInterview['effects']> {
+  const real = new RealEffects(
+    sandbox,
+    parts.flatMap(({ mount }) => mount ?? []),
+  );
+  const effects = new Map<AccessQuestion, RealEffect>();
+  await forEachConcurrently([...paths, ...trials], async (question) => {
+    const [was, is] = [allowedIn(before.get(question)), allowedIn(after.get(question))];
+    const changed = was && is ? [...new Set(was).symmetricDifference(new Set(is))] : [];
+    if (changed.length === 0) return;
+    effects.set(
+      question,
+      await ('rules' in question ? real.atPath(question, changed) : real.ofTrial(question, changed)),
+    );
+  });
+  return effects;
 }
 
 function workingMounts(parts: readonly CheckedPart[]): NonNullable<CheckedPart['mount']>[] {

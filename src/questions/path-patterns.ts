@@ -4,7 +4,7 @@
  */
 
 /** Stands where a pattern allows anything. */
-const ANY = 'x0x';
+export const ANY_SEGMENT = 'x0x';
 
 /** The beginning of a pattern up to its first wildcard, without a slash at its end. */
 export function fixedPartOf(pattern: string): string {
@@ -25,7 +25,7 @@ export function coversPath(pattern: string, path: string): boolean {
 }
 
 function sampleOf(pattern: string): string {
-  return pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*$/g, ANY);
+  return pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*$/g, ANY_SEGMENT);
 }
 
 /** A path that a pattern covers, and for `folder/*` also the folder. None has a slash at its end. */
@@ -43,4 +43,30 @@ export function sharedPathOf(one: string, other: string): string | undefined {
     sampleOf((narrowness(first[at]) >= narrowness(second[at]) ? first[at] : second[at]) ?? '+'),
   ).join('/');
   return coversPath(one, path) && coversPath(other, path) ? path.replace(/\/$/, '') : undefined;
+}
+
+/** A pattern that covers whatever a template can yield. A value may have slashes, so all after it is open. */
+export function widestPatternOf(template: string): string {
+  return template.replace(/\{\{.*/s, '*');
+}
+
+/** Whether one request can be covered by both patterns. A server matches a folder with and without its slash. */
+export function patternsMeet(one: string, other: string): boolean {
+  const [first, second] = [fixedPartOf(one), fixedPartOf(other)];
+  if (!first.startsWith(second) && !second.startsWith(first)) return false;
+  const forms = (pattern: string): string[] => (pattern.endsWith('*') ? [pattern] : [pattern, `${pattern}/`]);
+  return forms(one).some((form) => forms(other).some((each) => sharedPathOf(form, each) !== undefined));
+}
+
+/** Whether a segment of a sample path can stand for a name. */
+export function standsFor(segment: string, name: string): boolean {
+  return segment.endsWith(ANY_SEGMENT) ? name.startsWith(segment.slice(0, -ANY_SEGMENT.length)) : segment === name;
+}
+
+/** The pattern of a sample path, with `+` for each segment that is open. */
+export function patternOfSample(path: string): string {
+  return path
+    .split('/')
+    .map((segment) => (segment.endsWith(ANY_SEGMENT) ? '+' : segment))
+    .join('/');
 }

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { Caller } from './callers.ts';
+import { type Caller, labelsAmong } from './callers.ts';
 import { coversPath, fixedPartOf, sharedPathOf } from './path-patterns.ts';
 import { choosePathQuestions } from './path-questions.ts';
 import { rulesOfPolicy } from './policy-rules.ts';
@@ -19,6 +19,7 @@ function member(team: string, policies = ['p']): Caller {
   const named = { label: team, namespace: '', policies };
   return {
     ...named,
+    labels: [team],
     tokenPolicies: [],
     entity: { ...named, id: team, name: team, metadata: { team }, aliases: [], groups: [] },
   };
@@ -26,7 +27,7 @@ function member(team: string, policies = ['p']): Caller {
 
 function whoByPath(callers: Caller[], policies: Record<string, string[]>) {
   const { questions } = choosePathQuestions(callers, rulesOf(policies));
-  return Object.fromEntries(questions.map(({ path, who }) => [path, who.map(({ label }) => label)]));
+  return Object.fromEntries(questions.map(({ path, who }) => [path, labelsAmong(who)]));
 }
 
 test('entities share a question unless their values have other kinds of characters', () => {
@@ -79,6 +80,8 @@ test.each([
 ])('reads the rule in %s', (text) => {
   expect(rulesOfPolicy({ namespace: 't/', name: 'p', text })).toEqual([
     {
+      capabilities: expect.any(Array),
+      otherFields: [],
       policy: 't/p',
       pattern: 't/kv/a',
       isDeny: true,

@@ -7,7 +7,7 @@ import type { PathQuestion } from './access-question.ts';
 import type { Caller } from './callers.ts';
 import { fillTemplate, isTemplate } from './entities.ts';
 import { coversPath, fixedPartOf, samplePathsOf, sharedPathOf } from './path-patterns.ts';
-import type { PolicyRule, RulesByPolicy } from './policy-rules.ts';
+import { policiesAmong, type PolicyRule, type RulesByPolicy } from './policy-rules.ts';
 
 /** A rule as it applies to one caller. */
 interface FilledRule {
@@ -16,6 +16,7 @@ interface FilledRule {
   readonly id: string;
   readonly pattern: string;
   readonly fixed: string;
+  readonly shape?: string;
 }
 
 interface OpenQuestion extends PathQuestion {
@@ -64,6 +65,7 @@ function ruleFiller(rules: RulesByPolicy): (caller: Caller) => FilledRule[] {
       filled && {
         ...each,
         id: each.id + JSON.stringify(filled.shape),
+        shape: filled.shape,
         pattern: filled.text,
         fixed: fixedPartOf(filled.text),
       }
@@ -92,22 +94,39 @@ function familiesOf(rules: FilledRule[]): FilledRule[][] {
 function questionsOf(family: readonly FilledRule[], asker: Caller, known: Map<string, OpenQuestion>): OpenQuestion[] {
   const found = new Set<OpenQuestion>();
   for (const path of pathsOf(family)) {
-    const near = family.filter(({ fixed }) => path.startsWith(fixed));
-    const covering = [path, `${path}/`].map((form) => near.filter(({ pattern }) => coversPath(pattern, form)));
-    const key = covering.map((each) => each.map(({ id }) => id).join()).join(' ');
-    const rules = near.filter((each) => covering.some((some) => some.includes(each))).map(({ rule }) => rule);
-    const question = known.get(key) ?? {
-      subject: rules.at(-1)?.pattern ?? path,
-      policies: [...new Set(rules.map(({ policy }) => policy))].sort(),
-      hasTemplate: rules.some(({ pattern }) => isTemplate(pattern)),
-      who: [],
-      asker,
-      path,
-    };
+    const key = keyOf(coveringOf(family, path));
+    const question = known.get(key) ?? questionOf(family, path, asker);
     known.set(key, question);
     found.add(question);
   }
   return [...found];
+}
+
+/** The rules that cover a path, and those that cover it as a folder. */
+function coveringOf(family: readonly FilledRule[], path: string): FilledRule[][] {
+  const near = family.filter(({ fixed }) => path.startsWith(fixed));
+  return [path, `${path}/`].map((form) => near.filter(({ pattern }) => coversPath(pattern, form)));
+}
+
+const keyOf = (covering: readonly FilledRule[][]): string =>
+  covering.map((each) => each.map(({ id }) => id).join()).join(' ');
+
+function questionOf(family: readonly FilledRule[], path: string, asker: Caller): OpenQuestion {
+  const covering = coveringOf(family, path);
+  const rules = family.flatMap((each) => {
+    const forms = covering.filter((some) => some.includes(each)).length;
+    return forms === 0 ? [] : { rule: each.rule, shape: each.shape, isAtEdge: forms === 1 };
+  });
+  return {
+    subject: rules.at(-1)?.rule.pattern ?? path,
+    policies: policiesAmong(rules.map(({ rule }) => rule)),
+    hasTemplate: rules.some(({ shape }) => shape !== undefined),
+    holdsAt: (other) => keyOf(coveringOf(family, other)) === keyOf(covering),
+    who: [],
+    rules,
+    asker,
+    path,
+  };
 }
 
 function pathsOf(family: readonly FilledRule[]): Set<string> {
@@ -117,7 +136,16 @@ function pathsOf(family: readonly FilledRule[]): Set<string> {
     .flatMap((one) =>
       family
         .filter(({ fixed }) => fixed.startsWith(one.fixed))
-        .flatMap((other) => sharedPathOf(one.pattern, other.pattern) ?? []),
+        // A server matches a folder with and without its slash.
+        .flatMap(
+          (other) =>
+            [
+              [one.pattern, other.pattern],
+              [`${one.pattern}/`, other.pattern],
+              [one.pattern, `${other.pattern}/`],
+            ] as const,
+        )
+        .flatMap(([first, second]) => sharedPathOf(first, second) ?? []),
     );
   return new Set([...family.flatMap(({ pattern }) => samplePathsOf(pattern)), ...shared]);
 }

@@ -11,7 +11,10 @@ export interface PolicyRule {
   /** As it is written, after the path of the namespace. */
   readonly pattern: string;
   readonly isDeny: boolean;
+  readonly capabilities: readonly string[];
   readonly parameters: readonly ParameterRule[];
+  /** The names of its further fields, such as `max_wrapping_ttl`. */
+  readonly otherFields: readonly string[];
 }
 
 /** The values that a rule allows or denies for one parameter of a request. */
@@ -22,6 +25,7 @@ export interface ParameterRule {
 }
 
 const PARAMETER_LISTS = ['allowed_parameters', 'denied_parameters'] as const;
+const KNOWN_FIELDS: ReadonlySet<string> = new Set(['capabilities', 'policy', 'comment', ...PARAMETER_LISTS]);
 
 /** The rules of all policies, by the names of those. */
 export type RulesByPolicy = ReadonlyMap<string, readonly PolicyRule[]>;
@@ -41,6 +45,8 @@ export function rulesOfPolicy(
           policy: namespace + name,
           pattern: namespace + path.replace(/^\//, ''),
           isDeny: [fields.policy, ...stringsIn(fields.capabilities)].includes('deny'),
+          capabilities: stringsIn(fields.capabilities),
+          otherFields: Object.keys(fields).filter((field) => !KNOWN_FIELDS.has(field)),
           parameters: PARAMETER_LISTS.flatMap((list) =>
             itemsOf(fields[list]).map(([parameter, values]) => ({ list, name: parameter, values: [values].flat() })),
           ),
@@ -50,6 +56,16 @@ export function rulesOfPolicy(
     if (error instanceof HclError) return undefined;
     throw error;
   }
+}
+
+/** Whether a policy is the `default` of its namespace, which nearly every token has. */
+export function isDefaultPolicy(policy: string): boolean {
+  return /(^|\/)default$/.test(policy);
+}
+
+/** The policies of some rules, each once. */
+export function policiesAmong(rules: readonly PolicyRule[]): string[] {
+  return [...new Set(rules.map(({ policy }) => policy))].sort();
 }
 
 /** The items of one block, or of a list of blocks. */

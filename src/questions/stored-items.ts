@@ -2,7 +2,7 @@
 import { forEachConcurrently } from '../base/concurrently.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
 import type { SandboxLogin } from '../sandbox/login.ts';
-import { askSandbox, problemOfRead, reasonGiven, stringsIn } from './ask.ts';
+import { type Answer, askSandbox, problemOfRead, reasonGiven, stringsIn } from './ask.ts';
 
 /** A kind of item that mounts of some types have. */
 interface ItemFolder {
@@ -12,6 +12,8 @@ interface ItemFolder {
   readonly folder: string;
   /** Where they are read, if that is not where they are listed. */
   readonly readAt?: string;
+  /** The names of the items, if the folder cannot be listed. */
+  readonly names?: readonly string[];
   /** The fields that are compared, and shown if they differ. None may hold a secret. */
   readonly compared: readonly string[];
   /** Further fields, from which questions are made. */
@@ -43,21 +45,34 @@ const ITEM_FOLDERS: readonly ItemFolder[] = [
   { noun: 'user', of: /^auth\/userpass$/, folder: 'users/', compared: OF_TOKENS },
   { noun: 'user', of: /^auth\/(ldap|radius|okta)$/, folder: 'users/', compared: ['policies'] },
   { noun: 'role', of: /^auth\/(ldap|kerberos|okta)$/, folder: 'groups/', compared: ['policies'] },
+  { noun: 'role', of: /^auth\/(ldap|okta)$/, folder: '', names: ['config'], compared: OF_TOKENS },
   { noun: 'role', of: /^auth\/cert$/, folder: 'certs/', compared: OF_TOKENS },
-  { noun: 'role', of: /^auth\/(ns_)?token$/, folder: 'roles/', compared: ['allowed_policies'] },
+  {
+    noun: 'role',
+    of: /^auth\/(ns_)?token$/,
+    folder: 'roles/',
+    compared: ['allowed_policies'],
+    kept: ['allowed_policies_glob', 'allowed_entity_aliases'],
+  },
   {
     noun: 'role',
     of: /^auth\/(approle|jwt|oidc|kubernetes|aws|azure|gcp)$/,
     folder: 'role/',
     compared: OF_TOKENS,
-    kept: ['bound_service_account_names', 'bound_service_account_namespaces'],
+    kept: [
+      'bound_service_account_names',
+      'bound_service_account_namespaces',
+      'user_claim',
+      'bound_subject',
+      'bound_claims',
+    ],
   },
   {
     noun: 'certificate role',
     of: /^mounts\/(ssh|pki)$/,
     folder: 'roles/',
     compared: ['key_type'],
-    kept: ['allowed_users', 'allowed_users_template', 'allowed_domains', 'allowed_domains_template'],
+    kept: ['allowed_users', 'allowed_domains', 'allowed_uri_sans', 'default_user', 'allowed_user_key_lengths'],
   },
 ];
 
@@ -108,7 +123,9 @@ async function listFolder(
   kind: ItemFolder,
 ): ReturnType<typeof listStoredItems> {
   const folder = mount.path + kind.folder;
-  const { data, refused } = await askSandbox(sandbox, 'LIST', folder);
+  const { data, refused }: Answer = kind.names
+    ? { data: { keys: kind.names } }
+    : await askSandbox(sandbox, 'LIST', folder);
   if (refused !== undefined) return { items: [], leftOut: [`${folder}: ${reasonGiven(refused)}`] };
   const names = stringsIn(data?.keys).sort();
   const readAt = mount.path + (kind.readAt ?? kind.folder);
@@ -125,7 +142,11 @@ export async function readStoredItems(sandbox: SandboxLogin, items: readonly Ite
   await forEachConcurrently(items.entries(), async ([at, item]) => {
     const { compared, kept = [] } = item.kind;
     const answer = await askSandbox(sandbox, 'GET', item.path);
-    const fields = Object.fromEntries([...compared, ...kept].map((field) => [field, answer.data?.[field]]));
+    // Each of these switches a template on, also in a version that we do not know.
+    const switches = Object.keys(answer.data ?? {}).filter((field) => field.endsWith('_template'));
+    const fields = Object.fromEntries(
+      [...compared, ...kept, ...switches].map((field) => [field, answer.data?.[field]]),
+    );
     read[at] = { ...item, fields, problem: problemOfRead(answer) };
   });
   return read;

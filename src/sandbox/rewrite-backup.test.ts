@@ -97,7 +97,11 @@ test('the keys are read from the beginning of a backup, and one that ends before
 test('a sandbox gets no rate limits, and the external plugins of the backup are named', async () => {
   const entry = (key: string) =>
     Buffer.concat([Buffer.from([key.length + 5, 0x0a, key.length]), Buffer.from(key), Buffer.from([0x12, 1, 7])]);
-  const added = ['core/plugin-catalog/secret/aws/v1', 'sys/quotas/config', 'sys/quotas/rate-limit/global'];
+  const added = [
+    ...['aws/v1.0.0', 'team/kv'].map((name) => `core/plugin-catalog/secret/${name}`),
+    'sys/quotas/config',
+    'sys/quotas/rate-limit/global',
+  ];
   const server = { Suffrage: 0, ID: 'a', Address: 'a' };
   const state = Buffer.concat(added.map(entry));
   const meta = Buffer.from(
@@ -121,6 +125,6 @@ test('a sandbox gets no rate limits, and the external plugins of the backup are 
   const pieces = await Array.fromAsync(
     rewriteBackup(unpackBackup(chunks), ADDED, (_archive, setup) => ({ plugins } = setup)),
   );
-  expect(plugins).toEqual(['aws']);
-  expect((await read(Buffer.concat(pieces))).keys).toEqual([...added.slice(0, 2), 'sys/quotas/rate-limix/global', KEY]);
+  expect(plugins).toEqual(['aws', 'team/kv']);
+  expect((await read(Buffer.concat(pieces))).keys).toEqual([...added.slice(0, 3), 'sys/quotas/rate-limix/global', KEY]);
 });

@@ -11,7 +11,8 @@ import type { BackupPiece } from './unpack-backup.ts';
 
 /** The storage prefix of rate limits, whose entries are renamed: they would throttle the reads of a sandbox. */
 const RATE_LIMITS = 'sys/quotas/rate-limit/';
-const PLUGIN = /^core\/plugin-catalog\/(?:auth|database|secret)\/([^/]+)/;
+/** Matches the entry of an external plugin. Its name may have slashes, and a version may follow. */
+const PLUGIN = /^core\/plugin-catalog\/(?:auth|database|secret)\/(.+?)(?:\/v\d+\.\d+\.\d+[^/]*)?$/;
 
 /** The configuration found in a backup. */
 export interface BackupSetup {

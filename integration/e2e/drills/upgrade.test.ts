@@ -18,7 +18,7 @@ import { setReclaimPolicy } from './disks.ts';
 import { CONFIRMATIONS } from './drill.ts';
 
 const TIMEOUT_MS = 600_000;
-const APPLY = 'kubectl apply --server-side --filename=manifests/';
+const APPLY = 'kubectl apply --server-side --force-conflicts --filename=manifests/';
 const { openbao: OLD, nextOpenbao: NEW } = VERSIONS;
 
 const examples = examplesFor(import.meta.filename);

@@ -322,7 +322,8 @@ testCommands(runnerOn<OtherAction>(terminal), {
   },
   async readCandidate(run) {
     const [good, damaged] = [await backUp(), await backUp()];
-    await store().damage(made.bucket, manifestKey(damaged));
+    // Another digit in the middle of a manifest may leave it valid.
+    await store().damage(made.bucket, manifestKey(damaged), 0);
     const completedBy = await refusalOf('kubectl openbao browse apps/');
     const given = { command: 'browse', operands: ['apps/', cluster], options: [`--backup=${shortId(good)}`] };
     expect(await run(given, { ...inLogin, completedBy })).toContain('apps/db');

@@ -53,11 +53,15 @@ export function openbaoFromSource(key: keyof typeof BUILDABLE_OPENBAO): Recipe &
 }
 
 /** An image with one program of conda-forge, in the version of its tag. */
-function fromConda(key: 'vault' | 'seaweedfs', program: string): Recipe & { readonly conda: CondaPrograms } {
+function fromConda(
+  name: 'vault' | 'seaweedfs',
+  program: string,
+  key: ImageKey = name,
+): Recipe & { readonly conda: CondaPrograms } {
   return {
-    folder: key,
+    folder: name,
     bases: ['debian', 'busybox'],
-    conda: { packages: [`${key}=${tagOf(key)}`], programs: [program] },
+    conda: { packages: [`${name}=${tagOf(key)}`], programs: [program] },
   };
 }
 
@@ -83,6 +87,9 @@ export const RECIPES: Readonly<Record<ImageKey, Recipe | undefined>> = {
   // The same source, since the Go proxy has no later one: only the last step of the build is done again.
   nextOpenbao: openbao('nextOpenbao'),
   vault: VAULT_FROM_CONDA,
+  vault119: fromConda('vault', 'vault', 'vault119'),
+  openbao24: openbaoFromSource('openbao'),
+  openbao26: undefined,
   minio: { folder: 'minio', bases: ['debian'], tool: { name: 'minio', pins: TOOLS.minio } },
   seaweedfs: fromConda('seaweedfs', 'weed'),
   fakeGcsServer: {

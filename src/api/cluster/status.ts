@@ -72,6 +72,10 @@ export const clusterStatusSchema = z.object({
   ...commonStatus<Finding>(),
   product: productSchema.optional().describe('external: what the servers run.'),
   version: z.string().optional().describe('Version that all members run.'),
+  versionBesideImage: z
+    .string()
+    .optional()
+    .describe('With spec.image: the last spec.version that raised no VersionMismatch.'),
   members: z.string().optional().describe('Ready and desired members, such as 3/3.'),
   replicas: count.optional().describe('Number of members that have a pod, ready or not.'),
   readyReplicas: count.optional().describe('Number of members that are ready.'),

@@ -73,10 +73,13 @@ export const ACCEPTED_DIFFERENCES = 'openbao.org/accepted-differences';
 
 /** `status.upgrade.rehearsal` of an OpenBaoCluster. */
 export const upgradeRehearsalStatusSchema = z.object({
-  job: z.string().describe('Its Job, whose log has the whole result.'),
+  job: z
+    .string()
+    .describe('Its Job, whose log has the whole result. A failed one is deleted once nothing waits for it.'),
   backup: z.string().describe('Object key of the backup that both versions open.'),
   count: z.int().optional().describe('How many answers differ. Absent without a result.'),
-  differences: z.array(z.string()).optional().describe('The first of them, beginning with gained access.'),
+  differences: z.array(z.string()).optional().describe('The first of them, the most harmful first.'),
+  remedies: z.array(z.string()).optional().describe('The known causes of those, each with its remedy.'),
   digest: z.string().optional().describe(`The value of the annotation ${ACCEPTED_DIFFERENCES} that accepts them.`),
   leftOut: z.array(z.string()).optional().describe('The first of the questions that could not be asked.'),
 });

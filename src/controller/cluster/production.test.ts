@@ -79,9 +79,12 @@ test('several advisories come before all else, with the versions that fix them a
   );
 });
 
-test('upgrades have to be rehearsed, unless no pod can use the seal', () => {
-  const messageWith = (type: string) =>
-    productionFinding(clusterSpecSchema.parse({ ...whole, upgrade: {}, unseal: { type } }), [healthy]).message;
-  expect(messageWith('awskms')).toMatch(/^spec.upgrade.rehearse: set true/);
-  expect(messageWith('pkcs11')).toBe('all recommendations are met');
+test('rehearsed upgrades are only recommended, and not where no pod can use the seal', () => {
+  const findingWith = (type: string) =>
+    productionFinding(clusterSpecSchema.parse({ ...whole, upgrade: {}, unseal: { type } }), [healthy]);
+  expect(findingWith('awskms')).toMatchObject({
+    status: 'True',
+    message: expect.stringMatching(/^spec.upgrade.rehearse: set true/),
+  });
+  expect(findingWith('pkcs11').message).toBe('all recommendations are met');
 });

@@ -34,10 +34,6 @@ const FOR_SERVERS: readonly Recommendation[] = [
     'initFrom.ifNone: remove it after the first installation, ' +
       'or a mistyped pathPrefix or name starts the cluster empty after a loss',
   ],
-  [
-    ({ upgrade, backup, unseal }) => backup !== undefined && unseal.type !== DEVICE_SEAL && !upgrade.rehearse,
-    'upgrade.rehearse: set true, so that an upgrade is tried on a fresh backup first',
-  ],
   [({ resources }) => resources?.requests === undefined, 'resources.requests: set them, or members are evicted first'],
 ];
 
@@ -99,9 +95,18 @@ export function productionFinding(
     );
   }
   if (health !== undefined && health.status !== 'True') missing.push(`a verified backup: ${health.message}`);
+  const optional = optionalAdvice(spec);
   return missing.length === 0
-    ? { type, status: 'True', reason: 'Complete', message: 'all recommendations are met' }
-    : { type, status: 'False', reason: 'Incomplete', message: missing.join('; ') };
+    ? { type, status: 'True', reason: 'Complete', message: optional[0] ?? 'all recommendations are met' }
+    : { type, status: 'False', reason: 'Incomplete', message: [...missing, ...optional].join('; ') };
+}
+
+/** What is recommended, and leaves the condition `True`. */
+function optionalAdvice({ upgrade, backup, unseal, external }: ClusterSpec): string[] {
+  const canRehearse = external === undefined && backup !== undefined && unseal.type !== DEVICE_SEAL;
+  return canRehearse && !upgrade.rehearse
+    ? ['spec.upgrade.rehearse: set true, so that an upgrade is tried on a fresh backup first (optional)']
+    : [];
 }
 
 function adviceOnVersion({ external, image }: ClusterSpec, version: string | undefined): string[] {

@@ -18,6 +18,7 @@ import { reportSelfInit } from './self-init-changes.ts';
 import { servedSpecOf } from './served-spec.ts';
 import type { StatusUpdate } from './status.ts';
 import { upgradeEvents } from './upgrade/events.ts';
+import { reportIgnoredVersion } from './upgrade/ignored-version.ts';
 import { describeUpgrade } from './upgrade/progress.ts';
 import { storageClassesOf } from './volumes.ts';
 
@@ -127,15 +128,13 @@ function withoutAuditDevices({ served }: ClusterStatus = {}): ClusterStatus {
   return served === undefined ? {} : { served: { fields: served.fields } };
 }
 
-function reportUpgrade(
-  { operator, cluster, spec }: ReadContext,
-  { observed, plan, done }: Reconciled,
-): Required<StatusUpdate> {
+function reportUpgrade(ctx: ReadContext, { observed, plan, done }: Reconciled): Required<StatusUpdate> {
+  const { operator, cluster, spec } = ctx;
   if (plan.members === undefined || done.members === undefined) return { fields: {}, findings: [], events: [] };
   const { wanted, snapshot, obstacle, rehearsal } = plan.members.upgrade;
   const { wait, phase, isStuck } = done.members;
   const before = cluster.status ?? {};
-  const { status, findings } = describeUpgrade({
+  const { status, findings: ofUpgrade } = describeUpgrade({
     wanted,
     snapshot,
     wait,
@@ -148,5 +147,12 @@ function reportUpgrade(
     replicas: spec.replicas,
     now: operator.now(),
   });
-  return { fields: { upgrade: status }, findings, events: upgradeEvents(before, { status, findings }, operator.now()) };
+  const ignored = reportIgnoredVersion(ctx);
+  // What an upgrade of the image waits for comes first.
+  const findings =
+    ignored.findings.length > 0 && ofUpgrade.every(({ reason }) => reason === 'UpToDate')
+      ? ignored.findings
+      : ofUpgrade;
+  const events = upgradeEvents(before, { status, findings }, operator.now());
+  return { fields: { upgrade: status, ...ignored.fields }, findings, events };
 }

@@ -179,6 +179,7 @@ function withFirstDifferences(result: UpgradeRehearsal, limit: number): UpgradeR
     subject: short(each.subject),
     before: each.before && short(each.before),
     after: short(each.after),
+    request: each.request && short(each.request),
     policies: firstOf(each.policies?.map(short), limit / 4),
     who: each.who?.slice(0, MAX_NAMED_AFFECTED).map(short),
   }));
@@ -186,6 +187,7 @@ function withFirstDifferences(result: UpgradeRehearsal, limit: number): UpgradeR
     ...result,
     differences: firstOf(differences, limit) ?? [],
     leftOut: firstOf(result.leftOut?.map(short), limit / 4),
+    notes: undefined,
     notAsked: undefined,
   };
 }

@@ -15,6 +15,9 @@ const SHARED = [
   /^(HTTPS?|NO)_PROXY$/i,
 ];
 
+/** Variables with which Vault goes on reading data that it is about to drop, such as policies with a repeated field. */
+const OF_OLD_DATA = /^VAULT_ALLOW_PENDING_REMOVAL_\w+$/;
+
 /** Variables that only a seal reads, and the CAs of the system. */
 const OF_SEALS = [
   /^(BAO|VAULT)_(\w+_SEAL|AZUREKEYVAULT|OCIKMS|KMIP|HSM)_\w+$/,
@@ -46,7 +49,7 @@ export function sandboxEnvironment(
   const isOfSeal = seal === undefined || settings.jobName !== undefined ? () => false : readBy(seal, settings, env);
   const all = Object.entries(env).map(([name, value = '']) => [name, value] as const);
   return Object.fromEntries([
-    ...all.filter(([name]) => SHARED.some((shared) => shared.test(name)) || isOfSeal(name)),
+    ...all.filter(([name]) => [...SHARED, OF_OLD_DATA].some((each) => each.test(name)) || isOfSeal(name)),
     ...all.flatMap(([name, value]) =>
       name.startsWith(SERVER_ENV) ? [[name.slice(SERVER_ENV.length), value] as const] : [],
     ),

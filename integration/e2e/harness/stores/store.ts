@@ -140,12 +140,12 @@ export class StoreInCluster implements StoreServer {
     );
   }
 
-  /** Changes one byte in the middle of an object. */
-  damage(bucket: string, key: string): Promise<void> {
+  /** Changes one byte of an object, by default in its middle. */
+  damage(bucket: string, key: string, position?: number): Promise<void> {
     return this.#inside(bucket, async (store) => {
       const content = await contentOf(store, key);
-      const middle = content.length >> 1;
-      content.writeUInt8(content.readUInt8(middle) ^ 1, middle);
+      const at = position ?? content.length >> 1;
+      content.writeUInt8(content.readUInt8(at) ^ 1, at);
       await store.delete(key, neverAborted);
       await store.putNew(key, content, neverAborted);
     });

@@ -6,7 +6,7 @@ import type { KubeManifest } from '../../../kube/object.ts';
 import { API_PORT, certificateOf, type ClusterNames, labelsOf, memberHost, memberNames } from '../../../model/names.ts';
 import { placementOf, podMetadata } from '../../manifests/executor-pod.ts';
 import { podSecurity } from '../../manifests/security-context.ts';
-import { runsOf } from '../../model/backup-runs.ts';
+import { type Run, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
 import { endSidecars, replaceJob } from '../write-jobs.ts';
@@ -18,15 +18,23 @@ export async function takeSnapshot(ctx: ClusterContext, backup: BackupSpec, { gi
   await replaceJob(ctx, preUpgradeJob(ctx, backup, given), snapshotRun(ctx, runs)?.job);
 }
 
-/** Starts the rehearsal of an upgrade, and ends one that is no longer wanted: other rehearsals wait for its pod. */
-export async function advanceRehearsal(ctx: ClusterContext, { obstacle, rehearsal }: UpgradePlan): Promise<void> {
+/**
+ * Starts the rehearsal of an upgrade, and deletes one that is no longer wanted: other rehearsals wait for a pod that
+ * runs, and alerts go on for a Job that has failed, as one with accepted differences has.
+ */
+export async function advanceRehearsal(ctx: ClusterContext, plan: UpgradePlan): Promise<void> {
+  const { obstacle, rehearsal } = plan;
   const [run] = runsOf(ctx, 'upgrade-rehearsal');
   if (rehearsal !== undefined && obstacle?.does === 'rehearse') return replaceJob(ctx, rehearsal.job, run?.job);
   if (run === undefined) return;
   const { metadata } = run.job;
-  if (run.outcome !== undefined) await endSidecars(ctx, [run]);
-  else if (rehearsal === undefined || !hasSameDigest(run.job, rehearsal.job))
-    await ctx.operator.client.delete(Job, metadata, { uid: metadata.uid }, ctx.signal);
+  if (isUnwanted(run, plan)) await ctx.operator.client.delete(Job, metadata, { uid: metadata.uid }, ctx.signal);
+  else if (run.outcome !== undefined) await endSidecars(ctx, [run]);
+}
+
+function isUnwanted({ job, outcome }: Run, { obstacle, rehearsal }: UpgradePlan): boolean {
+  if (outcome === undefined) return rehearsal === undefined || !hasSameDigest(job, rehearsal.job);
+  return !outcome.succeeded && (rehearsal ?? obstacle) === undefined;
 }
 
 type Hook = NonNullable<UpgradeSpec['blueGreen']['verification']['prePromotionHook']>;

@@ -276,6 +276,7 @@ export function phase<N extends Name>(name: N, ...facts: Parameters<(typeof PHAS
 const WARNINGS: ReadonlySet<Reason<'Upgraded'>> = new Set([
   'MemberStuck',
   'HandOverFailed',
+  'VersionMismatch',
   ...Object.values<Row>(PHASES)
     .filter(({ until, warns }) => warns ?? until === 'spec')
     .map(({ reason }) => reason),

@@ -227,7 +227,7 @@ function wantedSnapshot(ctx: ReadContext, input: PlanInput): PreUpgradeBackup | 
 
 /** What decides whether an upgrade may begin. */
 export interface UpgradeSituation {
-  readonly cluster: Pick<OpenBaoCluster, 'metadata' | 'status'>;
+  readonly cluster: Pick<OpenBaoCluster, 'metadata' | 'spec' | 'status'>;
   /** Image that the spec asks for. */
   readonly wanted: string;
   /** Image that new pods get. */
@@ -274,11 +274,11 @@ function versionsOf({ wanted, members, lastVersion }: Change) {
 function downgrade(change: Change & Pick<UpgradeSituation, 'cluster'>): CurrentPhase | undefined {
   const { version: writer = '', next: wanted = '' } = versionsOf(change);
   if (!isOlder(wanted, writer)) return undefined;
-  const { metadata, status = {} } = change.cluster;
+  const { cluster } = change;
   const isDown = !change.members.some(({ active }) => active);
   return phase(
     'downgrade',
-    conditionMessage(adviceOnDowngrade(metadata.name, status, { writer, wanted, isDown }), metadata.namespace),
+    conditionMessage(adviceOnDowngrade(cluster, { writer, wanted, isDown }), cluster.metadata.namespace),
   );
 }
 

@@ -69,16 +69,22 @@ describe.each(['RollingUpdate', 'BlueGreen'])('a rehearsed %s', (strategy) => {
     expect([newestImage(kube), rehearsedKey(kube) === first]).toEqual(['openbao:2.6.4', false]);
   });
 
-  test('accepts the differences that were shown, and none that a later backup adds', async () => {
-    const kube = await upgrading(12, 'aa');
-    finds(kube, 'bb');
-    accept(kube, 'aa');
-    await kube.run(6);
-    expect([newestImage(kube), kube.cluster.status?.upgrade?.rehearsal?.digest]).toEqual(['openbao:2.6.3', 'bb']);
-    accept(kube, 'bb');
-    await kube.run(1);
-    expect(newestImage(kube)).toBe('openbao:2.6.4');
-  });
+  test.each([4, 12])(
+    'accepts the differences that were shown %d rounds ago, and none that came since',
+    async (rounds) => {
+      const kube = await upgrading(rounds, 'aa');
+      finds(kube, 'bb');
+      accept(kube, 'aa');
+      await kube.run(6);
+      expect([newestImage(kube), kube.cluster.status?.upgrade?.rehearsal?.digest]).toEqual(['openbao:2.6.3', 'bb']);
+      accept(kube, 'bb');
+      await kube.run(1);
+      expect(newestImage(kube)).toBe('openbao:2.6.3');
+      await kube.run(16);
+      expect([newestImage(kube), kube.get(Job, JOB)]).toEqual(['openbao:2.6.4', undefined]);
+      expect(kube.cluster.status?.upgrade).toMatchObject({ phase: 'Complete', rehearsal: { digest: 'bb' } });
+    },
+  );
 
   test('takes no result for the version that was wanted before', async () => {
     const kube = await upgrading(2);

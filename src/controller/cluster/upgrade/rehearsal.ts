@@ -6,6 +6,7 @@ import { command } from '../../../advice/actions.ts';
 import { conditionMessage } from '../../../advice/advice.ts';
 import { adviceOnDifferences } from '../../../advice/on-upgrades.ts';
 import { ACCEPTED_DIFFERENCES, type UpgradeRehearsalStatus } from '../../../api/cluster/upgrade.ts';
+import { describeCause } from '../../../api/upgrade-causes.ts';
 import { describeAnswerDifference, type UpgradeRehearsal } from '../../../api/upgrade-rehearsal.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import { terminatedOf } from '../../../health/job-failure.ts';
@@ -107,7 +108,8 @@ function resultIn({ report, failure }: JobOutcome, key: string): UpgradeRehearsa
 }
 
 function statusOf({ differences, count, digest, leftOut = [] }: UpgradeRehearsal): Partial<UpgradeRehearsalStatus> {
-  return { count, digest, differences: differences.map(describeAnswerDifference), leftOut: [...leftOut] };
+  const remedies = [...new Set(differences.flatMap((each) => describeCause(each) ?? []))];
+  return { count, digest, differences: differences.map(describeAnswerDifference), remedies, leftOut: [...leftOut] };
 }
 
 function failed({ names: { cluster, namespace } }: ReadContext, outcome: JobOutcome): CurrentPhase {
@@ -122,7 +124,7 @@ function unlessAccepted({ cluster, names }: ReadContext, status: UpgradeRehearsa
   return phase('answersDiffer', advice.map((each) => conditionMessage(each, names.namespace)).join('\n'));
 }
 
-/** Whether the data may have changed too much since the backup, as while differences waited for a person. */
+/** Whether the data may have changed too much since the backup, as while the upgrade waited for something else. */
 function isTooOld(ctx: ReadContext, made: JobOutcome, { pod }: Run, rehearsed: JobOutcome): boolean {
   const waited = Date.parse(terminatedOf(pod)?.startedAt ?? '') - made.ended.getTime();
   return !isFreshOutcome(ctx, rehearsed) || waited > LONGEST_START_MS;

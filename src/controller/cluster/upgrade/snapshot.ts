@@ -1,4 +1,5 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
+import { ACCEPTED_DIFFERENCES } from '../../../api/cluster/upgrade.ts';
 import { sentence } from '../../../base/failure.ts';
 import { hasBackup } from '../../../health/history.ts';
 import { TARGET, targetUrl } from '../../../health/target.ts';
@@ -88,5 +89,7 @@ export function preUpgradeJob(ctx: ReadContext, backup: BackupSpec, given: strin
     },
     spec: executorJob(executorInput(ctx, backup), 'backup', '--kind=pre-upgrade'),
   };
-  return withDigest(job, given);
+  // An acceptance asks for another backup and rehearsal: the data may have changed since those that a person has read.
+  const accepted = ctx.spec.upgrade.rehearse ? ctx.cluster.metadata.annotations?.[ACCEPTED_DIFFERENCES] : undefined;
+  return withDigest(job, given + (accepted ?? ''));
 }

@@ -28,6 +28,7 @@ export function runUpgradeRehearsal(input: CommandInput, program: string): Promi
     });
     const failure =
       withoutOld?.with({ message: words`no answers were compared: ${withoutOld.words}` }) ?? differingAnswers(result);
-    return { data: { upgradeRehearsal: result }, text: describeUpgradeRehearsal(result), ...(failure && { failure }) };
+    const text = describeUpgradeRehearsal(result, settings.jobName !== undefined);
+    return { data: { upgradeRehearsal: result }, text, ...(failure && { failure }) };
   });
 }

@@ -14,8 +14,9 @@ import {
   interviewNew,
   interviewOld,
   NEVER_ASKED,
-  type ServerAnswers,
+  type SecondInterview,
 } from '../../../questions/interview.ts';
+import { accountForRules } from '../../../questions/unasked-rules.ts';
 import { readMountedEngines } from '../../../sandbox/engines.ts';
 import { SEAL_NOT_INCLUDED } from '../../../sandbox/seal-configuration.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
@@ -52,7 +53,7 @@ export async function rehearseUpgrade(
   if ((settings.seal ?? settings.unsealKeys) === undefined) throw keysMissing(facts, settings);
   const before = from instanceof Failure ? from : await askOld(input, from).catch(unlessFatal(facts));
   if (before instanceof Failure) return { result: resultOf(input, await openInNew(input)), withoutOld: before };
-  let after: ServerAnswers | undefined;
+  let after: SecondInterview | undefined;
   const rehearsal = await openInNew(input, async (sandbox, parts) => {
     after = await interviewNew(sandbox, parts, before);
   });
@@ -124,9 +125,9 @@ async function withLentSeal(
 function resultOf(
   { facts, settings, from, to }: UpgradeInput,
   { faults = [], notTried = [] }: Rehearsal,
-  answers?: { readonly before: FirstInterview; readonly after: ServerAnswers },
+  answers?: { readonly before: FirstInterview; readonly after: SecondInterview },
 ): UpgradeRehearsal {
-  const differences = findAnswerDifferences(faults, answers);
+  const { differences, notes } = findAnswerDifferences(faults, answers);
   const versions = { from: answers && from.name, to: to.name };
   const digest = digestOf(JSON.stringify([versions, differences]));
   const found = { key: facts.key, ...versions, count: differences.length, digest, differences };
@@ -134,15 +135,19 @@ function resultOf(
   const { before, after } = answers;
   const { maker = from.name } = settings;
   const ofMaker = isSameProgram(from.name, maker) ? [] : [`${maker}, which made the backup`];
+  const rules = accountForRules(before);
   return {
     ...found,
+    notes,
     asked: {
       parts: before.parts.length,
       items: after.items.length,
       paths: after.access.size,
       entities: new Set(before.callers.flatMap(({ entity }) => entity ?? [])).size,
+      rules: rules.asked,
+      ofRules: rules.total,
     },
-    leftOut: [...ofMaker, ...unansweredBy(before), ...before.leftOut, ...notTried].map(printable),
+    leftOut: [...ofMaker, ...unansweredBy(before), ...before.leftOut, ...rules.leftOut, ...notTried].map(printable),
     notAsked: NEVER_ASKED,
   };
 }

@@ -1,0 +1,113 @@
+/** The differences in who may do what, each with its cause if that is a known one. */
+import type { AnswerDifference } from '../api/upgrade-rehearsal.ts';
+import type { AccessAnswer, AccessQuestion, PathQuestion, TrialQuestion } from './access-question.ts';
+import { OF_FOLDERS } from './ask-access.ts';
+import { labelsAmong } from './callers.ts';
+import { hasField } from './endpoints.ts';
+import type { FirstInterview, SecondInterview } from './interview.ts';
+import { patternOfSample } from './path-patterns.ts';
+import { isDefaultPolicy, policiesAmong } from './policy-rules.ts';
+import type { RealEffect } from './real-effects.ts';
+import { AS_LIST } from './trial-questions.ts';
+
+/** A difference whose `changes` can be joined with those of others. Its `after` is only the verb. */
+export interface OpenDifference extends AnswerDifference {
+  readonly changes?: readonly string[];
+}
+
+type Found = Record<'differences' | 'notes', OpenDifference[]>;
+type Explanation = Pick<AnswerDifference, 'subject' | 'policies' | 'cause' | 'request'>;
+/** Whether only the new server has an option with this name. */
+type IsNew = (option: string) => boolean;
+
+/** Compares the answers about access. A change that no real request can show is a note. */
+export function findAccessDifferences(before: FirstInterview, after: SecondInterview): Found {
+  const options = new Map<string, boolean>();
+  const isNew: IsNew = (option) => {
+    if (!options.has(option))
+      options.set(option, hasField(after.endpoints, option) && !hasField(before.endpoints, option));
+    return options.get(option) === true;
+  };
+  const all = [...before.paths, ...before.trials].map((question) =>
+    compare(question, [before.access.get(question), after.access.get(question)], after.effects.get(question), isNew),
+  );
+  return { differences: all.flatMap(({ differences }) => differences), notes: all.flatMap(({ notes }) => notes) };
+}
+
+function compare(
+  question: PathQuestion | TrialQuestion,
+  [was, is]: readonly (AccessAnswer | undefined)[],
+  effect: RealEffect | undefined,
+  isNew: IsNew,
+): Found {
+  if (was === undefined || is === undefined || 'problem' in was) return { differences: [], notes: [] };
+  if ('problem' in is) {
+    const who = labelsAmong(question.who);
+    return { differences: [{ kind: 'Broken', subject: 'tokens', after: is.problem, who }], notes: [] };
+  }
+  const explain = (changes: readonly string[]): Explanation =>
+    'rules' in question ? explainPath(question, changes, effect, isNew) : explainTrial(question, changes, isNew);
+  const [gained, lost] = [without(is.allowed, was.allowed), without(was.allowed, is.allowed)];
+  const idle = [...(effect?.idle ?? []), ...(isOwnEntityByName(question) ? lost : [])];
+  const describe = (kept: (changes: readonly string[]) => string[]): OpenDifference[] =>
+    [
+      { kind: 'AccessGained' as const, after: 'now allows', changes: kept(gained) },
+      { kind: 'AccessLost' as const, after: 'now denies', changes: kept(lost) },
+    ].flatMap((each) =>
+      each.changes.length === 0 ? [] : { ...each, ...explain(each.changes), who: labelsAmong(question.who) },
+    );
+  return {
+    differences: describe((changes) => without(changes, idle)),
+    notes: describe((changes) => changes.filter((change) => idle.includes(change))),
+  };
+}
+
+const without = (all: readonly string[], others: readonly string[]): string[] =>
+  all.filter((each) => !others.includes(each));
+
+/** Whether a question is about the rule of `default` that lets an entity read itself, which it also can by its ID. */
+function isOwnEntityByName({ subject, policies }: AccessQuestion): boolean {
+  return subject.endsWith('identity/entity/name/{{identity.entity.name}}') && policies.some(isDefaultPolicy);
+}
+
+function explainPath(
+  question: PathQuestion,
+  changes: readonly string[],
+  effect: RealEffect | undefined,
+  isNew: IsNew,
+): Explanation {
+  const { subject, policies, rules, path } = question;
+  for (const { rule, shape = '' } of rules.toReversed()) {
+    const cause = causeInTemplate(shape, isNew);
+    if (cause !== undefined) return { subject: rule.pattern, policies: [rule.policy], cause };
+  }
+  const atEdge = rules.filter(({ isAtEdge }) => isAtEdge).map(({ rule }) => rule);
+  if (atEdge.length === 0 || without(changes, OF_FOLDERS).length > 0) return { subject, policies };
+  const ofList = { policies: policiesAmong(atEdge), cause: 'ListRule' as const };
+  // The path has the values of a template, which are not shown.
+  if (rules.some(({ shape }) => shape !== undefined)) return { ...ofList, subject: folderOf(subject) };
+  const request = effect?.folder && `${changes.includes('list') ? 'LIST' : 'SCAN'} ${effect.folder}`;
+  return { ...ofList, subject: `${patternOfSample(path)}/`, request };
+}
+
+const folderOf = (pattern: string): string => `${pattern.replace(/\/[*+]?$/, '')}/`;
+
+function causeInTemplate(shape: string, isNew: IsNew): AnswerDifference['cause'] {
+  if (shape.includes('/') && isNew('allow_slashes_in_identity_templates')) return 'TemplateSlash';
+  if (!/[+*]/.test(shape)) return undefined;
+  return isNew('allow_wildcards_in_identity_templates') ? 'TemplateWildcard' : 'TemplateValue';
+}
+
+function explainTrial(
+  { subject, policies, template, parameter }: TrialQuestion,
+  changes: readonly string[],
+  isNew: IsNew,
+): Explanation {
+  const { shape = '' } = template ?? {};
+  const causes = [
+    ['ParameterList', parameter !== undefined && without(changes, AS_LIST).length === 0],
+    ['CertificateComma', shape.includes(',') && isNew('allow_commas_in_identity_templates')],
+    ['CertificateGlob', shape.includes('*') && isNew('allow_globs_in_identity_templates')],
+  ] as const;
+  return { subject, policies, cause: causes.find(([, applies]) => applies)?.[0] };
+}

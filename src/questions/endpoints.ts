@@ -1,0 +1,105 @@
+/** The endpoints of mounts, as a server documents them. */
+import * as z from 'zod';
+import { unlessInterrupted } from '../base/failure.ts';
+import { isRefusedFor } from '../openbao/refusal.ts';
+import type { MountInSandbox } from '../sandbox/engines.ts';
+import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
+import { askSandbox } from './ask.ts';
+import { samplePathsOf } from './path-patterns.ts';
+
+/** One path of a mount. */
+export interface Endpoint {
+  /** Within the mount, as in a rule: `+` for a parameter, and `*` for a last one, which may have slashes. */
+  readonly pattern: string;
+  /** The types of the fields of its requests, by their names: `string`, `array`. */
+  readonly fields: ReadonlyMap<string, string | undefined>;
+}
+
+/** The endpoints of one mount of each type, by {@link typeOfMount}. */
+export type EndpointsByType = ReadonlyMap<string, readonly Endpoint[]>;
+
+const operationSchema = z.object({
+  operationId: z.string().optional(),
+  requestBody: z
+    .object({ content: z.record(z.string(), z.object({ schema: z.object({ $ref: z.string() }) })) })
+    .optional(),
+});
+const operation = operationSchema.optional().catch(undefined);
+const fieldsSchema = z.object({
+  properties: z.record(z.string(), z.object({ type: z.string().optional() })).optional(),
+});
+const helpSchema = z.object({
+  openapi: z.object({
+    paths: z.record(z.string(), z.object({ get: operation, post: operation })),
+    components: z.object({ schemas: z.record(z.string(), fieldsSchema.catch({})).optional() }).optional(),
+  }),
+});
+
+/** Equal for mounts with the same plugin. */
+export function typeOfMount({ table, type }: MountInSandbox): string {
+  return `${table}/${type}`;
+}
+
+/** The endpoints of a mount; undefined if the server does not document them. */
+export async function readEndpoints(sandbox: SandboxLogin, mount: MountInSandbox): Promise<Endpoint[] | undefined> {
+  const { data: help } = helpSchema.safeParse(
+    await requestSandbox(sandbox, 'HELP', mount.path).catch(unlessInterrupted),
+  );
+  if (help === undefined) return undefined;
+  const { paths, components: { schemas = {} } = {} } = help.openapi;
+  return (
+    Object.entries(paths)
+      // Vault Community documents the endpoints of Vault Enterprise, and refuses them.
+      .filter(([, { get, post }]) => (get ?? post)?.operationId?.startsWith('enterprise-stub') !== true)
+      .map(([path, { post }]) => {
+        const reference = Object.values(post?.requestBody?.content ?? {})[0]?.schema.$ref ?? '';
+        const { properties = {} } = schemas[reference.replace(/.*\//, '')] ?? {};
+        const pattern = path
+          .replace(/^\/|\/$/g, '')
+          .replace(/[^/]*\{[^/]*/g, '+')
+          .replace(/\+$/, '*');
+        return { pattern, fields: new Map(Object.entries(properties).map(([name, { type }]) => [name, type])) };
+      })
+  );
+}
+
+/** Reads the endpoints of the first mount of each type. A type that is not documented is missing in the result. */
+export async function readEndpointsByType(
+  sandbox: SandboxLogin,
+  mounts: readonly MountInSandbox[],
+): Promise<EndpointsByType> {
+  const byType = new Map<string, readonly Endpoint[]>();
+  for (const [type, [first]] of Map.groupBy(mounts, typeOfMount)) {
+    const endpoints = first && (await readEndpoints(sandbox, first));
+    if (endpoints !== undefined) byType.set(type, endpoints);
+  }
+  return byType;
+}
+
+/**
+ * The endpoints of the old server that the new one lacks. Versions document the same path in different forms, so the
+ * new server is asked for each.
+ */
+export async function findRemovedEndpoints(
+  sandbox: SandboxLogin,
+  mounts: readonly MountInSandbox[],
+  { before, after }: Readonly<Record<'before' | 'after', EndpointsByType>>,
+): Promise<EndpointsByType> {
+  const removed = new Map<string, Endpoint[]>();
+  for (const [type, [{ path } = { path: '' }]] of Map.groupBy(mounts, typeOfMount)) {
+    const present = new Set(after.get(type)?.map(({ pattern }) => pattern));
+    for (const endpoint of (before.get(type) ?? []).filter(({ pattern }) => !present.has(pattern))) {
+      const [sample = ''] = samplePathsOf(endpoint.pattern);
+      const answers = [];
+      for (const form of [sample, `${sample}/`]) answers.push(await askSandbox(sandbox, 'HELP', path + form));
+      if (answers.every(({ refused }) => isRefusedFor(refused, 'unsupported-path')))
+        removed.set(type, [...(removed.get(type) ?? []), endpoint]);
+    }
+  }
+  return removed;
+}
+
+/** Whether any request of a server has a field with this name. */
+export function hasField(endpoints: EndpointsByType, name: string): boolean {
+  return [...endpoints.values()].flat().some(({ fields }) => fields.has(name));
+}
