@@ -8,7 +8,7 @@ import { askSandbox } from './ask.ts';
 import { samplePathsOf } from './path-patterns.ts';
 
 /** One path of a mount. */
-export interface Endpoint {
+export interface MountEndpoint {
   /** Within the mount, as in a rule: `+` for a parameter, and `*` for a last one, which may have slashes. */
   readonly pattern: string;
   /** The types of the fields of its requests, by their names: `string`, `array`. */
@@ -16,7 +16,7 @@ export interface Endpoint {
 }
 
 /** The endpoints of one mount of each type, by {@link typeOfMount}. */
-export type EndpointsByType = ReadonlyMap<string, readonly Endpoint[]>;
+export type EndpointsByType = ReadonlyMap<string, readonly MountEndpoint[]>;
 
 const operationSchema = z.object({
   operationId: z.string().optional(),
@@ -41,7 +41,10 @@ export function typeOfMount({ table, type }: MountInSandbox): string {
 }
 
 /** The endpoints of a mount; undefined if the server does not document them. */
-export async function readEndpoints(sandbox: SandboxLogin, mount: MountInSandbox): Promise<Endpoint[] | undefined> {
+export async function readEndpoints(
+  sandbox: SandboxLogin,
+  mount: MountInSandbox,
+): Promise<MountEndpoint[] | undefined> {
   const { data: help } = helpSchema.safeParse(
     await requestSandbox(sandbox, 'HELP', mount.path).catch(unlessInterrupted),
   );
@@ -68,7 +71,7 @@ export async function readEndpointsByType(
   sandbox: SandboxLogin,
   mounts: readonly MountInSandbox[],
 ): Promise<EndpointsByType> {
-  const byType = new Map<string, readonly Endpoint[]>();
+  const byType = new Map<string, readonly MountEndpoint[]>();
   for (const [type, [first]] of Map.groupBy(mounts, typeOfMount)) {
     const endpoints = first && (await readEndpoints(sandbox, first));
     if (endpoints !== undefined) byType.set(type, endpoints);
@@ -85,7 +88,7 @@ export async function findRemovedEndpoints(
   mounts: readonly MountInSandbox[],
   { before, after }: Readonly<Record<'before' | 'after', EndpointsByType>>,
 ): Promise<EndpointsByType> {
-  const removed = new Map<string, Endpoint[]>();
+  const removed = new Map<string, MountEndpoint[]>();
   for (const [type, [{ path } = { path: '' }]] of Map.groupBy(mounts, typeOfMount)) {
     const present = new Set(after.get(type)?.map(({ pattern }) => pattern));
     for (const endpoint of (before.get(type) ?? []).filter(({ pattern }) => !present.has(pattern))) {

@@ -2,7 +2,7 @@
 import type { AnswerDifference } from '../api/upgrade-rehearsal.ts';
 import { firstNames } from '../base/first-names.ts';
 import { holdersOf, labelsAmong } from './callers.ts';
-import { type Endpoint, type EndpointsByType, typeOfMount } from './endpoints.ts';
+import { type EndpointsByType, type MountEndpoint, typeOfMount } from './endpoints.ts';
 import type { FirstInterview } from './interview.ts';
 import { patternsMeet, widestPatternOf } from './path-patterns.ts';
 import { isDefaultPolicy, policiesAmong, type PolicyRule } from './policy-rules.ts';
@@ -21,7 +21,7 @@ export function findGoneEndpoints(
   const found: Record<'differences' | 'notes', AnswerDifference[]> = { differences: [], notes: [] };
   for (const mount of parts.flatMap((part) => part.mount ?? [])) {
     const gone = removed.get(typeOfMount(mount)) ?? [];
-    const reaches = ({ pattern }: PolicyRule, endpoint: Endpoint): boolean =>
+    const reaches = ({ pattern }: PolicyRule, endpoint: MountEndpoint): boolean =>
       patternsMeet(widestPatternOf(pattern), mount.path + endpoint.pattern);
     const left = (endpoints.get(typeOfMount(mount)) ?? []).filter((endpoint) => !gone.includes(endpoint));
     const describe = (subject: string, own: readonly PolicyRule[]): AnswerDifference => {

@@ -10,7 +10,7 @@ import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
 import type { PathQuestion, TrialQuestion } from './access-question.ts';
 import { stringsIn } from './ask.ts';
 import { OF_FOLDERS } from './ask-access.ts';
-import { type Endpoint, readEndpoints, typeOfMount } from './endpoints.ts';
+import { type MountEndpoint, readEndpoints, typeOfMount } from './endpoints.ts';
 import { ANY_SEGMENT, patternOfSample, patternsMeet, standsFor, widestPatternOf } from './path-patterns.ts';
 import { AS_LIST } from './trial-questions.ts';
 
@@ -36,7 +36,7 @@ interface Place {
 export class RealEffects {
   readonly #sandbox: SandboxLogin;
   readonly #mounts: readonly MountInSandbox[];
-  readonly #endpoints = new Map<string, Promise<Endpoint[] | undefined>>();
+  readonly #endpoints = new Map<string, Promise<MountEndpoint[] | undefined>>();
   readonly #lists = new Map<string, Promise<string[] | Failure>>();
 
   /** @param mounts all that the old server has, also those that do not work in a sandbox */
@@ -118,7 +118,7 @@ export class RealEffects {
     return listing;
   }
 
-  #endpointsOf(mount: MountInSandbox): Promise<Endpoint[] | undefined> {
+  #endpointsOf(mount: MountInSandbox): Promise<MountEndpoint[] | undefined> {
     // The two versions of KV have one type.
     const key = mount.type === 'kv' ? mount.uuid : typeOfMount(mount);
     const reading = this.#endpoints.get(key) ?? readEndpoints(this.#sandbox, mount);

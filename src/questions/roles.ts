@@ -58,7 +58,7 @@ function globMatcher(globs: readonly string[]): (text: string) => boolean {
 }
 
 /** What the entities of a backup log in with. */
-export interface Logins {
+export interface EntityLogins {
   /** The role or the user that an alias has last logged in with, if that is known. */
   readonly lastRoleOf: (alias: EntityAlias) => LoginRole | undefined;
   /** The entities of its mount that a role may admit. */
@@ -66,12 +66,12 @@ export interface Logins {
 }
 
 /** Relates roles and entities. An alias names only the role of its last login, and some name none. */
-export function loginsOf(roles: readonly LoginRole[], entities: readonly ActiveEntity[]): Logins {
+export function loginsOf(roles: readonly LoginRole[], entities: readonly ActiveEntity[]): EntityLogins {
   const keyOf = (accessor: string, noun: string, name: string): string => `${accessor} ${noun} ${name.toLowerCase()}`;
   const byName = new Map(
     roles.map((role) => [keyOf(role.item.mount.accessor, role.item.kind.noun, role.item.name), role]),
   );
-  const lastRoleOf: Logins['lastRoleOf'] = ({ mount_accessor: accessor, name, metadata }) => {
+  const lastRoleOf: EntityLogins['lastRoleOf'] = ({ mount_accessor: accessor, name, metadata }) => {
     const named = metadata?.role ?? metadata?.role_name ?? metadata?.cert_name;
     return byName.get(named ? keyOf(accessor, 'role', named) : keyOf(accessor, 'user', name));
   };
