@@ -3,6 +3,7 @@
  * finish, also while there is no OpenBaoCluster.
  */
 import * as z from 'zod';
+import { parseJson } from '../base/json.ts';
 import type { ConfigMap } from '../kube/kinds.ts';
 import type { KubeManifest, Ref, Stored } from '../kube/object.ts';
 import { KEPT, labelsOf } from './names.ts';
@@ -62,9 +63,5 @@ export function rollBackRecord(cluster: Ref, rollBack: RollBack): KubeManifest<C
 /** The roll-back that a ConfigMap records; undefined for any other ConfigMap. */
 export function rollBackIn(record: Stored<ConfigMap> | undefined): RollBack | undefined {
   const text = record?.data?.[FIELD];
-  try {
-    return text === undefined ? undefined : rollBackSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return text === undefined ? undefined : rollBackSchema.safeParse(parseJson(text)).data;
 }

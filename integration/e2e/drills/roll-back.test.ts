@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../../emulators/versions.ts';
 import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
-import { writeManifests } from '../harness/git.ts';
+import { SYNC_FROM_GIT, writeManifests } from '../harness/git.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
@@ -12,7 +12,6 @@ import { shortcutsFor } from '../kubectl/action-cases.ts';
 import { setReclaimPolicy } from './disks.ts';
 
 const TIMEOUT_MS = 900_000;
-const APPLY = 'kubectl apply --server-side --force-conflicts --filename=manifests/';
 const { openbao: OLD, nextOpenbao: NEW } = VERSIONS;
 
 const space = shared(() => TestNamespace.create('drill-roll-back'));
@@ -25,7 +24,7 @@ async function apply(version: string, maxCount?: number): Promise<void> {
   const backup = { target: made.target, retention: { maxCount, maxAge: '2160h' } };
   const spec = { version, replicas: 3, resources: CPU_SHARE, backup, deletionPolicy: 'Delete' };
   await writeManifests(terminal(), { ...spec, upgrade: { preUpgradeSnapshot: true } } as never, s3());
-  await type(APPLY);
+  await type(SYNC_FROM_GIT);
 }
 
 async function untilRuns(version: string): Promise<void> {
@@ -106,10 +105,10 @@ test(
     await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'RollingBack' });
     await killed(await printedRollBack(), `! ${has('openbaocluster/bao')}`);
     await killed(await printedRollBack(), `! ${has('pvc/data-bao-0')}`);
-    await type(APPLY);
+    await type(SYNC_FROM_GIT);
     await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'RollingBack' });
     expect(await type('kubectl get statefulsets')).not.toContain('bao ');
-    await killed(await printedRollBack(), `${APPLY} >/dev/null && ${has('statefulset/bao')}`);
+    await killed(await printedRollBack(), `${SYNC_FROM_GIT} >/dev/null && ${has('statefulset/bao')}`);
     const output = await type('kubectl openbao roll-back --yes');
 
     expect(output).toMatch(/has made a backup.*kubectl openbao compare.*The upgraded disks stay/s);

@@ -7,7 +7,7 @@ import { shortId } from '../../../src/archive/short-id.ts';
 import { isOlder } from '../../../src/base/version.ts';
 import { shared } from '../../servers/shared.ts';
 import { CPU_SHARE } from '../harness/cpu-share.ts';
-import { writeManifests } from '../harness/git.ts';
+import { SYNC_FROM_GIT, writeManifests } from '../harness/git.ts';
 import { untilCondition } from '../harness/managed.ts';
 import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
@@ -18,7 +18,6 @@ import { setReclaimPolicy } from './disks.ts';
 import { CONFIRMATIONS } from './drill.ts';
 
 const TIMEOUT_MS = 600_000;
-const APPLY = 'kubectl apply --server-side --force-conflicts --filename=manifests/';
 const { openbao: OLD, nextOpenbao: NEW } = VERSIONS;
 
 const examples = examplesFor(import.meta.filename);
@@ -54,7 +53,7 @@ async function apply(spec: object): Promise<void> {
   const backup = { target: made.target, retention: { maxCount: 1 } };
   const all = { ...fixed, backup, deletionPolicy: 'Delete', upgrade: { rehearse: true }, ...spec };
   await writeManifests(terminal(), all as never, s3());
-  await type(APPLY);
+  await type(SYNC_FROM_GIT);
 }
 
 async function untilRuns(version: string): Promise<void> {
@@ -133,7 +132,7 @@ test(
     const replace = { 'kubectl openbao roll-back bao --backup=qgpwjvdk': command };
     const output = await typeFromManual('Roll back', { replace, replies: CONFIRMATIONS });
 
-    await type(APPLY);
+    await type(SYNC_FROM_GIT);
     await untilRuns(OLD);
     expect([await identity(), await read(`pv/${made.disk}`, '.status.phase')]).toEqual([before, 'Released']);
     const throughService = 'kubectl exec bao-0 -- bao status -tls-skip-verify -address=https://bao:8200';

@@ -8,6 +8,9 @@ import type { SpecInput } from './managed.ts';
 import type { StoreInCluster } from './stores/store.ts';
 import type { Terminal } from './terminal.ts';
 
+/** Applies `manifests/` as Argo CD or Flux would. */
+export const SYNC_FROM_GIT = 'kubectl apply --server-side --force-conflicts --filename=manifests/';
+
 /**
  * Writes what Git has of the cluster `bao` into `manifests/` of a terminal: its manifest, and the credentials of its S3
  * store.

@@ -48,14 +48,21 @@ export async function findCluster(
   const clusters = await listClusters(access, access.namespace);
   const [only, ...others] = clusters.filter(({ metadata }) => name === undefined || metadata.name === name);
   if (only !== undefined && others.length === 0) return only;
-  const names = clusters.map(({ metadata }) => metadata.name).join(', ');
+  const names = clusters.map(({ metadata }) => metadata.name);
   const where = `the namespace ${access.namespace}`;
   if (clusters.length === 0) {
     throw new Failure('config', `${where} has no OpenBaoCluster`, { hint: OTHER_NAMESPACES_HINT });
   }
   throw name === undefined
-    ? new Failure('config', `${where} has several OpenBaoClusters`, { hint: `Name one of them: ${names}.` })
-    : new Failure('config', `${where} has no OpenBaoCluster ${name}`, { hint: `It has ${names}.` });
+    ? severalClusters(access.namespace, names)
+    : new Failure('config', `${where} has no OpenBaoCluster ${name}`, { hint: `It has ${names.join(', ')}.` });
+}
+
+/** The failure of a command that names no cluster in a namespace with several. */
+export function severalClusters(namespace: string, names: readonly string[]): Failure {
+  return new Failure('config', `the namespace ${namespace} has several OpenBaoClusters`, {
+    hint: `Name one of them: ${names.join(', ')}.`,
+  });
 }
 
 /** The hint for a namespace without clusters. */

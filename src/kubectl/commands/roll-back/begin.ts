@@ -2,7 +2,6 @@
 import { conditionOf } from '../../../advice/subject.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
-import { sleep } from '../../../base/time.ts';
 import { sentences } from '../../../base/words.ts';
 import { latestBackupBytes } from '../../../health/history.ts';
 import { isRefusal } from '../../../kube/failure.ts';
@@ -11,10 +10,9 @@ import type { KubeObject, Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { RollBack } from '../../../model/roll-back.ts';
 import type { Access } from '../../connection/access.ts';
-import { waitUntil } from '../../rescue/wait.ts';
 import { listClientServices, listDataClaims } from './objects.ts';
 import { deleteRecord, howToFinish, type RecordedRollBack, storeRollBack } from './record.ts';
-import { waitForStep } from './wait.ts';
+import { waitAtMost, waitForStep } from './wait.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
 type Client = Pick<Access, 'client'>;
@@ -84,7 +82,7 @@ function requireUnchanged(now: Cluster | undefined, before: Pick<RollBack['clust
 
 /** The operator would take the Services back, and with `deletionPolicy: Delete` delete the seal key. */
 async function untilOperatorWaits({ client }: Client, rollBack: RecordedRollBack, signal: AbortSignal): Promise<void> {
-  const waits = await waitUntil({ now: () => new Date(), sleep, signal }, OPERATOR_TIMEOUT_MS, async () => {
+  const waits = await waitAtMost(OPERATOR_TIMEOUT_MS, signal, async () => {
     const cluster = requireUnchanged(await client.get(OpenBaoClusters, rollBack.ref), rollBack.cluster);
     return conditionOf({ cluster }, 'Stalled', 'True')?.reason === 'RollingBack';
   });

@@ -14,7 +14,7 @@ import type { Access } from '../../connection/access.ts';
 import { unreadableResult } from '../../jobs/exec-executor.ts';
 import { resolveBackupName } from '../../jobs/list.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
-import { findAppliedCluster, findCluster, listClusters } from '../../state/find-cluster.ts';
+import { findAppliedCluster, findCluster, listClusters, severalClusters } from '../../state/find-cluster.ts';
 import { backUpNow } from '../backup.ts';
 import { clusterCommand, type Context } from '../context.ts';
 import { beginRollBack, isUntouched, type RollBackOrder } from './begin.ts';
@@ -85,11 +85,7 @@ async function findSubject(
   const records = await listRollBacks(access.client, access.namespace);
   const clusters = await listClusters(access, access.namespace);
   const names = [...new Set([...clusters.map(({ metadata }) => metadata.name), ...records.map(({ ref }) => ref.name)])];
-  if (given === undefined && names.length > 1) {
-    throw new Failure('config', `the namespace ${access.namespace} has several OpenBaoClusters`, {
-      hint: `Name one of them: ${names.join(', ')}.`,
-    });
-  }
+  if (given === undefined && names.length > 1) throw severalClusters(access.namespace, names);
   const name = given ?? names[0] ?? (await findCluster(access, given)).metadata.name;
   const cluster = clusters.find(({ metadata }) => metadata.name === name);
   return { name, cluster, earlier: records.find(({ ref }) => ref.name === name) };
@@ -140,7 +136,7 @@ async function resume(context: Context, rollBack: RecordedRollBack, flags: RollB
   if (successor !== undefined) return rollBack;
   const keepsDisks = rollBack.keepsDisks && flags.deleteDisks !== true;
   const plan =
-    `The roll-back of ${ref.name} to OpenBao ${version} was cut off. It goes on with the data of ${key}. ` +
+    `The roll-back of ${ref.name} to OpenBao ${version} was cut off. It continues with the data of ${key}. ` +
     `The upgraded disks are ${keepsDisks ? 'kept' : 'NOT kept'}.`;
   await askToGoOn(context, ref.name, plan, flags);
   return { ...rollBack, keepsDisks };

@@ -5,14 +5,13 @@ import { isInitProgressing } from '../../../api/cluster/init-from.ts';
 import type { OpenBaoCluster } from '../../../api/cluster/resource.ts';
 import { allowedDataMs } from '../../../api/data-time.ts';
 import { Failure } from '../../../base/failure.ts';
-import { sleep } from '../../../base/time.ts';
 import { words } from '../../../base/words.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import type { Access } from '../../connection/access.ts';
 import type { CommandProgress } from '../../jobs/wait-for-job.ts';
-import { waitUntil } from '../../rescue/wait.ts';
 import type { RecordedRollBack } from './record.ts';
+import { waitAtMost } from './wait.ts';
 
 type Cluster = Stored<OpenBaoCluster>;
 
@@ -37,7 +36,7 @@ export async function untilRolledBack(
   let cluster = await requireCluster();
   let state = '';
   const timeoutMs = START_TIMEOUT_MS + allowedDataMs(bytes, 'restore');
-  const isDone = await waitUntil({ now: () => new Date(), sleep, signal }, timeoutMs, async () => {
+  const isDone = await waitAtMost(timeoutMs, signal, async () => {
     cluster = await requireCluster();
     const open = (['Initialized', 'Ready', 'BackupReady'] as const).find(
       (type) => !conditionOf({ cluster }, type, 'True'),
