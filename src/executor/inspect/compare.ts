@@ -1,5 +1,5 @@
 /** The difference between the contents of two backups. */
-import { type Compared, type DifferencePart, OTHER_ENGINES, PARTS,SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
+import { type Compared, type DifferencePart, OTHER_ENGINES, PARTS, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
 import { ITEM_KINDS } from '../../recovery/kinds/kinds.ts';
 import type { Contents } from './contents.ts';
 import { findNamedLosses } from './find-losses.ts';

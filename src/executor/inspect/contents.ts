@@ -1,6 +1,6 @@
 /** Lists all names in a backup, for a comparison. */
 import { hash } from 'node:crypto';
-import { type DifferencePart, OTHER_ENGINES, PARTS,SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
+import { type DifferencePart, OTHER_ENGINES, PARTS, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { beforePlaceholder, PRIVATE_KEYS } from '../../archive/engine-storage.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
