@@ -85,7 +85,7 @@ export async function observeCluster(
   const sealKeys = await readSealKeys(ctx);
   const { backup } = ctx.spec;
   const hasBackups = backup !== undefined && (servers.isSetUp || mode.name === 'running');
-  const backups = hasBackups ? await observeBackups(ctx, backup, mode) : undefined;
+  const backups = hasBackups ? await observeBackups(ctx, backup, mode, servers.externalServers) : undefined;
   const unusableSecrets = [
     ...(backups?.secrets.unusable ?? []),
     ...(await unusableSealKey(ctx, sealKeys, isKeyWrong(mode, servers))),

@@ -2,6 +2,7 @@ import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { PinnedImage } from '../../../api/cluster/pinned-images.ts';
 import type { Job, Pod } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
+import type { ServerState } from '../../../openbao/state.ts';
 import {
   hasOtherSandbox,
   isRunning,
@@ -13,6 +14,7 @@ import {
 } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { pinnedExecutorOf } from '../../model/pinned-images.ts';
+import { factsIn } from '../external/servers.ts';
 import type { Mode } from '../mode.ts';
 import { checkSecrets, type SecretsCheck } from './check-secrets.ts';
 import { observeCopies, type ObservedCopies } from './observe-copies.ts';
@@ -44,10 +46,17 @@ export interface ObservedBackups {
   readonly stuck: Readonly<Record<'backup' | 'inventory' | 'rehearsal', string | undefined>>;
   /** Why the CronJob does not follow the spec. */
   readonly unapplied: string | undefined;
+  /** What decides whether an earlier login was at the same servers. Set only with `spec.external`. */
+  readonly servers: { readonly clusterId: string | undefined; readonly areEmpty: boolean } | undefined;
 }
 
 /** Reads everything that the backups and rehearsals of a cluster depend on. */
-export async function observeBackups(ctx: ReadContext, spec: BackupSpec, mode: Mode): Promise<ObservedBackups> {
+export async function observeBackups(
+  ctx: ReadContext,
+  spec: BackupSpec,
+  mode: Mode,
+  externalServers?: readonly ServerState[],
+): Promise<ObservedBackups> {
   const secrets = await checkSecrets(ctx, spec);
   const isRehearsed = spec.rehearsal !== undefined;
   const found = {
@@ -67,5 +76,15 @@ export async function observeBackups(ctx: ReadContext, spec: BackupSpec, mode: M
     // Rehearsals run one at a time, so one that waits for another is not stuck.
     rehearsal: found.rehearsals.some(isRunning) ? undefined : await readStuck(ctx, found.rehearsals),
   };
-  return { spec, secrets, ...found, stuck, unapplied: await readUnapplied(ctx, spec, mode) };
+  const servers = externalServers && {
+    clusterId: factsIn(externalServers, ctx.cluster.status).clusterId,
+    areEmpty: areEmpty(externalServers),
+  };
+  return { spec, secrets, ...found, stuck, servers, unapplied: await readUnapplied(ctx, spec, mode) };
+}
+
+/** Whether all servers that respond are uninitialized. One that joins a cluster is so too, beside others. */
+function areEmpty(states: readonly ServerState[]): boolean {
+  const known = states.filter(({ role }) => role !== 'unknown');
+  return known.length > 0 && known.every(({ role }) => role === 'uninitialized');
 }
