@@ -24,6 +24,8 @@ export interface Member extends ClusterPlace {
   readonly down: boolean;
   /** Whether it has run for long enough to have found a leader. */
   readonly settled: boolean;
+  /** Whether it is known to be outside the Raft configuration, so that the quorum does not need it. */
+  readonly outsider?: boolean | undefined;
   /** Index of its last applied Raft entry. Read only after a loss of the quorum. */
   readonly raftIndex?: number | undefined;
   /** Undefined until OpenBao has labelled the pod. */

@@ -20,6 +20,7 @@ import type { Wait } from './choose-member.ts';
 import { withClosedServices } from './disk-check/closed-services.ts';
 import { correctLeaderLabels } from './leader-label.ts';
 import type { ClusterObservation, ObservedRunning } from './observe.ts';
+import { recordOutsiders } from './outsiders.ts';
 import type { MembersPlan, Plan } from './plan.ts';
 import { readerObjects } from './reader.ts';
 import { replaceOutdated } from './replace.ts';
@@ -136,6 +137,7 @@ async function actOnMembers(ctx: ClusterContext, observed: Running, plan: Plan &
   // Backups are suspended here, before any member is replaced.
   const refused = await apply(ctx, observed, plan, objects);
   if (setUp.done) await markData(ctx, members, secrets);
+  if (observed.leader?.outcome === 'serves') await recordOutsiders(ctx, members);
   const changed = await changeMembers(ctx, observed, next);
   const isStuck = trackProgress(ctx, members, changed.wait);
   return {

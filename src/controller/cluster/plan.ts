@@ -99,10 +99,10 @@ function planAllBackups(
   return { ...plan, retryAt, backupSteps: [...plan.backupSteps, ...starts] };
 }
 
-function planMembers(ctx: ReadContext, { members, isSetUp, running }: ClusterObservation): MembersPlan {
+function planMembers(ctx: ReadContext, { members, isSetUp, running, leader }: ClusterObservation): MembersPlan {
   const upgrade = planUpgrade(ctx, members, isSetUp, running?.mountsObstacle);
   if (!isSetUp) return { upgrade, secondSet: undefined, scale: undefined };
-  return { upgrade, secondSet: planSecondSet(ctx, upgrade), scale: planScale(ctx, members) };
+  return { upgrade, secondSet: planSecondSet(ctx, upgrade), scale: planScale(ctx, members, leader) };
 }
 
 /** Whether members are being initialized, added, removed or replaced, or are about to elect a leader. */

@@ -3,6 +3,7 @@ import type { Finding } from '../../api/condition.ts';
 import { absenceOf, type Member } from '../../model/members.ts';
 import type { ReadContext } from '../model/context.ts';
 import { stateOfMember } from '../model/openbao.ts';
+import { isOutsider } from './outsiders.ts';
 
 /** The members that are missing from the quorum, and those that still have the data. */
 interface LostQuorum {
@@ -14,7 +15,8 @@ interface LostQuorum {
  * Finds the members of a lost quorum. Undefined while a majority has the data, or may be back in a moment. New members
  * of a scale-up have a leader.
  */
-function findLostQuorum(members: readonly Member[]): LostQuorum | undefined {
+function findLostQuorum(all: readonly Member[]): LostQuorum | undefined {
+  const members = all.filter(({ outsider }) => outsider !== true);
   const lost = members.filter(({ empty, down }) => empty || down);
   const survivors = members.filter((member) => member.serves && !lost.includes(member));
   const isLost = lost.length >= members.length / 2 && !members.some(({ active }) => active);
@@ -22,14 +24,22 @@ function findLostQuorum(members: readonly Member[]): LostQuorum | undefined {
 }
 
 /**
- * If the quorum may be lost, adds what only the servers know: their Raft index, and whether a leader still leads. One
- * that loses the quorum while it becomes active keeps its label. One that cannot unseal at its start is labelled
- * uninitialized, although it has data.
+ * Whether a majority of the Raft configuration runs with its data. If no leader serves then, the quorum is not why.
+ * @param replicas the number of members, with those that have no pod
  */
-export async function withRaftState(
-  { names, openbao, cluster }: ReadContext,
-  members: readonly Member[],
-): Promise<readonly Member[]> {
+export function runsMajority(members: readonly Member[], replicas: number): boolean {
+  const peers = replicas - members.filter(({ outsider }) => outsider).length;
+  return members.filter(({ serves, leaving, nodeLost }) => serves && !leaving && !nodeLost).length > peers / 2;
+}
+
+/**
+ * Adds which members are outside the Raft configuration. If the quorum may be lost, also adds what only the servers
+ * know: their Raft index, and whether a leader still leads. One that loses the quorum while it becomes active keeps its
+ * label. One that cannot unseal at its start is labelled uninitialized, although it has data.
+ */
+export async function withRaftState(ctx: ReadContext, pods: readonly Member[]): Promise<readonly Member[]> {
+  const { names, openbao, cluster } = ctx;
+  const members = pods.map((member) => ({ ...member, outsider: isOutsider(ctx, member) }));
   const mayBeLost = findLostQuorum(members.map((member) => ({ ...member, active: false }))) !== undefined;
   const mayBeSealed = cluster.status?.initialized === true && members.some(({ empty }) => empty);
   if (!mayBeLost && !mayBeSealed) return members;
@@ -38,7 +48,8 @@ export async function withRaftState(
     const state = stateOfMember(states, names, member.pod);
     return {
       ...member,
-      active: member.active && state?.role !== 'standby',
+      // With a quorum, the label stays for the check of the leader, which reports why that member does not serve.
+      active: member.active && !(mayBeLost && state?.role === 'standby'),
       empty: member.empty && state?.role !== 'sealed',
       raftIndex: state?.appliedIndex,
     };

@@ -9,6 +9,7 @@ import { isSetUnchanged } from '../model/rollout.ts';
 import { askToStepDown, describeReelection, findReelected, howToRetry, stepDownsOf } from '../openbao/step-down.ts';
 import { canLose, chooseMember, type MemberChoice, nextToReplace, type Wait, whatToWaitFor } from './choose-member.ts';
 import { isOutage, type LeaderCheck } from './leader-check.ts';
+import { runsMajority } from './quorum.ts';
 import { requireSealKeyNow } from './seal-key/secret.ts';
 import { undoAdvice } from './served-spec.ts';
 
@@ -38,7 +39,7 @@ export async function replaceOutdated(ctx: ClusterContext, around: ReplaceInput)
   // then.
   const serving = members.map((one) => (one.current ? one : { ...one, ready: one.serves }));
   const next = nextToReplace(members, replicas, now) ?? nextToReplace(serving, replicas, now);
-  if (next === undefined) return whatToWaitFor(ctx.names, members, replicas);
+  if (next === undefined) return replaceIncomplete(ctx, { ...around, members });
   if (!next.ready) return replaceMember(ctx, next);
   if (replicas === 1 && next.volumeLeaving) return replaceMember(ctx, next);
   const failed = failedHandOver(ctx, around);
@@ -46,6 +47,17 @@ export async function replaceOutdated(ctx: ClusterContext, around: ReplaceInput)
   // Stopping a leader that is sending a snapshot would freeze the cluster.
   if (backup !== undefined) return { reason: `waiting for the backup ${backup} to finish`, isPolled: false };
   return replicas === 1 ? replaceMember(ctx, next) : replaceReady(ctx, { ...around, members });
+}
+
+/**
+ * The step while a member is missing or not ready. It may need a leader to become so, and the new spec may be what lets
+ * one serve.
+ */
+async function replaceIncomplete(ctx: ClusterContext, input: ReplaceInput): Promise<Wait | undefined> {
+  const { members, replicas, leader } = input;
+  if (!isOutage(leader) || !runsMajority(members, replicas)) return whatToWaitFor(ctx.names, members, replicas);
+  const running = members.filter(({ serves }) => serves);
+  return failedHandOver(ctx, input) ?? replaceFailing(ctx, running, leader);
 }
 
 async function replaceMember(ctx: ClusterContext, member: Member): Promise<Wait | undefined> {

@@ -7,6 +7,7 @@ import type { ClusterContext, ReadContext } from '../model/context.ts';
 import { claimOf, findingOn, isConfirmed, isUnchecked, keptMembers, volumesOf } from '../model/volumes.ts';
 import { beforeRemoval, type Maintenance, waitingFinding } from '../openbao/maintenance.ts';
 import { isOfOtherMembers } from './disk-check/compare.ts';
+import { isOutage, type LeaderCheck } from './leader-check.ts';
 import { deleteVolumes } from './volumes.ts';
 
 /** Milliseconds between checks whether a volume is gone. */
@@ -29,7 +30,7 @@ export interface ScalePlan {
 }
 
 /** Decides whether to add or remove members now. */
-export function planScale(ctx: ReadContext, members: readonly Member[]): ScalePlan {
+export function planScale(ctx: ReadContext, members: readonly Member[], leader: LeaderCheck | undefined): ScalePlan {
   const { operator, names, sets, spec } = ctx;
   // A cluster that is recreated with fewer members needs all old ones first, for its quorum.
   const size = sets.active?.spec?.replicas ?? keptMembers(operator, names);
@@ -40,6 +41,8 @@ export function planScale(ctx: ReadContext, members: readonly Member[]): ScalePl
   // With several leaders it is not known yet whose data to keep.
   const isSplit = members.filter(({ active }) => active).length > 1;
   const ready = isSplit ? [] : well.map(({ pod }) => pod);
+  if (size < spec.replicas && lacksLeaderToJoin(ctx, leader))
+    return { size, ready, removes: false, waitsFor: 'waiting for a leader that serves before adding members' };
   if (size <= spec.replicas) {
     const leaving = volumeBeingDeleted(ctx);
     const waitsFor = `waiting for ${leaving ?? ''} to be deleted before adding members`;
@@ -50,6 +53,15 @@ export function planScale(ctx: ReadContext, members: readonly Member[]): ScalePl
   return event === undefined
     ? { size, ready, removes: true }
     : { size, ready, removes: false, waitsFor: beforeRemoval(event) };
+}
+
+/**
+ * Whether new members could only stay empty, and look like lost ones. Once a leader has served on these volumes, all
+ * its peers are in the StatefulSet. Before that, kept disks may need further members for their quorum.
+ */
+function lacksLeaderToJoin({ operator, cluster, names, sets }: ReadContext, leader: LeaderCheck | undefined): boolean {
+  const hasServed = cluster.status?.served !== undefined && volumesOf(operator, names).some(isConfirmed);
+  return hasServed && sets.active !== undefined && (leader === undefined || isOutage(leader));
 }
 
 function awaitedBeforeRemoval(
