@@ -43,16 +43,17 @@ export function planScale(ctx: ReadContext, members: readonly Member[], leader: 
   const ready = isSplit ? [] : well.map(({ pod }) => pod);
   if (size < spec.replicas && lacksLeaderToJoin(ctx, leader))
     return { size, ready, removes: false, waitsFor: 'waiting for a leader that serves before adding members' };
-  if (size <= spec.replicas) {
-    const leaving = volumeBeingDeleted(ctx);
-    const waitsFor = `waiting for ${leaving ?? ''} to be deleted before adding members`;
-    const next = nextSize(ctx, members, size);
-    return { size, ready, removes: false, next, ...(leaving !== undefined && { waitsFor, isPolled: true }) };
-  }
+  if (size <= spec.replicas) return { size, ready, removes: false, ...planGrowth(ctx, members, size) };
   const event = awaitedBeforeRemoval(ctx, members, ready);
   return event === undefined
     ? { size, ready, removes: true }
     : { size, ready, removes: false, waitsFor: beforeRemoval(event) };
+}
+
+function planGrowth(ctx: ReadContext, members: readonly Member[], size: number): Partial<ScalePlan> {
+  const leaving = volumeBeingDeleted(ctx);
+  if (leaving === undefined) return { next: nextSize(ctx, members, size) };
+  return { waitsFor: `waiting for ${leaving} to be deleted before adding members`, isPolled: true };
 }
 
 /**
