@@ -4,7 +4,7 @@
  */
 import { nameOf } from '../archive/backup-names.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
-import type { Break, History } from './history.ts';
+import { type Break, type History, startOfBackup } from './history.ts';
 import { type Lineage, sinceTakeOver, type TakeOver } from './lineage.ts';
 import { isOtherLog, sharesNoMember } from './raft-log.ts';
 
@@ -177,7 +177,7 @@ function sharedFolder({ backups }: History, lineage: Lineage, own: ListedBackup,
       canBeLatest(backup) &&
       !origins.has(backup.origin) &&
       backup.cluster.id !== own.cluster.id &&
-      backup.started > first.started,
+      startOfBackup(backup) > startOfBackup(first),
   );
   if (other === undefined) return [];
   const message = 'is of another cluster, which backs up into the same folder. Give one of the two another prefix';

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { objectKey } from '../archive/keys.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
 import type { ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
@@ -36,4 +37,49 @@ test('a backup from a clock that is behind follows the accepted one, also past a
   const [moved, accepted, behind] = [backup('old', 40, 9, 10), backup('old', 45, 11), backup('old', 50, 7, 12)];
   const stored = new Map([moved, accepted, behind].map(({ key, stored: time = at(0) }) => [key, time]));
   expect(inOrder([behind, moved, accepted], stored)).toEqual([moved, accepted, behind]);
+});
+
+const ofCluster = (id: string, made: ListedBackup, origin?: string): ListedBackup => ({
+  ...made,
+  key: objectKey({
+    pathPrefix: '',
+    namespace: 'ns',
+    cluster: 'bao',
+    time: made.started,
+    kind: 'manual',
+    clusterId: id,
+  }),
+  cluster: { id, name: '' },
+  origin,
+});
+const [FIRST, SECOND] = ['aaaaaaaa', 'bbbbbbbb'];
+
+test("a backup from a clock that was ahead stands before another cluster's later ones", () => {
+  const [earlier, later] = [ofCluster(FIRST, ahead, 'a'), ofCluster(SECOND, backup('new', 5, 11), 'b')];
+  expect(breaksAt(later, [earlier])).toEqual(['OtherCluster']);
+  expect(breaksAt(later, [earlier], later.key)).toEqual([]);
+});
+
+test('a backup from a clock that was ahead shows a shared folder only until a later one is accepted', () => {
+  const [before, after] = [9, 11].map((hour) => ofCluster(SECOND, backup('new', 5, hour), 'b')) as [
+    ListedBackup,
+    ListedBackup,
+  ];
+  const others = [before, ofCluster(FIRST, ahead, 'a')];
+  expect(breaksAt(after, others)).toEqual(['SharedFolder']);
+  expect(breaksAt(after, others, after.key)).toEqual([]);
+});
+
+test("a deleted acceptance covers another cluster's backups, also those after one from a clock that was ahead", () => {
+  const others = [ofCluster(FIRST, ahead), ofCluster(FIRST, backup('old', 41, 11))];
+  const newest = ofCluster(SECOND, backup('new', 6, 13));
+  expect(breaksAt(newest, others)).toEqual(['OtherCluster']);
+  expect(breaksAt(newest, others, ofCluster(SECOND, backup('new', 5, 12)).key)).toEqual([]);
+});
+
+test("the acceptance of a backup from a clock that was ahead does not cover another cluster's later one", () => {
+  const [accepted, other] = [ofCluster(FIRST, ahead), ofCluster(SECOND, backup('new', 5, 21, 11))];
+  expect(breaksAt(ofCluster(FIRST, backup('old', 41, 22, 12)), [accepted, other], accepted.key)).toContain(
+    'OtherCluster',
+  );
 });

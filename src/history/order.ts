@@ -15,7 +15,8 @@ export type StoredTimes = ReadonlyMap<string, Date>;
 /**
  * Sorts backups into the order in which they were made. Their own dates decide, unless both the Raft log and the
  * store's clock contradict the dates. None of the three is reliable alone: clocks can be wrong, a restore resets the
- * log, and copies are stored in any order.
+ * log, and copies are stored in any order. A date that is ahead of the store's clock is wrong, and the store's time
+ * takes its place.
  */
 export function inOrder<T extends BackupManifest>(manifests: readonly T[], modified?: StoredTimes): T[] {
   const stored = ({ key, finished }: BackupManifest): Date => modified?.get(key) ?? finished;
@@ -31,7 +32,9 @@ export function inOrder<T extends BackupManifest>(manifests: readonly T[], modif
       !isOtherLog(backup, other)
     );
   };
-  const dated = manifests.toSorted((a, b) => a.started.getTime() - b.started.getTime() || byKey(a, b));
+  const dateOf = (backup: BackupManifest): number =>
+    (isAhead(backup.started, stored(backup)) ? stored(backup) : backup.started).getTime();
+  const dated = manifests.toSorted((a, b) => dateOf(a) - dateOf(b) || byKey(a, b));
   let history: T[] = [];
   let lastStored = 0;
   for (const next of dated) {
@@ -99,32 +102,19 @@ export function sinceAccepted<T extends BackupManifest>(
   modified?: StoredTimes,
 ): readonly T[] {
   const at = history.findIndex(({ key }) => backupName(key) === backupName(accepted));
-  if (at >= 0) return dropMisdatedOfOtherClusters(history.slice(at), accepted, modified);
+  if (at >= 0) return history.slice(at);
   const acceptance = acceptanceContext(history, accepted);
+  if (acceptedName(acceptance) === undefined) return history;
+  const { clusterId = '', time } = parseObjectKey(accepted) ?? {};
   // A clock that was behind gives a later backup an earlier key, so the store's time must be early enough too.
-  const limit = (parseObjectKey(accepted)?.time.getTime() ?? Infinity) + CLOCK_SKEW_MS;
-  const isCovered = ({ key, finished }: BackupManifest): boolean =>
-    isAccepted(key, acceptance) && (modified?.get(key) ?? finished).getTime() <= limit;
-  const remaining = history.slice(history.findIndex((backup) => !isCovered(backup)));
-  return acceptedName(acceptance) !== undefined
-    ? dropMisdatedOfOtherClusters(remaining, accepted, modified)
-    : remaining;
-}
-
-/**
- * Leaves out the backups of other clusters that were stored before the accepted backup, but have a later date because
- * their clock was ahead.
- */
-function dropMisdatedOfOtherClusters<T extends BackupManifest>(
-  remaining: readonly T[],
-  accepted: string,
-  modified?: StoredTimes,
-): T[] {
-  const { clusterId = '', time = new Date(0) } = parseObjectKey(accepted) ?? {};
-  return remaining.filter(({ key, cluster, started }) => {
-    const stored = modified?.get(key) ?? started;
-    return !isAhead(started, stored) || stored >= time || cluster.id.startsWith(clusterId);
-  });
+  const limit = (time?.getTime() ?? Infinity) + CLOCK_SKEW_MS;
+  const isCovered = ({ key, cluster, started, finished }: BackupManifest): boolean => {
+    const stored = modified?.get(key) ?? finished;
+    if (isAccepted(key, acceptance)) return stored.getTime() <= limit;
+    // A clock that was ahead gives an earlier cluster's backup a later key.
+    return time !== undefined && stored < time && isAhead(started, stored) && !cluster.id.startsWith(clusterId);
+  };
+  return history.slice(history.findIndex((backup) => !isCovered(backup)));
 }
 
 type RaftPosition = BackupManifest['raft'];

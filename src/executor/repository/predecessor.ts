@@ -9,14 +9,14 @@ import { parseObjectKey } from '../../archive/keys.ts';
 import { byPlace, flag, joinWords, sentences, type Words, words } from '../../base/words.ts';
 import { acceptsBackup, backupName } from '../../history/acceptance.ts';
 import type { ListedBackup } from '../../history/backup.ts';
-import { byFinish, latestBackup, newestBackup } from '../../history/latest.ts';
+import { byFinish, isFuture, latestBackup, newestBackup } from '../../history/latest.ts';
 import { listLosses } from '../../history/losses.ts';
 import { type LatestQuery, type LatestVerdict, mayBeAccepted } from '../../history/verdict.ts';
 import type { Catalogue, Unusable } from './catalogue.ts';
 
 /** Summarizes the backups of predecessors for the field `inventory.predecessor` of a report. */
 export function summarizePredecessors(earlier: readonly ListedBackup[], now: Date): Inventory['predecessor'] {
-  const newest = newestBackup(earlier, now);
+  const newest = newestBackup(earlier, now) ?? lastOfFuture(earlier, now);
   if (newest === undefined) return undefined;
   const clusters = new Set(earlier.map(({ cluster }) => cluster.id)).size;
   const finished = newest.finished.toISOString();
@@ -26,8 +26,13 @@ export function summarizePredecessors(earlier: readonly ListedBackup[], now: Dat
 /** Returns the latest backup of each earlier cluster, oldest first. */
 export function latestOfEach(predecessors: readonly ListedBackup[], { now, before }: LatestQuery): ListedBackup[] {
   return [...Map.groupBy(predecessors, ({ cluster }) => cluster.id).values()]
-    .flatMap((backups) => latestBackup(backups, now, { before }) ?? [])
+    .flatMap((backups) => latestBackup(backups, now, { before }) ?? lastOfFuture(backups, now) ?? [])
     .sort(byFinish);
+}
+
+/** Returns the last backup that is dated in the future. It is never `latest`, but it shows that its cluster existed. */
+function lastOfFuture(backups: readonly ListedBackup[], now: Date): ListedBackup | undefined {
+  return backups.findLast(({ finished }) => isFuture(finished, now));
 }
 
 /** How many earlier clusters a message names. The message has to fit into a report. */
