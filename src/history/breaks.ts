@@ -64,6 +64,8 @@ function comparableBackups({ restores }: History, { compared }: Lineage, newest:
   for (const { backup, takeOver: next, restores: others = [] } of compared) {
     takeOver = next ?? takeOver;
     pending.push(...others);
+    // Once another cluster has backed up, a take-over no longer shows which data the servers have.
+    if (canBeLatest(backup) && backup.cluster.id !== id) takeOver = undefined;
     // Rebuilt servers continue no backup, but an offer to accept their first has to name what it lacks.
     const isOwn =
       (backup === newest && takeOver !== undefined) || isOfServers(restores, backup, own.at(-1)?.backup, first);

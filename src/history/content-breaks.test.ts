@@ -1,7 +1,9 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { formatEngineList } from '../archive/engine-list.ts';
 import type { BackupManifest } from '../archive/manifest.ts';
 import { aManifest } from '../archive/testing/manifest.ts';
+import { findBreaks } from './breaks.ts';
+import type { Restore } from './history.ts';
 import {
   attempt,
   contentsWith,
@@ -14,7 +16,7 @@ import {
   restore,
   run,
 } from './testing/days.ts';
-import { planWithMarks } from './testing/past.ts';
+import { historyWithMarks, planWithMarks } from './testing/past.ts';
 
 const kv = (secrets: number, versions = secrets): string => `kv:${5 + secrets + versions}:${secrets}:${versions}`;
 const pki = (certificates: number, more = ''): Day => ({
@@ -210,4 +212,55 @@ test('with thousands of engines a manifest stays small, and a vanished one is no
   const larger = engines.map((engine, at) => (at < 3_000 ? engine : { ...engine, entries: 10 ** 8 }));
   expect(run([day(engines), day(larger)]).held).toBeUndefined();
   expect(run([day(engines), day(engines.slice(0, -1))]).held?.message).toContain('4999 secrets engines');
+});
+
+describe('an engine that a take-over has discarded', () => {
+  const made = (day: number, engines: string, more: Partial<BackupManifest> = {}): BackupManifest => {
+    const [started, source] = [new Date(day * DAY_MS), { role: 'leader', address: 'here' } as const];
+    const contents = contentsWith(engines);
+    return aManifest({
+      key: dayKey(day),
+      raft: { index: day, term: 1 },
+      started,
+      finished: started,
+      contents,
+      source,
+      ...more,
+    });
+  };
+  const restoreOf = (day: number, at: number, more: Partial<Restore> = {}): Restore => {
+    const [time, clusterId] = [new Date(at * DAY_MS), aManifest().cluster.id];
+    return {
+      record: `restore-${at}`,
+      restored: dayKey(day),
+      time,
+      received: time,
+      clusterId,
+      servers: ['here'],
+      ...more,
+    };
+  };
+  const takeOver = restoreOf(0, 1.5, { takesOver: true });
+  const openLosses = (restores: Restore[], between: BackupManifest[] = []): string[] => {
+    const newest = made(3, '');
+    const history = historyWithMarks([made(0, ''), made(1, 'a:9:2:2'), ...between, newest], { restores });
+    return findBreaks(history, newest, {}).flatMap(({ engine, endedAt }) => (engine && !endedAt ? engine.id : []));
+  };
+
+  test.each<[string, Restore[]]>([
+    ['nothing follows', [takeOver]],
+    ['its backup was restored before', [restoreOf(1, 1.2), takeOver]],
+    ['its backup is restored into other servers', [takeOver, restoreOf(1, 2.5, { servers: ['clone'] })]],
+    ['a further restore discards it again', [takeOver, restoreOf(1, 2.5), restoreOf(0, 2.7)]],
+  ])('is no loss if %s', (_what, restores) => {
+    expect(openLosses(restores)).toEqual([]);
+  });
+
+  test('is lost if a later restore has brought it back', () => {
+    expect(openLosses([takeOver, restoreOf(1, 2.5)])).toEqual(['a']);
+  });
+
+  test('is lost if another cluster has backed up since', () => {
+    expect(openLosses([takeOver], [made(2, '', SCRATCH)])).toEqual(['a']);
+  });
 });

@@ -31,7 +31,7 @@ import {
   takeSample,
 } from './engine-changes.ts';
 import { type Break, newestWithData } from './history.ts';
-import type { BackupInLineage, TakeOver } from './lineage.ts';
+import type { BackupInLineage } from './lineage.ts';
 
 /** A count that falls below this share of an earlier count is a loss. */
 const LOST = 0.5;
@@ -63,7 +63,8 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
   let largest: ListedBackup | undefined;
   /** The last backup that lists IDs, which those of earlier releases do not. */
   let withIds: ListedBackup | undefined;
-  for (const [at, { backup, takeOver }] of compared.entries()) {
+  for (const [at, step] of compared.entries()) {
+    const { backup, takeOver } = step;
     // After a take-over, the comparison starts again from the restored backup. Data that the restore has replaced on
     // purpose is no loss, but data that is lost between the restore and the next backup is one.
     if (takeOver !== undefined) {
@@ -79,7 +80,7 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
     const found = [
       ...ofTotal,
       ...ofEngines,
-      ...enginesOfAttempts(takeOver, backup, ofEngines),
+      ...enginesOfLaterRestores(step, ofEngines),
       ...compareIds(withIds, backup),
     ];
     largest = largerOf(ofTotal.some((loss) => loss.found.keepsAll) ? undefined : largest, backup);
@@ -120,15 +121,18 @@ function discardedIds(previous: ListedBackup | undefined, backup: ListedBackup):
 }
 
 /**
- * Returns the losses of the engines that only a restore with an unknown result may have brought back, and that are gone
- * in the next backup. Smaller counts are no loss here, since that restore may have changed nothing.
+ * Returns the losses of the engines that only a restore after the take-over may have brought back, and that are gone in
+ * the next backup. Smaller counts are no loss here, since that restore may have changed nothing.
  */
-function enginesOfAttempts(
-  takeOver: TakeOver | undefined,
-  backup: ListedBackup,
+function enginesOfLaterRestores(
+  { backup, takeOver, restores = [] }: BackupInLineage,
   known: readonly DetectedLoss[],
 ): DetectedLoss[] {
-  return (takeOver?.laterAttempts ?? [])
+  const { laterAttempts = [], time: takenOver = Infinity } = takeOver ?? {};
+  const last = restores.findLast(
+    ({ isIntoOwnServers, engines, time = 0 }) => isIntoOwnServers && engines === undefined && time > takenOver,
+  );
+  return [...laterAttempts, ...(last?.restored ? [last.restored] : [])]
     .filter(({ cluster }) => cluster.id === backup.cluster.id)
     .flatMap((attempted) => compareEnginesOf(attempted, backup))
     .filter(

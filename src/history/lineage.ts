@@ -9,7 +9,15 @@ import { acceptedName, backupName } from './acceptance.ts';
 import { isFromElsewhere, shareAddress } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
 import { impliesRestore, interrupts, wasTest } from './earlier-releases.ts';
-import { type Acceptance, type History, isAfter, type PartialRestore, type Restore, restoredKey } from './history.ts';
+import {
+  type Acceptance,
+  type History,
+  isAfter,
+  type PartialRestore,
+  type Restore,
+  restoredKey,
+  timeOfRestore,
+} from './history.ts';
 import { acceptanceContext, inOrder, sinceAccepted } from './order.ts';
 import { hasMemberAt, isOtherLog } from './raft-log.ts';
 
@@ -24,6 +32,8 @@ export interface TakeOver {
    * data, but does not show which servers are the cluster.
    */
   readonly clusterId?: string | undefined;
+  /** When the restore happened, in milliseconds since 1970. Absent if only a pre-restore backup implies it. */
+  readonly time?: number | undefined;
   /** The backups of later restores with an unknown result. The servers may have had their data. */
   readonly laterAttempts?: readonly ListedBackup[];
 }
@@ -175,7 +185,7 @@ function takeOversIn(
     const restored = backups.find((backup) => backup.key === key);
     const clusterId = restore.clusterId ?? confirmedBy(next, restore, restored);
     const earlier = found.get(at);
-    if (clusterId !== undefined) found.set(at, { key, restored, clusterId });
+    if (clusterId !== undefined) found.set(at, { key, restored, clusterId, time: timeOfRestore(restore) });
     else if (earlier && restored)
       found.set(at, { ...earlier, laterAttempts: [...(earlier.laterAttempts ?? []), restored] });
   }
@@ -201,7 +211,8 @@ function otherRestoresIn(
     const key = restoredKey(backups, restore);
     const isIntoOwnServers = comesFrom(next, { ...restore, servers }, addresses);
     const restored = backups.find((backup) => backup.key === key);
-    found.set(at, [...(found.get(at) ?? []), { key, restored, isIntoOwnServers, engines }]);
+    const time = timeOfRestore(restore);
+    found.set(at, [...(found.get(at) ?? []), { key, restored, time, isIntoOwnServers, engines }]);
   }
   return found;
 }
