@@ -93,9 +93,10 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
     const manifests = recounter.apply(catalogue.backups);
     const { plan, verified } = planOnce(planning, manifests, failedChecks);
     if (verified !== undefined) {
-      const older = olderThan(verified, manifests).filter(({ key }) => !failedChecks.has(key));
-      if (await recounter.count(toRecount(plan, verified, older))) continue;
-      if (hasLimit(policy) && !(await checks.pass(plan, verified, older))) continue;
+      const backups = manifests.filter(({ key }) => !failedChecks.has(key));
+      const newest = { ...verified, stored: catalogue.modified.get(verified.key) };
+      if (await recounter.count(toRecount(plan, newest, { ...catalogue, backups }))) continue;
+      if (hasLimit(policy) && !(await checks.pass(plan, verified, olderThan(verified, backups)))) continue;
     }
     const notes = [...failedChecks].map(([key, problem]) => words`${key}: does not count as a backup: ${problem}`);
     const [released, accepted] = [releasedBy(plan, planning), newlyAccepted(catalogue, planning.accepted, verified)];

@@ -7,7 +7,7 @@ import { pack, snapshotFiles } from '../../archive/testing/generate.ts';
 import { readState } from '../../archive/testing/read-state.ts';
 import { DAY_MS } from '../../history/testing/days.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
-import { backup, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
+import { ago, backup, emptyStore, NOW, repositoryIn } from '../testing/backups.ts';
 import { runMaintenance } from './maintenance.ts';
 
 const { signal } = new AbortController();
@@ -29,17 +29,21 @@ const SHORT_LIVED = {
     .concat('namespaces/team/logical/identity/oidc_tokens/named_keys/default'),
 };
 
-/** Stores a backup with these storage keys, as the present executor or that of 0.3.0 does. */
+/** Stores a backup with these storage keys, as the present executor, that of 0.3.0 or that of 0.1.0 does. */
 async function add(
   store: MemoryStore,
   age: number,
   keys: readonly string[],
-  by: 'old' | 'new',
+  by: 'first' | 'old' | 'new',
 ): Promise<BackupManifest> {
   const content = Buffer.concat([...SERVER, ...keys].sort().map((key) => stateEntry(key)));
   const body = Buffer.concat([...pack(snapshotFiles({ stateBytes: 1, content, index: 100 - age }), 1)]);
   const { contents, ...described } = describeArchive((await readState([body])).archive, 'static');
-  const counted = by === 'new' ? contents : contents && { ...contents, lasting: undefined };
+  const counted = {
+    new: contents,
+    old: contents && { ...contents, lasting: undefined },
+    first: contents && { entries: contents.entries, mounts: contents.mounts },
+  }[by];
   const manifest = { ...backup(age * DAY_MS), ...described, contents: counted };
   store.bucket.put(manifest.key, body, manifest.finished);
   store.bucket.put(manifestKey(manifest.key), Buffer.from(JSON.stringify(manifest)), manifest.finished);
@@ -119,4 +123,34 @@ test('the mark of an earlier executor for a true loss stays, also if the backup 
   const good = await add(store, 2, APPS, 'old');
   mark(store, good, backup(DAY_MS), { engine: { id: 'apps', hasVanished: false } });
   expect(await alarms(store, await add(store, 0, APPS, 'new'))).toEqual(ALL);
+});
+
+test.each([
+  ['a clock that was ahead', -1, undefined],
+  ['an earlier origin', 1, 'earlier'],
+])('an engine is missed that only a backup of 0.1.0 with %s has', async (_what, age, origin) => {
+  const store = emptyStore();
+  const good = await add(store, age, APPS, 'first');
+  const [stored, snapshot] = [ago(DAY_MS), store.bucket.get(good.key)?.body ?? Buffer.alloc(0)];
+  store.bucket.put(good.key, snapshot, stored);
+  store.bucket.put(manifestKey(good.key), Buffer.from(JSON.stringify({ ...good, origin })), stored);
+  const made = { ...(await add(store, 0, [], 'new')), raft: good.raft };
+  const policy = { abandonedAfter: DAY_MS };
+  const { held } = await runMaintenance({ repository: repositoryIn(store), policy, made, now: NOW, signal });
+  expect(held?.losses).toContainEqual(expect.objectContaining({ engine: 'apps' }));
+});
+
+test('a run that deletes the first backup with a loss leaves nothing to count for the next', async () => {
+  const store = emptyStore();
+  await add(store, 4, APPS, 'old');
+  for (const age of [3, 2, 1]) await add(store, age, [], 'old');
+  const made = await add(store, 0, [], 'new');
+  const policy = { abandonedAfter: DAY_MS, maxCount: 3 };
+  const maintain = () => runMaintenance({ repository: repositoryIn(store), policy, made, now: NOW, signal });
+  const counted = (): string[] =>
+    store.bucket.objects('').flatMap((each) => (each.key.endsWith('.lasting') ? each.key : []));
+  expect((await maintain()).deleted).toEqual([backup(3 * DAY_MS).key]);
+  const before = counted();
+  await maintain();
+  expect(counted()).toEqual(before);
 });

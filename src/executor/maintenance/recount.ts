@@ -2,6 +2,8 @@
 import { type BackupManifest, describeArchive, manifestSchema, requireDescribed } from '../../archive/manifest.ts';
 import type { ListedBackup } from '../../history/backup.ts';
 import { canBeRecounted, isLegacy, lacksLastingCounts } from '../../history/earlier-releases.ts';
+import type { History } from '../../history/history.ts';
+import { findLineage } from '../../history/lineage.ts';
 import type { RetentionPlan } from '../../history/retention.ts';
 import type { Repository } from '../repository/repository.ts';
 import { sidecarKey } from '../repository/sidecars.ts';
@@ -13,22 +15,38 @@ export interface Recount {
 }
 
 /**
- * The last backup before each upgrade from 0.1.0, and those on both sides of what seems to be a loss.
- * @param older the backups of the same cluster before the verified one, oldest first
+ * The last backup before each upgrade from 0.1.0, and those on both sides of what seems to be a loss. If the plan
+ * deletes the first backup with a loss, the next one takes its place, and is counted now and not by the next run.
+ * @param history its backups have the best counts that are known
  */
-export function toRecount(
-  { withLostData = [], breaks = [] }: RetentionPlan,
-  verified: BackupManifest,
-  older: readonly BackupManifest[],
-): BackupManifest[] {
+export function toRecount(plan: RetentionPlan, verified: ListedBackup, history: History): ListedBackup[] {
+  if (!history.backups.some((each) => canBeRecounted(each) || lacksLastingCounts(each))) return [];
+  const { withLostData = [], breaks = [] } = plan;
+  const own = findLineage(history, verified, {}).backups.filter(({ cluster }) => cluster.id === verified.cluster.id);
+  const older = own.slice(0, own.indexOf(verified));
   const lastOld = older.filter((each, at) => isLegacy(each) && !isLegacy(older[at + 1] ?? verified));
-  const lost = new Set(withLostData);
-  const unsure = breaks.filter(({ kind, isOfLasting }) => kind === 'EntriesLost' && isOfLasting !== true);
-  const sides = new Set(unsure.flatMap(({ lastGood, firstBad = lastGood }) => [lastGood, firstBad]));
+  const [lost, deleted] = [new Set(withLostData), new Set(plan.delete.map(({ key }) => key))];
+  const losses = breaks.filter(({ kind }) => kind === 'EntriesLost');
+  const unsure = losses.filter(({ isOfLasting }) => isOfLasting !== true);
+  const sides = new Set([
+    ...unsure.flatMap(({ lastGood, firstBad = lastGood }) => [lastGood, firstBad]),
+    ...losses.flatMap(({ firstBad = '' }) =>
+      deleted.has(firstBad) ? (firstKeptAfter(firstBad, own, deleted) ?? []) : [],
+    ),
+  ]);
   return [
     ...[...lastOld, ...older.filter(({ key }) => lost.has(key))].filter(canBeRecounted),
     ...[...older, verified].filter((each) => sides.has(each.key) && lacksLastingCounts(each)),
   ];
+}
+
+function firstKeptAfter(
+  gone: string,
+  backups: readonly ListedBackup[],
+  deleted: ReadonlySet<string>,
+): string | undefined {
+  const later = backups.slice(backups.findIndex(({ key }) => key === gone) + 1);
+  return later.find(({ key }) => !deleted.has(key))?.key;
 }
 
 /** Snapshots that one run reads to count them. Later runs continue with the rest. */
