@@ -1,6 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import type { MemoryStore } from '../../../../simulation/store/memory-store.ts';
 import { partialKey } from '../../../archive/keys.ts';
+import { aManifest } from '../../../archive/testing/manifest.ts';
 import { Failure } from '../../../base/failure.ts';
 import type { Limits } from '../../../history/retention-limits.ts';
 import { evaluateLatest } from '../../../history/verdict.ts';
@@ -298,4 +299,14 @@ test('a full destination keeps its last backup', async () => {
   to.bucket.isFull = true;
   await expect(copy({ maxCount: 1 })).rejects.toMatchObject({ code: 'store-failed' });
   expect(await snapshotsIn(to)).toEqual([keys[1]]);
+});
+
+test('a restore that is dated ahead does not follow a later backup in the copy', async () => {
+  const { from, to, keys, copy } = await stores(2);
+  await recordRestore(from, { restored: keys[0], time: ago(-3 * HOUR), clusterId: aManifest().cluster.id });
+  for (const { key, body } of from.bucket.objects(''))
+    if (key.includes('/restore-')) from.bucket.put(key, body, ago(2 * HOUR));
+  await addBackup(from, HOUR, 200);
+  await copy();
+  expect([await lastRestoredIn(from), await lastRestoredIn(to)]).toEqual([undefined, undefined]);
 });

@@ -4,6 +4,7 @@ import { acceptedKey, endedKey, startedKey } from '../../../archive/keys.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
 import { isAfter, type Restore, restoredSince, startOfBackup, timeOfRestore } from '../../../history/history.ts';
 import { latestBackup } from '../../../history/latest.ts';
+import type { Ended } from '../../../history/records.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
@@ -80,7 +81,7 @@ function missingKinds({ destination, from, to }: Ends, { key }: ListedBackup): (
  * @returns whether it wrote anything
  */
 export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): Promise<boolean> {
-  const { source, destination, from, to, signal } = ends;
+  const { destination, from, to, signal } = ends;
   const { prefix } = destination;
   const oldest = [...to.backups, ...wanted].reduce((time, each) => Math.min(time, each.started.getTime()), Infinity);
   const texts = new Map<string, string | undefined>([...startsToCopy(ends, oldest), ...partialsToCopy(ends, oldest)]);
@@ -90,7 +91,7 @@ export async function copyRecords(ends: Ends, wanted: readonly ListedBackup[]): 
   const endings = new Set([...present, ...texts.keys()].map(endedKey));
   for (const record of from.records.filter((key) => key.endsWith('.ended'))) {
     const key = keyBelow(prefix, record);
-    if (endings.has(key) && !present.has(key)) texts.set(key, await source.readText(record, signal).catch(ignoreGone));
+    if (endings.has(key) && !present.has(key)) texts.set(key, await endToCopy(ends, record));
   }
   const missing = [...texts].filter(([key]) => !present.has(key));
   for (const [key, text] of missing)
@@ -125,6 +126,17 @@ function startsToCopy({ destination, from, now, origin }: Ends, oldest: number):
     };
     return [[keyIn(destination.prefix, restore), JSON.stringify(record)] as [string, string]];
   });
+}
+
+/**
+ * The record of a restore's end, with the time that the source's clock has corrected. In the copy, a time that is ahead
+ * would put the restore after all backups that were made before the copying.
+ */
+async function endToCopy({ source, from, signal }: Ends, key: string): Promise<string | undefined> {
+  const restore = from.restores.find(({ record }) => endedKey(record) === key);
+  if (restore === undefined) return source.readText(key, signal).catch(ignoreGone);
+  const ended: Ended = { time: new Date(timeOfRestore(restore)), applied: true, clusterId: restore.clusterId };
+  return JSON.stringify(ended);
 }
 
 function partialsToCopy({ destination, from: { partialRestores = [] } }: Ends, oldest: number): [string, string][] {
