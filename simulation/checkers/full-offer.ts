@@ -24,7 +24,7 @@ function isOfProduction({ program, args, process }: Run): boolean {
 }
 
 function checkOffer(scene: Scene, { report }: Run, violated: Violated): void {
-  const { key, losses = [] } = report?.held ?? {};
+  const { key = '', losses = [] } = report?.held ?? {};
   const offered = scene.model.backups().find((backup) => backup.key === key)?.snapshot;
   if (offered === undefined) return;
   const named = losses.flatMap(({ engine }) => engine ?? []);
@@ -32,7 +32,9 @@ function checkOffer(scene: Scene, { report }: Run, violated: Violated): void {
     violated('named-twice-in-offer', `the offer to accept ${key} names an engine twice: ${some(named)}`);
   for (const loss of losses) checkAdvisedBackup(scene, offered, loss, violated);
   const { listed, more } = listedIn(report);
-  const unnamed = [...enginesGivenUp(scene, offered)].filter(([id]) => !listed.has(id));
+  const unnamed = [...enginesGivenUp(scene, offered, seemingLater(scene, key, losses))].filter(
+    ([id]) => !listed.has(id),
+  );
   if (unnamed.length > more)
     violated(
       'unnamed-in-offer',
@@ -69,12 +71,28 @@ function listedIn({ held, keptLosses }: Run['report'] = {}): {
 }
 
 /**
+ * The keys of the backups that seem to follow the offered one, because its clock was behind, and that the offer names
+ * as those of other servers. Their Raft log cannot correct the dates, and the acceptance does not release them.
+ */
+function seemingLater(
+  { model }: Scene,
+  offered: string,
+  losses: readonly { readonly engine?: string; readonly backup?: string }[],
+): Set<string> {
+  const named = new Set(losses.flatMap(({ engine, backup }) => (engine === undefined ? backup : [])));
+  const later = model.backups().flatMap(({ key }) => (key > offered ? key : []));
+  return new Set(later.some((key) => named.has(shortId(key))) ? later : []);
+}
+
+/**
  * The paths of the lost engines that an earlier backup of the same cluster has, by their IDs. Another cluster is given
  * up as a whole.
+ * @param staying the keys of backups that the acceptance does not release
  */
-function enginesGivenUp({ model }: Scene, offered: Snapshot): Map<string, string> {
+function enginesGivenUp({ model }: Scene, offered: Snapshot, staying: ReadonlySet<string>): Map<string, string> {
   const earlier = model
     .backups()
+    .filter(({ key }) => !staying.has(key))
     .map(({ snapshot }) => snapshot)
     .filter(({ isOfProduction, clusterId }) => isOfProduction && clusterId === offered.clusterId)
     // The manifests of earlier releases may list no engines.

@@ -5,7 +5,9 @@ import type { BackupManifest } from '../../archive/manifest.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import { firstNames } from '../../base/first-names.ts';
 import { byKey } from '../../base/paths.ts';
+import { formatDuration } from '../../base/units.ts';
 import { field, joinWords, type Words, words } from '../../base/words.ts';
+import { isOriginalUpload } from '../../history/order.ts';
 import type { RetentionPlan, RetentionPolicy } from '../../history/retention.ts';
 import { hasLimit } from '../../history/retention-limits.ts';
 import { evaluateLatest } from '../../history/verdict.ts';
@@ -114,7 +116,11 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     done.notes.push(...catalogue.invalid, ...notes);
     const checked = await planMaintenance({ ...input, catalogue });
     ({ plan, catalogue } = checked);
-    done.notes.push(...checked.notes, ...noteOnFirstBackup(plan, policy, backups, made));
+    done.notes.push(
+      ...checked.notes,
+      ...noteOnFirstBackup(plan, policy, backups, made),
+      ...noteOnClock(plan, catalogue, made),
+    );
     const due = mayDelete(input) ? plan : { ...plan, delete: [], missingPins: [], ageInMonths: undefined };
     await applyPlan(
       repository,
@@ -146,6 +152,21 @@ export async function runMaintenance(input: MaintenanceInput): Promise<Maintenan
     ...(catalogue && describeRest(catalogue, done.deleted, input, await changes)),
     ...(failures[0] === undefined ? {} : { failure: failures[0] }),
   };
+}
+
+/**
+ * The note for a hold whose backup is dated before earlier ones. Only the run that has stored the backup knows that a
+ * clock is behind: to a later reader, it looks like an old backup that was moved here.
+ */
+function noteOnClock({ held }: RetentionPlan, { backups, modified }: Catalogue, made: BackupManifest): string[] {
+  const stored = modified.get(made.key) ?? made.finished;
+  if (held === undefined || isOriginalUpload(made.finished, stored)) return [];
+  if (!backups.some(({ started }) => started > made.started)) return [];
+  return [
+    `the clock of this machine is ${formatDuration(stored.getTime() - made.finished.getTime())} behind that of the ` +
+      'store, so this backup is dated before earlier ones, and accepting it may not end the alarm. ' +
+      'Correct the clock, and back up again.',
+  ];
 }
 
 function findingsIn({ held, holdsAll = false, keptLosses }: Partial<RetentionPlan> = {}): Pick<
