@@ -15,6 +15,7 @@ export interface Report {
   readonly failure?: { readonly code: string };
   readonly backup?: { readonly key: string };
   readonly verified?: { readonly key: string; readonly discarded?: object };
+  readonly recovered?: { readonly key: string };
   readonly held?: Losses & { readonly key: string };
   readonly keptLosses?: Losses;
   readonly [field: string]: unknown;

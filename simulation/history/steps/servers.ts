@@ -134,11 +134,12 @@ export const SERVER_STEPS = [
       const [lost] = model.lost;
       const args = lost === undefined ? model.deleted.slice(-1) : [lost.replace(/\/.*/, '/'), '--recursive', '--yes'];
       if (args.length === 0 || model.isDataGone) return undefined;
-      await world.finish(site.startExecutor(['recover', ...args]));
-      return (
-        `A person runs recover ${args[0] ?? ''}, ` +
-        `and gets ${counted(noteRecovered(scene, [...model.lost, ...model.deleted]), 'secret')} back.`
-      );
+      const { report } = await world.finish(site.startExecutor(['recover', ...args]));
+      const read = model.backups().find(({ key }) => key === report?.recovered?.key)?.snapshot;
+      // No program can tell a clone's backup whose manifest names no members, so its secrets become live data.
+      const ofClone = read?.isOfProduction === false && read.release !== undefined ? read.secrets : [];
+      const count = noteRecovered(scene, [...model.lost, ...model.deleted, ...ofClone]);
+      return `A person runs recover ${args[0] ?? ''}, and gets ${counted(count, 'secret')} back.`;
     },
   }),
 ];
