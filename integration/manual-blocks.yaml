@@ -63,6 +63,11 @@ docs/outage/disasters.md:
   A volume is full: e2e/manual/restore.test.ts
   A volume is being deleted, and holds the only copy: e2e/manual/restore.test.ts
 
+docs/outage/external-servers.md:
+  A secret is deleted: e2e/drills/official-chart.test.ts
+  An engine is gone: e2e/drills/official-chart.test.ts
+  The volume is lost: e2e/drills/official-chart.test.ts
+
 docs/outage/lost-backups.md:
   Backups have stopped:
     - e2e/drills
@@ -219,6 +224,7 @@ docs/run/clusters.md:
 
 docs/run/existing-servers.md:
   The first backup: e2e/manual/existing-servers.test.ts
+  Prove the unseal keys: e2e/manual/existing-servers.test.ts
   Move in: e2e/manual/existing-servers.test.ts
   Move out: e2e/manual/administration.test.ts
   Change to a Shamir seal:

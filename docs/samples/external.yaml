@@ -11,6 +11,7 @@ spec:
   backup:
     schedule: '0 3 * * *'
     retention: { maxCount: 30, keep: { monthly: 12 } }
+    rehearsal: { schedule: '0 5 * * 0' }
     authPath: kubernetes
     jwtAuthRole: backup
     target:

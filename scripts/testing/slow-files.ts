@@ -127,6 +127,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/operator/restore.test.ts': 1,
   'integration/e2e/kubectl/disk-actions.test.ts': 8,
   'integration/e2e/drills/roll-back.test.ts': 3,
+  'integration/e2e/drills/official-chart.test.ts': 1,
   'integration/e2e/drills/upgrade.test.ts': 5,
   'integration/e2e/drills/partial.test.ts': 2,
   'integration/e2e/drills/bucket-down.test.ts': 3,

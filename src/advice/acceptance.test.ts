@@ -105,8 +105,22 @@ test('with keepLostFor, a recovered engine needs nothing more', () => {
 });
 
 test('a break of the whole cluster also offers a restore, with the token that external servers need', () => {
-  const retentionHeld = { ...HELD_FOR_TWO, reason: 'OtherCluster' as const };
-  const [advice] = adviceOnHold({ retentionHeld }, 'bao', true).map((each) => wordAdvice(each, []));
+  const retentionHeld = { ...HELD_FOR_TWO, reason: 'LogWentBack' as const };
+  const [advice] = adviceOnHold({ retentionHeld }, 'bao', {}).map((each) => wordAdvice(each, []));
   expect(advice?.commands.slice(2)).toEqual(['kubectl openbao restore bao --token-secret=TOKEN-SECRET', ACCEPT]);
   expect(advice?.says).toContain('needs BAO_ADDR');
+});
+
+test('after a backup of external servers that came back empty, the offer has all steps of the restore', () => {
+  const retentionHeld = { ...HELD_FOR_TWO, reason: 'OtherCluster' as const };
+  const servers = { external: { sealType: 'shamir', pod: 'openbao-0' } };
+  const [advice] = adviceOnHold({ retentionHeld }, 'bao', servers).map((each) => wordAdvice(each, []));
+  expect(advice?.commands.slice(2)).toEqual([
+    'kubectl create secret generic restore-login --from-literal=token=…',
+    'kubectl openbao restore bao --token-secret=restore-login --force --wait',
+    'kubectl delete pod openbao-0',
+    'kubectl exec -it openbao-0 -- bao operator unseal',
+    'kubectl openbao backup bao --wait',
+    ACCEPT,
+  ]);
 });

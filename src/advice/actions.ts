@@ -251,6 +251,7 @@ function commandsWith(flags: readonly string[]) {
       `echo '{"bound_claims":{}}' | ${writeBackupRole({ role, fields: ['-', ...fields] })}`,
     readRoleId: ({ role }: { role: string }) => baoLine('read', '-field=role_id', `${role}/role-id`),
     createSecretId: ({ role }: { role: string }) => baoLine('write', '-force', '-field=secret_id', `${role}/secret-id`),
+    initialize: BAO.initialize,
     unseal: BAO.unseal,
   };
 }

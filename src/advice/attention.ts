@@ -21,6 +21,7 @@ import {
   withLostStore,
 } from './on-backups.ts';
 import { adviceOnBackupAhead, hintOnNotCompared } from './on-disks.ts';
+import { adviceOnEmptyServers, hintOnUnprovenKeys } from './on-external.ts';
 import { adviceOnImages } from './on-images.ts';
 import {
   adviceOnEmptyStart,
@@ -52,6 +53,9 @@ export function attentionFor(subject: Subject): Advice[] {
     says: `${advice.says}:`,
   }));
   if (init !== undefined) return [...images, ...adviceOnUnusedDisks(subject), ...adviceBeforeData(init, subject)];
+  // All else that is wrong follows from that.
+  const empty = adviceOnEmptyServers(subject);
+  if (empty.length > 0) return [...images, ...empty];
   const sealKey = adviceOnSealKey(subject);
   const advice = [
     ...sealKey,
@@ -113,6 +117,7 @@ export function hintsFor(subject: Subject, needsAttention: boolean): Advice[] {
     ...hintOnEarlierSealKeys(subject),
     ...hintOnEarlierHolds(subject),
     ...hintOnToken(subject),
+    ...hintOnUnprovenKeys(subject),
     ...hintOnOtherTag(subject),
     ...hintOnPause(subject),
     ...hintOnSchedule(subject),

@@ -9,6 +9,7 @@ import type { ClusterPlace } from '../model/names.ts';
 import { acceptanceOffer } from './acceptance.ts';
 import { action } from './actions.ts';
 import { type Advice, conditionMessage } from './advice.ts';
+import { type ExternalServers, stepsToReplaceData } from './on-external.ts';
 
 /** The stored conditions of a cluster. */
 type Known = readonly Pick<Condition, 'type'>[];
@@ -48,9 +49,14 @@ export function retentionFinding(
 }
 
 /** Whether backups of an earlier cluster with this name wait for a decision. */
-export function predecessorFinding(status: BackupStatus, names: ClusterPlace, known: Known = []): Finding[] {
+export function predecessorFinding(
+  status: BackupStatus,
+  names: ClusterPlace,
+  known: Known = [],
+  servers?: ExternalServers,
+): Finding[] {
   const type = 'PredecessorBackups';
-  const choice = predecessorChoice(status, names.cluster);
+  const choice = predecessorChoice(status, names.cluster, servers);
   if (choice !== undefined)
     return [{ type, status: 'True', reason: 'Undecided', message: conditionMessage(choice, names.namespace) }];
   const message = 'no backups of an earlier cluster wait for a decision';
@@ -58,7 +64,11 @@ export function predecessorFinding(status: BackupStatus, names: ClusterPlace, kn
 }
 
 /** The choice about a predecessor, if there is one: restore it, or keep the present data. */
-export function predecessorChoice(status: BackupStatus, cluster: string): Advice | undefined {
+export function predecessorChoice(
+  status: BackupStatus,
+  cluster: string,
+  servers?: ExternalServers,
+): Advice | undefined {
   const { predecessor } = status;
   if (predecessor === undefined) return undefined;
   const areSeveral = hasSeveralPredecessors(status);
@@ -72,16 +82,18 @@ export function predecessorChoice(status: BackupStatus, cluster: string): Advice
       'which needs the seal key of that cluster';
   const backup = successorBackup(status);
   const says = `${restore}. To keep the present data instead, run only the last command`;
-  const restoreIt = action('restore', { cluster, backup: areSeveral ? undefined : predecessor.backup });
+  const named = areSeveral ? undefined : predecessor.backup;
+  const steps = servers && stepsToReplaceData(servers, cluster, backup && named);
+  const restoreIt = action('restore', { cluster, backup: named });
   // Keeping the present data accepts a backup of it, so there has to be one.
-  if (backup === undefined) return { says, actions: [restoreIt, action('backUp', { cluster })] };
+  if (backup === undefined) return { says, actions: [restoreIt, action('backUp', { cluster })], ...steps };
   const what =
     `all data of the earlier cluster${areSeveral ? 's' : ''}: ` +
     `retention may then delete ${predecessor.count} backup(s) of it`;
-  const { givenUp = {}, actions } = acceptanceOffer(status, { cluster, backup }, [restoreIt]);
+  const { givenUp = {}, actions } = acceptanceOffer(status, { cluster, backup }, steps?.actions ?? [restoreIt]);
   // The losses of a hold include the predecessor.
   const own = status.retentionHeld?.losses === undefined ? [{ what }] : [];
-  return { says, givenUp: { ...givenUp, losses: [...own, ...(givenUp.losses ?? [])] }, actions };
+  return { says, ...steps, givenUp: { ...givenUp, losses: [...own, ...(givenUp.losses ?? [])] }, actions };
 }
 
 /** Whether backups have recently vanished or changed. A cluster that never lost one has no such condition. */

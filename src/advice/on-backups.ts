@@ -13,6 +13,7 @@ import { BACKUPS_INTACT } from '../health/intact.ts';
 import { LIST_BACKUPS } from '../health/losses.ts';
 import { isTrue } from '../kube/conditions.ts';
 import type { Stored } from '../kube/object.ts';
+import { hasEnded } from '../model/restores.ts';
 import { shownSpecOf } from '../model/shown-spec.ts';
 import { lossOfHold } from '../ways-back/alarm.ts';
 import { waysBack } from '../ways-back/choose.ts';
@@ -23,7 +24,9 @@ import type { Advice } from './advice.ts';
 import { actionsToFixLogin, FIX_BY_TOKEN, isFixedByToken, LOGIN_REASONS } from './backup-login.ts';
 import { adviceOnCondition } from './by-reason.ts';
 import { describeLoss, predecessorChoice } from './decisions.ts';
+import { type ExternalServers, externalServersOf, stepsToReplaceData } from './on-external.ts';
 import { lacksExecutor } from './on-images.ts';
+import { recentRestores } from './on-restores.ts';
 import { lackingSealKeys, loadKeyFile } from './on-seal-keys.ts';
 import { conditionOf, makesNoBackup, type Subject } from './subject.ts';
 
@@ -33,7 +36,7 @@ export function adviceOnRuns(subject: Subject): Advice[] {
   if (spec.backup === undefined) return [];
   // What keeps backups from being made is also why the last one failed.
   const unready = conditionOf(subject, 'BackupReady', 'False');
-  if (unready) return adviceOnUnready(unready, subject);
+  if (unready) return adviceOnUnready(unready, subject).map((advice) => unlessRestoring(advice, subject));
   const health = conditionOf(subject, 'BackupHealthy');
   if (health === undefined || health.reason === 'SealKeyMissing') return [];
   if (health.reason !== 'NoBackupYet') return health.status === 'False' ? adviceOnCondition(health, subject) : [];
@@ -42,6 +45,14 @@ export function adviceOnRuns(subject: Subject): Advice[] {
     members.length === 0 ? conditionOf(subject, 'Ready', 'True') !== undefined : members.some(({ active }) => active);
   const isUndecided = conditionOf(subject, 'PredecessorBackups', 'True') !== undefined;
   return hasLeader && !isUndecided && !makesNoBackup(subject) ? adviceOnCondition(health, subject) : [];
+}
+
+/** Keeps a person from setting up the login of backups in data that a restore is about to replace. */
+function unlessRestoring(advice: Advice, subject: Subject): Advice {
+  const isAboutLogin = LOGIN_REASONS.some((reason) => conditionOf(subject, 'BackupReady')?.reason === reason);
+  return isAboutLogin && subject.spec.external && conditionOf(subject, 'PredecessorBackups', 'True')
+    ? { ...advice, says: `Only if you keep the present data, since a restore brings the login back: ${advice.says}` }
+    : advice;
 }
 
 function adviceOnUnready(unready: Condition<'BackupReady'>, subject: Subject): Advice[] {
@@ -89,10 +100,16 @@ export function withLostStore(advice: Advice, { names: { cluster }, spec, status
 
 /** Advice on backups of an earlier cluster with the same name. */
 export function adviceOnPredecessor(subject: Subject): Advice[] {
-  const choice = predecessorChoice(subject.status.backup ?? {}, subject.names.cluster);
+  const choice = predecessorChoice(
+    subject.status.backup ?? {},
+    subject.names.cluster,
+    externalServersOf(subject.cluster),
+  );
   if (choice === undefined || conditionOf(subject, 'PredecessorBackups', 'True') === undefined) return [];
   // A restore and a backup both wait for the end of such a stall.
   if (makesNoBackup(subject)) return [];
+  // The choice is made, and that restore says what is left to do.
+  if (subject.spec.external && recentRestores(subject).some((restore) => !hasEnded(restore))) return [];
   const lacking = lackingSealKeys(subject);
   if (lacking === undefined) return [{ ...choice, says: `${choice.says}${choice.givenUp ? '.' : ':'}` }];
   const says =
@@ -107,7 +124,7 @@ export function adviceOnRetention(subject: Subject): Advice[] {
   if (held === undefined) return [];
   const status = subject.status.backup ?? {};
   return status.retentionHeld
-    ? adviceOnHold(status, subject.names.cluster, subject.spec.external !== undefined)
+    ? adviceOnHold(status, subject.names.cluster, externalServersOf(subject.cluster))
     : [{ says: held.message, actions: [] }];
 }
 
@@ -115,7 +132,7 @@ export function adviceOnRetention(subject: Subject): Advice[] {
  * Advice on `retentionHeld`, if there is one. The actions that recover the data come before the one that accepts its
  * loss.
  */
-export function adviceOnHold(status: BackupStatus, cluster: string, isExternal = false): Advice[] {
+export function adviceOnHold(status: BackupStatus, cluster: string, servers?: ExternalServers): Advice[] {
   if (status.retentionHeld === undefined) return [];
   const { reason, message, backup, lastGood } = status.retentionHeld;
   if (reason === 'SnapshotsMissing') {
@@ -124,10 +141,13 @@ export function adviceOnHold(status: BackupStatus, cluster: string, isExternal =
     return [{ says: `Backups are missing: ${message}. ${fix}`, ...acceptanceOffer(status, { cluster, backup }) }];
   }
   const withData = backupsWithLostData(status.retentionHeld);
+  const isExternal = servers !== undefined;
+  // No one backup is right for several losses. Without a name, restore lists all with what each loses.
+  const source = withData.length > 1 ? {} : lastGood === undefined ? { before: 'TIME' } : { backup: lastGood };
+  const steps = servers && reason === 'OtherCluster' ? stepsToReplaceData(servers, cluster, source.backup) : undefined;
   const actions = waysBack(lossOfHold({ reason }), { isExternal }).flatMap((way) => {
-    // No one backup is right for several losses. Without a name, restore lists all with what each loses.
-    const source = withData.length > 1 ? {} : lastGood === undefined ? { before: 'TIME' } : { backup: lastGood };
-    if (way.command === 'restore') return action('restore', { cluster, ...source, ...secretsFor(way) });
+    if (way.command === 'restore')
+      return steps?.actions ?? action('restore', { cluster, ...source, ...secretsFor(way) });
     // The offer to accept compares the backups of the losses, which older executors do not report.
     const backups = lastGood === undefined || withData.length > 0 ? [] : [nameOf(lastGood, backup), nameOf(backup)];
     return backups.length === 0 ? [] : action('compare', { cluster, backups });
@@ -136,7 +156,7 @@ export function adviceOnHold(status: BackupStatus, cluster: string, isExternal =
   const says =
     `Retention is held: ${message}. The command compare shows the paths and how each comes back${login}. ` +
     'Run the last command only if the present data is right: it lets retention delete the old data.';
-  return [{ says, ...acceptanceOffer(status, { cluster, backup }, actions) }];
+  return [{ says, ...steps, ...acceptanceOffer(status, { cluster, backup }, actions) }];
 }
 
 /**

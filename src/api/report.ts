@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { parseJson } from '../base/json.ts';
+import type { Words } from '../base/words.ts';
 import { auditDeviceSchema } from './audit-device.ts';
 import { choiceSchema } from './candidates.ts';
 import { partFaultSchema } from './faults.ts';
@@ -385,6 +386,8 @@ export type ReportedDoubt = Readonly<z.output<typeof doubtSchema>>;
 export type ReportedServer = Readonly<z.output<typeof serverSchema>>;
 /** A rehearsal in a report. */
 export type ReportedRehearsal = Readonly<z.output<typeof rehearsalSchema>>;
+/** A rehearsal, before it is worded for its reader. */
+export type Rehearsal = Omit<ReportedRehearsal, 'why'> & { readonly why?: Words | undefined };
 /** The older backup of a rehearsal in a report. */
 export type ReportedOlder = Readonly<z.output<typeof olderSchema>>;
 /** One result of `check`. */

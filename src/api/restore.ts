@@ -42,6 +42,10 @@ const partialSchema = withRules(
     unsealKeysSecretRef: secretRef(
       'For external servers with a Shamir seal: Secret with their unseal keys under the key keys, one on each line.',
     ).optional(),
+    typedUnsealKeys: z
+      .boolean()
+      .optional()
+      .describe('Set by the plugin, which hands the unseal keys to the pod of the Job. They stay in its memory.'),
   }),
   {
     rule: `has(self.reset) || ${SELECTS_LOST}`,
@@ -242,6 +246,7 @@ export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'met
       readonly target?: object;
     };
     readonly tokenSecretRef?: { readonly name: string };
+    readonly force?: boolean;
   };
   readonly status?: RestoreStatus;
 }

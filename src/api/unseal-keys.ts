@@ -91,9 +91,8 @@ export function unsealKeySource(
     if (!logged.has(text)) log((isDamaged ? warning : note)(words`${FLAG}: ${text}, and is not used`));
     logged.add(text);
   };
-  const canAsk = terminal?.stdin.isTTY === true && terminal.stderr.isTTY;
   return async (threshold, { mayAsk } = { mayAsk: true }) => {
-    if (found === undefined && canAsk && mayAsk) {
+    if (found === undefined && terminal !== undefined && canAskOn(terminal) && mayAsk) {
       // A log line also ends a line of progress.
       log(use.request);
       found = await askForKeys(threshold, use, terminal, signal);
@@ -106,6 +105,11 @@ export function unsealKeySource(
     unusable(found).forEach(logOnce);
     return given;
   };
+}
+
+/** Whether a person can be asked for keys. */
+export function canAskOn({ stdin, stderr }: Terminal): boolean {
+  return stdin.isTTY && stderr.isTTY;
 }
 
 /**

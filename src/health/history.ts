@@ -146,6 +146,11 @@ export function isOfCluster(key: string, clusterId: string | undefined): boolean
   return clusterId !== undefined && parseObjectKey(key)?.clusterId === clusterId.slice(0, 8);
 }
 
+/** Whether a backup is known to be of another OpenBao, as those from before a restore may be. */
+export function isOfOtherCluster(key: string, clusterId: string | undefined): boolean {
+  return clusterId !== undefined && parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId);
+}
+
 /** The listed backups that can be the latest. A pre-restore backup has data that was replaced. */
 export function regularBackups({ recent = [] }: BackupStatus): BackupMade[] {
   return recent.filter(({ kind }) => kind !== 'pre-restore');
@@ -171,18 +176,39 @@ export function hasSeveralPredecessors(status: BackupStatus): boolean {
 export function withListedPredecessor(status: BackupStatus, clusterId: string | undefined): BackupStatus {
   const { predecessor, lastSuccess, count = 1 } = status;
   const [newest] = regularBackups(status);
-  if ((predecessor ?? lastSuccess) !== undefined || newest === undefined || clusterId === undefined) return status;
-  const isOfOther = ({ key }: BackupMade): boolean =>
-    parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId);
-  return regularBackups(status).every(isOfOther)
+  if ((predecessor ?? lastSuccess) !== undefined || newest === undefined) return status;
+  return regularBackups(status).every(({ key }) => isOfOtherCluster(key, clusterId))
     ? { ...status, predecessor: { count, backup: newest.key, time: newest.time } }
     : status;
 }
 
+/**
+ * The status with a predecessor if external servers have other data than the latest backup. Others run them, so they
+ * can come back empty under the same OpenBaoCluster, and then no backup can log in to report that.
+ * @param live OpenBao's own ID of the servers, the backups that restores have sent to them, and the accepted backup
+ */
+export function withReplacedServers(
+  status: BackupStatus,
+  live: {
+    readonly clusterId: string | undefined;
+    readonly restored: readonly string[];
+    readonly accepted: string | undefined;
+  },
+): BackupStatus {
+  const { clusterId, restored, accepted } = live;
+  const { predecessor, lastSuccess, count = 1 } = status;
+  const [newest] = regularBackups(status);
+  if (predecessor !== undefined || newest === undefined || !isOfOtherCluster(newest.key, clusterId)) return status;
+  const isAccepted = lastSuccess !== undefined && acceptsBackup(accepted, lastSuccess.key);
+  const chosen = [...restored, ...(isAccepted ? [lastSuccess.key] : [])];
+  return chosen.some((key) => isOfCluster(key, clusterId))
+    ? status
+    : { ...status, predecessor: { count, backup: newest.key, time: newest.time } };
+}
+
 /** Whether a restore has brought another cluster's data, of which no backup has been made since. */
 function wasReplaced({ lastSuccess }: BackupStatus, clusterId: string | undefined): boolean {
-  if (lastSuccess?.kind !== 'pre-restore' || clusterId === undefined) return false;
-  return parseObjectKey(lastSuccess.key)?.clusterId !== undefined && !isOfCluster(lastSuccess.key, clusterId);
+  return lastSuccess?.kind === 'pre-restore' && isOfOtherCluster(lastSuccess.key, clusterId);
 }
 
 /** Name of the latest backup, unless the predecessor has made it. */

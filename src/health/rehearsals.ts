@@ -18,7 +18,7 @@ import { lateFrom, scheduleProblem } from './schedule.ts';
 export type RehearsalStatus = NonNullable<BackupStatus['rehearsal']>;
 
 /** The lowest level at which the sandbox was unsealed and had the data of the right cluster. */
-const OPENED = 3;
+export const OPENED = 3;
 
 /** `status.backup.rehearsal` after one more rehearsal has ended. */
 export function afterRehearsal(before: BackupStatus, outcome: JobOutcome, keys: SealKeys): RehearsalStatus {
@@ -122,8 +122,12 @@ export function restorableFinding(
   const uncovered = whyNotCovered(status, seen.sealKeys);
   if (uncovered !== undefined) return { type, status: 'Unknown', reason: 'NotRehearsed', message: uncovered };
   return level < OPENED
-    ? { type, status: 'Unknown', reason: 'NotOpened', message }
+    ? { type, status: 'Unknown', reason: 'NotOpened', message: message + lastOpened(status) }
     : { type, status: 'True', reason: 'Opened', message };
+}
+
+function lastOpened({ openedWithKeys: last }: BackupStatus): string {
+  return last ? `. Unseal keys last opened a backup at ${last.time}, with level ${last.level}` : '';
 }
 
 /** The result of a rehearsal in words, with what it left out. */

@@ -101,7 +101,7 @@ test.each([
 
 test.each([
   ['-n vault prune --dry-run', 'prune: is a command', 'spec.backup.retention'],
-  ['restore latest --wait=5m --force', '--force: is a flag', 'spec.force'],
+  ['restore latest --wait=5m --skip-backup', '--skip-backup: is a flag', 'spec.preRestoreSnapshot'],
   ['list --bucket=b', '--bucket: is a flag', 'spec.backup.target.bucket'],
   ['backup --config bao.yaml', '--config: is a flag', 'from the OpenBaoCluster'],
   ['status -v', '-v: is kubectl', '--verbose'],

@@ -19,7 +19,7 @@ import { listCommand } from './commands/list.ts';
 import { loginCommand } from './commands/login/command.ts';
 import { logsCommand } from './commands/logs.ts';
 import { recoverCommand } from './commands/recover.ts';
-import { rehearseUpgradeCommand } from './commands/rehearse.ts';
+import { rehearseInPodCommand } from './commands/rehearse.ts';
 import { reportCommand } from './commands/report.ts';
 import { rescueCommand } from './commands/rescue.ts';
 import { restoreCommand } from './commands/restore.ts';
@@ -42,7 +42,7 @@ const COMMANDS = [
   changesCommand,
   recoverCommand,
   compareCommand,
-  rehearseUpgradeCommand,
+  rehearseInPodCommand,
   rollBackCommand,
   rescueCommand,
   sealKeyCommand,

@@ -201,7 +201,8 @@ export const BAO = {
     baoLine('delete', `identity/mfa/login-enforcement/${name}`),
 
   // Servers and their keys
-  initialize: (): string => 'bao operator init',
+  initialize: ({ program = 'bao', withOneKey }: OfProgram & { readonly withOneKey?: boolean }): string =>
+    sh`${program} operator init ${flags(withOneKey ? { 'key-shares': '1', 'key-threshold': '1' } : {})}`,
   unseal: ({ program = 'bao', migrate, address, caFile }: Unsealing): string =>
     sh`${program} operator unseal ${flags({ migrate, address, 'ca-cert': caFile })}`,
   listPeers: (): string => 'bao operator raft list-peers',

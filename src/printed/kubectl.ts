@@ -46,10 +46,15 @@ export function recoverFlags({ recursive, overwrite, to, version }: RecoverChoic
   return shellWords({ recursive, overwrite, to, ...toFile });
 }
 
-/** The Secrets that the Jobs of a restore need for external servers. */
+/** The Secret with the token that a restore needs for external servers. */
 export interface RestoreSecrets {
   readonly tokenSecret?: string | undefined;
-  readonly unsealKeysSecret?: string | undefined;
+}
+
+/** How a whole restore runs. */
+interface WholeRestore extends RestoreSecrets {
+  readonly force?: boolean;
+  readonly wait?: boolean;
 }
 type InStore = OfAnyCluster & Pick<BackupChoice, 'copy' | 'asOf'>;
 
@@ -70,9 +75,10 @@ export interface SharedKubectlCommands {
   readonly doctor: (given: OfAnyCluster) => string;
   readonly listBackups: (given: InStore) => string;
   readonly compare: (given: InStore & { readonly backups: readonly string[] }) => string;
-  readonly restore: (given: OfAnyCluster & BackupChoice & Pick<RestoreSecrets, 'tokenSecret'>) => string;
+  readonly restore: (given: OfAnyCluster & BackupChoice & WholeRestore) => string;
   readonly restoreOnly: (given: OfAnyCluster & PartialChoice & RestoreSecrets) => string;
   readonly recover: (given: OfAnyCluster & RecoverChoice) => string;
+  readonly rehearse: (given: OfAnyCluster & Pick<BackupChoice, 'backup'>) => string;
   readonly acceptBackup: (given: { readonly cluster: string; readonly backup: string }) => string;
   /** Loads a seal key for a cluster. Without `fromFile`, the plugin takes the seal key from a running member. */
   readonly loadSealKey: (given: OfAnyCluster & { readonly fromFile?: boolean; readonly add?: boolean }) => string;
@@ -89,12 +95,14 @@ export function sharedKubectlCommands(flags: readonly string[]): SharedKubectlCo
     listBackups: ({ cluster, copy, asOf }) => kubectl`openbao list ${cluster} ${{ copy, 'as-of': asOf }}`,
     compare: ({ cluster, backups, asOf, copy }) =>
       kubectl`openbao compare ${backups} ${cluster} ${{ 'as-of': asOf, copy }}`,
-    restore: ({ cluster, backup, before, asOf, copy, tokenSecret }) =>
-      kubectl`openbao restore ${cluster} ${{ backup, before, 'as-of': asOf, copy, 'token-secret': tokenSecret }}`,
-    restoreOnly: ({ cluster, tokenSecret, unsealKeysSecret, ...choice }) => {
+    restore: ({ cluster, backup, before, asOf, copy, tokenSecret, force, wait }) => {
+      const source = { backup, before, 'as-of': asOf, copy };
+      return kubectl`openbao restore ${cluster} ${{ ...source, 'token-secret': tokenSecret, force, wait }}`;
+    },
+    restoreOnly: ({ cluster, tokenSecret, ...choice }) => {
       const { backup, before, asOf, copy } = choice;
       const source = shellWords({ backup, before, 'as-of': asOf, copy });
-      const secrets = shellWords({ 'token-secret': tokenSecret, 'unseal-keys-secret': unsealKeysSecret });
+      const secrets = shellWords({ 'token-secret': tokenSecret });
       const own = [...source, ...selectionFlags(choice), ...secrets, '--wait'];
       return withOperands('kubectl openbao restore', [cluster ?? []].flat(), [...own, ...flags]);
     },
@@ -103,6 +111,7 @@ export function sharedKubectlCommands(flags: readonly string[]): SharedKubectlCo
       const own = [...recoverFlags(choice), ...shellWords({ backup, before, 'as-of': asOf, copy })];
       return withOperands('kubectl openbao recover', [path, cluster ?? []].flat(), [...own, ...flags]);
     },
+    rehearse: ({ cluster, backup }) => kubectl`openbao rehearse ${cluster} ${{ backup }}`,
     acceptBackup: ({ cluster, backup }) =>
       kubectl`annotate --overwrite openbaocluster ${cluster} ${`${ACCEPTED}=${backup}`}`,
     loadSealKey: ({ cluster, fromFile, add }) =>

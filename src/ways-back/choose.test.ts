@@ -123,11 +123,11 @@ test('Vault gets its own program', () => {
   expect(commandsFor(role('replaced'), { product: 'vault' })[0]).toMatch(/^vault auth move /);
 });
 
-test('the plugin gets the Secrets that external servers and their seal need', () => {
+test('the plugin gets the Secret that external servers need, and asks for unseal keys itself', () => {
   const first = (servers: Servers) => commandsFor(databaseRole('gone'), servers, { cluster: 'bao' }, KUBERNETES);
   expect(first({})[0]).toBe('restore bao --backup=ID --only=db/ --wait');
   expect(first({ isExternal: true, isShamir: true })).toEqual([
-    'restore bao --backup=ID --only=db/ --token-secret=TOKEN-SECRET --unseal-keys-secret=KEYS-SECRET --wait',
+    'restore bao --backup=ID --only=db/ --token-secret=TOKEN-SECRET --wait',
     'restore bao --backup=ID --token-secret=TOKEN-SECRET',
   ]);
 });

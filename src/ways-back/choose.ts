@@ -37,9 +37,8 @@ export type Cost = (typeof COSTS)[number];
 export interface Needs {
   /** The seal, unless a person types unseal keys. */
   readonly sealFile: boolean;
-  /** In Kubernetes: the Secrets for a Job. */
+  /** In Kubernetes: the Secret with a token for the Job. */
   readonly tokenSecret: boolean;
-  readonly unsealKeysSecret: boolean;
 }
 
 /** One way back. */
@@ -64,10 +63,7 @@ type Choice = Omit<Way, 'needs'>;
 export function waysBack(loss: Loss, servers: Servers = {}): [Way, ...Way[]] {
   const { isShamir = false, isExternal = false, isForeignBackup = false } = servers;
   const isPartial = ({ command }: Choice): boolean => command === 'only' || command === 'reset';
-  const withNeeds = (way: Choice): Way => ({
-    ...way,
-    needs: { sealFile: !isShamir, tokenSecret: isExternal, unsealKeysSecret: isShamir && isPartial(way) },
-  });
+  const withNeeds = (way: Choice): Way => ({ ...way, needs: { sealFile: !isShamir, tokenSecret: isExternal } });
   const look = withNeeds({ cost: 'look', command: 'compare', path: '' });
   const whole = withNeeds({ cost: 'everything', command: 'restore', path: '' });
   if (loss.kind === 'unnamed') return [look];

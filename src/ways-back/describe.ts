@@ -164,10 +164,7 @@ function inPlugin(way: TypedWay, source: WaySource, reader: Audience): string {
   return command === 'restore' ? commands.restore(given) : commands.restoreOnly({ ...given, how: command, paths });
 }
 
-/** The placeholders for the Secrets that a restore in Kubernetes needs. */
+/** The placeholder for the Secret that a restore in Kubernetes needs. */
 export function secretsFor({ needs }: Way): RestoreSecrets {
-  return {
-    tokenSecret: needs.tokenSecret ? 'TOKEN-SECRET' : undefined,
-    unsealKeysSecret: needs.unsealKeysSecret ? 'KEYS-SECRET' : undefined,
-  };
+  return { tokenSecret: needs.tokenSecret ? 'TOKEN-SECRET' : undefined };
 }

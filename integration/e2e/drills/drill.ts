@@ -37,14 +37,27 @@ export const CONFIRMATIONS = [
  * @returns what the commands have printed
  */
 export async function drill(terminal: Terminal, title: string, options: DrillOptions): Promise<string> {
+  let output = '';
+  await recordDrill(title, async () => {
+    const ran = await runSection(terminal, title, options);
+    ({ output } = ran);
+    await options.verify(output);
+    return ran.commands;
+  });
+  return output;
+}
+
+/**
+ * Records how long a repair takes.
+ * @param repair returns the number of its commands, once it has verified the result
+ */
+export async function recordDrill(title: string, repair: () => Promise<number>): Promise<void> {
   const started = performance.now();
-  const { commands, output } = await runSection(terminal, title, options);
-  await options.verify(output);
+  const commands = await repair();
   const seconds = Math.ceil((performance.now() - started) / 1_000);
   const result = { title, commands, seconds, openbao: VERSIONS.openbao };
   await mkdir(dirname(RESULTS), { recursive: true });
   await appendFile(RESULTS, `${JSON.stringify(result)}\n`);
-  return output;
 }
 
 /**

@@ -108,7 +108,10 @@ test.concurrent(
     await server.bao(['write', 'cubbyhole/later', 'value=stays']);
 
     const restore = 'kubectl openbao restore --only=secret --token-secret=access --yes --wait';
-    expect(await terminal.type(restore)).toEqual({ code: 41, output: expect.stringContaining('--unseal-keys-secret') });
+    expect(await terminal.type(`${restore} < /dev/null`)).toEqual({
+      code: 41,
+      output: expect.stringContaining('--unseal-keys-secret'),
+    });
     expect(await terminal.type(`${restore} --unseal-keys-secret=access`)).toEqual(succeeds('1 secrets engine'));
     expect(await server.bao(['read', '-field=value', 'secret/db'])).toBe('kept');
     expect(await server.bao(['read', '-field=value', 'cubbyhole/later'])).toBe('stays');

@@ -22,6 +22,8 @@ export interface ForeignOptions {
   readonly seal?: string;
   /** Secrets that its pod finds in `/secrets`, each in a folder of its name. */
   readonly secrets?: readonly string[];
+  /** Whether its data is in the claim `data-<pod>`, and so outlasts the pod. */
+  readonly hasVolume?: boolean;
 }
 
 /**
@@ -47,7 +49,7 @@ export class ForeignOpenBao {
 
   /** Resolves when it is unsealed and active. */
   static async start(space: NamespaceAccess, name: string, options: ForeignOptions = {}): Promise<ForeignOpenBao> {
-    await space.apply(...objects(name, options));
+    await space.apply(...foreignObjects(name, options));
     const pod = `${name}-0`;
     await space.until(Pod, pod, 'runs', ({ status }) => status?.phase === 'Running');
     const init = options.seal === undefined ? INIT : INIT_SEALED;
@@ -91,8 +93,13 @@ const TIMEOUT_MS = 300_000;
 const INIT = ['bao', 'operator', 'init', '-key-shares=1', '-key-threshold=1', '-format=json'];
 const INIT_SEALED = ['bao', 'operator', 'init', '-format=json'];
 
+const DATA_CLAIM = {
+  metadata: { name: 'data' },
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+};
+
 /** The objects that the official chart would make for a server. The operator sees pods with their name label. */
-function objects(name: string, { seal = '', secrets = [] }: ForeignOptions): Desired[] {
+export function foreignObjects(name: string, { seal = '', secrets = [], hasVolume }: ForeignOptions): Desired[] {
   const labels = { 'app.kubernetes.io/name': 'openbao', 'app.kubernetes.io/instance': name };
   const api = `http://${name}-0.${name}-internal:8200`;
   const container = {
@@ -118,7 +125,7 @@ function objects(name: string, { seal = '', secrets = [] }: ForeignOptions): Des
     containers: [{ ...container, resources: CPU_SHARE }],
     volumes: [
       { name: 'config', configMap: { name } },
-      { name: 'data', emptyDir: {} },
+      ...(hasVolume ? [] : [{ name: 'data', emptyDir: {} }]),
       { name: 'tmp', emptyDir: {} },
       ...secrets.map((secretName) => ({ name: secretName, secret: { secretName } })),
     ],
@@ -140,6 +147,7 @@ function objects(name: string, { seal = '', secrets = [] }: ForeignOptions): Des
         serviceName: `${name}-internal`,
         selector: { matchLabels: labels },
         template: { metadata: { labels }, spec },
+        ...(hasVolume && { podManagementPolicy: 'Parallel', volumeClaimTemplates: [DATA_CLAIM] }),
       },
     }),
   ];

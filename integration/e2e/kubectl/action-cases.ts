@@ -22,8 +22,8 @@ export type DiskAction =
   | 'chooseFirstBackup'
   | 'acceptDisks';
 
-/** The actions that drills/passed-over-disks.test.ts and drills/upgrade.test.ts type as `status` prints them. */
-type DrilledAction = 'startFromDisks' | 'acceptDifferences' | 'rollBack';
+/** The actions that the files in drills/ type as `status` prints them. */
+type DrilledAction = 'startFromDisks' | 'acceptDifferences' | 'rollBack' | 'initialize' | 'rehearse';
 
 /** The actions of actions.test.ts. */
 export type OtherAction = Exclude<Action['action'], DiskAction | DrilledAction>;

@@ -66,6 +66,10 @@ test('a server of the official chart gets its first backup', async () => {
   await type(section);
 });
 
+test('its unseal keys are proven', async () => {
+  await type('Prove the unseal keys', { replies: [[/Unseal key 1 of 1/, old.unsealKey ?? '']] });
+});
+
 test('its data moves into a cluster', async () => {
   const section = 'Move in';
   await space().apply(store().secret('bucket'));

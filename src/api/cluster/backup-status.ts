@@ -99,6 +99,13 @@ const rehearsal = z.object({
   dueSince: time.optional().describe('Scheduled time of a rehearsal that has not been successful yet.'),
 });
 
+/** A rehearsal for which a person has given unseal keys. */
+export const keyRehearsalSchema = z.object({
+  time: time.describe('When it ended.'),
+  backup: z.string().max(1_024).describe('Object key of the backup that the keys opened.'),
+  level: z.int().min(3).max(4).describe('3, or 4 if a known secret was read.'),
+});
+
 const keptLosses = lossListSchema
   .optional()
   .describe('Losses within single secrets engines whose last good backup is kept for a time, without an alarm.');
@@ -250,6 +257,9 @@ export const backupStatusSchema = z.object({
     .optional()
     .describe('What the next listing is compared with, to detect a loss.'),
   rehearsal: rehearsal.optional().describe('Rehearsals of a restore.'),
+  openedWithKeys: keyRehearsalSchema
+    .optional()
+    .describe('The last time that unseal keys opened a backup in a rehearsal of the plugin. Jobs leave it as it is.'),
   copies: z.array(copy).optional().describe('Copies in other stores.'),
   retentionHeld: hold.optional().describe('Why old backups are not deleted at present.'),
   keptLosses,

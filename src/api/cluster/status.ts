@@ -71,6 +71,14 @@ export type ServedSpec = z.output<typeof servedSpec>;
 export const clusterStatusSchema = z.object({
   ...commonStatus<Finding>(),
   product: productSchema.optional().describe('external: what the servers run.'),
+  external: z
+    .object({
+      sealType: z.string().optional().describe('Type of their seal, such as shamir, when it was last read.'),
+      isEmpty: z.boolean().optional().describe('True if none of them is initialized.'),
+      pod: z.string().optional().describe('Pod of the leader or, while all are empty, of the first server.'),
+    })
+    .optional()
+    .describe('external: what a restore into the servers depends on.'),
   version: z.string().optional().describe('Version that all members run.'),
   versionBesideImage: z
     .string()

@@ -1,3 +1,5 @@
+import { hasShamirSeal } from '../../advice/on-external.ts';
+import { latestBackupBytes } from '../../health/history.ts';
 import { type Desired, desired } from '../../kube/apply.ts';
 import { CronJob } from '../../kube/kinds.ts';
 import { readerCronJob } from '../manifests/rehearsal-cron-job.ts';
@@ -5,15 +7,15 @@ import type { ReadContext } from '../model/context.ts';
 import { executorInput, serverImage } from './backup/objects.ts';
 
 /**
- * What `recover` and `compare` need where rehearsals do not provide it. External servers get nothing: only
- * `spec.backup.rehearsal` can name their seal.
+ * What the plugin needs to open backups where rehearsals do not provide it. External servers get it only with a Shamir
+ * seal: only `spec.backup.rehearsal` can name another.
  */
 export function readerObjects(ctx: ReadContext): Desired[] {
   const { operator, cluster, names, spec } = ctx;
   const { backup } = spec;
-  if (backup === undefined || backup.rehearsal !== undefined || spec.external !== undefined) return [];
-  const { lastSuccess, recent = [] } = cluster.status?.backup ?? {};
-  const { bytes } = lastSuccess ?? recent[0] ?? {};
+  if (backup === undefined || backup.rehearsal !== undefined) return [];
+  if (spec.external !== undefined && !hasShamirSeal(cluster.status ?? {})) return [];
+  const bytes = latestBackupBytes(cluster.status?.backup);
   const server = serverImage(ctx);
   // The spec has not asked for it, so a quota that refuses it must not change a condition.
   const refused: Desired['refused'] = (err) =>

@@ -1,6 +1,8 @@
 import { rehearsalSchema, type RehearsalSpec, rehearsalTimeout } from '../../api/cluster/rehearsal.ts';
+import type { PartialSpec } from '../../api/restore.ts';
 import { SERVER_ENV } from '../../api/sandbox.ts';
 import { SETTINGS } from '../../api/settings.ts';
+import { TYPED_KEYS } from '../../api/typed-keys.ts';
 import { scheduleProblem } from '../../health/schedule.ts';
 import { TARGET, targetUrl } from '../../health/target.ts';
 import type { CronJob, Job, ServiceAccount } from '../../kube/kinds.ts';
@@ -106,24 +108,46 @@ function withoutNotifications(input: Omit<RehearsalJobInput, 'rehearsal'>): Rehe
 
 /**
  * The Job of a partial restore: the pod of rehearsals, with a login and a route to OpenBao.
- * @param unsealKeys the Secret with those of a Shamir seal
+ * @param keys where those of a Shamir seal come from
  */
 export function mergingJobSpec(
   input: Omit<RehearsalJobInput, 'rehearsal'>,
   args: readonly string[],
-  unsealKeys: { readonly name: string } | undefined,
+  keys: KeySource,
 ): NonNullable<Job['spec']> {
   const pod = sandboxPod(withoutNotifications(input));
-  const { volumes = [], volumeMounts = [] } = pod.extras;
-  const extras = unsealKeys && {
-    ...pod.extras,
-    volumes: [...volumes, { name: 'unseal-keys', secret: { secretName: unsealKeys.name, defaultMode: 0o440 } }],
-    volumeMounts: [...volumeMounts, { name: 'unseal-keys', mountPath: UNSEAL_KEYS, readOnly: true }],
-  };
   // The network policies around external servers are the user's, and admit the pods of backups.
   const component = input.spec.external === undefined ? 'partial-restore' : 'backup';
-  if (extras === undefined) return executorJob({ ...pod, component }, ...args);
-  return executorJob({ ...pod, component, extras }, ...args, `--${SETTINGS.unsealKeysFile.flag}=${UNSEAL_KEYS}/keys`);
+  const folder = keyFolder(keys);
+  if (folder === undefined) return executorJob({ ...pod, component }, ...args);
+  const { volumes = [], volumeMounts = [] } = pod.extras;
+  const extras = { ...pod.extras, volumes: [...volumes, folder.volume], volumeMounts: [...volumeMounts, folder.mount] };
+  return executorJob({ ...pod, component, extras }, ...args, folder.flag);
+}
+
+type KeySource = Pick<PartialSpec, 'unsealKeysSecretRef' | 'typedUnsealKeys'>;
+
+/** The volume in which a pod gets unseal keys, and the flag that makes the executor look there. */
+function keyFolder({
+  unsealKeysSecretRef: secret,
+  typedUnsealKeys,
+}: KeySource):
+  | { readonly volume: NonNullable<PodSpec['volumes']>[number]; readonly mount: Mount; readonly flag: string }
+  | undefined {
+  const name = 'unseal-keys';
+  if (secret !== undefined) {
+    return {
+      volume: { name, secret: { secretName: secret.name, defaultMode: 0o440 } },
+      mount: { name, mountPath: UNSEAL_KEYS, readOnly: true },
+      flag: `--${SETTINGS.unsealKeysFile.flag}=${UNSEAL_KEYS}/keys`,
+    };
+  }
+  if (typedUnsealKeys !== true) return undefined;
+  return {
+    volume: { name, emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
+    mount: { name, mountPath: TYPED_KEYS.folder },
+    flag: `--typed-keys=${TYPED_KEYS.folder}`,
+  };
 }
 
 /**

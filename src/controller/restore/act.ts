@@ -1,5 +1,5 @@
 import { Failure, messageOf, sentence } from '../../base/failure.ts';
-import { podOf } from '../../health/job-outcome.ts';
+import { finalConditionOf, podOf } from '../../health/job-outcome.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { Job } from '../../kube/kinds.ts';
@@ -126,6 +126,18 @@ async function requirePlaceholder({ restore, openbao }: RestoreContext): Promise
     throw new Failure('restore-refused', 'the cluster has data, and spec.initFrom never replaces any');
 }
 
+/**
+ * Deletes the Job of a whole restore that has completed, if that Job has failed. It does when it gives up waiting for
+ * servers that a person has to unseal, and alerts on failed Jobs would go on.
+ */
+export async function deleteFailedJob({ operator, names, restore, wanted, signal }: RestoreContext): Promise<void> {
+  const { phase, job: { name, uid } = {} } = restore.status ?? {};
+  if (phase !== 'Completed' || wanted.partial !== undefined || name === undefined) return;
+  const job = await operator.client.get(Job, { namespace: names.namespace, name }, signal);
+  if (job !== undefined && job.metadata.uid === uid && finalConditionOf(job)?.type === 'Failed')
+    await operator.client.delete(Job, job.metadata, { uid }, signal);
+}
+
 /** Deletes the pod of a Job whose program has ended, where a sidecar would keep it. */
 export async function endSidecarsOf(ctx: RestoreContext, { job }: Partial<RestoreObservation>): Promise<void> {
   if (job?.job === undefined) return;
@@ -136,8 +148,10 @@ export async function endSidecarsOf(ctx: RestoreContext, { job }: Partial<Restor
 async function backupJob(ctx: RestoreContext, purpose: 'snapshot' | 'closing'): Promise<KubeManifest<Job>> {
   const { backup } = ctx.spec;
   if (backup === undefined) throw new Failure('config', NO_BACKUPS);
-  const token = serversOf(ctx).givesLogin ? await ensureToken(ctx) : undefined;
-  return restoreBackupJob(ctx, purpose, backup, token && tokenRef(ctx));
+  const servers = serversOf(ctx);
+  const marker = servers.givesLogin ? await ensureToken(ctx) : undefined;
+  const given = purpose === 'snapshot' ? await servers.tokenForBackup(ctx) : undefined;
+  return restoreBackupJob(ctx, purpose, backup, marker ? tokenRef(ctx) : given);
 }
 
 /** Creates a Job of a restore, or returns the existing one. */

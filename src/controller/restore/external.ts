@@ -3,15 +3,20 @@ import { cliOf } from '../../api/product.ts';
 import { describeSteps, serverCommandFor } from '../../archive/describe-fit.ts';
 import { serverSideOf } from '../../archive/fit.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
+import { isTrue } from '../../kube/conditions.ts';
 import { type Pod, Secret } from '../../kube/kinds.ts';
 import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
+import { hasCapability } from '../../openbao/capabilities.ts';
 import { withLeader } from '../../openbao/leader.ts';
-import { findAbsentees, hostOf, membersAmong, readAutopilotMembers } from '../../openbao/membership.ts';
+import { findAbsentees, membersAmong, readAutopilotMembers } from '../../openbao/membership.ts';
 import type { OpenBaoNode } from '../../openbao/node.ts';
 import { eraseMarker, leaveMarker } from '../../openbao/restore-marker.ts';
+import { SNAPSHOT_PATH } from '../../openbao/snapshot.ts';
 import type { ServerState } from '../../openbao/state.ts';
 import { BAO } from '../../printed/bao.ts';
+import { podAt } from '../cluster/external/pods.ts';
+import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
 import { phaseStart, type RestoreContext, type RestoreReadContext } from './context.ts';
 import { isReplaced, type RestoredServers } from './members.ts';
 import { needsRestart } from './restarts.ts';
@@ -40,6 +45,23 @@ export const EXTERNAL: RestoredServers = {
           'token of a Secret, and name ' +
           'that Secret there.',
       },
+    );
+  },
+
+  // Servers that have come back empty lack the login of backups.
+  tokenForBackup: async (ctx) => {
+    const mayRead = await mayToken(ctx, 'read', SNAPSHOT_PATH);
+    return (mayRead ?? !isTrue(ctx.cluster.status?.conditions, BACKUP_LOGIN)) ? ctx.wanted.tokenSecretRef : undefined;
+  },
+
+  requireRight: async (ctx) => {
+    const { force, tokenSecretRef } = ctx.wanted;
+    const path = force ? `${SNAPSHOT_PATH}-force` : SNAPSHOT_PATH;
+    if ((await mayToken(ctx, 'update', path)) !== false) return;
+    throw new Failure(
+      'server-forbidden',
+      `the token in the Secret ${tokenSecretRef?.name ?? ''} lacks the capability update on ${path}`,
+      { hint: 'Add that to its policy, or store a root token.' },
     );
   },
 
@@ -107,6 +129,16 @@ async function readLogin({ operator, names, wanted, signal }: RestoreReadContext
   throw new Failure('config', `spec.tokenSecretRef: Secret ${name} ${cause}`);
 }
 
+/** Whether the user's token has a capability; undefined if the servers do not say. */
+async function mayToken(
+  ctx: RestoreReadContext,
+  capability: 'read' | 'update',
+  path: string,
+): Promise<boolean | undefined> {
+  const token = await readLogin(ctx);
+  return atLeader(ctx, (leader) => hasCapability(leader, token, { path, capability }, ctx.signal));
+}
+
 async function atLeader<T>(
   { openbao, signal }: RestoreReadContext,
   work: (leader: OpenBaoNode) => Promise<T>,
@@ -116,14 +148,21 @@ async function atLeader<T>(
 
 /** Asks for the steps of a forced restore. Before its restart, a server may not even report being sealed. */
 function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
-  const { steps = [], sealType } = ctx.restore.status ?? {};
+  const { steps = [], sealType, startTime } = ctx.restore.status ?? {};
   const waiting = states.filter(({ role }) => role === 'sealed' || role === 'unknown');
   if (!steps.includes('Restart') || waiting.length === 0) return undefined;
   const { product } = ctx.cluster.status ?? {};
   const lines = describeSteps(steps, { backup: { sealType }, servers: { product } });
-  const commands = steps
-    .flatMap((step) => serverCommandFor(step, product) ?? [])
-    .flatMap((bao) => waiting.map(({ address }) => commandAt(ctx, address, bao)));
+  const restarts = waiting
+    .flatMap(({ address }) => podAt(ctx, address) ?? [])
+    .filter((pod) => startTime === undefined || !hasStartedSince(pod, new Date(startTime), false))
+    .map(({ metadata }) => command('deletePods', { pods: [metadata.name] }, ctx.names.namespace));
+  const commands = [
+    ...restarts,
+    ...steps
+      .flatMap((step) => serverCommandFor(step, product) ?? [])
+      .flatMap((bao) => waiting.map(({ address }) => commandAt(ctx, address, bao))),
+  ];
   const list = lines.map((line, index) => `(${index + 1}) ${line}`).join(' ');
   return (
     `the data is restored, and ${waiting.length} of ${states.length} servers need these steps. ` +
@@ -174,15 +213,4 @@ function commandAt(ctx: RestoreReadContext, address: string, bao: string): strin
   const pod = podAt(ctx, address);
   if (pod === undefined) return `on ${address}, ${bao}`;
   return command('runInPod', { pod: pod.metadata.name, command: bao }, ctx.names.namespace);
-}
-
-/** The pod behind an address, which names it or has its IP address; undefined where the operator does not see it. */
-function podAt({ operator, names }: RestoreReadContext, address: string): Stored<Pod> | undefined {
-  const [, ip] = /\((.+)\)$/.exec(address) ?? [];
-  const host = hostOf(address) ?? '';
-  return operator.pods
-    .list(names.namespace)
-    .find(({ metadata, status }) =>
-      ip === undefined ? host === status?.podIP || host.split('.')[0] === metadata.name : ip === status?.podIP,
-    );
 }

@@ -15,7 +15,8 @@ function backupIn({ job }: RestoreObservation): BackupSide {
 }
 
 function subjectOf(seen: RestoreObservation): FitSubject {
-  return { backup: backupIn(seen), servers: seen.servers ?? {}, force: 'force: true' };
+  const force = seen.isExternal ? '--force (force: true)' : 'force: true';
+  return { backup: backupIn(seen), servers: seen.servers ?? {}, force };
 }
 
 /** Whether the verified backup fits the cluster. */

@@ -120,7 +120,7 @@ export function partialJob(ctx: RestoreContext, partial: PartialSpec): KubeManif
     extraMs: allowedDataMs(bytes, 'restore'),
     needsPermit: partial.dryRun !== true,
   };
-  const spec = mergingJobSpec(input, partialArguments(ctx, partial), partial.unsealKeysSecretRef);
+  const spec = mergingJobSpec(input, partialArguments(ctx, partial), partial);
   return input.needsPermit ? onlyOnce(ctx, spec) : jobOf(ctx, 'plan', { spec });
 }
 

@@ -24,8 +24,12 @@ export interface Marked extends RestoreMarker {
 
 /** What differs between a restore into the operator's own members and one into external servers. */
 export interface RestoredServers {
-  /** Whether the operator creates the restore's login. Otherwise the restore names one, and backups use their own. */
+  /** Whether the operator creates the restore's login. Otherwise the restore names one. */
   readonly givesLogin: boolean;
+  /** The Secret of the restore's spec with which to back up the current data; undefined for the login of backups. */
+  readonly tokenForBackup: (ctx: RestoreReadContext) => Promise<RestoreSpec['tokenSecretRef']>;
+  /** @throws {Failure} `server-forbidden` if the login of a whole restore is known to lack the right for it */
+  readonly requireRight: (ctx: RestoreReadContext) => Promise<void>;
   /** Extra flags for the executor's restore command. */
   readonly restoreOptions: (wanted: RestoreSpec) => readonly string[];
   /** @throws {Failure} `config` if the restore lacks a login that it needs */
@@ -53,6 +57,8 @@ export interface RestoredServers {
 /** The operator's own members, which it restarts after a restore. */
 export const MEMBERS: RestoredServers = {
   givesLogin: true,
+  tokenForBackup: () => Promise.resolve(undefined),
+  requireRight: () => Promise.resolve(),
   // With a backup of another seal, members stay sealed until they restart. The executor must not wait for that.
   restoreOptions: ({ force }) => (force ? ['--wait=20s'] : []),
   requireLogin: () => undefined,

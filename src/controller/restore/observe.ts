@@ -21,8 +21,9 @@ import { serversOf } from './servers.ts';
 import { readToken } from './token.ts';
 
 /** What is known without any request. */
-export function knownFacts({ operator, names, restore, wanted }: RestoreReadContext): RestoreObservation {
-  return { restore, wanted, cluster: names.cluster, elapsed: timeInPhase({ operator, restore }) };
+export function knownFacts({ operator, names, spec, restore, wanted }: RestoreReadContext): RestoreObservation {
+  const isExternal = spec.external !== undefined;
+  return { restore, wanted, cluster: names.cluster, isExternal, elapsed: timeInPhase({ operator, restore }) };
 }
 
 /** Reads what the next step depends on. It changes nothing. */
@@ -81,6 +82,7 @@ async function observePreparation(ctx: RestoreReadContext): Promise<Partial<Rest
   if (job.outcome === undefined) return { due: 'check', job };
   const restores = ctx.operator.restores.list(ctx.names.namespace);
   if (ctx.wanted.partial !== undefined) return { due: 'check', job, restores };
+  await serversOf(ctx).requireRight(ctx);
   const servers = await serversOf(ctx).describe(ctx);
   const volumeSize = ctx.spec.external === undefined ? ctx.spec.storage.size : undefined;
   return { due: 'check', job, restores, servers, volumeSize, audit: auditAfterCheck(ctx, job) };

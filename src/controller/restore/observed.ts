@@ -34,6 +34,8 @@ export interface RestoreObservation {
   /** Whether the cluster that the restore is bound to was deleted. */
   readonly hasLostCluster?: boolean;
   readonly cluster?: string;
+  /** Whether others run the servers. */
+  readonly isExternal?: boolean;
   readonly wanted?: RestoreSpec;
   /** What has to finish first. */
   readonly obstacle?: string | undefined;

@@ -21,11 +21,13 @@ export function requirePartialPossible({ wanted: { partial }, spec, names }: Res
     throw new Failure('config', `spec.partial: OpenBaoCluster ${names.cluster} has no spec.backup`, {
       hint: 'Add it: a partial restore always backs up the current data first.',
     });
-  if (spec.external === undefined || (spec.backup.rehearsal?.sealSecretRef ?? partial.unsealKeysSecretRef)) return;
+  const seal = spec.backup.rehearsal?.sealSecretRef ?? partial.unsealKeysSecretRef;
+  if (spec.external === undefined || seal !== undefined || partial.typedUnsealKeys === true) return;
   throw new Failure('config', 'spec.partial: the seal of the external servers is not known', {
     hint:
-      `Set spec.backup.rehearsal.sealSecretRef of OpenBaoCluster ${names.cluster}. For a Shamir seal, name a Secret ` +
-      'that has the unseal keys under the key keys, with --unseal-keys-secret or spec.partial.unsealKeysSecretRef.',
+      `Set spec.backup.rehearsal.sealSecretRef of OpenBaoCluster ${names.cluster}. For a Shamir seal, ` +
+      'use the plugin, which asks for the unseal keys, or name a Secret with them under the key keys in ' +
+      'spec.partial.unsealKeysSecretRef.',
   });
 }
 

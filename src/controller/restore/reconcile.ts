@@ -6,7 +6,7 @@ import type { Result } from '../../kube/controller.ts';
 import type { Key, Stored } from '../../kube/object.ts';
 import { hasBegun, hasEnded, isEnd, OpenBaoRestores } from '../../model/restores.ts';
 import type { Operator } from '../model/operator.ts';
-import { endSidecarsOf, isKept, letGo, perform } from './act.ts';
+import { deleteFailedJob, endSidecarsOf, isKept, letGo, perform } from './act.ts';
 import { abandonJob, bind, hasLostCluster } from './binding.ts';
 import { type RestoreContext, restoreContextOf, timeInPhase } from './context.ts';
 import { decide, type RestoreProgress } from './decide.ts';
@@ -23,7 +23,10 @@ export async function reconcileRestore(operator: Operator, key: Key, signal: Abo
   if (!hasEnded(restore)) return continueRestore(operator, restore, signal);
   // Clean up after the end too: the operator may have been down at that moment.
   const ctx = await restoreContextOf(operator, restore, signal);
-  if (!('absence' in ctx)) await deleteToken(ctx);
+  if (!('absence' in ctx)) {
+    await deleteToken(ctx);
+    await deleteFailedJob(ctx);
+  }
   await letGo(operator, restore, signal);
   return undefined;
 }

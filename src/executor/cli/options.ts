@@ -35,6 +35,7 @@ type WithValue =
   | 'secretVersion'
   | 'since'
   | 'to'
+  | 'typedKeys'
   | 'upgradeTo';
 
 /** The options that can be given several times. */
@@ -66,6 +67,6 @@ export interface CommandOption {
 }
 
 /** Whether a run only tries something out, so that it must neither raise an alert nor end one. */
-export function isTrialRun({ dryRun, upgradeTo }: Options): boolean {
-  return dryRun === true || upgradeTo !== undefined;
+export function isTrialRun({ dryRun, forPlugin, upgradeTo }: Options): boolean {
+  return dryRun === true || forPlugin === true || upgradeTo !== undefined;
 }

@@ -44,8 +44,8 @@ export function sealSettingsFor(
 }
 
 /** As {@link sealSettingsFor}, for a command that always starts a sandbox. */
-export function sandboxSettingsFor(input: CommandInput): SettingsFor<SandboxSettings> {
-  const sealFor = sealSettingsFor(input);
+export function sandboxSettingsFor(input: CommandInput, keys: KeyOptions = {}): SettingsFor<SandboxSettings> {
+  const sealFor = sealSettingsFor(input, keys);
   machineSettings(input.settings, input.env);
   return async (facts, reader) => {
     // First, so that the user does not enter unseal keys in vain.

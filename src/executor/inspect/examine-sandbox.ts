@@ -3,7 +3,7 @@ import { describeAuditDevice } from '../../api/audit-device.ts';
 import { CANARY_PATH, readCanary } from '../../api/canary.ts';
 import { DEVICE_SEAL } from '../../api/cluster/rehearsal.ts';
 import { isSameProgram, programName } from '../../api/product.ts';
-import type { ReportedRehearsal } from '../../api/report.ts';
+import type { Rehearsal } from '../../api/report.ts';
 import type { VerifiedArchive } from '../../archive/archive.ts';
 import { type BackupFacts, manifestIn } from '../../archive/facts.ts';
 import type { StateSummary } from '../../archive/state.ts';
@@ -11,15 +11,13 @@ import { verifyStream } from '../../archive/verify-stream.ts';
 import { Failure } from '../../base/failure.ts';
 import { firstNames } from '../../base/first-names.ts';
 import type { OnBytes } from '../../base/long-step.ts';
-import { byPlace, field, flag, type Words, words } from '../../base/words.ts';
+import { byPlace, field, flag, words } from '../../base/words.ts';
+import { sharedKubectlCommands } from '../../printed/kubectl.ts';
 import { type CheckedPart, checkParts, type Excuse, faultsAmong } from '../../questions/check-parts.ts';
 import { enginesMissing, type MountedEngines, readMountedEngines, type SandboxAccess } from '../../sandbox/engines.ts';
 import { takeSandboxSnapshot } from '../../sandbox/requests.ts';
 import type { Sandbox } from '../../sandbox/sandbox.ts';
 import { requireSecret } from './known-secret.ts';
-
-/** The report of a rehearsal, before it is worded. */
-export type Rehearsal = Omit<ReportedRehearsal, 'why'> & { readonly why?: Words | undefined };
 
 /** What a sandbox is checked for. */
 export interface Examination {
@@ -201,9 +199,10 @@ async function findCanary({ node, token, signal }: SandboxAccess): Promise<Date 
 function whySealed({ seal: { type } }: BackupFacts, secret: string | undefined): Pick<Rehearsal, 'reason' | 'why'> {
   const reason = type === 'shamir' ? 'ShamirSeal' : type === DEVICE_SEAL ? 'DeviceSeal' : 'NoSealFile';
   const why = {
-    ShamirSeal:
-      'the cluster has a Shamir seal: only people with its unseal keys can open the sandbox, ' +
-      "with the executor's command rehearse and its --unseal-keys-file",
+    ShamirSeal: words`the cluster has a Shamir seal: only people with its unseal keys can open the sandbox, ${byPlace({
+      kubernetes: `with ${sharedKubectlCommands([]).rehearse({})}`,
+      machine: "with the executor's command rehearse and its --unseal-keys-file",
+    })}`,
     DeviceSeal:
       `the ${type} seal needs a device and its library: ` +
       "run the executor's command rehearse with --seal-file on a machine that has both",

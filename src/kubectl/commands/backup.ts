@@ -2,8 +2,9 @@ import type { Command } from 'commander';
 import { action, commandOf } from '../../advice/actions.ts';
 import type { Advice } from '../../advice/advice.ts';
 import { adviceOnHold } from '../../advice/on-backups.ts';
+import { externalServersOf } from '../../advice/on-external.ts';
 import { makesNoBackup } from '../../advice/subject.ts';
-import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { RETENTION_SETTINGS } from '../../api/retention-settings.ts';
 import { shortId } from '../../archive/short-id.ts';
 import type { HelpText } from '../../base/help.ts';
@@ -118,6 +119,6 @@ function adviceAfter({ report = {} }: JobOutcome, cluster: Stored<OpenBaoCluster
   return adviceOnHold(
     { ...status?.backup, retentionHeld: retentionHeldIn(report) },
     metadata.name,
-    isExternal(cluster),
+    externalServersOf(cluster),
   );
 }

@@ -24,7 +24,6 @@ const IN_SPEC = 'The plugin takes the store and the login from the OpenBaoCluste
 /** For each command, what to do in place of the flags that only `backup-executor` has. */
 const FLAGS: Readonly<Record<string, Readonly<Record<string, Words>>>> = {
   restore: {
-    '--force': 'Apply an OpenBaoRestore with spec.force: true.',
     '--skip-backup': 'Apply an OpenBaoRestore with spec.preRestoreSnapshot: false.',
     '--test': 'To try a backup, start another cluster from it with spec.initFrom, or set spec.backup.rehearsal.',
     '--take-over': "Leave it out: an OpenBaoRestore is always for the cluster's own servers.",

@@ -12,6 +12,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, AS_LATEST_BEFORE, CLUSTER_UID, OpenBaoRestores } from '../../model/restores.ts';
 import { type Access } from '../connection/access.ts';
 import { createStamped, stampOf } from '../jobs/ad-hoc-job.ts';
+import type { KeyHandOver } from '../jobs/hand-over-keys.ts';
 import { askForLatest, resolveBackupName } from '../jobs/list.ts';
 import { type CommandProgress } from '../jobs/wait-for-job.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
@@ -34,6 +35,8 @@ export interface RestoreSite {
   /** All restores in the namespace. */
   readonly restores: readonly Stored<OpenBaoRestore>[];
   readonly view: ChoiceView;
+  /** Set if the user has unseal keys for a partial restore. */
+  readonly handOver?: KeyHandOver | undefined;
 }
 
 /** Chooses the backup, shows what will happen, asks, and creates the OpenBaoRestore. */
@@ -44,7 +47,7 @@ export async function orderRestore(
 ): Promise<Stored<OpenBaoRestore>> {
   const { log, signal } = context;
   const { access, cluster, restores } = found;
-  const selected = await selectBackupToRestore(found, options, { log, signal });
+  const selected = { ...(await selectBackupToRestore(found, options, { log, signal })), isForced: options.force };
   const now = new Date();
   const disksFor = await readDisks(access.client, [cluster], now);
   log(describeRestore(cluster, selected, now, disksFor(cluster)));
@@ -125,7 +128,12 @@ export async function createRestore(
   { client }: Pick<Access, 'client'>,
   { metadata }: Stored<OpenBaoCluster>,
   { source, asLatest }: ChosenBackup,
-  { tokenSecret, partial, signal }: RestoreLogin & { readonly partial?: PartialSpec; readonly signal: AbortSignal },
+  {
+    tokenSecret,
+    force,
+    partial,
+    signal,
+  }: RestoreLogin & { readonly partial?: PartialSpec; readonly signal: AbortSignal },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name, namespace, uid } = metadata;
   const present = await client.get(OpenBaoClusters, { name, namespace }, signal);
@@ -150,6 +158,7 @@ export async function createRestore(
       ...(partial ? { partial } : { cluster: name }),
       source,
       ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }),
+      ...(force && { force }),
     },
   };
   // The CRD of an older operator would drop source.asOf, and another backup would be restored.

@@ -4,15 +4,19 @@
  */
 import { type Command, Option } from 'commander';
 import { commandForUser } from '../../advice/actions.ts';
+import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { PartialPlan } from '../../api/partial-restore.ts';
 import type { OpenBaoRestore, PartialSpec } from '../../api/restore.ts';
+import { canAskOn } from '../../api/unseal-keys.ts';
 import { nameOf } from '../../archive/backup-names.ts';
 import { Failure } from '../../base/failure.ts';
 import { collectRepeated } from '../../base/help.ts';
+import type { Terminal } from '../../base/prompt.ts';
 import { joinWords, sentences, words } from '../../base/words.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
+import { shownSpecOf } from '../../model/shown-spec.ts';
 import {
   PARTIAL_FLAGS,
   type PartialFlags,
@@ -24,6 +28,7 @@ import { describeNothingToRestore, describePartialPlan } from '../../recovery/vi
 import { readLoggedReport } from '../jobs/check.ts';
 import { type CommandProgress, failureFrom, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import type { Context } from './context.ts';
+import { type OpenFlags, unsealKeysOption } from './flags.ts';
 import {
   askAndCreate,
   createRestore,
@@ -31,10 +36,10 @@ import {
   type RestoreSite,
   selectBackupToRestore,
 } from './restore-order.ts';
-import { pollRestore, requireNoChoice } from './restore-wait.ts';
+import { pollRestore, requireNoChoice, type RestoreWatch } from './restore-wait.ts';
 
 /** All flags of `restore`. */
-export interface PartialRestoreFlags extends RestoreFlags, PartialFlags {
+export interface PartialRestoreFlags extends RestoreFlags, PartialFlags, Pick<OpenFlags, 'unsealKeysFile'> {
   readonly dryRun?: boolean;
   readonly unsealKeysSecret?: string;
 }
@@ -49,7 +54,8 @@ export function addPartialOptions(command: Command): Command {
   }
   return command
     .option('--dry-run', 'only show the plan of a partial restore')
-    .option('--unseal-keys-secret <name>', 'for a partial restore under a Shamir seal: Secret with the key keys');
+    .addOption(unsealKeysOption().conflicts('unsealKeysSecret'))
+    .option('--unseal-keys-secret <name>', 'in place of --unseal-keys-file: Secret with the unseal keys under keys');
 }
 
 /**
@@ -61,21 +67,18 @@ export function partialSpecOf(
   cluster: string,
   env: NodeJS.ProcessEnv,
 ): PartialSpec | undefined {
-  const { allowLostWrites, allowLostRestrictions, dryRun, unsealKeysSecret: name } = flags;
+  const { allowLostWrites, allowLostRestrictions, dryRun, unsealKeysFile, unsealKeysSecret: name } = flags;
   const selection = partialSelectionOf(flags, () => namespaceIn(env));
   if (selection === undefined) {
-    if ((dryRun ?? name) === undefined) return undefined;
-    throw new Failure(
-      'config',
-      `${dryRun ? '--dry-run' : '--unseal-keys-secret'}: needs --only, --only-missing or --reset`,
-      {
-        hint: sentences(
-          'Without those, restore replaces all data.',
-          'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
-          words`${commandForUser('compare', { backups: ['BACKUP', 'live'] })} names the secrets that would change.`,
-        ),
-      },
-    );
+    if ((dryRun ?? name ?? unsealKeysFile) === undefined) return undefined;
+    const ofKeys = name === undefined ? '--unseal-keys-file' : '--unseal-keys-secret';
+    throw new Failure('config', `${dryRun ? '--dry-run' : ofKeys}: needs --only, --only-missing or --reset`, {
+      hint: sentences(
+        'Without those, restore replaces all data.',
+        'Leave out --yes: restore shows what it would replace, and changes nothing until you confirm.',
+        words`${commandForUser('compare', { backups: ['BACKUP', 'live'] })} names the secrets that would change.`,
+      ),
+    });
   }
   const [only, reset, except] = [selection.only, selection.reset ?? [], selection.except].map((paths) =>
     paths.length > 0 ? [...paths] : undefined,
@@ -92,6 +95,21 @@ export function partialSpecOf(
     dryRun,
     unsealKeysSecretRef,
   };
+}
+
+/**
+ * A partial restore with `typedUnsealKeys`, if external servers have no other way to be opened and the user can give
+ * keys.
+ */
+export function withTypedKeys(
+  partial: PartialSpec,
+  cluster: Pick<OpenBaoCluster, 'spec'>,
+  { unsealKeysFile }: PartialRestoreFlags,
+  terminal: Terminal,
+): PartialSpec {
+  const hasSeal = (shownSpecOf(cluster).backup?.rehearsal?.sealSecretRef ?? partial.unsealKeysSecretRef) !== undefined;
+  const isTyped = unsealKeysFile !== undefined || (isExternal(cluster) && !hasSeal && canAskOn(terminal));
+  return isTyped ? { ...partial, typedUnsealKeys: true } : partial;
 }
 
 /**
@@ -137,10 +155,10 @@ function ofOlderCrd(error: unknown): never {
 
 async function readPlan(
   progress: CommandProgress,
-  { access, view }: RestoreSite,
+  { access, view, handOver }: RestoreSite,
   metadata: Stored<OpenBaoRestore>['metadata'],
 ): Promise<{ readonly key: string; readonly plan: PartialPlan }> {
-  const ended = await untilPlanned(progress, access, metadata);
+  const ended = await untilPlanned({ ...progress, handOver }, access, metadata);
   requireNoChoice(ended, view);
   const { key = '', phase, message = '' } = ended.status ?? {};
   const report = await readLoggedReport(access, `${metadata.name}-plan`, progress.signal);
@@ -157,16 +175,16 @@ function isKnownToOperator({ spec, status }: OpenBaoRestore): boolean {
 }
 
 function untilPlanned(
-  { log, signal }: CommandProgress,
+  watch: RestoreWatch,
   access: RestoreSite['access'],
   metadata: Stored<OpenBaoRestore>['metadata'],
 ): Promise<OpenBaoRestore> {
   let logged: string | undefined;
-  return pollRestore(access, metadata, { log, signal }, (restore) => {
+  return pollRestore(access, metadata, watch, (restore) => {
     const { phase, message = 'waiting for the operator' } = restore.status ?? {};
     if (phase !== undefined && !isKnownToOperator(restore))
       throw new Failure('config', 'the operator is too old for this partial restore', { hint: UPGRADE });
-    if (message !== logged && !hasEnded(restore)) log(message);
+    if (message !== logged && !hasEnded(restore)) watch.log(message);
     logged = message;
   });
 }

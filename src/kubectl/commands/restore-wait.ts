@@ -5,12 +5,19 @@ import type { OpenBaoRestore } from '../../api/restore.ts';
 import { Failure } from '../../base/failure.ts';
 import { sleep } from '../../base/time.ts';
 import type { Stored } from '../../kube/object.ts';
-import { hasEnded, OpenBaoRestores, restoreJobName } from '../../model/restores.ts';
+import { hasEnded, isPlanOnly, OpenBaoRestores, restoreJobName } from '../../model/restores.ts';
 import { type Access } from '../connection/access.ts';
+import type { KeyHandOver } from '../jobs/hand-over-keys.ts';
 import { withProgressOf } from '../jobs/relay-progress.ts';
 import { type CommandProgress, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import { refusal } from '../state/candidates.ts';
 import type { WaitFlag } from './flags.ts';
+
+/** What a wait for a restore has. */
+export interface RestoreWatch extends CommandProgress {
+  /** For a restore with `typedUnsealKeys`. */
+  readonly handOver?: KeyHandOver | undefined;
+}
 
 /**
  * Waits until a restore has ended.
@@ -19,13 +26,14 @@ import type { WaitFlag } from './flags.ts';
 export function untilRestored(
   access: Pick<Access, 'client' | 'typed' | 'flags'>,
   restore: Stored<OpenBaoRestore>,
-  { view, ...progress }: CommandProgress & WaitFlag & { readonly view: ChoiceView },
+  { view, handOver, ...progress }: RestoreWatch & WaitFlag & { readonly view: ChoiceView },
 ): Promise<Stored<OpenBaoRestore>> {
   const { name } = restore.metadata;
   const cancel = commandOf(action('cancelRestore', { name }), access.typed);
   const does = restore.spec?.partial ? 'brings back what was planned' : 'replaces all data';
-  const what = `the restore ${name} continues, and ${does} as soon as it can. To cancel it: ${cancel}`;
-  return warnIfInterrupted(progress, what, (waiting) => followRestore(access, restore, waiting, view));
+  const keys = handOver ? ' If it still lacks the unseal keys, repeat this command.' : '';
+  const what = `the restore ${name} continues, and ${does} as soon as it can.${keys} To cancel it: ${cancel}`;
+  return warnIfInterrupted(progress, what, (waiting) => followRestore(access, restore, { ...waiting, handOver }, view));
 }
 
 /**
@@ -36,7 +44,7 @@ export function untilRestored(
 export function pollRestore(
   access: Pick<Access, 'client' | 'flags'>,
   metadata: Stored<OpenBaoRestore>['metadata'],
-  { log, signal }: CommandProgress,
+  { log, signal, handOver }: RestoreWatch,
   onRead: (restore: OpenBaoRestore) => void,
 ): Promise<Stored<OpenBaoRestore>> {
   let job: string | undefined;
@@ -47,10 +55,16 @@ export function pollRestore(
       job = longJobOf(restore);
       onRead(restore);
       if (hasEnded(restore)) return restore;
+      if (restore.spec?.partial?.typedUnsealKeys && job === jobWithKeys(restore))
+        await handOver?.(restore, job, signal);
       await sleep(1_000, signal);
     }
   };
   return withProgressOf(access, () => job, log, poll());
+}
+
+function jobWithKeys(restore: Stored<OpenBaoRestore>): string {
+  return restoreJobName(restore, isPlanOnly(restore) ? 'plan' : 'restore');
 }
 
 /** The Job that reads or writes a whole backup at this point of a restore. */
@@ -65,16 +79,16 @@ function longJobOf(restore: Stored<OpenBaoRestore>): string | undefined {
 async function followRestore(
   access: Pick<Access, 'client' | 'flags'>,
   { metadata }: Stored<OpenBaoRestore>,
-  { log, signal }: CommandProgress,
+  watch: RestoreWatch,
   view: ChoiceView,
 ): Promise<Stored<OpenBaoRestore>> {
   let logged: string | undefined;
-  const ended = await pollRestore(access, metadata, { log, signal }, (restore) => {
+  const ended = await pollRestore(access, metadata, watch, (restore) => {
     requireNoChoice(restore, view);
     const { phase, message, waitingForUser } = restore.status ?? {};
     // Within a phase, only instructions for the user are worth another line.
     const step = waitingForUser === true ? message : phase;
-    if (step !== logged) log([phase, message].filter(Boolean).join(': '));
+    if (step !== logged) watch.log([phase, message].filter(Boolean).join(': '));
     logged = step;
   });
   const { phase, message = '' } = ended.status ?? {};

@@ -8,7 +8,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { AS_LATEST, OpenBaoRestores } from '../../model/restores.ts';
 import { describePreviewCommand, describeRestore } from '../render/restore.ts';
 import { choose, FLAGS_ONLY, listingOf } from '../testing/choices.ts';
-import { readOperands, requireLogin, restoreCommand } from './restore.ts';
+import { readOperands, restoreCommand } from './restore.ts';
 import { untilRestored } from './restore-wait.ts';
 
 const made = (day: number): BackupMade => ({
@@ -115,32 +115,6 @@ test('with --as-of leaves the choice to the executor, whatever the status has', 
 
 test('refuses an invalid time', () => {
   expect(() => choose({ status }, { before: 'friday' })).toThrow('--before: "friday" is not a time');
-});
-
-test('needs a token for external servers only', () => {
-  const external = { spec: { external: { addresses: ['https://bao:8200'] } } };
-  expect(() => {
-    requireLogin(external, {});
-  }).toThrow('--token-secret: is needed');
-  requireLogin(external, { tokenSecret: 'login' });
-  requireLogin({ spec: {} }, {});
-});
-
-test('one refusal names all that a partial restore of external servers lacks', () => {
-  const external = { addresses: ['https://bao:8200'] };
-  const partial = { cluster: 'bao', onlyMissing: true };
-  expect(() => requireLogin({ spec: { external } }, { partial })).toThrow(
-    expect.objectContaining({
-      code: 'config',
-      message: expect.stringMatching(/^--token-secret: .*; --unseal-keys-secret: /),
-      hint: expect.stringMatching(/key token[^]*key keys[^]*sealSecretRef/),
-    }),
-  );
-  const flags = { tokenSecret: 'login', partial };
-  expect(() => requireLogin({ spec: { external } }, flags)).toThrow(/^--unseal-keys-secret: [^;]*$/);
-  requireLogin({ spec: { external } }, { ...flags, partial: { ...partial, unsealKeysSecretRef: { name: 'keys' } } });
-  requireLogin({ spec: { external, backup: { rehearsal: { sealSecretRef: { name: 'seal' } } } } }, flags);
-  requireLogin({ spec: {} }, { partial });
 });
 
 const predecessor = { count: 8, backup: 'prod/bao/old.snap', time: '2026-12-10T03:00:00Z' };

@@ -1,27 +1,35 @@
 import type { Command } from 'commander';
 import { action, commandOf } from '../../advice/actions.ts';
 import type { ChoiceView } from '../../api/candidates.ts';
-import { isExternal, type OpenBaoCluster } from '../../api/cluster/resource.ts';
-import type { OpenBaoRestore, PartialSpec, RestoreChoice } from '../../api/restore.ts';
+import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
+import type { OpenBaoRestore, RestoreChoice } from '../../api/restore.ts';
+import { unsealKeySource } from '../../api/unseal-keys.ts';
 import { isShortId } from '../../archive/short-id.ts';
 import { asFailure, Failure } from '../../base/failure.ts';
 import type { HelpText } from '../../base/help.ts';
 import type { Stored } from '../../kube/object.ts';
 import { OpenBaoRestores } from '../../model/restores.ts';
-import { shownSpecOf } from '../../model/shown-spec.ts';
 import { type PartialFlags, selectsPart } from '../../recovery/common/partial-flags.ts';
 import { type Access } from '../connection/access.ts';
+import { keyHandOver } from '../jobs/hand-over-keys.ts';
 import { copyOption } from '../jobs/use-copy.ts';
 import { describeLoginProofs } from '../render/both-logins.ts';
 import { type SelectionFlags } from '../state/choose-backup.ts';
-import { findRepeated, orderedRestores, type RestoreLogin } from '../state/earlier-restores.ts';
+import { findRepeated, orderedRestores } from '../state/earlier-restores.ts';
 import { findAppliedCluster, listClusters } from '../state/find-cluster.ts';
 import { listIfAllowed } from '../state/if-allowed.ts';
 import { clusterArgument, type Context, newCommand } from './context.ts';
 import { addWaitOption, asOfOption } from './flags.ts';
 import { repeatCommand } from './repeat.ts';
+import { requireAllGiven } from './restore-needs.ts';
 import { orderRestore, type RestoreSite } from './restore-order.ts';
-import { addPartialOptions, orderPartialRestore, type PartialRestoreFlags, partialSpecOf } from './restore-partial.ts';
+import {
+  addPartialOptions,
+  orderPartialRestore,
+  type PartialRestoreFlags,
+  partialSpecOf,
+  withTypedKeys,
+} from './restore-partial.ts';
 import { untilRestored } from './restore-wait.ts';
 
 const HELP: HelpText = {
@@ -62,9 +70,11 @@ export function restoreCommand(context: Context): Command {
     .option('--before <time>', 'use the latest backup before a time, such as 2026-12-18T09:30:00Z')
     .addOption(asOfOption())
     .option('--token-secret <name>', 'Secret with an OpenBao token that may restore; needed for external servers')
+    .option('--force', 'for external servers: restore a backup with other unseal keys, or of another seal or version')
     .addOption(copyOption())
     .option('--yes', 'do not ask for confirmation')
     .action(async (_first: unknown, _second: unknown, flags: PartialRestoreFlags, command: Command) => {
+      const unsealKeys = unsealKeySource(flags.unsealKeysFile, context.process, context);
       const access = await connect('change');
       const clusters = (await listClusters(access, access.namespace)).map(({ metadata }) => metadata.name);
       const { name, ...named } = readOperands(command.args, flags, clusters, access);
@@ -72,12 +82,14 @@ export function restoreCommand(context: Context): Command {
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const view = viewOf(command, access, cluster.metadata.name, options);
       const restores = await listIfAllowed(access, OpenBaoRestores, []);
-      const partial = partialSpecOf(options, cluster.metadata.name, context.process.env);
-      requireLogin(cluster, { ...options, partial });
+      const selected = partialSpecOf(options, cluster.metadata.name, context.process.env);
+      const partial = selected && withTypedKeys(selected, cluster, options, context.process);
+      requireAllGiven(access, cluster, { ...options, partial });
       const repeated = findRepeated(orderedRestores(cluster, restores), { ...options, partial }, new Date());
       if (repeated !== undefined)
         log(`OpenBaoRestore ${repeated.metadata.name} is this restore, and has not ended. No second one is started.`);
-      const found = { access, cluster, restores, view };
+      const handOver = partial?.typedUnsealKeys ? keyHandOver(access, unsealKeys) : undefined;
+      const found = { access, cluster, restores, view, handOver };
       const ordered =
         repeated ??
         (await (partial
@@ -90,16 +102,17 @@ export function restoreCommand(context: Context): Command {
 /** Waits for a restore if the flags ask for that, and says what is left to do. */
 async function reportRestore(
   { output, log, signal }: Context,
-  { access, cluster, view }: RestoreSite,
+  { access, cluster, view, handOver }: RestoreSite,
   ordered: Stored<OpenBaoRestore>,
   flags: PartialRestoreFlags,
 ): Promise<void> {
-  const isWaiting = flags.wait === true;
+  // Its Job gets the keys from this command.
+  const isWaiting = flags.wait === true || handOver !== undefined;
   const adviseDeletion = (): void => {
-    for (const line of describeSpentSecrets(cluster, flags, access.typed)) log(line);
+    for (const line of describeSpentSecrets(cluster, { ...flags, wait: isWaiting }, access.typed)) log(line);
   };
   const restore = isWaiting
-    ? await untilRestored(access, ordered, { ...flags, log, signal, view }).catch((error: unknown) => {
+    ? await untilRestored(access, ordered, { ...flags, log, signal, view, handOver }).catch((error: unknown) => {
         // After any other error, the restore may still need its Secrets.
         if (['restore-refused', 'restore-unsettled'].includes(asFailure(error).code)) adviseDeletion();
         throw error;
@@ -196,44 +209,4 @@ function requireOnlyBackup(argument: string, flag: string | undefined): void {
   throw new Failure('config', `${argument}: the plugin restores from the bucket, not from a file`, {
     hint: 'Upload the snapshot to the bucket of the cluster, and give its name there with --backup.',
   });
-}
-
-const MISSING_TOKEN = {
-  code: 'config' as const,
-  flag: '--token-secret',
-  cause: 'the operator has no login to external servers',
-  fix:
-    'With --token-secret, name a Secret that has, under the key token, ' +
-    'an OpenBao token with the capability update on sys/storage/raft/snapshot.',
-};
-
-const MISSING_SEAL = {
-  // Scripts know missing keys as a restore that has failed.
-  code: 'restore-refused' as const,
-  flag: '--unseal-keys-secret',
-  cause: 'a partial restore has to open the data of external servers',
-  fix:
-    'With --unseal-keys-secret, name a Secret that has the unseal keys under the key keys, one on each line. ' +
-    'For another seal than Shamir, set spec.backup.rehearsal.sealSecretRef instead.',
-};
-
-/**
- * Verifies that a restore can log in to external servers, and that a partial one can open their data.
- * @throws {Failure} `config`, with all that is missing
- */
-export function requireLogin(
-  cluster: Pick<OpenBaoCluster, 'spec'>,
-  { tokenSecret, partial }: RestoreLogin & { readonly partial?: PartialSpec | undefined },
-): void {
-  if (!isExternal(cluster)) return;
-  const seal = partial?.unsealKeysSecretRef ?? shownSpecOf(cluster).backup?.rehearsal?.sealSecretRef;
-  const missing = [...(tokenSecret === undefined ? [MISSING_TOKEN] : []), ...(partial && !seal ? [MISSING_SEAL] : [])];
-  if (missing[0] === undefined) return;
-  throw new Failure(
-    missing[0].code,
-    missing.map(({ flag, cause }) => `${flag}: is needed, since ${cause}`).join('; '),
-    {
-      hint: missing.map(({ fix }) => fix).join('\n'),
-    },
-  );
 }

@@ -84,6 +84,7 @@ export interface Backups extends Pick<
   | 'lastLoss'
   | 'keptLosses'
   | 'copies'
+  | 'openedWithKeys'
   | 'sealKeys'
   | 'moreSealKeys'
 > {
@@ -210,6 +211,7 @@ function backupsOf(spec: NonNullable<ShownSpec['backup']>, status: BackupStatus)
     unusable,
     lastLoss,
     keptLosses: status.keptLosses,
+    openedWithKeys: status.openedWithKeys,
     ...(status.copies && { copies: status.copies }),
     earlierTargets: status.earlierTargets,
     sealKeys: status.sealKeys,

@@ -38,7 +38,7 @@ export interface ExecOptions extends CommandProgress, CopyFlag {
   /** Whether the executor is to read the backup in a sandbox. */
   readonly sandbox?: boolean | undefined;
   /** For the rehearsal of an upgrade: gives the new image for the present one. */
-  readonly nextImage?: (image: string) => string;
+  readonly nextImage?: ((image: string) => string) | undefined;
   /** The user's command with a candidate in place of `latest`. */
   readonly commandFor: ChoiceView['commandFor'];
   /** Takes a snapshot of the live data, for a command that asks for one. */
@@ -96,9 +96,11 @@ export async function execInSandboxPod(
   });
 }
 
-/** Whether a run has a result to show. The rehearsal of an upgrade has one even if it fails. */
+/** Whether a run has a result to show. A rehearsal that has read a backup has one even if it fails. */
 function hasResult(code: number, report: ReportedResult | undefined): report is ReportedResult & { ok: boolean } {
-  return report !== undefined && (code === 0 || report.upgradeRehearsal !== undefined);
+  return (
+    report !== undefined && (code === 0 || report.upgradeRehearsal !== undefined || Boolean(report.rehearsal?.level))
+  );
 }
 
 /** The standard input of the executor, and the flag that makes it read that; undefined if it needs none. */

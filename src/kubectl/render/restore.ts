@@ -10,25 +10,33 @@ import { shortId } from '../../archive/short-id.ts';
 import { ageOf } from '../../base/age.ts';
 import { wrap } from '../../base/layout.ts';
 import { formatBytes } from '../../base/units.ts';
+import { isOfOtherCluster } from '../../health/history.ts';
 import type { Stored } from '../../kube/object.ts';
 import { describeUnusedDisks, laterDisks } from '../../model/disks.ts';
 import { shownSpecOf } from '../../model/shown-spec.ts';
 import { outsideOfUnread } from '../../recovery/views/outside-effects.ts';
 import { warningsAbout } from '../state/candidates.ts';
-import { type ChosenBackup, isOfOtherCluster } from '../state/choose-backup.ts';
+import type { ChosenBackup } from '../state/choose-backup.ts';
 
 /**
- * What the question of a restore says about keys. Only the restore itself reads the keys of both sides. It is never
- * forced, so the servers refuse a backup with other unseal keys.
+ * What the question of a restore says about keys. Only the restore itself reads the keys of both sides. Unless it
+ * is forced, the servers refuse a backup with other unseal keys.
  */
 const KEYS =
   'if recovery keys, the root key or the encryption key were changed after the backup, the earlier ones come back. ' +
   'The result names them';
 
+const FORCED_KEYS =
+  'forced: the servers do not check that they can open the backup, nor its version and product. ' +
+  'Afterwards only the unseal keys or the seal from the time of the backup open them';
+
+/** A backup, and how it is to be restored. */
+type Planned = ChosenBackup & { readonly isForced?: boolean | undefined };
+
 /** Describes what a restore will do, before the user confirms it. */
 export function describeRestore(
   cluster: Stored<OpenBaoCluster>,
-  selected: ChosenBackup,
+  selected: Planned,
   now: Date,
   disks?: ObservedCluster['disks'],
 ): string {
@@ -51,7 +59,7 @@ export function describeRestore(
     ...describeWait(cluster),
     wrap(`everything written since ${known?.time ?? 'that backup'}`, 10, 'Lost'),
     ...describeLaterDisks(disks, source.key, now),
-    wrap(KEYS, 10, 'Keys'),
+    wrap(selected.isForced ? FORCED_KEYS : KEYS, 10, 'Keys'),
     wrap(outsideOfUnread().join(' '), 10, 'Outside'),
     wrap(
       hasBackups
@@ -69,12 +77,17 @@ export function describeRestore(
  */
 export function describePreviewCommand(
   cluster: Stored<OpenBaoCluster>,
-  selected: ChosenBackup,
+  selected: Planned,
   flags: readonly string[],
 ): string[] {
   if (shownSpecOf(cluster).backup === undefined) return [];
   const { asOf, copy } = selected.source;
   const backup = operandFor(cluster, selected);
+  // With the wrong keys, a forced restore leaves servers that nobody can unseal.
+  if (selected.isForced && backup !== undefined && (asOf ?? copy) === undefined) {
+    const rehearse = action('rehearse', { cluster: cluster.metadata.name, backup });
+    return ['', 'To try your keys on the backup first:', `  ${commandOf(rehearse, flags)}`];
+  }
   const compare = action('compare', {
     cluster: cluster.metadata.name,
     backups: [backup ?? 'ID', LIVE],

@@ -44,7 +44,10 @@ export function describeCluster(overview: Overview, now: Date): Words {
       ...part('Backups', backupsIn(overview.backups, now)),
       ...part('Removed', removedIn(overview.backups)),
       ...part('Copies', copiesIn(overview.backups?.copies ?? [], now)),
-      ...part('Rehearsal', rehearsalIn(overview.backups?.rehearsal, now)),
+      ...part('Rehearsal', [
+        ...keyRehearsalIn(overview.backups, now),
+        ...rehearsalIn(overview.backups?.rehearsal, now),
+      ]),
       ...part('Upgrade', upgradeIn(overview, now)),
       ...part('Restore', restoreIn(overview, now)),
       ...(unseen.length === 0 ? [] : part('Not shown', [`you may not list ${unseen.join(' and ')}`])),
@@ -176,6 +179,11 @@ const LOSSES_SHOWN = 5;
 function removedIn({ keptLosses = {} }: Pick<Backups, 'keptLosses'> = {}): string[] {
   const items = lossItems(firstLosses(keptLosses, LOSSES_SHOWN)).map((item) => `- ${item}`);
   return items.length === 0 ? [] : ['no longer in the latest backup, but kept for a time:', ...items];
+}
+
+function keyRehearsalIn({ openedWithKeys: last }: Pick<Backups, 'openedWithKeys'> = {}, now: Date): string[] {
+  if (last === undefined) return [];
+  return [`with unseal keys: level ${last.level} of 4, ${ageOf(last.time, now)} ago, ID ${shortId(last.backup)}`];
 }
 
 function rehearsalIn(rehearsal: Backups['rehearsal'], now: Date): string[] {

@@ -4,10 +4,10 @@ import type { ReportedDoubt } from '../../api/report.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { parseObjectKey } from '../../archive/keys.ts';
 import { type BackupMade, type BackupStatus, hasSeveralPredecessors, isOfCluster } from '../../health/history.ts';
+import { isOfOtherCluster } from '../../health/history.ts';
 import { backupName } from '../../history/acceptance.ts';
 import type { Stored } from '../../kube/object.ts';
 import { restoreAfter } from '../../model/restores.ts';
-import { isOfOtherCluster } from './choose-backup.ts';
 
 /** The backup on a card, and what speaks against it. */
 export interface CardBackup {

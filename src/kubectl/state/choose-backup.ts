@@ -5,7 +5,6 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedVerdict } from '../../api/report.ts';
 import type { OpenBaoRestore } from '../../api/restore.ts';
 import { nameOf } from '../../archive/backup-names.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { mergeCandidates, namedCandidate, restoredCandidate } from '../../health/candidates.ts';
@@ -16,7 +15,6 @@ import {
   type BackupStatus,
   failedRuns,
   hasSeveralPredecessors,
-  isOfCluster,
   regularBackups,
 } from '../../health/history.ts';
 import { REPORT_LOST } from '../../health/job-outcome.ts';
@@ -273,9 +271,4 @@ function lackInListing(rows: readonly BackupRow[], { before }: SelectedSource): 
   // An executor that takes the time gives a verdict whenever there is a backup.
   if (before !== undefined) return ` from before ${before}`;
   return rows.length === 0 ? '' : undefined;
-}
-
-/** Whether a backup is known to be of another OpenBao, as those from before a restore may be. */
-export function isOfOtherCluster(key: string, clusterId: string | undefined): boolean {
-  return clusterId !== undefined && parseObjectKey(key)?.clusterId !== undefined && !isOfCluster(key, clusterId);
 }

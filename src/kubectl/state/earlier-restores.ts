@@ -13,10 +13,12 @@ import type { SelectionFlags } from './choose-backup.ts';
 
 type Restore = Stored<OpenBaoRestore>;
 
-/** What a restore logs in with. */
+/** What a restore into external servers logs in with, and whether it is forced. */
 export interface RestoreLogin {
   /** Name of a Secret with a token. */
   readonly tokenSecret?: string | undefined;
+  /** Whether the servers are to take a backup that their seal does not open. */
+  readonly force?: boolean | undefined;
 }
 
 /** Milliseconds for which a completed restore is named before the same backup is restored again. */
@@ -60,8 +62,11 @@ function hasSameStore({ spec }: Restore, flags: SelectionFlags & RestoreLogin, n
   // A manifest can name another folder or bucket.
   const isOwn = Object.keys(others).every((field) => field === 'key' || field === 'before');
   const isSameTime = asOf === (flags.asOf && parseAsOf(flags.asOf, now).toISOString());
-  const isSameLogin = spec?.tokenSecretRef?.name === flags.tokenSecret;
-  return isOwn && copy === flags.copy && isSameTime && isSameLogin;
+  return isOwn && copy === flags.copy && isSameTime && hasSameLogin(spec, flags);
+}
+
+function hasSameLogin({ tokenSecretRef, force = false }: Restore['spec'] = {}, flags: RestoreLogin): boolean {
+  return tokenSecretRef?.name === flags.tokenSecret && force === (flags.force ?? false);
 }
 
 function hasSameBackup(restore: Restore, { backup, before }: SelectionFlags): boolean {

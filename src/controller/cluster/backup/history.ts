@@ -8,6 +8,7 @@ import {
   withEarlierBackup,
   withListedPredecessor,
   withoutSettled,
+  withReplacedServers,
 } from '../../../health/history.ts';
 import { assessLoss, type BucketSighting } from '../../../health/intact.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
@@ -22,6 +23,7 @@ import { timesOf } from '../../../health/schedule.ts';
 import { targetUrl } from '../../../health/target.ts';
 import { hasLimit, parseLimits } from '../../../history/retention-limits.ts';
 import type { EventDetails } from '../../../kube/events.ts';
+import { isRestoreOf } from '../../../model/restores.ts';
 import { ACCEPTED } from '../../../printed/kubectl.ts';
 import { isOverlapped, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -52,7 +54,10 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   const accepted = metadata.annotations?.[ACCEPTED];
   const listed = withMissingStart(history.status, ownFirstBackup(ctx));
   const known = withListedPredecessor(withEarlierBackup(listed, clusterId), clusterId);
-  const status = withoutAcceptedHolds(withoutSettled(known, clusterId, accepted), accepted);
+  const open = withoutAcceptedHolds(withoutSettled(known, clusterId, accepted), accepted);
+  const status = ctx.spec.external
+    ? withReplacedServers(open, { clusterId, restored: restoredBackups(ctx), accepted })
+    : open;
   const { nextRun, dueSince } = timesOf(backupInForce(ctx, observed.spec), status, ctx.operator.now());
   // The restore may have looked for another key or in another bucket, so only a listing can decide.
   const misses = outcomesOf(observed.restores).filter(foundNoBackup);
@@ -67,6 +72,14 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
     status: { ...status, nextRun, dueSince, listedTime, executorImage, countedJobs },
     events: [...history.events, ...predecessorEvents(before, status)],
   };
+}
+
+/** The backups that restores have sent to the servers. */
+function restoredBackups({ operator, cluster, names }: ReadContext): string[] {
+  return operator.restores
+    .list(names.namespace)
+    .filter((restore) => isRestoreOf(cluster, restore) && restore.status?.startTime !== undefined)
+    .flatMap(({ status }) => status?.key ?? []);
 }
 
 /** The backup that the cluster has started with, if that was in its own folder. */

@@ -42,13 +42,21 @@ interface InventoryPlan {
 /**
  * Decides whether to start the Job that lists the bucket. It also tries the login where the operator cannot check it,
  * again after each restore, and from a refused run until the login works again.
+ * @param isClosed whether OpenBao cannot accept any login now
  */
-export function planInventory(ctx: ReadContext, observed: ObservedBackups, status: BackupStatus): InventoryPlan {
+export function planInventory(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  status: BackupStatus,
+  isClosed: boolean,
+): InventoryPlan {
   const check = inventoryJob(ctx, observed, 'check');
   const triedLogin =
     loginAfterRestore(ctx) ?? (isTriedByJob(ctx) ? lastLogin : loginAfterRefusal)(ctx, observed, check);
   if (isBlocked(ctx, observed)) return { triedLogin, steps: [] };
-  const job = dueJob(ctx, observed, status, { check, login: triedLogin?.finding });
+  const job = isClosed
+    ? listingForEmptyServers(ctx, observed, status)
+    : dueJob(ctx, observed, status, { check, login: triedLogin?.finding });
   return {
     triedLogin,
     steps: job ? [{ action: 'replaceJob', job, previous: observed.inventories[0]?.job }] : [],
@@ -64,6 +72,16 @@ function dueJob(
   const isTried = isTriedByJob(ctx) || login?.status === 'False';
   if (isListed(status) && (!isTried || login?.status === 'True')) return dueListing(ctx, observed, status);
   return dueCheck(ctx, observed, isTried ? check : inventoryJob(ctx, observed, 'list'));
+}
+
+/** The first listing for empty servers, which tells a new installation from one that has lost its data. */
+function listingForEmptyServers(
+  ctx: ReadContext,
+  observed: ObservedBackups,
+  status: BackupStatus,
+): KubeManifest<Job> | undefined {
+  if (ctx.cluster.status?.external?.isEmpty !== true || isListed(status)) return undefined;
+  return dueCheck(ctx, observed, inventoryJob(ctx, observed, 'list'));
 }
 
 function isBlocked({ spec }: ReadContext, { secrets }: ObservedBackups): boolean {

@@ -37,7 +37,7 @@ export interface BackupPlan extends BackupStatusUpdate {
 export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: BackupPlanInput): BackupPlan {
   const { mode, backupsSuspended, isClosed, sealKeys } = facts;
   const history = addCopies(ctx, observed, addRehearsals(ctx, observed, updateHistory(ctx, observed), sealKeys));
-  const inventory = planInventory(ctx, observed, history.status);
+  const inventory = planInventory(ctx, observed, history.status, isClosed);
   // The CronJob may have been suspended for a change that does not continue in this mode.
   const resumeCronJob: BackupChange[] = appliesObjects(mode) ? [] : [{ action: 'resumeBackupCronJob' }];
   return {
@@ -50,7 +50,7 @@ export function planBackups(ctx: ReadContext, observed: ObservedBackups, facts: 
       ...handOverSteps([...observed.backups, ...observed.rehearsals]),
       ...outdatedSteps(ctx, 'backup', observed.backups),
       ...outlivedSteps(ctx, observed.backups, history.status.lastSuccess?.time),
-      ...(backupsSuspended || isClosed ? [] : inventory.steps),
+      ...(backupsSuspended ? [] : inventory.steps),
     ],
     rehearsalSteps: planRehearsals(ctx, observed, history.status, mode),
     copySteps: planCopies(ctx, observed, history.status),

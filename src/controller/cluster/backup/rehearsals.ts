@@ -3,6 +3,7 @@ import { latestAuditOf } from '../../../health/backup-audit.ts';
 import { type BackupStatus, hasBackup, uncountedOutcomes } from '../../../health/history.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { afterFindings } from '../../../health/losses.ts';
+import { lastOpenedWithKeys } from '../../../health/opened-with-keys.ts';
 import { afterRehearsal, rehearsalInWords, type RehearsalStatus } from '../../../health/rehearsals.ts';
 import { timesOf } from '../../../health/schedule.ts';
 import type { EventDetails } from '../../../kube/events.ts';
@@ -20,16 +21,17 @@ import { type BackupChange, cleanUpSteps, isSuspendedByOperator, resumeSteps } f
 export function addRehearsals(
   ctx: ReadContext,
   observed: ObservedBackups,
-  before: BackupStatusUpdate,
+  update: BackupStatusUpdate,
   sealKeys: SealKeys,
 ): BackupStatusUpdate {
   const { spec, backups, rehearsals } = observed;
+  const before = { ...update, status: { ...update.status, openedWithKeys: lastOpenedWithKeys(ctx.cluster) } };
   if (spec.rehearsal === undefined)
     return { ...before, status: { ...before.status, rehearsal: undefined, audit: undefined } };
   const stored = ctx.cluster.status?.backup ?? {};
   const newBackups = uncountedOutcomes(stored, outcomesOf(backups)).filter(hasBackup);
   const outcomes = outcomesOf(rehearsals);
-  let history = { ...before, status: withNewBackups(before.status, newBackups.length) };
+  let history: BackupStatusUpdate = { ...before, status: withNewBackups(before.status, newBackups.length) };
   const newRehearsals = uncountedOutcomes(stored, outcomes);
   for (const outcome of newRehearsals) {
     const { status } = history;

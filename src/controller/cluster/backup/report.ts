@@ -1,5 +1,6 @@
 import { LOGIN_REASONS } from '../../../advice/backup-login.ts';
 import { intactFinding, predecessorFinding, retentionFinding } from '../../../advice/decisions.ts';
+import { externalServersOf } from '../../../advice/on-external.ts';
 import { backupSummary } from '../../../api/backup-state.ts';
 import type { Finding } from '../../../api/condition.ts';
 import { healthFinding, type Readiness, readyFinding, unwantedFindings } from '../../../health/conditions.ts';
@@ -111,7 +112,7 @@ export function backupReport(
     ready,
     healthFinding(spec, status, health),
     ...heldFindings(ctx, observed, status),
-    ...predecessorFinding(status, names, conditions),
+    ...predecessorFinding(status, names, conditions, externalServersOf(cluster)),
     ...intactFinding(status, names, operator.now(), conditions),
     ...rehearsalFindings(ctx, observed, status, sealKeys),
     ...copiedFindings(ctx, status),

@@ -1,14 +1,18 @@
+import { action, commandOf } from '../../../advice/actions.ts';
 import type { ClusterStatus } from '../../../api/cluster/status.ts';
 import type { Finding } from '../../../api/condition.ts';
 import { cliOf } from '../../../api/product.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { knownSealType } from '../../../archive/fit.ts';
 import type { Failure } from '../../../base/failure.ts';
 import { isAboutCertificate } from '../../../base/network.ts';
-import { readStates } from '../../../openbao/leader.ts';
+import { readStates, withNodes } from '../../../openbao/leader.ts';
+import type { ClusterAccess } from '../../../openbao/node.ts';
 import { NOT_RAFT, oncePerLeader, type ServerState } from '../../../openbao/state.ts';
 import { tlsProblemOf } from '../../../openbao/tls.ts';
 import { BAO } from '../../../printed/bao.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { podAt } from './pods.ts';
 
 /** Timeout of each request in milliseconds. Other clusters wait meanwhile. */
 const TIMEOUT_MS = 5_000;
@@ -17,8 +21,15 @@ const ROUNDS = 10;
 /** Milliseconds after which no further round starts. A slow standby would otherwise block a worker for minutes. */
 const ROUNDS_DEADLINE_MS = 2_000;
 
+/** The state of an external server. */
+interface ExternalState extends ServerState {
+  /** Set for the one server that a restore would begin with. */
+  readonly forRestore?: ClusterStatus['external'];
+}
+
 /** Reads the state of external servers, which needs no login. */
-export async function readServerStates({ openbao, signal }: ReadContext): Promise<readonly ServerState[]> {
+export async function readServerStates(ctx: ReadContext): Promise<readonly ExternalState[]> {
+  const { openbao, signal } = ctx;
   const access = { ...(await openbao.access()), timeout: TIMEOUT_MS };
   let states: readonly ServerState[] = [];
   const deadline = performance.now() + ROUNDS_DEADLINE_MS;
@@ -27,26 +38,53 @@ export async function readServerStates({ openbao, signal }: ReadContext): Promis
     signal.throwIfAborted();
     if (states.some(({ role }) => role === 'active') || states.every(({ role }) => role !== 'standby')) break;
   }
-  return states;
+  const first = firstForRestore(ctx, states);
+  if (first === undefined) return states;
+  const forRestore = {
+    sealType: await readSealType(access, first.address, signal),
+    isEmpty: first.role === 'uninitialized' || undefined,
+    pod: podAt(ctx, first.address)?.metadata.name,
+  };
+  return states.map((state) => (state === first ? { ...state, forRestore } : state));
+}
+
+/** The leader, or the first of servers that are all empty. Any server that does not respond may still have the data. */
+function firstForRestore(ctx: ReadContext, states: readonly ServerState[]): ServerState | undefined {
+  if (states.some(({ role }) => role !== 'uninitialized')) return states.find(({ role }) => role === 'active');
+  const nameOf = ({ address }: ServerState): string => podAt(ctx, address)?.metadata.name ?? address;
+  return states.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)))[0];
+}
+
+async function readSealType(access: ClusterAccess, address: string, signal: AbortSignal): Promise<string | undefined> {
+  const seal = await withNodes(access, async (nodes) =>
+    nodes.find((node) => node.address === address)?.sealStatus(signal),
+  ).catch(() => undefined);
+  signal.throwIfAborted();
+  return seal && knownSealType(seal.type, seal.hasRecoveryKeys);
 }
 
 /** The fields of the status that describe external servers. */
 export type ServerFacts = Pick<
   ClusterStatus,
-  'product' | 'version' | 'members' | 'leader' | 'sealed' | 'initialized' | 'clusterId'
+  'product' | 'version' | 'members' | 'leader' | 'sealed' | 'initialized' | 'clusterId' | 'external'
 >;
 
-/** Summarizes the states of servers. Product, version and cluster ID are kept from `before` if they are unknown now. */
-export function factsIn(states: readonly ServerState[], before: ClusterStatus = {}): ServerFacts {
+/** Summarizes the states of servers. Product, version, seal and cluster ID come from `before` if unknown now. */
+export function factsIn(states: readonly ExternalState[], before: ClusterStatus = {}): ServerFacts {
   const known = states.filter(({ role }) => role !== 'unknown');
   const open = known.filter(isOpen);
   const leader = states.find(({ role }) => role === 'active');
   const { product, version, clusterId } = leader ?? open[0] ?? before;
-  const now = { leader: leader?.address, product, version, clusterId };
+  const now = { leader: leader?.address, product, version, clusterId, external: restoreFactsIn(states, before) };
   const initialized = open.length > 0 || before.initialized === true;
   if (known.length === 0) return { ...now, initialized, members: undefined, sealed: undefined };
   const members = `${open.length}/${states.length}`;
   return { ...now, initialized, members, sealed: open.length < known.length };
+}
+
+function restoreFactsIn(states: readonly ExternalState[], before: ClusterStatus): ClusterStatus['external'] {
+  const { sealType = before.external?.sealType, ...place } = states.find((each) => each.forRestore)?.forRestore ?? {};
+  return { sealType, ...place };
 }
 
 function isOpen({ role }: ServerState): boolean {
@@ -108,7 +146,9 @@ function diagnose(states: readonly ServerState[]): Diagnosis {
     };
   }
   if (roles.has('uninitialized')) {
-    const fix = `Initialize it only if it is new (${BAO.initialize()}). If it had data, its volume was lost`;
+    const fix =
+      `If it is new, initialize it (${BAO.initialize({})}). ` +
+      `If it had data, its volume was lost: ${commandOf(action('status', {}), [])} shows the way back`;
     return { reason: 'NotInitialized', fix };
   }
   return diagnoseFailure(states.map(({ failure }) => failure).find((failure) => failure !== undefined));

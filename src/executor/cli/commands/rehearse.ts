@@ -1,18 +1,17 @@
 import { tmpdir } from 'node:os';
 import process from 'node:process';
-import { describePartFault } from '../../../api/faults.ts';
 import type { Inventory } from '../../../api/report.ts';
 import type { Settings } from '../../../api/settings.ts';
-import { about, nameOf } from '../../../archive/backup-names.ts';
-import { isForeignKey } from '../../../archive/keys.ts';
+import { about } from '../../../archive/backup-names.ts';
 import { asFailure, Failure } from '../../../base/failure.ts';
-import { formatDuration } from '../../../base/units.ts';
-import { flag, joinWords, toned, type Words, words } from '../../../base/words.ts';
+import { flag, joinWords, type Words, words } from '../../../base/words.ts';
 import { namespaceIn } from '../../../recovery/common/paths.ts';
+import { describeRehearsalRun } from '../../../recovery/views/describe-rehearsal.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { sealSettings } from '../../config/sandbox.ts';
-import type { Rehearsal } from '../../inspect/examine-sandbox.ts';
+import { keysMissing } from '../../operations/open-sandbox.ts';
+import type { SandboxSettings, SettingsFor } from '../../operations/open-settings.ts';
 import { type RehearsalResult, rehearse } from '../../operations/rehearse/rehearse.ts';
 import { markRehearsed, verifyOlder } from '../../operations/verify/older.ts';
 import { summarizeBackups } from '../../repository/inventory.ts';
@@ -55,6 +54,7 @@ export const rehearseCommand: Command = {
       flags: '--upgrade-to <program>',
       description: 'also open the backup with this newer bao or vault, and list the answers that differ',
     },
+    { flags: '--for-plugin', description: 'fail at once without the seal or the unseal keys', isHidden: true },
   ],
   examples: [
     {
@@ -71,7 +71,7 @@ export const rehearseCommand: Command = {
     // Free the disk space of killed runs before it is measured.
     await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
     if (input.options.upgradeTo !== undefined) return runUpgradeRehearsal(input, input.options.upgradeTo);
-    const settingsFor = sandboxSettingsFor(input);
+    const settingsFor = input.options.forPlugin ? withKeys(sandboxSettingsFor(input)) : sandboxSettingsFor(input);
     if (!mayUnseal(settings)) requireNoSecret(settings, '--seal-file is missing');
     await using source = await openSource(input);
     const selector = { ...source.selector, ignorePredecessor: true };
@@ -92,10 +92,19 @@ export const rehearseCommand: Command = {
     const { rehearsal, failure } = await withOlder(judgeSealed(tried, input), source, input);
     const listed = needsInventory(selector, input) ? source.repository : undefined;
     const inventory = await readInventory(listed, { ...selector, now: now() }, signal);
-    const text = describeRun(rehearsal, failure);
+    const text = describeRehearsalRun(rehearsal, failure);
     return { data: { rehearsal, inventory }, text, ...(failure !== undefined && { failure }) };
   },
 };
+
+/** Refuses a backup that would stay sealed, so that the plugin asks for keys before the download. */
+function withKeys(settingsFor: SettingsFor<SandboxSettings>): SettingsFor<SandboxSettings> {
+  return async (facts, reader) => {
+    const settings = await settingsFor(facts, reader);
+    if ((settings.seal ?? settings.unsealKeys) === undefined) throw keysMissing(facts, settings);
+    return settings;
+  };
+}
 
 /** The outcome of trying to rehearse. Without a backup there is only a failure. */
 type Tried = Pick<RehearsalResult, 'failure' | 'gaveUpAt'> & {
@@ -181,63 +190,4 @@ async function readInventory(
   const { now, origin, accepted } = selector;
   const catalogue = await repository.list(signal).catch(() => undefined);
   return catalogue && summarizeBackups(catalogue, { now, origin, accepted });
-}
-
-const LEVELS = [
-  'the backup was not read to its end',
-  'the backup is complete, but OpenBao did not accept it',
-  'OpenBao accepted the backup',
-  'OpenBao opened the backup, and its mounts and policies work',
-  'OpenBao opened the backup, and a known secret was read',
-] as const;
-
-/**
- * The result of a run as text. After a wrong setting, which shows nothing about the backup, it says that nothing was
- * rehearsed.
- */
-function describeRun(rehearsal: Rehearsal | undefined, failure: Failure | undefined): Words {
-  if (rehearsal === undefined || (rehearsal.level === 0 && failure?.code === 'config')) return 'Nothing was rehearsed.';
-  const { key, older, damaged = [key] } = rehearsal;
-  // A run also fails for other backups than the rehearsed one: newer or older ones that are damaged.
-  const hasFailed = failure !== undefined && older === undefined && damaged.includes(key);
-  return describe(hasFailed ? toned('bad', 'Rehearsal failed:') : 'Rehearsed:', rehearsal);
-}
-
-function describe(verdict: Words, rehearsal: Rehearsal): Words {
-  const { key, made, level, seconds, entries, mounts, canary, why } = rehearsal;
-  return joinWords(
-    [
-      words`${verdict} ${key}`,
-      `  level ${level} of 4: ${LEVELS[level]}`,
-      // Our own keys have the time.
-      ...(isForeignKey(key) ? [`  the snapshot is from ${made}`] : []),
-      ...(seconds > 0 ? [`  restored in ${formatDuration(seconds * 1_000)}`] : []),
-      ...(entries === undefined ? [] : [`  ${entries} entries in ${mounts ?? 0} secret engines`]),
-      ...(canary === undefined ? [] : [`  the canary is from ${canary}`]),
-      ...(why === undefined ? [] : [words`  ${why}`]),
-      ...caveats(rehearsal),
-    ],
-    '\n',
-  );
-}
-
-function caveats({
-  key,
-  program,
-  rootSealKeyId,
-  older,
-  faults = [],
-  repaired = [],
-  notTried = [],
-  damaged = [],
-}: Rehearsal): Words[] {
-  return [
-    ...(program === undefined ? [] : [`  the sandbox ran ${program}`]),
-    ...(rootSealKeyId === undefined ? [] : [`  a restore also needs the earlier seal key ${rootSealKeyId}: keep it`]),
-    ...(older === undefined ? [] : [`  older backup ${older.result}: ${nameOf(older.key)}`]),
-    ...repaired.map((each) => `  no longer damaged: ${nameOf(each)}`),
-    ...faults.map((fault) => words`  ${toned('bad', 'does not work:')} ${describePartFault(fault)}`),
-    ...notTried.map((what) => words`  not tried: ${what}`),
-    ...damaged.filter((other) => other !== key).map((newer) => `  ${newer} is newer, and damaged`),
-  ];
 }

@@ -69,6 +69,11 @@ export const restoreCommand: Command = {
     BEFORE,
     ...PARTIAL_FLAGS.map((option) => ({ ...option, topic: PARTIAL_TOPIC })),
     { flags: '--pre-restore-backup <key>', description: 'the one that the operator has just made', isHidden: true },
+    {
+      flags: '--typed-keys <folder>',
+      description: 'ask the plugin for unseal keys, through this folder',
+      isHidden: true,
+    },
     { flags: '--plan <id>', description: 'refuse any other plan than this one of a dry run', isHidden: true },
     {
       flags: '--managed <path>',

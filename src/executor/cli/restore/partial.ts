@@ -26,6 +26,7 @@ import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { wayReaderOf } from '../way-reader.ts';
 import { nothingToRestore, type PlannedRun, reportOfPartial, resultOfApplied } from './partial-result.ts';
 import { backUpCurrentData } from './pre-restore.ts';
+import { typedKeySource } from './typed-keys.ts';
 
 const UNCHANGED = 'nothing was restored';
 
@@ -44,6 +45,7 @@ export async function restorePartly(
     const failure = missingSetting('bucket');
     throw failure.with({ hint: sentences('A partial restore always backs up the current data.', failure.hintWords) });
   }
+  const unsealKeys = options.typedKeys === undefined ? undefined : typedKeySource(options.typedKeys, input);
   const restore = {
     ...given,
     wayReader: wayReaderOf(input, given.facts),
@@ -52,7 +54,7 @@ export async function restorePartly(
     endsWithBackup: settings.jobName === undefined,
     origin: settings.origin,
     version: input.version,
-    settingsFor: sandboxSettingsFor(input),
+    settingsFor: sandboxSettingsFor(input, { unsealKeys }),
     folder: machineSettings(settings, env).folder,
     now,
   };

@@ -1,5 +1,6 @@
 import type { PartFault } from '../../../api/faults.ts';
 import { programName } from '../../../api/product.ts';
+import type { Rehearsal } from '../../../api/report.ts';
 import { nameOf, nameToRestore, withKey } from '../../../archive/backup-names.ts';
 import { type BackupFacts, requireFacts } from '../../../archive/facts.ts';
 import { asFailure, describeFailure, Failure } from '../../../base/failure.ts';
@@ -10,14 +11,12 @@ import type { Sandbox, SandboxInput } from '../../../sandbox/sandbox.ts';
 import { PROGRAM_SETTING } from '../../../sandbox/server.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { requireChecksumKey } from '../../inspect/checksum-key.ts';
-import { type Examination, examineSandbox, type Rehearsal } from '../../inspect/examine-sandbox.ts';
+import { type Examination, examineSandbox } from '../../inspect/examine-sandbox.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { SnapshotReader } from '../../repository/snapshot-reader.ts';
 import type { SearchedBackup } from '../open-backup.ts';
 import { openWithEitherSeal, warnOfForm } from '../open-sandbox.ts';
 import { disabledSealAdvice, type SandboxSettings, type SettingsFor } from '../open-settings.ts';
-
-export type { Rehearsal };
 
 /** What a rehearsal works with. */
 export interface RehearsalInput extends Pick<Examination, 'interview'>, Pick<SandboxInput, 'isQuick'> {

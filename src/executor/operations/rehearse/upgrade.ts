@@ -1,5 +1,6 @@
 /** Rehearses an upgrade. The two sandboxes run one after the other, so this needs no more room than a rehearsal. */
 import { isSameProgram } from '../../../api/product.ts';
+import type { Rehearsal } from '../../../api/report.ts';
 import type { UpgradeRehearsal } from '../../../api/upgrade-rehearsal.ts';
 import { nameOf, withKey } from '../../../archive/backup-names.ts';
 import { type BackupFacts, requireFacts } from '../../../archive/facts.ts';
@@ -22,7 +23,7 @@ import { SEAL_NOT_INCLUDED } from '../../../sandbox/seal-configuration.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { keysMissing, type SandboxVisit, withUnsealedSandbox } from '../open-sandbox.ts';
 import type { SandboxSettings } from '../open-settings.ts';
-import { type Rehearsal, type RehearsalInput, rehearseBackup } from './rehearse.ts';
+import { type RehearsalInput, rehearseBackup } from './rehearse.ts';
 
 /** The binary of a server, with its product and version. */
 export interface NamedProgram {
