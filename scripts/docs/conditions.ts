@@ -9,6 +9,8 @@ export function conditionsPage(made: string): string {
     '`kubectl describe` shows the conditions and events of a resource. A reason never changes its name, so ' +
       'programs can compare it. Messages are for people, and may change.',
     '## OpenBaoCluster',
+    'Every condition has the `observedGeneration` of the status. If the operator cannot check one for the present ' +
+      'spec, as while a cluster is paused, it removes the condition. An alarm stays until a check ends it.',
     ...sections(CLUSTER_CONDITIONS),
     '## OpenBaoRestore',
     '`Complete`, `Reconciling` and `Stalled` have the [phase](../outage/restore.md#restore-in-place) of ' +

@@ -1,6 +1,7 @@
 import { backupsResume } from './backups-resume.ts';
 import type { Checker } from './checker.ts';
 import { comesToRest } from './comes-to-rest.ts';
+import { currentConditions } from './current-conditions.ts';
 import { disksNamed } from './disks-named.ts';
 import { fullOffer } from './full-offer.ts';
 import { greenBackup } from './green-backup.ts';
@@ -26,5 +27,5 @@ import { sameVerdict } from './same-verdict.ts';
 export const CHECKERS: readonly Checker[] = [
   ...[noCrash, noBusyLoop, ready, rollBack, oneCluster, oldDisk, disksNamed, lastCopy, fullOffer, lastKey, retention],
   ...[lastBeforeLoss, latest, greenBackup, quietLoss, greenStatus, sameVerdict, oldBackupsNamed],
-  ...[noAlarm, backupsResume, reachesHealth, comesToRest],
+  ...[currentConditions, noAlarm, backupsResume, reachesHealth, comesToRest],
 ];

@@ -19,8 +19,13 @@ const describeAll =
   ({ names: { cluster } }) =>
     action('describeComponent', { kind, cluster, component });
 
-const showLeaderLog: Fix = ({ status: { leader } }) =>
-  leader === undefined ? [] : action('showPodLog', { pod: leader });
+/** Shows the log of the member with the leader's label. `status.leader` names only one that serves. */
+const showLeaderLog: Fix = ({ members }) =>
+  members.filter(({ active }) => active).map(({ pod }) => action('showPodLog', { pod }));
+const repairService: Fix = ({ names: { cluster }, spec }) =>
+  spec.paused === true
+    ? action('patchSpec', { cluster, spec: { paused: false } })
+    : action('edit', { kind: 'service', name: cluster });
 /** Shows the logs of all standbys, since any of them may have been elected. */
 const showStandbyLogs: Fix = ({ members }) =>
   members.filter(({ active }) => !active).map(({ pod }) => action('showPodLog', { pod }));
@@ -66,6 +71,7 @@ const FIXES: Fixes<ConditionType> = {
   VolumeGrowing: [describeAll('pvc', 'server')],
   MemberStuck: [edit],
   NotServing: [showLeaderLog, edit],
+  NoService: [repairService],
   HandOverFailed: [showStandbyLogs, edit],
   NotRehearsed: [({ names }) => action('describe', { kind: 'job', name: names.upgradeRehearsal }), edit],
   NetworkClosed: [edit],

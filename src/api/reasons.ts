@@ -6,7 +6,8 @@ import type { ConditionText } from './condition-text.ts';
 export const CLUSTER_CONDITIONS = {
   Ready: {
     description:
-      'Whether all members are ready, and their leader has served a request since they last changed. ' +
+      'Whether all members are ready, their leader has served a request since they last changed, ' +
+      'and the Service leads to it. ' +
       'While `Stalled` is `True`, it may have the reason of that.',
     reasons: {
       Serving: 'All members serve.',
@@ -16,6 +17,9 @@ export const CLUSTER_CONDITIONS = {
         'The leader fails requests, or the member that should lead cannot. ' +
         "The message has the server's error, and any change to undo: " +
         'see [the runbook](../runbooks/cluster-not-ready.md).',
+      NoService:
+        'The Service of the cluster is missing, or does not select the leader. ' +
+        'The operator repairs no Service while the cluster is paused or stalled.',
       AwaitingRestore: '`spec.initFrom`: the cluster does not have its data yet. See `Initialized`.',
       ComparingDisks: 'Kept disks are being [compared with the latest backup](../outage/rebuild.md#a-backup-is-ahead).',
       NoLeader:
@@ -52,7 +56,9 @@ export const CLUSTER_CONDITIONS = {
       'some reasons of `Upgraded`.',
     reasons: {
       Progressing: 'No manual action is needed.',
-      NeedsAttention: 'The message names the field or object to correct. Until then the operator makes no changes.',
+      NeedsAttention:
+        'The message names the field or object to correct, or an error that has lasted for two minutes. ' +
+        'Until it is fixed, the operator makes no changes.',
       ScheduleNotValid:
         'Correct the schedule or the time zone in the message. Until then the last valid schedule runs.',
       RollingBack:

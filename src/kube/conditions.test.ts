@@ -26,3 +26,7 @@ test('the time of a condition moves when its status does', () => {
     { status: 'False', lastTransitionTime: '2026-07-01T12:01:00.000Z' },
   ]);
 });
+
+test('a condition without a finding is removed', () => {
+  expect(look(look([], '2026-07-01T12:00:00Z', stalled('True')), '2026-07-01T12:01:00Z')).toEqual([]);
+});

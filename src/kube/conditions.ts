@@ -9,7 +9,7 @@ export function isTrue<Type extends string>(
 }
 
 /**
- * Merges findings into conditions. A finding replaces the condition of its type, and other conditions stay. Of several
+ * Turns findings into conditions of the present generation. A condition without a finding is removed. Of several
  * findings of one type the last one wins. `lastTransitionTime` changes only with the status.
  */
 export function mergeConditions<State extends ConditionState>(
@@ -18,7 +18,7 @@ export function mergeConditions<State extends ConditionState>(
   look: { readonly now: Date; readonly generation: number },
 ): StoredCondition<State>[] {
   const known = new Map(before.map((condition) => [condition.type, condition]));
-  const merged = new Map(known);
+  const merged = new Map<string, StoredCondition<State>>();
   for (const finding of findings) {
     // Compare with the stored condition, not an earlier finding: a new time would trigger another reconcile each time.
     const old = known.get(finding.type);

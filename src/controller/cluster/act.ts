@@ -170,7 +170,8 @@ async function advanceMaintenance(ctx: ClusterContext, members: readonly Member[
   const { operator, cluster } = ctx;
   const { metadata, status: { leader } = {} } = cluster;
   if (isBecomingReady(ctx, members) || (await isAdminSecretLost(ctx))) operator.maintenanceSchedule.forget(metadata);
-  else if (leader !== undefined && members.some(({ pod, active }) => active && pod !== leader))
+  // The status has no leader during an election.
+  else if (members.length > 1 && members.some(({ pod, active }) => active && pod !== leader))
     operator.maintenanceSchedule.advance(metadata, operator.now(), AFTER_ELECTION_MS);
 }
 

@@ -11,7 +11,7 @@ import { MEMBERS_JOINED, splitFindings } from '../openbao/raft.ts';
 import type { Done } from './act.ts';
 import type { BackupReport } from './backup/report.ts';
 import { externalFindings } from './external/findings.ts';
-import { leaderFindings } from './leader-check.ts';
+import { isOutage, leaderFindings } from './leader-check.ts';
 import { apartFindings, clusterFindings, weakQuorumFindings } from './member-findings.ts';
 import type { Mode, StalledMode } from './mode.ts';
 import type { ClusterObservation } from './observe.ts';
@@ -24,6 +24,8 @@ interface Parts {
   readonly backups: BackupReport;
   readonly upgrade: readonly Finding[];
   readonly certificates: readonly Finding[];
+  /** Why the Service does not lead to the leader. */
+  readonly serviceProblem: string | undefined;
 }
 
 /** All conditions of a cluster, in every mode. Of several findings of one type, the last one counts. */
@@ -78,7 +80,7 @@ export function unobservedConditions(mode: StalledMode): readonly Finding[] {
 }
 
 /** A finding from inside OpenBao. That is checked only now and then, so the stored condition counts in between. */
-export function lastFinding<Type extends ConditionType>(
+function lastFinding<Type extends ConditionType>(
   wanted: Type,
   { cluster }: ReadContext,
   { members }: Done,
@@ -93,7 +95,10 @@ function serverFindings(ctx: ReadContext, observed: ClusterObservation, done: Do
   if (externalServers !== undefined) return externalFindings(ctx, externalServers, parts.backups);
   const checked = (findings: readonly Finding[]): Finding[] => {
     const isReady = findCondition(findings, 'Ready')?.status === 'True';
-    return [...findings, ...leaderFindings(ctx, observed.leader, { members, isReady })];
+    const ofLeader = leaderFindings(ctx, observed.leader, { members, isReady });
+    const { serviceProblem: message } = parts;
+    if (message === undefined || isOutage(observed.leader)) return [...findings, ...ofLeader];
+    return [...findings, { type: 'Ready', status: 'False', reason: 'NoService', message }];
   };
   if (running === undefined || done.members === undefined) return checked(clusterFindings(members, spec, isSetUp));
   // Not `ctx.sets`: this reconcile may have just changed it.

@@ -37,6 +37,7 @@ describe('Ready', () => {
     expect(ready).toMatchObject({ status: 'False', reason: 'NotServing' });
     expect(ready?.message).toMatch(/^the leader bao-0 answers requests with 500 "internal error"/);
     expect(adviceOf(kube)[0]).toMatchObject({ says: ready?.message });
+    expect([adviceOf(kube)[0]?.actions[0]?.action, kube.cluster.status?.leader]).toEqual(['showPodLog', undefined]);
     expect(kube.restarted).toEqual([]);
     kube.openbao.leader.failsAudit = false;
     await kube.run(1);

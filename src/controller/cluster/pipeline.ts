@@ -14,6 +14,7 @@ import { planCluster } from './plan.ts';
 import { requireStartableConfiguration } from './refused-settings.ts';
 import { clusterReport } from './report.ts';
 import { RECHECK_INTERVAL_MS, requeueAfter } from './requeue.ts';
+import { findServiceProblem } from './service-check.ts';
 import { writeStatus } from './status.ts';
 
 /**
@@ -42,7 +43,8 @@ async function runPass(ctx: ClusterContext, mode: Mode, old?: OldVolumes): Promi
   const secrets = appliesMembers(mode) ? await ensureSecrets(ctx) : undefined;
   const observed = await observeCluster(ctx, mode, secrets);
   const plan = planCluster(ctx, observed);
-  const reconciled = { observed, plan, done: await act(ctx, observed, plan) };
+  const done = await act(ctx, observed, plan);
+  const reconciled = { observed, plan, done, serviceProblem: await findServiceProblem(ctx, observed) };
   const report = clusterReport(ctx, reconciled);
   const status = await writeStatus(ctx, {
     ...report,
@@ -53,6 +55,6 @@ async function runPass(ctx: ClusterContext, mode: Mode, old?: OldVolumes): Promi
       ...(old?.findings ?? []),
     ],
   });
-  if (reconciled.done.members) ctx.operator.maintenanceSchedule.markStored(ctx.cluster.metadata);
+  if (done.members) ctx.operator.maintenanceSchedule.markStored(ctx.cluster.metadata);
   return requeueAfter(reconciled, report, status);
 }

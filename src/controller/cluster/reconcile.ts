@@ -1,7 +1,7 @@
-import { asFailure } from '../../base/failure.ts';
+import { asFailure, Failure } from '../../base/failure.ts';
 import type { Result } from '../../kube/controller.ts';
 import { isRefusal } from '../../kube/failure.ts';
-import { type Key, refOf } from '../../kube/object.ts';
+import { type Key, keyOf, refOf } from '../../kube/object.ts';
 import { type ClusterContext, contextOf } from '../model/context.ts';
 import type { Operator } from '../model/operator.ts';
 import { SecretCache } from '../model/secret-cache.ts';
@@ -15,7 +15,7 @@ import { modeOf, type StalledMode } from './mode.ts';
 import { runPipeline } from './pipeline.ts';
 import { RECHECK_INTERVAL_MS } from './requeue.ts';
 import { followRollBack, type RollBackWait } from './roll-back.ts';
-import { writeStatus } from './status.ts';
+import { writeBlindStatus } from './status.ts';
 import { deleteStrayJobs } from './stray-jobs.ts';
 
 /** Milliseconds between reconciles while the operator has no permissions in the namespace. */
@@ -28,11 +28,29 @@ const GRACE_PERIOD_MS = 5_000;
 /** Milliseconds for a claim that was just labelled, or the pod of a Job, to reach the cache. */
 const CACHE_DELAY_MS = 1_000;
 
+/**
+ * Milliseconds for which reconciles may fail before the status says so: as long as `Ready` may take to follow the
+ * leader. Most such failures are conflicts, and pass with the next attempt.
+ */
+const FAILING_MS = 2 * 60_000;
+
 /** What a reconcile has even if the spec is invalid. */
 type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'secrets' | 'signal'>;
 
 /** Moves a cluster one safe step towards its spec, and reports the result in its status. */
 export async function reconcileCluster(operator: Operator, key: Key, signal: AbortSignal): Promise<Result | undefined> {
+  const { failingSince } = operator;
+  try {
+    const result = await attempt(operator, key, signal);
+    failingSince.delete(key);
+    return result;
+  } catch (error) {
+    if (!failingSince.has(key)) failingSince.set(key, operator.now().getTime());
+    throw error;
+  }
+}
+
+async function attempt(operator: Operator, key: Key, signal: AbortSignal): Promise<Result | undefined> {
   const { namespace = '' } = refOf(key);
   const cluster = operator.clusters.get(key);
   if (operator.clusters.list(namespace).length === 0) operator.namespaces.unwatch(namespace);
@@ -61,12 +79,13 @@ export async function reconcileCluster(operator: Operator, key: Key, signal: Abo
 
 /** Only reports. The members and volumes that a new cluster would see are still those of the old one. */
 async function waitForRollBack(subject: Subject, { mode, isReplaced }: RollBackWait): Promise<Result> {
-  await (isReplaced ? stall(subject, mode) : writeStatus(subject, { findings: unobservedConditions(mode) }));
+  await (isReplaced ? stall(subject, mode) : writeBlindStatus(subject, unobservedConditions(mode)));
   return { requeueAfter: RECHECK_INTERVAL_MS };
 }
 
 /**
- * Reports a failure that a user has to fix. All but `config` are also rethrown, so that they are retried with backoff.
+ * Reports a failure that a user has to fix, or that lasts. All but `config` are also rethrown, so that they are retried
+ * with backoff.
  */
 async function handleFailure(subject: Subject, error: unknown): Promise<Result> {
   const { operator, cluster, signal } = subject;
@@ -75,9 +94,21 @@ async function handleFailure(subject: Subject, error: unknown): Promise<Result> 
   const failure = asFailure(error);
   if (failure.code === 'config' || isRefusal(error, 'Forbidden', 'Invalid', 'BadRequest'))
     await stall(subject, { name: 'stalled', failure });
+  else if (keepsFailing(subject)) await stall(subject, { name: 'stalled', failure: lasting(failure) });
   if (failure.code !== 'config') throw error;
   // The cause may be an object that is not watched, such as a Secret.
   return { requeueAfter: RECHECK_INTERVAL_MS };
+}
+
+function keepsFailing({ operator, cluster, signal }: Subject): boolean {
+  const since = operator.failingSince.get(keyOf(cluster.metadata)) ?? Infinity;
+  return !signal.aborted && operator.now().getTime() - since > FAILING_MS;
+}
+
+function lasting({ code, message }: Failure): Failure {
+  return new Failure(code, `the operator keeps failing: ${message}`, {
+    hint: 'It tries again by itself, and its log has each attempt.',
+  });
 }
 
 /** Runs the pipeline again without touching the members, so that backups and conditions stay current. */
@@ -88,7 +119,7 @@ async function stall(subject: Subject, mode: StalledMode): Promise<void> {
   } catch (error) {
     signal.throwIfAborted();
     operator.log.warn({ err: error, cluster: cluster.metadata.name }, 'cannot read the state of a cluster');
-    await writeStatus(subject, { findings: unobservedConditions(mode) });
+    await writeBlindStatus(subject, unobservedConditions(mode));
   }
 }
 
@@ -100,6 +131,6 @@ async function waitForPermissions(subject: Subject): Promise<Result> {
   const { operator, cluster } = subject;
   const age = operator.now().getTime() - Date.parse(cluster.metadata.creationTimestamp);
   if (age < GRACE_PERIOD_MS) return { requeueAfter: 500 };
-  await writeStatus(subject, { findings: unservedConditions(cluster) });
+  await writeBlindStatus(subject, unservedConditions(cluster));
   return { requeueAfter: PERMISSIONS_POLL_INTERVAL_MS };
 }

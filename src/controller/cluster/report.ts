@@ -1,17 +1,21 @@
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
-import { reportsOutage } from '../../api/condition.ts';
+import { findCondition, type Finding, reportsOutage } from '../../api/condition.ts';
+import { checkedRole } from '../../model/backup-login.ts';
 import type { Member } from '../../model/members.ts';
 import type { ReadContext } from '../model/context.ts';
 import { pinnedImagesOf, pulledFindings } from '../model/pinned-images.ts';
 import { hasAssignedIds } from '../model/pod-ids.ts';
 import { isSetUnchanged } from '../model/rollout.ts';
-import { BACKUP_LOGIN } from '../openbao/backup-role.ts';
+import { BACKUP_LOGIN, loginNotAsked } from '../openbao/backup-role.ts';
 import type { Done } from './act.ts';
 import { type BackupReport, backupReport, NO_BACKUP_REPORT, unwantedReport } from './backup/report.ts';
 import { reportCertificates } from './certificate-status.ts';
-import { conditionsOf, lastFinding } from './conditions.ts';
+import { conditionsOf } from './conditions.ts';
 import { factsIn } from './external/servers.ts';
+import { initCondition, INITIALIZED } from './init/state.ts';
+import { isOutage } from './leader-check.ts';
+import { appliesObjects, type Mode } from './mode.ts';
 import type { ClusterObservation } from './observe.ts';
 import type { Plan } from './plan.ts';
 import { reportSelfInit } from './self-init-changes.ts';
@@ -27,6 +31,8 @@ export interface Reconciled {
   readonly observed: ClusterObservation;
   readonly plan: Plan;
   readonly done: Done;
+  /** Why the Service does not lead to the leader, after all that was done. */
+  readonly serviceProblem: string | undefined;
 }
 
 /** The result of a reconcile. */
@@ -60,36 +66,63 @@ export function clusterReport(ctx: ReadContext, reconciled: Reconciled): Report 
     backups,
     upgrade: upgrade.findings,
     certificates: certificates ? [certificates.finding] : [],
+    serviceProblem: reconciled.serviceProblem,
   };
   const findings = [
     ...conditionsOf(ctx, observed, done, parts),
     ...selfInit.findings,
+    ...hadDataFindings(ctx, observed),
     ...pulledFindings(ctx, pinnedImages),
   ];
   return { fields, findings, events: [...backups.events, ...upgrade.events, ...selfInit.events], backups };
 }
 
+/** `Initialized` for a cluster that has got its data without `spec.initFrom`, or before that field was set. */
+function hadDataFindings(ctx: ReadContext, { isSetUp, leader }: ClusterObservation): Finding[] {
+  const stored = initCondition(ctx);
+  const isOpen =
+    stored === undefined ? ctx.spec.initFrom !== undefined && leader?.outcome === 'serves' : stored.status === 'False';
+  const message = 'the cluster had data: nothing was restored';
+  return isOpen && isSetUp ? [{ type: INITIALIZED, status: 'True', reason: 'HadData', message }] : [];
+}
+
 function reportBackups(ctx: ReadContext, { observed, plan, done }: Reconciled): BackupReport {
   if (ctx.spec.backup === undefined) return unwantedReport(ctx);
   if (observed.backups === undefined || plan.backups === undefined) return NO_BACKUP_REPORT;
+  const checkedLogin = checkedLoginNow(ctx, observed.mode, done);
   const around = {
     sealKeys: observed.sealKeys,
-    checkedLogin: lastFinding(BACKUP_LOGIN, ctx, done),
+    checkedLogin,
     justChecked: done.members?.maintenance.backupLogin,
     refused: done.refused,
   };
-  return backupReport(ctx, observed.backups, plan.backups, around);
+  const report = backupReport(ctx, observed.backups, plan.backups, around);
+  // The result of a Job comes later, and so counts.
+  return { ...report, findings: [...(checkedLogin ? [checkedLogin] : []), ...report.findings] };
 }
 
-function serverFields({ cluster }: ReadContext, { externalServers, members }: ClusterObservation): ClusterStatus {
-  return externalServers ? factsIn(externalServers, cluster.status) : describeMembers(members, cluster);
+/** The operator's own check of the role that backups use; undefined if they use none that it checks. */
+function checkedLoginNow(ctx: ReadContext, mode: Mode, done: Done): Finding<'BackupLogin'> | undefined {
+  if (checkedRole(ctx.spec) === undefined) return undefined;
+  const stored = findCondition(ctx.cluster.status?.conditions, BACKUP_LOGIN);
+  const { generation } = ctx.cluster.metadata;
+  // A CronJob that is not updated keeps its login, whatever the spec says now.
+  const isOutdated = appliesObjects(mode) && (stored?.observedGeneration ?? generation) !== generation;
+  return findCondition(done.members?.maintenance.findings, BACKUP_LOGIN) ?? (isOutdated ? loginNotAsked() : stored);
+}
+
+function serverFields({ cluster }: ReadContext, observed: ClusterObservation): ClusterStatus {
+  const { externalServers, members, leader } = observed;
+  if (externalServers) return factsIn(externalServers, cluster.status);
+  // The leader is not probed until OpenBao is set up.
+  const leading = leader?.member ?? members.find(({ active }) => active);
+  return { ...describeMembers(members, cluster), leader: isOutage(leader) ? undefined : leading?.pod };
 }
 
 function describeMembers(members: readonly Member[], { spec }: OpenBaoCluster): ClusterStatus {
   const ready = members.filter((member) => member.ready);
   const versions = new Set(ready.map(({ version }) => version));
   const [version] = versions;
-  const leader = members.find(({ active }) => active)?.pod;
   const { replicas = 0 } = (spec ?? {}) as { readonly replicas?: number };
   return {
     members: `${ready.length}/${Math.max(members.length, replicas)}`,
@@ -97,7 +130,6 @@ function describeMembers(members: readonly Member[], { spec }: OpenBaoCluster): 
     readyReplicas: ready.length,
     sealed: members.some(({ sealed }) => sealed === true),
     ...(versions.size === 1 && version !== undefined && { version }),
-    leader,
   };
 }
 

@@ -5,31 +5,58 @@ import { mergeConditions } from '../../kube/conditions.ts';
 import type { EventDetails } from '../../kube/events.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import type { ClusterContext } from '../model/context.ts';
+import { carriedOver, isBackupAlarm } from './carry-over.ts';
 
 /** A change of a cluster's status. */
 export interface StatusUpdate {
-  /** Fields to replace. One that is undefined is removed, and one that is left out stays. */
+  /** Fields to replace. One that is undefined is removed. One that is left out stays, except {@link MOMENTARY}. */
   readonly fields?: ClusterStatus;
+  /** A stored condition without a finding is renewed or removed: see {@link carriedOver}. */
   readonly findings: readonly Finding[];
   /** The transitions that this change stands for. */
   readonly events?: readonly EventDetails[];
 }
 
+/** The fields that describe the servers at one moment. */
+const MOMENTARY = {
+  leader: undefined,
+  sealed: undefined,
+  members: undefined,
+  replicas: undefined,
+  readyReplicas: undefined,
+} satisfies ClusterStatus;
+
+type Subject = Pick<ClusterContext, 'operator' | 'cluster' | 'signal'>;
+
+/** Stores the status of a cluster that could not be observed. Its alarms stay, and all that said it was well goes. */
+export async function writeBlindStatus(subject: Subject, findings: readonly Finding[]): Promise<void> {
+  const { operator, cluster } = subject;
+  const { backup, conditions = [] } = cluster.status ?? {};
+  const summary = conditions.some(isBackupAlarm) ? backup?.summary : undefined;
+  // What the last maintenance has found goes too, so the next one must not wait for its time.
+  operator.maintenanceSchedule.advance(cluster.metadata, operator.now(), 0);
+  await writeStatus(subject, { fields: { backup: backup && { ...backup, summary } }, findings }, true);
+}
+
 /**
  * Stores the status of a cluster if it has changed. This is the only place that does. Events are recorded afterwards:
  * if the write fails, the next reconcile finds the same transitions.
+ * @param isBlind whether the cluster could not be observed
  * @returns the status as it is stored
  */
 export async function writeStatus(
-  { operator, cluster, signal }: Pick<ClusterContext, 'operator' | 'cluster' | 'signal'>,
+  { operator, cluster, signal }: Subject,
   { fields, findings, events = [] }: StatusUpdate,
+  isBlind = false,
 ): Promise<ClusterStatus> {
   const before = cluster.status ?? {};
   const { generation } = cluster.metadata;
-  const conditions = mergeConditions(before.conditions ?? [], findings, { now: operator.now(), generation });
+  const { conditions: stored = [] } = before;
+  const all = [...carriedOver(stored, { generation, findings, isBlind }), ...findings];
+  const conditions = mergeConditions(stored, all, { now: operator.now(), generation });
   // The round trip drops undefined fields, as the request does.
   const status = JSON.parse(
-    JSON.stringify({ ...before, ...fields, observedGeneration: generation, conditions }),
+    JSON.stringify({ ...before, ...MOMENTARY, ...fields, observedGeneration: generation, conditions }),
   ) as ClusterStatus;
   if (isDeepStrictEqual(before, status)) return status;
   // The next reconcile may start before the watch delivers this write, and would count the same runs again.

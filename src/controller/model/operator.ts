@@ -4,8 +4,8 @@ import type { Applier } from '../../kube/apply.ts';
 import type { KubeClient } from '../../kube/client.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Informer } from '../../kube/informer.ts';
-import type { ConfigMap, CronJob, Job, PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
-import type { KubeObject } from '../../kube/object.ts';
+import type { ConfigMap, CronJob, Job, PersistentVolumeClaim, Pod, Service, StatefulSet } from '../../kube/kinds.ts';
+import type { Key, KubeObject } from '../../kube/object.ts';
 import type { WatchedNamespaces } from '../../kube/watched-namespaces.ts';
 import type { Logger } from '../../telemetry/log.ts';
 import type { MaintenanceSchedule } from './maintenance-schedule.ts';
@@ -26,6 +26,7 @@ export interface ReadOperator extends Pick<Operator, 'settings' | 'log' | 'now' 
   readonly claims: Cache<PersistentVolumeClaim>;
   readonly jobs: Cache<Job>;
   readonly cronJobs: Cache<CronJob>;
+  readonly services: Cache<Service>;
 }
 
 /** Everything a reconcile works with. */
@@ -42,11 +43,14 @@ export interface Operator {
   readonly jobs: Informer<Job>;
   readonly cronJobs: Informer<CronJob>;
   readonly configMaps: Informer<ConfigMap>;
+  readonly services: Informer<Service>;
   readonly events: EventRecorder;
   /** Creates the client for the OpenBao of a cluster. */
   readonly connect: (target: OpenBaoTarget) => OpenBao;
   readonly maintenanceSchedule: MaintenanceSchedule;
   readonly progressDeadline: ProgressDeadline;
+  /** Since when each reconcile of a cluster has failed, in milliseconds since 1970. */
+  readonly failingSince: Map<Key, number>;
   /** UIDs of the clusters whose Secrets this process has checked for the owners of earlier releases. */
   readonly disowned: Set<string>;
   /** UIDs of the clusters that this process has seen being deleted with `--cascade=orphan`. */

@@ -19,6 +19,11 @@ export type JwtRole = z.output<typeof roleSchema>['data'];
 /** Condition for whether backups can log in to OpenBao. It is one part of what makes them ready. */
 export const BACKUP_LOGIN = 'BackupLogin';
 
+/** The condition while nothing is known about the login that backups use now. */
+export function loginNotAsked(message = 'the login of backups has not been checked yet'): Finding<'BackupLogin'> {
+  return { type: BACKUP_LOGIN, status: 'Unknown', reason: 'NotAsked', message };
+}
+
 /** The identity with which backups log in. */
 export interface BackupIdentity {
   readonly audience: string;

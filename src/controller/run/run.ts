@@ -43,15 +43,8 @@ import { slowWhenQuiet } from './quiet.ts';
 import { clusterSource, restoreSources } from './sources.ts';
 
 const OURS = 'app.kubernetes.io/managed-by=openbao-operator';
-/** What clusters are made of besides StatefulSets, ConfigMaps and CronJobs. */
-const APPLIED: readonly Kind<KubeObject>[] = [
-  ServiceAccount,
-  Role,
-  RoleBinding,
-  Service,
-  PodDisruptionBudget,
-  NetworkPolicy,
-];
+/** What clusters are made of besides StatefulSets, ConfigMaps, CronJobs and Services. */
+const APPLIED: readonly Kind<KubeObject>[] = [ServiceAccount, Role, RoleBinding, PodDisruptionBudget, NetworkPolicy];
 /** Clusters reconciled at the same time. */
 const WORKERS = 4;
 
@@ -60,7 +53,7 @@ const AGENT = 'openbao-operator';
 /** The parts of the operator that outlast a term as the leader. */
 type Lasting = Omit<
   Operator,
-  'client' | 'applier' | 'connect' | 'maintenanceSchedule' | 'progressDeadline' | 'started'
+  'client' | 'applier' | 'connect' | 'maintenanceSchedule' | 'progressDeadline' | 'failingSince' | 'started'
 >;
 
 /** What each term starts with. */
@@ -91,9 +84,10 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
   const jobs = watch(Job, OURS);
   const cronJobs = watch(CronJob, OURS);
   const configMaps = watch(ConfigMap, OURS);
+  const services = watch(Service, OURS);
   const owned = [
     ...APPLIED.map((kind) => watch(kind, OURS)),
-    ...([configMaps, cronJobs] as unknown as Informer<KubeObject>[]),
+    ...([services, configMaps, cronJobs] as unknown as Informer<KubeObject>[]),
   ];
   const events = new EventRecorder({ client, controller: 'openbao.org/operator', instance, log });
   // The informers are needed until the last backup is resumed.
@@ -110,6 +104,7 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     jobs,
     cronJobs,
     configMaps,
+    services,
     events,
     log,
     disowned: new Set(),
@@ -164,6 +159,7 @@ async function lead({ lasting, connection, metrics, owned }: Standby, term: Term
     connect: (target) => new OpenBaoClient(operator, target),
     maintenanceSchedule: new MaintenanceSchedule(),
     progressDeadline: new ProgressDeadline(),
+    failingSince: new Map(),
     started: new Date(),
   };
   const common = { workers: WORKERS, log: operator.log, metrics };

@@ -110,6 +110,7 @@ export class OperatorFixture extends ApiFixture {
       jobs: informer(Job),
       cronJobs: informer(CronJob, OURS),
       configMaps: informer(ConfigMap, OURS),
+      services: informer(Service, OURS),
       events: {
         record: (_object: unknown, event: EventDetails) => this.events.push(event),
         write: (_object: unknown, event: EventDetails) => {
@@ -120,6 +121,7 @@ export class OperatorFixture extends ApiFixture {
       connect: (target: OpenBaoTarget) => new OpenBaoClient(this.operator, target, this.openbao.standIn),
       maintenanceSchedule: new MaintenanceSchedule(),
       progressDeadline: new ProgressDeadline(),
+      failingSince: new Map(),
       disowned: new Set(),
       orphaning: new Set(),
       log: pino({ level: 'silent' }),

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { type Condition, findCondition, type Finding } from '../../../api/condition.ts';
+import { differ } from '../../../archive/fit.ts';
 import { type BackupStatus, uncountedOutcomes } from '../../../health/history.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
 import { isListingDue, LIST_BACKUPS } from '../../../health/losses.ts';
@@ -13,8 +14,8 @@ import { storageBlocked } from '../../manifests/network-policies.ts';
 import { isCounted, isRunning, isStuck, outcomesOf } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
-import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
-import { failedAtServer, loginIn, type TriedLogin } from './login.ts';
+import { BACKUP_LOGIN, loginNotAsked } from '../../openbao/backup-role.ts';
+import { failedAtServer, hasSameLogin, loginIn, type TriedLogin } from './login.ts';
 import { executorInput } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
 import { isTriedByJob, loginAfterRestore, restoredTime } from './restored-login.ts';
@@ -152,7 +153,7 @@ function retryInterval({ operator, cluster }: ReadContext): number {
 /** @param command `check` also tries the login */
 function inventoryJob(
   ctx: ReadContext,
-  { spec, secrets }: ObservedBackups,
+  { spec, secrets, servers }: ObservedBackups,
   command: 'check' | 'list',
 ): KubeManifest<Job> {
   const { names } = ctx;
@@ -165,7 +166,8 @@ function inventoryJob(
     },
     spec: { ...executorJob(executorInput(ctx, spec), command), ttlSecondsAfterFinished: INVENTORY_TTL_SECONDS },
   };
-  const marked = withDigest(job, secrets.version + (restoredTime(ctx) ?? ''));
+  const triedAt = command === 'check' ? servers?.clusterId : undefined;
+  const marked = withDigest(job, [secrets.version, restoredTime(ctx), triedAt].join(''));
   return { ...marked, spec: { ...marked.spec, ttlSecondsAfterFinished: ttlOf(ctx) } };
 }
 
@@ -190,10 +192,22 @@ const ABOUT_LOGIN: ReadonlySet<string | undefined> = new Set(['login-refused', '
  */
 function lastLogin(ctx: ReadContext, observed: ObservedBackups, check: KubeManifest<Job>): TriedLogin | undefined {
   const stored = storedLogin(ctx);
-  const isCurrent = stored?.finding.observedGeneration === ctx.cluster.metadata.generation;
+  const notAsked = stored && (stored.finding.status === 'Unknown' ? stored : { finding: loginNotAsked() });
+  if (observed.servers?.areEmpty === true) return notAsked;
+  const isCurrent = stored !== undefined && holdsNow(ctx, observed, stored.finding);
   const { checks, uncounted } = attemptsIn(ctx, observed, check);
   const found = [...(isCurrent ? [] : checks), ...uncounted].map((outcome) => loginIn(ctx, observed.spec, outcome));
-  return found.findLast((login) => login !== undefined) ?? (isCurrent ? stored : undefined);
+  return found.findLast((login) => login !== undefined) ?? (isCurrent ? stored : notAsked);
+}
+
+/** Whether a stored result is about the present spec, and about the servers that respond now. */
+function holdsNow(
+  { cluster: { metadata, status } }: ReadContext,
+  { servers }: ObservedBackups,
+  found: Condition<'BackupLogin'>,
+): boolean {
+  const isSameSpec = found.observedGeneration === metadata.generation;
+  return isSameSpec && found.status !== 'Unknown' && !differ(status?.clusterId, servers?.clusterId);
 }
 
 /**
@@ -227,13 +241,14 @@ function storedLogin({
  */
 function attemptsIn(
   { cluster }: ReadContext,
-  { backups, inventories }: ObservedBackups,
+  { backups, inventories, servers }: ObservedBackups,
   check: KubeManifest<Job>,
 ): Record<'checks' | 'uncounted', JobOutcome[]> {
   const checks = outcomesOf(inventories.filter((run) => hasSameDigest(run.job, check)));
-  // A pre-restore backup may have had the token of its restore.
-  const logins = outcomesOf(backups).filter(
-    ({ failure, report }) => ABOUT_LOGIN.has(failure?.code) && report?.backup?.kind !== 'pre-restore',
-  );
+  // A run may have begun before the login or the servers changed.
+  const logins = outcomesOf(backups.filter((run) => hasSameLogin(run.job, check)))
+    .filter(({ report }) => !differ(report?.backup?.clusterId, servers?.clusterId))
+    // A pre-restore backup may have had the token of its restore.
+    .filter(({ failure, report }) => ABOUT_LOGIN.has(failure?.code) && report?.backup?.kind !== 'pre-restore');
   return { checks, uncounted: uncountedOutcomes(cluster.status?.backup ?? {}, [...checks, ...logins]) };
 }

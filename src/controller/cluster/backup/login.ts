@@ -1,12 +1,15 @@
+import { isDeepStrictEqual } from 'node:util';
 import { conditionMessage, oneLine } from '../../../advice/advice.ts';
 import { actionsToFixLogin, FIX_BY_TOKEN, isFixedByToken } from '../../../advice/backup-login.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { SETTINGS } from '../../../api/settings.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import type { BackupStatus } from '../../../health/history.ts';
-import type { Cause } from '../../../health/job-failure.ts';
+import { type Cause, executorIn } from '../../../health/job-failure.ts';
 import type { JobOutcome } from '../../../health/job-outcome.ts';
+import type { Job } from '../../../kube/kinds.ts';
 import { authPathOf, checkedRole } from '../../../model/backup-login.ts';
 import { shownSpecOf } from '../../../model/shown-spec.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -29,6 +32,20 @@ export function failedAtServer({ failure, report }: JobOutcome): boolean {
  */
 export function tokenFields({ report }: JobOutcome): BackupStatus {
   return report?.backup === undefined || report.backup.kind === 'pre-restore' ? {} : { tokenEnd: report.tokenEnd };
+}
+
+/** The variables that choose the auth method and the role. */
+const OF_LOGIN: readonly string[] = (['jwtRole', 'jwtMount', 'appRoleMount', 'certRole', 'certMount'] as const).map(
+  (name) => SETTINGS[name].env,
+);
+
+/** Whether two Jobs log in with the same method, role and Secret. */
+export function hasSameLogin(one: Pick<Job, 'spec'>, other: Pick<Job, 'spec'>): boolean {
+  const loginOf = (job: Pick<Job, 'spec'>): unknown[] => [
+    ...OF_LOGIN.map((variable) => executorIn(job)?.env?.find(({ name }) => name === variable)?.value),
+    job.spec?.template.spec?.volumes?.find(({ name }) => name === 'token' || name === 'approle')?.secret?.secretName,
+  ];
+  return isDeepStrictEqual(loginOf(one), loginOf(other));
 }
 
 /** The result of a Job that has tried the login of backups. */

@@ -2,10 +2,11 @@
  * A restore brings back the tokens and roles of its backup, so what was known about the login of backups no longer
  * holds.
  */
+import { findCondition } from '../../../api/condition.ts';
 import { checkedRole, isLoginTried } from '../../../model/backup-login.ts';
 import { isRestoreOf } from '../../../model/restores.ts';
 import type { ReadContext } from '../../model/context.ts';
-import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
+import { BACKUP_LOGIN, loginNotAsked } from '../../openbao/backup-role.ts';
 import type { TriedLogin } from './login.ts';
 
 /**
@@ -25,9 +26,14 @@ export function restoredTime({ operator, cluster, names, spec }: ReadContext): s
     .at(-1);
 }
 
-/** Whether a Job has to try the login of backups. Once the data was restored, that includes a token. */
+/**
+ * Whether a Job has to try the login of backups. That includes a token once the data was restored, and one that has
+ * replaced a login that was checked.
+ */
 export function isTriedByJob(ctx: ReadContext): boolean {
-  return isLoginTried(ctx.spec) || restoredTime(ctx) !== undefined;
+  const { cluster, spec } = ctx;
+  const wasChecked = findCondition(cluster.status?.conditions, BACKUP_LOGIN) !== undefined;
+  return isLoginTried(spec) || restoredTime(ctx) !== undefined || (wasChecked && checkedRole(spec) === undefined);
 }
 
 /**
@@ -38,5 +44,5 @@ export function loginAfterRestore(ctx: ReadContext): TriedLogin | undefined {
   const time = restoredTime(ctx);
   if (time === undefined || time === ctx.cluster.status?.backup?.restoredTime) return undefined;
   const message = 'a restore replaces all tokens and roles, so a Job tries the login of backups once it has ended';
-  return { finding: { type: BACKUP_LOGIN, status: 'Unknown', reason: 'NotAsked', message } };
+  return { finding: loginNotAsked(message) };
 }

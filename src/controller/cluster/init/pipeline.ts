@@ -1,3 +1,4 @@
+import { keyOf } from '../../../kube/object.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { checkMissingPods } from '../missing-pods.ts';
 import { writeStatus } from '../status.ts';
@@ -22,6 +23,8 @@ export async function runInit(ctx: ClusterContext): Promise<number> {
   const podless = plan.act === 'start' ? (await checkMissingPods(ctx)).why : undefined;
   // The status comes first: after the last act, this pipeline does not run again.
   await writeStatus(ctx, reportInit(ctx, seen, plan, podless));
+  // The status is current even if the act fails. A stall for that would alternate with this status.
+  ctx.operator.failingSince.delete(keyOf(ctx.cluster.metadata));
   await ACTS[plan.act](ctx, seen);
   const { data } = seen;
   return plan.act === 'finish' || (data.is === 'unknown' && data.setUp?.needsPolling)

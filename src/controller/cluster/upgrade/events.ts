@@ -13,10 +13,11 @@ export function upgradeEvents(before: ClusterStatus, { findings, status }: Upgra
   return [...(isUnprotected ? withoutBackup(before, status, now) : []), ...ofNewPhase(before, findings)];
 }
 
-function ofNewPhase({ conditions }: ClusterStatus, findings: readonly Finding[]): EventDetails[] {
+function ofNewPhase({ conditions, initialized }: ClusterStatus, findings: readonly Finding[]): EventDetails[] {
   const finding = findCondition(findings, UPGRADED);
-  const last = findCondition(conditions, UPGRADED);
-  if (finding === undefined || last === undefined || last.reason === finding.reason) return [];
+  // A cluster whose spec was changed while it was paused or stalled lacks the condition.
+  const last = findCondition(conditions, UPGRADED)?.reason ?? (initialized === true ? 'UpToDate' : undefined);
+  if (finding === undefined || last === undefined || last === finding.reason) return [];
   const { reason, message: note } = finding;
   return [{ type: isWarning(reason) ? 'Warning' : 'Normal', reason, action: 'Upgrade', note }];
 }

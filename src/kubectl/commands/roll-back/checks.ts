@@ -56,7 +56,7 @@ export async function requireRollBackPossible(
 ): Promise<void> {
   const { name, namespace } = cluster.metadata;
   if (skipBackup !== true && cluster.status?.leader === undefined) {
-    throw new Failure('config', `${name} has no leader, so the upgraded data cannot be backed up`, {
+    throw new Failure('config', `${name} has no leader that serves, so the upgraded data cannot be backed up`, {
       hint: 'Add --skip-backup. Only the disks, which are kept, then have the writes since the last backup.',
     });
   }
