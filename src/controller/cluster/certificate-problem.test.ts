@@ -68,6 +68,7 @@ describe("a certificate of the user's", () => {
     await give(kube, OUTSIDE);
     kube.change(MINE);
     await kube.run(3);
+    expect(conditionOf(kube, 'BackupReady')?.status).toBe('True');
     expect([membersOf(kube), kube.get(CronJob, 'bao-backup')?.spec]).toEqual(before);
     expect(kube.restarted).toEqual([]);
     expect(conditionOf(kube)).toMatchObject({

@@ -322,11 +322,11 @@ describe.each([
 
 test.each<[string, (bao: Fixture) => unknown]>([
   ['is missing', (bao) => bao.kube.delete(CronJob, 'bao-backup')],
-  ['has another', (bao) => bao.change({ spec: { backup: { schedule: '7 * * * *' } } })],
-  ['has another', (bao) => bao.change({ spec: { backup: { target: { pathPrefix: 'moved' } } } })],
-  ['has another', (bao) => bao.change({ spec: { backup: { jwtAuthRole: 'other' } } })],
-  ['has another', (bao) => bao.change({ spec: { backup: { authPath: 'other' } } })],
-  ['has another', (bao) => bao.change({ spec: { backup: { retention: { maxCount: 999 } } } })],
+  ['has another schedule than', (bao) => bao.change({ spec: { backup: { schedule: '7 * * * *' } } })],
+  ['has another target than', (bao) => bao.change({ spec: { backup: { target: { pathPrefix: 'moved' } } } })],
+  ['has another login than', (bao) => bao.change({ spec: { backup: { jwtAuthRole: 'other' } } })],
+  ['has another login than', (bao) => bao.change({ spec: { backup: { authPath: 'other' } } })],
+  ['has another retention than', (bao) => bao.change({ spec: { backup: { retention: { maxCount: 999 } } } })],
 ])('backups of a paused cluster are not ready if the CronJob %s (%#)', async (problem, change) => {
   const bao = await Fixture.start();
   await bao.change({ spec: { paused: true } });

@@ -1,6 +1,5 @@
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import { RETENTION_SETTINGS } from '../../../api/retention-settings.ts';
-import { type Setting, SETTINGS } from '../../../api/settings.ts';
 import { EXECUTOR, executorIn } from '../../../health/job-failure.ts';
 import { redirectedTo, redirectionHint, TARGET } from '../../../health/target.ts';
 import { CronJob } from '../../../kube/kinds.ts';
@@ -8,6 +7,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { backupCronJob } from '../../manifests/backup-cron-job.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { appliesObjects, type Mode } from '../mode.ts';
+import { hasSameLogin } from './login.ts';
 import { executorInput } from './objects.ts';
 
 /** Why backups do not follow `spec.backup`: others have redirected the CronJob, or this mode leaves it as it is. */
@@ -17,9 +17,9 @@ export async function readUnapplied(ctx: ReadContext, backup: BackupSpec, mode: 
   const { operator, names, signal } = ctx;
   const found = await operator.client.get(CronJob, { namespace: names.namespace, name: names.backup }, signal);
   const wanted = backupCronJob({ ...executorInput(ctx, backup), backupsSuspended: false });
-  if (found !== undefined && essenceOf(found) === essenceOf(wanted)) return undefined;
-  const problem =
-    found === undefined ? 'is missing' : 'has another target, login, schedule or retention than spec.backup';
+  const changed = found && changedParts(ctx, found, wanted);
+  if (changed?.length === 0) return undefined;
+  const problem = changed === undefined ? 'is missing' : `has another ${changed.join(' and ')} than the spec`;
   const fix = mode.name === 'paused' ? 'Set spec.paused to false' : 'Fix the cause in the condition Stalled';
   const effect =
     found === undefined
@@ -33,7 +33,7 @@ const OF_RETENTION: ReadonlySet<string> = new Set(Object.values(RETENTION_SETTIN
 /** The one setting of retention that deletes nothing. Every backup records it. */
 const KEEP_LOST_FOR: string = RETENTION_SETTINGS.keepLostFor.env;
 
-function retentionIn({ spec }: Pick<Stored<CronJob>, 'spec'>): { name: string; value?: string | undefined }[] {
+function retentionIn({ spec }: Template): { name: string; value?: string | undefined }[] {
   const { env = [] } = executorIn(spec.jobTemplate) ?? {};
   return env.filter(({ name }) => OF_RETENTION.has(name)).sort((a, b) => a.name.localeCompare(b.name));
 }
@@ -72,22 +72,23 @@ function redirection({ operator, names }: ReadContext): string | undefined {
   return place && `CronJob ${names.backup} sends backups to ${place}, not to spec.backup.target. ${hint}`;
 }
 
-/** The variables of the login and of retention. */
-const ESSENTIAL = new Set(
-  Object.values<Setting<unknown>>(SETTINGS)
-    .filter(({ field = '' }) => /^spec\.backup\.(jwtAuthRole|authPath|retention)/.test(field))
-    .map(({ env }) => env),
-);
+type Template = Pick<Stored<CronJob>, 'spec'>;
 
-/** Where, when and with which credentials a CronJob makes backups, and which it keeps. */
-function essenceOf({ spec }: Pick<Stored<CronJob>, 'spec'>): string {
-  const { schedule, timeZone, suspend, jobTemplate } = spec;
-  const { volumes = [], containers = [] } = jobTemplate.spec?.template.spec ?? {};
-  const secrets = volumes.flatMap(({ secret }) => secret?.secretName ?? []).sort();
-  const variables = (containers[0]?.env ?? [])
-    .filter(({ name }) => ESSENTIAL.has(name))
-    .map(({ name, value = '' }) => `${name}=${value}`)
-    .sort();
-  const target = jobTemplate.metadata?.annotations?.[TARGET];
-  return JSON.stringify([target, schedule, timeZone, suspend, secrets, variables]);
+/** What differs in where, when and with which credentials two CronJobs make backups, and in which they keep. */
+function changedParts({ spec: { external } }: ReadContext, found: Template, wanted: Template): string[] {
+  const differs = (part: (cronJob: Template) => unknown): boolean =>
+    JSON.stringify(part(found)) !== JSON.stringify(part(wanted));
+  const parts = {
+    target: differs((one) => [one.spec.jobTemplate.metadata?.annotations?.[TARGET], secretOf(one, 'credentials')]),
+    login: !hasSameLogin(found.spec.jobTemplate, wanted.spec.jobTemplate),
+    schedule: differs(({ spec }) => [spec.schedule, spec.timeZone, spec.suspend]),
+    retention: differs((one) => retentionIn(one).map(({ name, value = '' }) => [name, value])),
+    // Members keep their certificate too, so only the CA of external servers can be outdated.
+    certificate: external !== undefined && differs((one) => [secretOf(one, 'ca'), secretOf(one, 'client')]),
+  };
+  return Object.entries(parts).flatMap(([name, isChanged]) => (isChanged ? name : []));
+}
+
+function secretOf({ spec }: Template, volume: string): string | undefined {
+  return spec.jobTemplate.spec?.template.spec?.volumes?.find(({ name }) => name === volume)?.secret?.secretName;
 }
