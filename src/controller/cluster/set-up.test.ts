@@ -3,6 +3,7 @@ import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kind
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { labelsOf } from '../../model/names.ts';
 import { afterEachWrite, OperatorFixture } from '../testing/operator-fixture.ts';
+import { RunningCluster, SEAL_KEY } from '../testing/running-cluster.ts';
 import { hasRestarted } from './set-up.ts';
 
 const SET_UP = { 'openbao.org/set-up': 'true' };
@@ -270,4 +271,24 @@ describe('a first member that does not become ready after a restart', () => {
     // A pod on a node stays until the kubelet has stopped it.
     expect(kube.get(Pod, 'bao-0')?.metadata.deletionTimestamp).toBeDefined();
   });
+});
+
+test('a disk with a Shamir seal is foreign, and asks for no seal key', async () => {
+  const kube = new RunningCluster();
+  const { openbao } = kube;
+  openbao.serve(['bao-0'], { sealKey: SEAL_KEY });
+  kube.disks.set('bao-0', openbao.server('bao-0').disk);
+  openbao.stop('bao-0');
+  kube.keepVolume('bao-0');
+  kube.putCluster('bao', { replicas: 1 });
+  // What 2.4.0 and 2.6.2 report when they start with a static seal on such data.
+  const body = { type: 'static', initialized: true, sealed: true, migration: true, version: '2.6.2' };
+  openbao.intercept = ({ path }) => (path === 'sys/seal-status' ? { status: 200, body } : undefined);
+
+  await kube.run(6);
+
+  const { conditions, unusableSecrets, initialized } = kube.cluster.status ?? {};
+  const stalled = conditions?.find(({ type }) => type === 'Stalled');
+  expect([stalled?.reason, unusableSecrets, initialized]).toEqual(['ForeignData', undefined, false]);
+  expect(kube.get(PersistentVolumeClaim, 'data-bao-0')?.metadata.deletionTimestamp).toBeUndefined();
 });

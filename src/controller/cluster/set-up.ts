@@ -72,22 +72,35 @@ async function observeFirstMember(ctx: ReadContext): Promise<SetUp> {
 async function observeServer(ctx: ReadContext, first: First): Promise<SetUp> {
   const { pod, volume } = first;
   const mayBeKept = isUnchecked(volume) && serverContainerStatus(pod)?.state?.running !== undefined;
-  if (mayBeKept && (await hasKeptData(ctx, pod)))
-    return { ...DONE, next: { action: 'keep', member: pod.metadata.name } };
+  const kept = mayBeKept ? await observeKeptData(ctx, first) : undefined;
+  if (kept !== undefined) return kept;
   const found = isReady(pod) ? await observeLogin(ctx, first) : observeStart(ctx, first);
   return mayBeKept && !found.done && found.findings.length === 0 ? { ...found, needsPolling: true } : found;
 }
 
 /**
- * Whether a server has data that it cannot serve alone: it lacks the other members, or the seal key. A new one responds
- * only once it leads.
+ * The set-up of a server with data that it cannot serve alone: it lacks the other members, or the seal key. Undefined
+ * for any other server. A new one responds only once it leads.
  */
-async function hasKeptData({ operator, names, openbao }: ReadContext, pod: Stored<Pod>): Promise<boolean> {
-  const started = Date.parse(serverContainerStatus(pod)?.state?.running?.startedAt ?? '');
-  if (operator.now().getTime() - started < ELECTION_TIMEOUT_MS) return false;
-  const { role } = stateOfMember(await openbao.readStates(), names, pod.metadata.name) ?? {};
-  return role === 'standby' || role === 'sealed';
+async function observeKeptData({ operator, names, openbao }: ReadContext, first: First): Promise<SetUp | undefined> {
+  const { pod } = first;
+  if (hasJustStarted(pod, operator.now())) return undefined;
+  const member = pod.metadata.name;
+  const { role, seal } = stateOfMember(await openbao.readStates(), names, member) ?? {};
+  if (seal?.migration === true) return foreign(first, OTHER_SEAL, MOVE_IN);
+  return role === 'standby' || role === 'sealed' ? { ...DONE, next: { action: 'keep', member } } : undefined;
 }
+
+function hasJustStarted(pod: Stored<Pod>, now: Date): boolean {
+  const started = Date.parse(serverContainerStatus(pod)?.state?.running?.startedAt ?? '');
+  return now.getTime() - started < ELECTION_TIMEOUT_MS;
+}
+
+/** No cluster of the operator has a Shamir seal, so no saved seal key opens such a disk. */
+const OTHER_SEAL = 'The disk has data with a Shamir seal, as a Helm release with this name leaves it';
+const MOVE_IN =
+  'To keep its data, delete this OpenBaoCluster with deletionPolicy: Retain, start the old servers again, ' +
+  'and do as the manual shows under "Move in". ';
 
 const isDeleted = ({ metadata }: First['pod' | 'volume']): boolean => metadata.deletionTimestamp !== undefined;
 
@@ -194,9 +207,10 @@ function podDelay({ pod, volume }: First): number {
   return Date.parse(pod.metadata.creationTimestamp) - Date.parse(volume.metadata.creationTimestamp);
 }
 
-function foreign({ volume }: First, why: string): SetUp {
+/** @param toKeep sentences that say how to keep the data, with a space at the end */
+function foreign({ volume }: First, why: string, toKeep = ''): SetUp {
   const fix = `If you do not need its data, delete the volume ${volume.metadata.name} and its pod to start over`;
-  return stalled('ForeignData', `${why}, so it was not touched. ${fix}`);
+  return stalled('ForeignData', `${why}, so it was not touched. ${toKeep}${fix}`);
 }
 
 /**
