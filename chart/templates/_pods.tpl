@@ -31,7 +31,40 @@ tolerations: {{ include "openbao-operator.tolerations" $values }}
 {{- toJson $all -}}
 {{- end -}}
 
-{{/* The container of such a pod, without the parts of a long-running process. Takes (dict "root" . "name" NAME "env" LIST "resources" MAP). */}}
+{{/* The value of a quantity, such as 250m, 0.5 or 2Gi. */}}
+{{- define "openbao-operator.quantity" -}}
+{{- $units := dict "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- $unit := regexFind "[a-zA-Z]+$" (toString .) -}}
+{{- mulf (trimSuffix $unit (toString .) | float64) (get $units $unit | default 1) -}}
+{{- end -}}
+
+{{/*
+The resources of a component. Takes (list ROOT COMPONENT). Helm merges a user's amounts with those of values.yaml, and Kubernetes refuses a
+request above its limit, so the default yields. A template cannot read values.yaml: the defaults stand here again, and a test compares them.
+*/}}
+{{- define "openbao-operator.resources" -}}
+{{- $component := index . 1 -}}
+{{- $defaults := get (dict
+  "controller" (dict "requests" (dict "cpu" "200m" "memory" "128Mi") "limits" (dict "memory" "256Mi"))
+  "provisioner" (dict "requests" (dict "cpu" "20m" "memory" "96Mi") "limits" (dict "memory" "192Mi"))) $component -}}
+{{- $resources := deepCopy (default dict (index (first .).Values $component).resources) -}}
+{{- $requests := default dict $resources.requests -}}
+{{- $limits := default dict $resources.limits -}}
+{{- range $name := keys $requests -}}
+{{- $request := get $requests $name -}}
+{{- $limit := get $limits $name -}}
+{{- if and $limit (gt (include "openbao-operator.quantity" $request | float64) (include "openbao-operator.quantity" $limit | float64)) -}}
+{{- if eq (toString $request) (get $defaults.requests $name) -}}
+{{- $_ := set $requests $name $limit -}}
+{{- else if eq (toString $limit) (get $defaults.limits $name) -}}
+{{- $_ := set $limits $name $request -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toYaml $resources -}}
+{{- end -}}
+
+{{/* The container of such a pod, without the parts of a long-running process. Takes (dict "root" . "name" NAME "env" LIST "sized" COMPONENT). */}}
 {{- define "openbao-operator.container" -}}
 {{- $fields := list
   (dict "name" "POD_NAME" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name")))
@@ -41,7 +74,7 @@ image: {{ include "openbao-operator.image" (list .root .root.Values.image) }}
 imagePullPolicy: {{ .root.Values.image.pullPolicy }}
 args: [{{ .name }}]
 env: {{- include "openbao-operator.env" (concat $fields (default list .env)) | nindent 2 }}
-resources: {{- toYaml .resources | nindent 2 }}
+resources: {{- include "openbao-operator.resources" (list .root .sized) | nindent 2 }}
 securityContext: {{- toYaml .root.Values.securityContext | nindent 2 }}
 {{- end -}}
 
@@ -64,7 +97,7 @@ spec:
   restartPolicy: Never
   {{- include "openbao-operator.pod" (dict "root" .root "component" "controller") | nindent 2 }}
   containers:
-    - {{- include "openbao-operator.container" (dict "root" .root "name" .command "env" .env "resources" .root.Values.provisioner.resources) | nindent 6 }}
+    - {{- include "openbao-operator.container" (dict "root" .root "name" .command "env" .env "sized" "provisioner") | nindent 6 }}
 {{- end -}}
 
 {{/*
@@ -113,7 +146,7 @@ spec:
       {{- $spread := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway" "labelSelector" (dict "matchLabels" $selector) }}
       topologySpreadConstraints: {{ default (list $spread) $values.topologySpreadConstraints | toJson }}
       containers:
-        - {{- include "openbao-operator.container" (dict "root" $root "name" .component "env" (concat .env (default list $values.extraEnv)) "resources" $values.resources) | nindent 10 }}
+        - {{- include "openbao-operator.container" (dict "root" $root "name" .component "env" (concat .env (default list $values.extraEnv)) "sized" .component) | nindent 10 }}
           ports:
             - { name: telemetry, containerPort: 8080 }
           # Startup can be slow after a node restart, when all its pods start at once.

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { stringify } from 'yaml';
 import { readValues } from '../../scripts/docs/values.ts';
+import type { Deployment } from '../../src/kube/kinds.ts';
 import type { KubeObject } from '../../src/kube/object.ts';
 import { parsed, template } from './manifests.ts';
 
@@ -150,4 +151,32 @@ test.each([
   const values = ['image', 'executor.image', 'openbao.image'].map((each) => `--set=${each}.repository=${repository}`);
   const text = await render('--set=global.imageRegistry=mirror.example.com', ...values);
   expect(new Set(text.match(new RegExp(`[^\\s"]*${repository}`, 'g')))).toEqual(new Set([expected]));
+});
+
+describe.each(['controller', 'provisioner'])('the resources of the %s', (component) => {
+  async function resourcesWith(...values: string[]): Promise<unknown> {
+    const text = await render(...values.map((value) => `--set=${component}.resources.${value}`));
+    const containers = parsed(text).flatMap((one) =>
+      one.kind === 'Deployment' ? ((one as Deployment).spec?.template.spec?.containers ?? []) : [],
+    );
+    return containers.find(({ name }) => name === component)?.resources;
+  }
+
+  test.each<[string[], object]>([
+    [['limits.cpu=10m', 'limits.memory=64Mi'], { requests: { cpu: '10m', memory: '64Mi' } }],
+    [['limits.cpu=0.01', 'limits.memory=0.09G'], { requests: { cpu: '0.01', memory: '0.09G' } }],
+    [['requests.memory=1Gi'], { requests: { memory: '1Gi' }, limits: { memory: '1Gi' } }],
+  ])('give way to %j where they are defaults', async (values, expected) => {
+    expect(await resourcesWith(...values)).toMatchObject(expected);
+  });
+
+  test('keep their requests below a larger limit', async () => {
+    const { requests } = (await resourcesWith()) as { requests: object };
+    expect(await resourcesWith('limits.cpu=1', 'limits.memory=1Gi')).toMatchObject({ requests });
+  });
+
+  test('stay as a user wrote them, even where Kubernetes refuses that', async () => {
+    const expected = { requests: { cpu: 2 }, limits: { cpu: 1 } };
+    expect(await resourcesWith('requests.cpu=2', 'limits.cpu=1')).toMatchObject(expected);
+  });
 });
