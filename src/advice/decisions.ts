@@ -9,7 +9,7 @@ import type { ClusterPlace } from '../model/names.ts';
 import { acceptanceOffer } from './acceptance.ts';
 import { action } from './actions.ts';
 import { type Advice, conditionMessage } from './advice.ts';
-import { type ExternalServers, stepsToReplaceData } from './on-external.ts';
+import { type ExternalServers, stepsToReplaceData, wayForEmptyServers } from './on-external.ts';
 
 /** The stored conditions of a cluster. */
 type Known = readonly Pick<Condition, 'type'>[];
@@ -56,7 +56,8 @@ export function predecessorFinding(
   servers?: ExternalServers,
 ): Finding[] {
   const type = 'PredecessorBackups';
-  const choice = predecessorChoice(status, names.cluster, servers);
+  const choice =
+    wayForEmptyServers(servers, status, names.cluster) ?? predecessorChoice(status, names.cluster, servers);
   if (choice !== undefined)
     return [{ type, status: 'True', reason: 'Undecided', message: conditionMessage(choice, names.namespace) }];
   const message = 'no backups of an earlier cluster wait for a decision';
@@ -72,15 +73,8 @@ export function predecessorChoice(
   const { predecessor } = status;
   if (predecessor === undefined) return undefined;
   const areSeveral = hasSeveralPredecessors(status);
-  const restore = areSeveral
-    ? 'the bucket has backups of several earlier clusters with this name and other data. ' +
-      'If this cluster should have the data of one, ' +
-      'restore lists the backups to choose from. It needs the seal key of that cluster'
-    : `the bucket has ${predecessor.count} backup(s) of an earlier cluster with this name and other data, ` +
-      'the latest from ' +
-      `${predecessor.time}. If this cluster should have that data, restore it, ` +
-      'which needs the seal key of that cluster';
   const backup = successorBackup(status);
+  const restore = describePredecessor(predecessor, areSeveral, servers);
   const says = `${restore}. To keep the present data instead, run only the last command`;
   const named = areSeveral ? undefined : predecessor.backup;
   const steps = servers && stepsToReplaceData(servers, cluster, backup && named);
@@ -94,6 +88,25 @@ export function predecessorChoice(
   // The losses of a hold include the predecessor.
   const own = status.retentionHeld?.losses === undefined ? [{ what }] : [];
   return { says, ...steps, givenUp: { ...givenUp, losses: [...own, ...(givenUp.losses ?? [])] }, actions };
+}
+
+function describePredecessor(
+  { count, time }: NonNullable<BackupStatus['predecessor']>,
+  areSeveral: boolean,
+  servers: ExternalServers | undefined,
+): string {
+  if (areSeveral) {
+    return (
+      'the bucket has backups of several earlier clusters with this name and other data. ' +
+      'If this cluster should have the data of one, ' +
+      'restore lists the backups to choose from. It needs the seal key of that cluster'
+    );
+  }
+  return servers
+    ? `the servers have another cluster ID than the backups in the bucket, the latest from ${time}. ` +
+        'If they have lost their data, follow these steps'
+    : `the bucket has ${count} backup(s) of an earlier cluster with this name and other data, the latest from ` +
+        `${time}. If this cluster should have that data, restore it, which needs the seal key of that cluster`;
 }
 
 /** Whether backups have recently vanished or changed. A cluster that never lost one has no such condition. */

@@ -2,7 +2,7 @@
 import { isExternal, type OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterStatus } from '../api/cluster/status.ts';
 import { cliOf } from '../api/product.ts';
-import { regularBackups } from '../health/history.ts';
+import { type BackupStatus, regularBackups } from '../health/history.ts';
 import { type Action, action, commandOf } from './actions.ts';
 import type { Advice } from './advice.ts';
 import type { Subject } from './subject.ts';
@@ -64,26 +64,33 @@ export function stepsToReplaceData(servers: ExternalServers, cluster: string, ba
   };
 }
 
-/** Advice on external servers that are all empty, although the bucket has backups. */
-export function adviceOnEmptyServers({ cluster, names, status }: Subject): Advice[] {
-  const servers = externalServersOf(cluster);
-  const [latest] = regularBackups(status.backup ?? {});
-  if (servers?.external?.isEmpty !== true || latest === undefined) return [];
+/** The whole way back for external servers that are all empty; undefined for others, and without a backup. */
+export function wayForEmptyServers(
+  servers: ExternalServers | undefined,
+  status: BackupStatus,
+  cluster: string,
+): Advice | undefined {
+  const [latest] = regularBackups(status);
+  if (servers?.external?.isEmpty !== true || latest === undefined) return undefined;
   const isShamir = hasShamirSeal(servers);
   const initialize = action('initialize', { program: cliOf(servers.product), withOneKey: isShamir });
-  const { items, actions } = stepsToReplaceData(servers, names.cluster, undefined);
-  return [
-    {
-      says:
-        `The servers are empty, and the bucket has backups, the latest from ${latest.time}. ` +
-        'If a disk with their data still exists, start them on that. Otherwise restore the backup:',
-      items: [
-        `Initialize ${isShamir ? 'and unseal ' : ''}one server. Its new key and root token serve only the restore.`,
-        ...items,
-      ],
-      actions: [onServer(servers, initialize), ...(isShamir ? [unseal(servers)] : []), ...actions],
-    },
-  ];
+  const { items, actions } = stepsToReplaceData(servers, cluster, undefined);
+  return {
+    says:
+      `the servers are empty, and the bucket has backups, the latest from ${latest.time}. ` +
+      'If a disk with their data still exists, start them on that. Otherwise restore the backup',
+    items: [
+      `Initialize ${isShamir ? 'and unseal ' : ''}one server. Its new key and root token serve only the restore.`,
+      ...items,
+    ],
+    actions: [onServer(servers, initialize), ...(isShamir ? [unseal(servers)] : []), ...actions],
+  };
+}
+
+/** Advice on external servers that are all empty, although the bucket has backups. */
+export function adviceOnEmptyServers({ cluster, names, status }: Subject): Advice[] {
+  const way = wayForEmptyServers(externalServersOf(cluster), status.backup ?? {}, names.cluster);
+  return way === undefined ? [] : [{ ...way, says: `${way.says}:` }];
 }
 
 /** A hint for servers with a Shamir seal, until a person has opened one of their backups. */

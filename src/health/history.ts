@@ -182,23 +182,29 @@ export function withListedPredecessor(status: BackupStatus, clusterId: string | 
     : status;
 }
 
+/** The data that external servers have now. */
+export interface LiveServers {
+  /** OpenBao's own ID of them. */
+  readonly clusterId: string | undefined;
+  readonly isEmpty: boolean;
+  /** Keys of the backups that restores have sent to them. */
+  readonly restored: readonly string[];
+  /** Key in the annotation {@link ACCEPTED}. */
+  readonly accepted: string | undefined;
+}
+
 /**
- * The status with a predecessor if external servers have other data than the latest backup. Others run them, so they
- * can come back empty under the same OpenBaoCluster, and then no backup can log in to report that.
- * @param live OpenBao's own ID of the servers, the backups that restores have sent to them, and the accepted backup
+ * The status with a predecessor if external servers lack the data of the latest backup. Others run them, so they can
+ * come back empty under the same OpenBaoCluster, and then no backup can log in to report that.
  */
 export function withReplacedServers(
   status: BackupStatus,
-  live: {
-    readonly clusterId: string | undefined;
-    readonly restored: readonly string[];
-    readonly accepted: string | undefined;
-  },
+  { clusterId, isEmpty, restored, accepted }: LiveServers,
 ): BackupStatus {
-  const { clusterId, restored, accepted } = live;
   const { predecessor, lastSuccess, count = 1 } = status;
   const [newest] = regularBackups(status);
-  if (predecessor !== undefined || newest === undefined || !isOfOtherCluster(newest.key, clusterId)) return status;
+  if (predecessor !== undefined || newest === undefined) return status;
+  if (!isEmpty && !isOfOtherCluster(newest.key, clusterId)) return status;
   const isAccepted = lastSuccess !== undefined && acceptsBackup(accepted, lastSuccess.key);
   const chosen = [...restored, ...(isAccepted ? [lastSuccess.key] : [])];
   return chosen.some((key) => isOfCluster(key, clusterId))

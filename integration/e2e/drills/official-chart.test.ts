@@ -19,7 +19,7 @@ import { untilCondition } from '../harness/managed.ts';
 import { type Differences, typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
-import { succeeds, Terminal, type Typing } from '../harness/terminal.ts';
+import { Terminal, type Typing } from '../harness/terminal.ts';
 import { recordDrill } from './drill.ts';
 
 const [PAGE, SET_UP] = ['docs/outage/external-servers.md', 'docs/run/existing-servers.md'];
@@ -107,16 +107,16 @@ async function backUp(): Promise<string> {
 
 /** Types the commands from the restore on. Those that it waits for run beside it, as in a second terminal. */
 async function restoreAndUnseal([restore = '', restart = '', unseal = '', backup = '']: readonly string[]) {
-  const restored = terminal().type(restore, { replies: [CONFIRM] });
+  const restored = type(restore, { replies: [CONFIRM] });
   const message = () => space().kubectl('get', 'openbaorestores', '--output=jsonpath={..status.message}');
   await Promise.race([
     until('it asks for a restart', async () => (await message()).includes(restart), STEP_MS),
-    restored.then((ended) => expect(ended).toEqual(succeeds())),
+    restored,
   ]);
   await type(restart);
   await untilResponds();
   for (const key of kept.keys.slice(0, 3)) await type(unseal, { replies: [[/Unseal Key/, key]] });
-  expect(await restored).toEqual(succeeds('Completed: restored'));
+  expect(await restored).toContain('Completed: restored');
   await type(backup);
 }
 
@@ -231,7 +231,7 @@ test(
   'EXTERNAL-1: the volume is lost',
   async () => {
     await loseVolume();
-    const commands = await untilAdvised('The servers are empty');
+    const commands = await untilAdvised('the servers are empty');
     await typeSection('The volume is lost');
     expect(await terminal().type('kubectl openbao restore')).toEqual({
       code: 2,
@@ -254,7 +254,7 @@ test(
     (await TestNamespace.create(space().name, { exactName: true })).client.close();
     await recordDrill('Official chart: the namespace is lost', async () => {
       await sync();
-      const commands = await untilAdvised('The servers are empty');
+      const commands = await untilAdvised('the servers are empty');
       await followStatus(commands);
       await expectAllBack();
       return commands.length;
@@ -269,7 +269,7 @@ test(
   async () => {
     await loseVolume();
     const { token, keys } = await initialize();
-    const [, restore = '', ...rest] = await untilAdvised('of an earlier cluster');
+    const [, restore = '', ...rest] = await untilAdvised('have another cluster ID');
     await untilCondition(space(), CLUSTER, { type: 'PredecessorBackups', status: 'True' });
     expect(await terminal().type('kubectl openbao rehearse', { replies: typedKeys(keys) })).toEqual({
       code: 2,

@@ -1,7 +1,8 @@
 import { expect, jest, test } from '@jest/globals';
-import { Pod, Secret } from '../../kube/kinds.ts';
+import { Job, Pod, Secret } from '../../kube/kinds.ts';
 import type { OpenBaoFixture } from '../testing/openbao-fixture.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
+import { deleteFailedJob } from './act.ts';
 import type { RestoreContext } from './context.ts';
 import { EXTERNAL } from './external.ts';
 import { aContext } from './testing/restores.ts';
@@ -124,4 +125,56 @@ test('a server that was removed is named, and is neither waited for nor restarte
   await expect(EXTERNAL.observe(ctx, marker)).rejects.toThrow('1 of 2 servers are not back');
   const { userTask } = await EXTERNAL.observeFailure(ctx, new Error('not back'), marker);
   expect(userTask).toMatch(/^1 of 2 servers are sealed.*bao-1/);
+});
+
+/** Lets the servers say that the user's token has these capabilities on each path; undefined refuses the question. */
+function withCapabilities(capabilities: readonly string[] | undefined, force = false): RestoreContext {
+  const { ctx, openbao } = setUp({});
+  const response = capabilities ? { body: { data: { capabilities } } } : { status: 403, body: { errors: ['denied'] } };
+  openbao.intercept = ({ path }) => (path === 'sys/capabilities-self' ? response : undefined);
+  return { ...ctx, wanted: { ...ctx.wanted, force } };
+}
+
+test('the token of the restore backs up the current data if it may, or if backups may have no login', async () => {
+  const tokens = [['root'], ['read', 'update'], ['update'], undefined].map((capabilities) =>
+    EXTERNAL.tokenForBackup(withCapabilities(capabilities)),
+  );
+  const own = { name: 'login' };
+  expect(await Promise.all(tokens)).toEqual([own, own, undefined, own]);
+});
+
+test('a token that is known to lack the right to restore is refused, with the path that it needs', async () => {
+  await expect(EXTERNAL.requireRight(withCapabilities(['deny'], true))).rejects.toThrow(
+    'the token in the Secret login lacks the capability update on sys/storage/raft/snapshot-force',
+  );
+  await expect(EXTERNAL.requireRight(withCapabilities(['read']))).rejects.toThrow(/raft\/snapshot$/);
+  await EXTERNAL.requireRight(withCapabilities(['update'], true));
+  await EXTERNAL.requireRight(withCapabilities(undefined, true));
+});
+
+test('a server is told to restart only until it has', async () => {
+  const taskWith = async (started: string) => {
+    const { ctx, openbao } = setUp({ 'bao-1': started });
+    openbao.seal('bao-1');
+    const status = { startTime: RESTORED, sealType: 'shamir', steps: ['Restart', 'Unseal'] as const };
+    const { userTask } = await EXTERNAL.observeFailure(
+      { ...ctx, restore: { ...ctx.restore, status } },
+      new Error('no'),
+    );
+    return userTask?.replace(/.*That is: /, '');
+  };
+  const unseal = 'kubectl exec -it bao-1 --namespace=team -- bao operator unseal';
+  expect(await taskWith('2026-12-18T09:00:00Z')).toBe(`kubectl delete pod bao-1 --namespace=team; ${unseal}`);
+  expect(await taskWith('2026-12-18T10:01:00Z')).toBe(unseal);
+});
+
+test.each([
+  ['Completed', 'Failed', false],
+  ['Completed', 'Complete', true],
+  ['Unknown', 'Failed', true],
+] as const)('after a restore that is %s, a Job that is %s stays: %s', async (phase, type, stays) => {
+  const kube = new OperatorFixture();
+  const job = kube.put(Job, { metadata: { name: 'undo-restore' }, status: { conditions: [{ type, status: 'True' }] } });
+  await deleteFailedJob(aContext({ status: { phase, job: { name: 'undo-restore', uid: job.metadata.uid } } }, kube));
+  expect(kube.get(Job, 'undo-restore') !== undefined).toBe(stays);
 });

@@ -60,12 +60,13 @@ test('servers with other unseal keys than all backups need --force, and those wi
   expect(refusalOf(token, { clusterId: 'aaaaaaaa-1', backup: { recent }, ...sealed('shamir') })).toBeUndefined();
 });
 
-test('empty servers are refused with the command that prints all steps', () => {
+test('a refusal for empty servers names the command that prints all steps', () => {
   expect(refusalOf(token, { backup: { recent }, ...sealed('shamir', { isEmpty: true }) })).toEqual({
     code: 'restore-refused',
     lacks: ['--force', 'the servers are not initialized'],
     hint: expect.stringContaining('kubectl openbao status bao'),
   });
+  expect(refusalOf({ ...token, force: true }, sealed('shamir', { isEmpty: true }))).toBeUndefined();
 });
 
 test('--force is refused for the members of the operator, and for a partial restore', () => {

@@ -59,9 +59,10 @@ export function requireAllGiven(access: Pick<Access, 'typed'>, cluster: Cluster,
   const missing = [
     ...(given.tokenSecret === undefined ? [MISSING_TOKEN] : []),
     ...(given.partial ? lacksOfPartial(cluster, servers, given.partial) : lacksOfWhole(cluster, servers, given)),
-    ...(servers.external?.isEmpty ? [notInitialized(access, cluster)] : []),
   ];
   if (missing[0] === undefined) return;
+  // Alone that refuses nothing: the status lags behind an initialization, and the restore waits for the servers.
+  if (servers.external?.isEmpty) missing.push(notInitialized(access, cluster));
   throw new Failure(missing[0].code, missing.map(({ says }) => says).join('; '), {
     hint: missing.map(({ fix }) => fix).join('\n'),
   });

@@ -3,6 +3,7 @@ import {
   afterInventory,
   afterRun,
   type BackupStatus,
+  type LiveServers,
   statusFor,
   uncountedOutcomes,
   withEarlierBackup,
@@ -55,9 +56,7 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   const listed = withMissingStart(history.status, ownFirstBackup(ctx));
   const known = withListedPredecessor(withEarlierBackup(listed, clusterId), clusterId);
   const open = withoutAcceptedHolds(withoutSettled(known, clusterId, accepted), accepted);
-  const status = ctx.spec.external
-    ? withReplacedServers(open, { clusterId, restored: restoredBackups(ctx), accepted })
-    : open;
+  const status = ctx.spec.external ? withReplacedServers(open, { ...liveServers(ctx), accepted }) : open;
   const { nextRun, dueSince } = timesOf(backupInForce(ctx, observed.spec), status, ctx.operator.now());
   // The restore may have looked for another key or in another bucket, so only a listing can decide.
   const misses = outcomesOf(observed.restores).filter(foundNoBackup);
@@ -74,12 +73,13 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   };
 }
 
-/** The backups that restores have sent to the servers. */
-function restoredBackups({ operator, cluster, names }: ReadContext): string[] {
-  return operator.restores
+/** What is known about the data of external servers, with the backups that restores have sent to them. */
+function liveServers({ operator, cluster, names }: ReadContext): Omit<LiveServers, 'accepted'> {
+  const restored = operator.restores
     .list(names.namespace)
     .filter((restore) => isRestoreOf(cluster, restore) && restore.status?.startTime !== undefined)
     .flatMap(({ status }) => status?.key ?? []);
+  return { clusterId: cluster.status?.clusterId, isEmpty: cluster.status?.external?.isEmpty === true, restored };
 }
 
 /** The backup that the cluster has started with, if that was in its own folder. */

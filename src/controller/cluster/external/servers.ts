@@ -75,16 +75,30 @@ export function factsIn(states: readonly ExternalState[], before: ClusterStatus 
   const open = known.filter(isOpen);
   const leader = states.find(({ role }) => role === 'active');
   const { product, version, clusterId } = leader ?? open[0] ?? before;
-  const now = { leader: leader?.address, product, version, clusterId, external: restoreFactsIn(states, before) };
-  const initialized = open.length > 0 || before.initialized === true;
+  const external = restoreFactsIn(states, before);
+  const now = {
+    leader: leader?.address,
+    product,
+    version,
+    clusterId: external.isEmpty ? undefined : clusterId,
+    external,
+  };
+  const initialized = isInitialized(states, before);
   if (known.length === 0) return { ...now, initialized, members: undefined, sealed: undefined };
   const members = `${open.length}/${states.length}`;
   return { ...now, initialized, members, sealed: open.length < known.length };
 }
 
-function restoreFactsIn(states: readonly ExternalState[], before: ClusterStatus): ClusterStatus['external'] {
+function restoreFactsIn(
+  states: readonly ExternalState[],
+  before: ClusterStatus,
+): NonNullable<ClusterStatus['external']> {
   const { sealType = before.external?.sealType, ...place } = states.find((each) => each.forRestore)?.forRestore ?? {};
   return { sealType, ...place };
+}
+
+function isInitialized(states: readonly ExternalState[], before: ClusterStatus): boolean {
+  return states.some(isOpen) || (before.initialized === true && !states.some(({ forRestore }) => forRestore?.isEmpty));
 }
 
 function isOpen({ role }: ServerState): boolean {
