@@ -49,7 +49,8 @@ const LOGINS: Readonly<Record<string, (login: Login) => Response>> = {
     const role = roleOf(login);
     if (role === undefined) return refusal(400, `invalid role name "${String(login.body.role)}"`);
     const claims = login.reviewToken(String(login.body.jwt));
-    if (claims === undefined || ![claims.aud].flat().includes(role.audience)) return DENIED;
+    if (claims === undefined) return DENIED;
+    if (![claims.aud].flat().includes(role.audience)) return refusal(403, OTHER_AUDIENCE);
     const [, , namespace = '', name = ''] = String(claims.sub).split(':');
     if (!role.bound_service_account_namespaces?.includes(namespace)) return refusal(403, 'namespace not authorized');
     if (!role.bound_service_account_names?.includes(name)) return refusal(403, 'service account name not authorized');
@@ -83,8 +84,7 @@ function tokenProblem(claims: Fields, role: Role, issuer: unknown, now: number):
   const problems = {
     'invalid issuer (iss) claim': ![undefined, claims.iss].includes(issuer),
     'invalid subject (sub) claim': ![undefined, claims.sub].includes(role.bound_subject),
-    'invalid audience (aud) claim: audience claim does not match any expected audience':
-      role.bound_audiences?.some((one) => audiences.includes(one)) !== true,
+    [OTHER_AUDIENCE]: role.bound_audiences?.some((one) => audiences.includes(one)) !== true,
     'invalid expiration time (exp) claim: token is expired': Number(claims.exp) * 1_000 + JWT_LEEWAY < now,
   };
   const [problem] = Object.entries(problems).find(([, isFound]) => isFound) ?? [];
@@ -106,6 +106,7 @@ function claimsProblem(claims: Fields, role: Role): string | undefined {
   return undefined;
 }
 
+const OTHER_AUDIENCE = 'invalid audience (aud) claim: audience claim does not match any expected audience';
 const UNKNOWN_SIGNER = 'error verifying token signature: no known key successfully validated the token signature';
 const JWT_LEEWAY = 210_000;
 

@@ -57,6 +57,11 @@ export function actionsToFixLogin(reason: Reason<'BackupReady'>, input: LoginInp
   return [...enable, ...createLogin(input)];
 }
 
+/** Whether the auth method of a role is of the type JWT, and not Kubernetes. That is guessed from its path. */
+export function isJwtMethod(path: string): boolean {
+  return /jwt|oidc/i.test(path);
+}
+
 /** Creates what backups log in with, and its policy. */
 function createLogin({ names, backup, audience }: LoginInput): Action[] {
   const path = authPathOf(backup);
@@ -81,8 +86,8 @@ function createLogin({ names, backup, audience }: LoginInput): Action[] {
   }
   const { namespace, backupAccount: account } = names;
   const role = `auth/${path}/role/${backup.jwtAuthRole ?? 'backup'}`;
-  // The type of the auth method is guessed from its path. A JWT method needs keys, which these actions cannot know.
-  if (/jwt|oidc/i.test(path)) {
+  // A JWT method needs keys, which these actions cannot know.
+  if (isJwtMethod(path)) {
     const subject = `bound_subject=${subjectOf({ namespace, account })}`;
     const fields = ['role_type=jwt', 'user_claim=sub', `bound_audiences=${audience}`, subject];
     return [WRITE_POLICY, action('writeJwtBackupRole', { role, fields })];

@@ -18,9 +18,14 @@ import { wouldDeleteSchema } from './would-delete.ts';
 
 const count = z.int().min(0);
 
+/** The `reason` of a refused login whose auth method and role exist, as when the servers may not review tokens. */
+export const TOKEN_NOT_REVIEWED = 'token-not-reviewed';
+
 const failureSchema = z.object({
   code: z.string(),
   exitCode: z.int(),
+  /** Set only to {@link TOKEN_NOT_REVIEWED}. Missing from older executors. */
+  reason: z.string().optional(),
   message: z.string(),
   hint: z.string().optional(),
 });

@@ -13,6 +13,8 @@ export type Terminated = NonNullable<
 /** Why something failed. */
 export interface Cause {
   readonly code: string;
+  /** Tells failures of one code apart, where the executor reports that. The status does not store it. */
+  readonly reason?: string | undefined;
   readonly message: string;
   readonly hint?: string | undefined;
 }

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
+import { TOKEN_NOT_REVIEWED } from '../api/report.ts';
 import { asFailure, type Failure } from '../base/failure.ts';
-import { withLogin } from './login.ts';
+import { login, withLogin } from './login.ts';
 import { OpenBaoNode } from './node.ts';
 import { SNAPSHOT_PATH } from './snapshot.ts';
 import { type CannedResponse, ReplayServer } from './testing/replay-server.ts';
@@ -49,4 +50,16 @@ test('a login that needs a second factor names the enforcement that demands it',
     message: expect.stringContaining('requires MFA'),
     hint: expect.stringContaining('identity/mfa/login-enforcement/everyone'),
   });
+});
+
+test.each([
+  ['exists', { status: 400, body: { errors: ['missing role'] } }, TOKEN_NOT_REVIEWED, 'system:auth-delegator'],
+  ['is missing', DENIED, undefined, 'no JWT login at auth/kubernetes/login'],
+])('"permission denied" at an auth method that %s names that cause', async (_what, toEmptyLogin, reason, hint) => {
+  const responses = [DENIED, toEmptyLogin];
+  await using server = await ReplayServer.start(() => responses.shift() ?? DENIED);
+  const node = new OpenBaoNode({ timeout: 5_000 }, server.address);
+  const credentials = { kind: 'jwt', mount: 'kubernetes', role: 'backup', jwt: 'a.b.c' } as const;
+  const attempt = login(node, credentials, AbortSignal.timeout(60_000)).finally(() => node.close());
+  await expect(attempt).rejects.toMatchObject({ code: 'login-refused', reason, hint: expect.stringContaining(hint) });
 });

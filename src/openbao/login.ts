@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { asFailure, Failure } from '../base/failure.ts';
+import { TOKEN_NOT_REVIEWED } from '../api/report.ts';
+import { asFailure, Failure, type FailureDetails } from '../base/failure.ts';
 import { printable } from '../base/layout.ts';
 import { trimSlashes } from '../base/paths.ts';
 import { byPlace, type Words, words } from '../base/words.ts';
@@ -131,8 +132,8 @@ async function useMethod(node: OpenBaoNode, attempt: Attempt, body: object, sign
     response = await node.request('POST', path, { body, signal });
   } catch (error) {
     if (!(error instanceof Failure) || !REFUSALS.has(error.code) || isUndecided(error)) throw error;
-    const hint = hintFor(error instanceof Refused ? error.serverText : '', attempt);
-    throw error.with({ code: 'login-refused', message: words`${error.words} (${role})`, hint, cause: error });
+    const details = await explainRefusal(node, error instanceof Refused ? error.serverText : '', attempt, signal);
+    throw error.with({ code: 'login-refused', message: words`${error.words} (${role})`, ...details, cause: error });
   }
   return sessionOf(response, node, attempt, signal);
 }
@@ -275,14 +276,30 @@ const FIXES: readonly [RegExp, (attempt: Attempt) => Words][] = [
   ],
   [
     /permission denied/i,
-    ({ method, path, jwt }) =>
-      `There seems to be no ${method} login at ${path}: enable it in the root namespace, or name its path.` +
-      (jwt === undefined
-        ? ''
-        : ' A Kubernetes auth method gives the same error when it may not review tokens: ' +
-          'its ServiceAccount needs the ClusterRole system:auth-delegator.'),
+    ({ method, path }) =>
+      `There seems to be no ${method} login at ${path}: enable it in the root namespace, or name its path.`,
   ],
 ];
+
+/**
+ * The hint for a refused login. A missing auth method and a failed review of a token both give "permission denied", but
+ * only a method that exists finds fault with an empty login.
+ */
+async function explainRefusal(
+  node: OpenBaoNode,
+  serverText: string,
+  attempt: Attempt,
+  signal: AbortSignal,
+): Promise<FailureDetails> {
+  const isAmbiguous = attempt.jwt !== undefined && serverText === 'permission denied';
+  const empty = isAmbiguous && (await node.request('POST', attempt.path, { body: {}, signal }).catch(asFailure));
+  if (!(empty instanceof Refused) || empty.httpStatus !== 400) return { hint: hintFor(serverText, attempt) };
+  const hint =
+    `The auth method and the ${attempt.role} exist. A Kubernetes auth method refuses so if it may not review tokens: ` +
+    'give the ServiceAccount of the servers the ClusterRole system:auth-delegator. ' +
+    "Otherwise check the method's kubernetes_host, and token_bound_cidrs of the role.";
+  return { hint, reason: TOKEN_NOT_REVIEWED };
+}
 
 function hintFor(serverText: string, attempt: Attempt): Words | undefined {
   if (attempt.path.startsWith('auth/auth/')) return 'Write the path of the auth method without auth/.';

@@ -1,5 +1,10 @@
 import { firstLosses } from '../../api/losses.ts';
-import type { ExecutorReport, ReportedFailure, ReportedResult } from '../../api/report.ts';
+import {
+  type ExecutorReport,
+  type ReportedFailure,
+  type ReportedResult,
+  TOKEN_NOT_REVIEWED,
+} from '../../api/report.ts';
 import { MAX_NAMED_AFFECTED, type UpgradeRehearsal } from '../../api/upgrade-rehearsal.ts';
 import type { Failure } from '../../base/failure.ts';
 import { KUBERNETES, renderAll, type Unworded } from '../../base/words.ts';
@@ -27,8 +32,14 @@ export function reportOf(
 }
 
 /** A failure as a report has it. */
-export function reportedFailureOf({ code, exitCode, words, hintWords }: Failure): Unworded<ReportedFailure> {
-  return { code, exitCode, message: words, ...(hintWords !== undefined && { hint: hintWords }) };
+export function reportedFailureOf({ code, exitCode, reason, words, hintWords }: Failure): Unworded<ReportedFailure> {
+  return {
+    code,
+    exitCode,
+    ...(reason === TOKEN_NOT_REVIEWED && { reason }),
+    message: words,
+    ...(hintWords !== undefined && { hint: hintWords }),
+  };
 }
 
 /** Fields that the operator reads, the most important first. All others are for people, and are in the log too. */

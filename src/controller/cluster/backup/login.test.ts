@@ -1,5 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
+import { attentionFor } from '../../../advice/attention.ts';
+import { adviceSubject } from '../../../advice/subject.ts';
 import { findCondition } from '../../../api/condition.ts';
+import { TOKEN_NOT_REVIEWED } from '../../../api/report.ts';
 import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { jobFromCronJob } from '../../../model/job-from-cron-job.ts';
@@ -103,6 +106,16 @@ describe('a login at external servers', () => {
     expect(stateOf(kube)).toBe('True LoggedIn');
     await report(false);
     expect([stateOf(kube), stateOf(kube, 'BackupReady')]).toEqual(['Unknown NotAsked', 'Unknown NotAsked']);
+  });
+
+  test('that may not review tokens names that right, and no command for the role', async () => {
+    const kube = await tried(refused({ reason: TOKEN_NOT_REVIEWED, hint: 'Give it system:auth-delegator.' }));
+    expect(stateOf(kube, 'BackupReady')).toBe('False LoginRefused');
+    const cluster = kube.get(OpenBaoClusters, 'bao');
+    if (cluster === undefined) throw new Error('there is no cluster');
+    expect(attentionFor(adviceSubject({ cluster, pods: [], restores: [], unseen: [], now: kube.now() }))).toMatchObject(
+      [{ says: expect.stringContaining('system:auth-delegator'), actions: [] }],
+    );
   });
 
   test('is not proven by a backup that began with an earlier login', async () => {

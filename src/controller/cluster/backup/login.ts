@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { conditionMessage, oneLine } from '../../../advice/advice.ts';
-import { actionsToFixLogin, FIX_BY_TOKEN, isFixedByToken } from '../../../advice/backup-login.ts';
+import { actionsToFixLogin, FIX_BY_TOKEN, isFixedByToken, isJwtMethod } from '../../../advice/backup-login.ts';
 import type { BackupSpec } from '../../../api/cluster/backup.ts';
 import type { Finding } from '../../../api/condition.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { TOKEN_NOT_REVIEWED } from '../../../api/report.ts';
 import { SETTINGS } from '../../../api/settings.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import type { BackupStatus } from '../../../health/history.ts';
@@ -80,6 +81,11 @@ function failedLogin({ operator, cluster, names, spec }: ReadContext, backup: Ba
     const message = conditionMessage({ says, actions }, names.namespace);
     return { finding: { ...failed, reason, message }, problem: oneLine(says) };
   };
+  if (failure.reason === TOKEN_NOT_REVIEWED && !isJwtMethod(authPathOf(backup))) {
+    // The role exists, so its commands would change nothing.
+    const message = `OpenBao refuses the login of backups: ${sentence(failure)}`;
+    return { finding: { ...failed, reason: 'LoginRefused', message } };
+  }
   const description = sentence({ ...failure, hint: undefined });
   if (failure.code === 'login-refused')
     return fixable('LoginRefused', `OpenBao refuses the login of backups: ${description}`, fixFor(backup));

@@ -169,8 +169,11 @@ function loginFields(
   tried: TriedLogin | undefined,
   checked: CheckedLogin | undefined,
 ): BackupStatus {
+  // Without the audience, the plugin shows the message alone.
+  const hasCommands =
+    ready.reason === 'LoginRefused' ? tried?.problem !== undefined : LOGIN_REASONS.includes(ready.reason);
   return {
-    loginAudience: LOGIN_REASONS.includes(ready.reason) ? operator.settings.audience : undefined,
+    loginAudience: hasCommands ? operator.settings.audience : undefined,
     loginProblem: tried?.problem,
     loginPath: checkedRole(spec) && (checked?.mount ?? cluster.status?.backup?.loginPath),
   };
