@@ -77,6 +77,19 @@ class Cluster extends RunningCluster {
 }
 
 describe('the login of backups', () => {
+  test('works again after a token in its place was refused', async () => {
+    const kube = await Cluster.with(OWN_AUTH_PATH);
+    kube.put(Secret, { metadata: { name: 'token' }, stringData: { token: 'expired' } });
+    kube.change({ backup: { tokenSecretRef: { name: 'token' } } });
+    await kube.run(3);
+    expect(await kube.backUp()).toBe('login-refused');
+    expect(kube.condition('BackupReady')).toBe('False LoginRefused');
+
+    kube.change({ backup: { tokenSecretRef: null } });
+    await kube.run(4);
+    expect(kube.condition('BackupReady')).toBe('True Ready');
+  });
+
   test("is out of the way of a login for CI, in the operator's own auth method", async () => {
     const kube = await Cluster.with(OWN_AUTH_PATH);
     kube.openbao.request('POST', 'sys/auth/jwt', { type: 'jwt' });
