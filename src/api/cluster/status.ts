@@ -79,7 +79,7 @@ export const clusterStatusSchema = z.object({
     })
     .optional()
     .describe('external: what a restore into the servers depends on.'),
-  version: z.string().optional().describe('Version that all members run.'),
+  version: z.string().optional().describe('Version that all ready members run, or last ran.'),
   versionBesideImage: z
     .string()
     .optional()
@@ -87,7 +87,7 @@ export const clusterStatusSchema = z.object({
   members: z.string().optional().describe('Ready and desired members, such as 3/3.'),
   replicas: count.optional().describe('Number of members that have a pod, ready or not.'),
   readyReplicas: count.optional().describe('Number of members that are ready.'),
-  leader: z.string().optional().describe('Pod of the leader.'),
+  leader: z.string().optional().describe('Pod of the leader. Absent while no leader serves.'),
   sealed: z.boolean().optional().describe('Whether any member is sealed.'),
   initialized: z.boolean().optional().describe('Whether OpenBao has been initialized.'),
   served: servedSpec.optional().describe('The spec with which a leader has last served a request.'),
