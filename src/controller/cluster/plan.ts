@@ -5,6 +5,7 @@ import { suspendsBackups } from '../../seal-keys/rotation.ts';
 import type { ReadContext } from '../model/context.ts';
 import { delaysBackups, isProgressing } from '../model/rollout.ts';
 import { isOwedAfterChange, nextMemberSet, stepsAfterChange } from './backup/after-change.ts';
+import { nextCountedJobs } from './backup/counted-jobs.ts';
 import type { ObservedBackups } from './backup/observe.ts';
 import { type BackupPlan, type BackupPlanInput, planBackups } from './backup/plan.ts';
 import { retrySteps, retryTime } from './backup/retry.ts';
@@ -84,7 +85,8 @@ function planAllBackups(
   settled: readonly string[] | undefined,
 ): BackupPlan {
   const planned = planBackups(ctx, observed, facts);
-  const status = { ...planned.status, memberSet: nextMemberSet(ctx, settled) };
+  const countedJobs = nextCountedJobs(ctx, planned.status.countedJobs);
+  const status = { ...planned.status, countedJobs, memberSet: nextMemberSet(ctx, settled) };
   const isRunning = facts.mode.name === 'running';
   const isFirstOwed = isRunning && isFirstBackupOwed(ctx, observed, status);
   const plan = { ...planned, status, isFirstOwed };
