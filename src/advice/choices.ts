@@ -38,7 +38,10 @@ export function adviceOnInitChoice(
 ): Advice {
   const { candidates = [], moreCandidates = 0 } = choice;
   const any = action('chooseFirstBackup', { cluster: waiting.name, uid: waiting.uid, backup: 'KEY' });
-  if (candidates.length === 0) return { says: `${cause}. To start with a particular backup`, actions: [any] };
+  if (candidates.length === 0) {
+    const list = action('listBackups', { cluster: waiting.name });
+    return { says: `${cause}. To start with a particular backup`, actions: [list, any] };
+  }
   // A doubt about the only known backup leaves open which other is right.
   const isOpen = moreCandidates > 0 || (candidates.length === 1 && reason !== 'SourceInUse');
   const others = isOpen

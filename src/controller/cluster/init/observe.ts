@@ -1,7 +1,7 @@
 import type { OpenBaoRestore } from '../../../api/restore.ts';
 import { Failure } from '../../../base/failure.ts';
 import { nameTaken } from '../../../kube/apply.ts';
-import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
+import { type PersistentVolumeClaim, StatefulSet } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import type { Member } from '../../../model/members.ts';
 import { isPartOf, memberNames, memberSets } from '../../../model/names.ts';
@@ -99,7 +99,7 @@ async function readData(
   restore: ObservedInit['restore'],
   inputs: string,
 ): Promise<Data> {
-  if (volume === undefined && ctx.sets.active === undefined) return { is: 'none' };
+  if (volume === undefined && !(await hasStatefulSet(ctx))) return { is: 'none' };
   if (restore !== undefined && isInForce(restore, inputs)) return { is: 'unknown' };
   const mark = placeholderOf(volume) ?? STARTING;
   try {
@@ -109,6 +109,12 @@ async function readData(
     ctx.operator.log.debug({ err: error, cluster: ctx.names.cluster }, 'cannot read the first member');
     return { is: 'unknown' };
   }
+}
+
+/** Whether the first member has a StatefulSet. The cache may still have one that was just discarded. */
+async function hasStatefulSet({ operator, sets: { active }, signal }: ReadContext): Promise<boolean> {
+  const set = active && (await operator.client.get(StatefulSet, active.metadata, signal));
+  return set !== undefined && set.metadata.deletionTimestamp === undefined;
 }
 
 /**

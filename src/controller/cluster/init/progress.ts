@@ -55,7 +55,7 @@ export function initProgressOf(
   if (first === undefined) return { reason: 'StartedEmpty', message: 'spec.initFrom was removed' };
   if (isUnused(first)) return progressOfUnusedSource(ctx, first, others, isKeyLoaded);
   const backup = foundBy(first);
-  if (backup === undefined) return withKeyNote(ctx, unfinishedSearch(ctx, first), keys);
+  if (backup === undefined) return withKeyNote(ctx, unfinishedSource(ctx, first), keys);
 
   // Is it the right backup?
   const relevant = withoutFailedCopies(ctx, first, others);
@@ -180,6 +180,12 @@ function backupAfterChoice(ctx: ReadContext, chosen: FoundBackup, search: StoreS
   if (latest.discarded !== undefined || Date.parse(latest.started ?? '') <= Date.parse(started)) return undefined;
   const says = `the old cluster has made ${latest.key} after the chosen ${key}, and may still run`;
   return { ...offerChoice('SourceInUse', says, confirmation(ctx, chosen, latest)), backup: latest };
+}
+
+/** The wait for a source that is in use. Without a latest backup, it may have one from just before a restore. */
+function unfinishedSource(ctx: ReadContext, first: StoreSearch): InitProgress {
+  const progress = unfinishedSearch(ctx, first);
+  return failureCode(first) === 'object-missing' ? { ...progress, choice: progress.choice ?? {} } : progress;
 }
 
 /** The wait for a search that runs, or has failed. */
