@@ -13,7 +13,11 @@ import { stateOfMember } from '../model/openbao.ts';
 import { claimOf, DISK, findingOn, isConfirmed, isSetUp, isUnchecked, JOINED, SET_UP } from '../model/volumes.ts';
 import { isLockedOut } from '../openbao/logins.ts';
 import { readPeers } from '../openbao/raft.ts';
+import { readMembers } from './observe.ts';
 import { markVolumes } from './volumes.ts';
+
+/** Milliseconds in which a member gets all that it has missed, also if that takes a whole snapshot. */
+const CATCH_UP_MS = 10 * 60_000;
 
 /**
  * Asks the servers on unchecked volumes whose data they have, and records that on their claims.
@@ -60,7 +64,13 @@ async function compareWithLeader(
   // The peers are read after the states: a member that has joined in between is a peer before it has data.
   const peers = await readPeerNames(ctx, members);
   if (peers === undefined) return;
-  const found = Map.groupBy(open, (member) => ownerOf(stateOf(member), stateOf(leader), peers.includes(member)));
+  const owners = await Promise.all(
+    open.map(async (member) => {
+      const owner = ownerOf(stateOf(member), stateOf(leader), peers.includes(member));
+      return owner === 'cluster' && member !== leader ? ownerByLog(ctx, member, leader) : owner;
+    }),
+  );
+  const found = Map.groupBy(open, (_member, at) => owners[at]);
   const own = memberNames(names.members).filter((member) => found.get('cluster')?.includes(member));
   // The cluster's own volumes are marked first, or the finding on the others would be forgotten.
   await markVolumes(ctx, names, own);
@@ -95,6 +105,22 @@ function ownerOf(
   // A member is sealed for a moment after it has joined.
   if (clusterId === undefined) return undefined;
   return clusterId === leader?.clusterId ? 'cluster' : 'other';
+}
+
+/**
+ * Whose data a peer with the cluster's ID has; undefined while it may still catch up. A cluster that started from a
+ * backup has the ID and the names of the one that made it, but a Raft log of its own, which the other never takes.
+ */
+async function ownerByLog(
+  ctx: ClusterContext,
+  member: string,
+  leader: string,
+): Promise<'cluster' | 'other' | undefined> {
+  if ((await ctx.openbao.findLagging([member, leader])).size === 0) return 'cluster';
+  const pair = readMembers(ctx).filter(({ pod }) => pod === member || pod === leader);
+  const now = ctx.operator.now().getTime();
+  const hadTime = pair.filter(({ ready, since }) => ready && now - since.getTime() > CATCH_UP_MS);
+  return hadTime.length === 2 ? 'other' : undefined;
 }
 
 /**

@@ -4,6 +4,8 @@ import { PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../kube/kind
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { memberNames } from '../../model/names.ts';
 import { RESCUED } from '../../model/old-volumes.ts';
+import { dataOfKeys, RETIRED_PREFIX } from '../../seal-keys/key-file.ts';
+import { digestOf } from '../../seal-keys/keys.ts';
 import { RunningCluster, SEAL_KEY } from '../testing/running-cluster.ts';
 
 const ref = (name: string) => ({ namespace: 'team', name });
@@ -154,6 +156,37 @@ test('disks that the key does not open ask for the saved key, and start with it'
   kube.putSealKey('bao', SEAL_KEY.toString());
   await live(kube);
   expect([reason(kube, 'Ready'), engines(kube)]).toEqual(['Serving', expect.arrayContaining(['kept/'])]);
+});
+
+test('a disk with the ID of the cluster and another Raft log is not confirmed, and is stopped after a while', async () => {
+  const kube = new RunningCluster();
+  const [first, ...others] = disksOf(kube, 3, 'kept');
+  const replica = first?.replica && { ...first.replica, log: 'of a cluster that started from a backup' };
+  startOn(kube, 3, [{ replica }, ...others]);
+  await live(kube);
+  expect(reason(kube, 'Stalled')).toBe('Progressing');
+  await live(kube, 14);
+  expect([reason(kube, 'Stalled'), kube.cluster.status?.oldVolumes]).toMatchObject([
+    'OtherData',
+    [{ member: 'bao-0' }],
+  ]);
+});
+
+test('sealed members on one node get a loaded key from its copy, and then go back to the Secret', async () => {
+  const kube = new RunningCluster();
+  const mounted = () =>
+    kube.get(Pod, 'bao-1')?.spec?.volumes?.find(({ name }) => name === 'unseal')?.secret?.secretName;
+  const generated = Buffer.from('2'.repeat(32));
+  startOn(kube, 3, [undefined, ...disksOf(kube, 3, 'kept').slice(1)], generated);
+  await live(kube, 6);
+  kube.api.delete(Secret, ref('bao-unseal-key'));
+  const data = dataOfKeys({ key: SEAL_KEY, [RETIRED_PREFIX + digestOf(generated)]: generated });
+  kube.put(Secret, { metadata: { name: 'bao-unseal-key' }, immutable: true, data });
+  kube.put(Secret, { metadata: { name: 'bao-unseal-key-next' }, data });
+  replaceVolume(kube, 'bao-0');
+  await live(kube, 30);
+  expect([reason(kube, 'Ready'), engines(kube)]).toEqual(['Serving', expect.arrayContaining(['kept/'])]);
+  expect([mounted(), kube.get(Secret, 'bao-unseal-key-next')]).toEqual(['bao-unseal-key', undefined]);
 });
 
 test('a claim that is labelled for another cluster is named, with the labels that it needs', async () => {

@@ -17,7 +17,7 @@ import { suspendsBackups } from '../../../seal-keys/rotation.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import { type ClusterSecrets, readSealSecret } from '../../model/secrets.ts';
 import { adoptSecret, createSecret } from '../kept-secrets.ts';
-import { finishHandOver, handedOverSecret } from './hand-over.ts';
+import { copyForSealedMembers, finishHandOver, handedOverSecret } from './hand-over.ts';
 import { hasData, knownKeys, requireSealKey } from './secret.ts';
 import { newRotation, writeRotation } from './state.ts';
 
@@ -51,7 +51,7 @@ export async function ensureSealKey(
   secret = await addNeededKey(ctx, secret);
   const dataKeyIds = await requireSealKey(ctx, secret, unsealKeyId);
   const previous = previousKeyId(ctx.spec, secret);
-  const keySecret = previous && (await handedOverSecret(ctx, secret));
+  const keySecret = await (previous === undefined ? copyForSealedMembers : handedOverSecret)(ctx, secret);
   return {
     unsealKeyId,
     dataKeyIds,

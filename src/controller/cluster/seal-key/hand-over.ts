@@ -2,8 +2,9 @@
  * The step from a requested rotation to the new key. The Secret of the seal key may be immutable, so that it has to be
  * deleted and created again. Meanwhile the request has all keys.
  */
-import { Secret } from '../../../kube/kinds.ts';
+import { type Pod, Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
+import { hasNeverUnsealed, isReady } from '../../../model/members.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { restoresOf } from '../../../model/restores.ts';
 import { UNSEAL_KEY_FILE } from '../../../model/server-pod.ts';
@@ -12,7 +13,7 @@ import { manualKeyField, nextKeyName } from '../../../seal-keys/rotation.ts';
 import { isActive, runsOf } from '../../model/backup-runs.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { adoptSecret } from '../kept-secrets.ts';
-import { lostKeyFailure, readConfiguredKeys } from './secret.ts';
+import { lostKeyFailure, memberPodsOf, readConfiguredKeys } from './secret.ts';
 import { type RotationSituation, whyUnsteady, writeRotation } from './state.ts';
 
 /** The Secret that requests a rotation, if there is one. */
@@ -93,14 +94,35 @@ export async function handedOverSecret(ctx: ClusterContext, secret: Stored<Secre
 }
 
 /**
+ * The name of the request, if members can only unseal with it. Sealed members that share a node keep each other on the
+ * key that the Secret had before it was replaced. They go back to the Secret once all are ready without it.
+ */
+export async function copyForSealedMembers(ctx: ClusterContext, secret: Stored<Secret>): Promise<string | undefined> {
+  const name = nextKeyName(ctx.names);
+  const request = needsCopy(ctx, name) ? await readRequest(ctx) : undefined;
+  return request !== undefined && keyIdIn(request) === keyIdIn(secret) ? name : undefined;
+}
+
+function needsCopy(ctx: ReadContext, name: string): boolean {
+  const pods = memberPodsOf(ctx);
+  const { template, replicas = 0 } = ctx.sets.active?.spec ?? {};
+  if (mountsSecret(template?.spec, name))
+    return pods.filter((pod) => isReady(pod) && mountsSecret(pod.spec, name)).length < replicas;
+  return !pods.some(isReady) && pods.some((pod) => hasNeverUnsealed(pod, ctx.operator.now()));
+}
+
+function mountsSecret(spec: Pod['spec'], name: string): boolean {
+  return spec?.volumes?.some((volume) => volume.secret?.secretName === name) === true;
+}
+
+/**
  * Creates a request with the keys of the Secret: for a rotation that began without one, or whose request was deleted
  * too late to cancel it. Members that already have both keys from the Secret are left alone.
  */
 async function copyForMembers(ctx: ClusterContext, secret: Stored<Secret>): Promise<Stored<Secret> | undefined> {
   const { operator, names, secrets, sets, spec, signal } = ctx;
   const name = nextKeyName(names);
-  const volumes = sets.active?.spec?.template.spec?.volumes ?? [];
-  const isMounted = volumes.some((volume) => volume.secret?.secretName === name);
+  const isMounted = mountsSecret(sets.active?.spec?.template.spec, name);
   const wanted = [keyIdIn(secret), previousKeyId(spec, secret)];
   if (!isMounted && (await readConfiguredKeys(ctx)).join() === wanted.join()) return undefined;
   const metadata = { namespace: names.namespace, name, labels: labelsOf(names.cluster, 'server') };

@@ -5,11 +5,12 @@ import { matches } from '../../../kube/apply.ts';
 import { ConfigMap, type Pod, type Secret } from '../../../kube/kinds.ts';
 import type { Stored } from '../../../kube/object.ts';
 import { hasNeverUnsealed, isReady } from '../../../model/members.ts';
-import { addressOf, memberNames, selectorOf, volumeOf } from '../../../model/names.ts';
+import { memberNames, selectorOf, volumeOf } from '../../../model/names.ts';
 import { RESTART_ON, restartOnIn } from '../../../model/server-pod.ts';
 import { availableKeys, digestOf, howToLoad, sealKeyIds, sealKeyIn } from '../../../seal-keys/keys.ts';
 import { CONFIGURATION_FILE } from '../../manifests/configuration.ts';
 import type { ReadContext } from '../../model/context.ts';
+import { stateOfMember } from '../../model/openbao.ts';
 import { isObserved } from '../../model/rollout.ts';
 import { dataVolumes, readMarks, rootKeyEvidence } from '../../model/seal-marks.ts';
 
@@ -95,7 +96,7 @@ export async function knownKeys(ctx: ReadContext): Promise<readonly string[]> {
 }
 
 function doAllVolumesServe(ctx: ReadContext): boolean {
-  const serving = podsOf(ctx)
+  const serving = memberPodsOf(ctx)
     .filter(isReady)
     .map(({ metadata }) => volumeOf(metadata.name));
   return dataVolumes(ctx).every(({ metadata }) => serving.includes(metadata.name));
@@ -105,8 +106,8 @@ function doAllVolumesServe(ctx: ReadContext): boolean {
 async function isMarkRefuted(ctx: ReadContext): Promise<boolean> {
   const marks = readMarks(ctx);
   const isUnverified = marks.since === undefined && rootKeyEvidence(ctx, marks) === undefined;
-  const pods = podsOf(ctx);
-  if (!isUnverified || !(await cannotUnsealData(ctx, pods))) return false;
+  const pods = memberPodsOf(ctx);
+  if (!isUnverified || (await sealedWithData(ctx, pods)).length === 0) return false;
   // Members that still serve have a key to lose, so OpenBao has to confirm the one in the Secret.
   return !pods.some(isReady) || ctx.openbao.knowsSealKey();
 }
@@ -114,29 +115,29 @@ async function isMarkRefuted(ctx: ReadContext): Promise<boolean> {
 /** Why members cannot unseal kept disks, for which nothing has recorded the seal key. */
 export async function keptKeyProblem(ctx: ReadContext): Promise<string | undefined> {
   const { names, spec } = ctx;
-  const pods = podsOf(ctx);
+  const pods = memberPodsOf(ctx);
   if (spec.unseal.type !== 'static' || !hasData(ctx) || readMarks(ctx).keys.length > 0) return undefined;
-  if (pods.some(isReady) || !pods.every((pod) => isConfigured(ctx, pod)) || !(await cannotUnsealData(ctx, pods)))
-    return undefined;
+  if (pods.some(isReady) || !pods.every((pod) => isConfigured(ctx, pod))) return undefined;
+  const sealed = await sealedWithData(ctx, pods);
+  if (sealed.length === 0) return undefined;
   return (
-    `the disk of ${pods.map(({ metadata }) => metadata.name).join(' and ')} has data that the seal key in Secret ` +
+    `the disk of ${sealed.join(' and ')} has data that the seal key in Secret ` +
     `${names.unsealKey} does not open. ` +
     `Load the saved one with ${howToLoad(names, { fromFile: true })}. ` +
     'If the disk is of another cluster, see the manual under "Kept disks"'
   );
 }
 
-/** Whether a member has never unsealed although it has data. An empty one is sealed with any key. */
-async function cannotUnsealData(ctx: ReadContext, pods: readonly Stored<Pod>[]): Promise<boolean> {
-  const sealed = pods
-    .filter((pod) => hasNeverUnsealed(pod, ctx.operator.now()))
-    .map(({ metadata }) => addressOf(ctx.names, metadata.name));
-  if (sealed.length === 0) return false;
+/** The members that have never unsealed although they have data. An empty one is sealed with any key. */
+async function sealedWithData(ctx: ReadContext, pods: readonly Stored<Pod>[]): Promise<string[]> {
+  const sealed = pods.filter((pod) => hasNeverUnsealed(pod, ctx.operator.now())).map(({ metadata }) => metadata.name);
+  if (sealed.length === 0) return [];
   const states = await ctx.openbao.readStates();
-  return states.some(({ address, role }) => role === 'sealed' && sealed.some((one) => address.startsWith(one)));
+  return sealed.filter((member) => stateOfMember(states, ctx.names, member)?.role === 'sealed');
 }
 
-function podsOf({ operator, names }: ReadContext): Stored<Pod>[] {
+/** The pods of the active set. */
+export function memberPodsOf({ operator, names }: ReadContext): Stored<Pod>[] {
   return memberNames(names.members)
     .map((member) => operator.pods.get(`${names.namespace}/${member}`))
     .filter((pod) => pod !== undefined);
@@ -148,7 +149,7 @@ function podsOf({ operator, names }: ReadContext): Stored<Pod>[] {
  * @throws {Failure} `config` if members serve with an unknown key
  */
 async function keysOfMembers(ctx: ReadContext, secret: Stored<Secret>, id: string): Promise<string[]> {
-  const serving = podsOf(ctx).filter(isReady);
+  const serving = memberPodsOf(ctx).filter(isReady);
   if (serving.length === 0) return [];
   const [current = id] = sealKeyIds(ctx.spec, id);
   const configured = await readConfiguredKeys(ctx);
