@@ -1,6 +1,7 @@
 import type { Scene } from '../model/scene.ts';
 import { rootKeyIn } from '../openbao/seal.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
+import { isFirstRelease } from '../world/site.ts';
 import { MINUTE } from '../world/world.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
@@ -60,11 +61,14 @@ function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): 
 
 /**
  * Whether the newest backups lack a secret. A pre-restore backup alone raises no alarm, and a backup from
- * before the restore that brought the secret cannot show that it was lost since.
+ * before the restore that brought the secret cannot show that it was lost since. The manifests of the first release
+ * list no engines: only a backup of the present executor reads their snapshots.
  */
 function showsLoss(model: Scene['model'], secret: string): boolean {
   const backups = model.backups().sort((a, b) => a.snapshot.taken - b.snapshot.taken);
-  const lacking = backups.slice(backups.findLastIndex((each) => each.snapshot.secrets.has(secret)) + 1);
+  const last = backups.findLastIndex((each) => each.snapshot.secrets.has(secret));
+  const isUnlisted = isFirstRelease(backups[last]?.snapshot.release);
+  const lacking = backups.slice(last + 1).filter((each) => !isUnlisted || each.snapshot.release === undefined);
   const { snapshot } = lacking.findLast(({ key }) => !key.includes('-pre-restore-')) ?? {};
   if (snapshot === undefined) return false;
   const { time = 0, secrets } = model.lastRestore ?? {};

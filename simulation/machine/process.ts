@@ -18,6 +18,8 @@ export interface Launch {
   readonly latency?: number | undefined;
   /** It is killed right after this many writes have taken effect, before it learns of the last. */
   readonly diesAfterWrites?: number | undefined;
+  /** The version of the OpenBao that it has for a sandbox, if an image decides that. */
+  readonly serverVersion?: string | undefined;
   /** Whether it runs for ever, so that its timers may be late when idle time is skipped. */
   readonly isDaemon?: boolean;
 }

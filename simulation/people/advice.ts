@@ -128,7 +128,9 @@ function claimsIn(command: string): PersistentVolumeClaim[] {
 /** Whether a command claims no unused disks, or only those with the missing data. A person starts from no others. */
 function leadsToLiveData({ site, model }: InKubernetes, command: string): boolean {
   const disks = claimsIn(command).map(({ spec }) => site.diskOf(spec?.volumeName ?? ''));
-  return disks.length === 0 || (model.isDataGone && disks.every((disk) => model.isOn(disk)));
+  // Without any secret, a retired disk has all the live data, so that the model does not count it as gone.
+  const isMissing = model.isDataGone || !site.attachableDisks().some((disk) => model.isOn(disk));
+  return disks.length === 0 || (isMissing && disks.every((disk) => model.isOn(disk)));
 }
 
 function runCreateAgain(scene: InKubernetes, words: readonly string[]): Promise<void> {

@@ -1,5 +1,6 @@
 import { messageOf } from '../../src/base/failure.ts';
 import { Pod } from '../../src/kube/kinds.ts';
+import { PROGRAM_COPIER } from '../../src/model/sandbox-programs.ts';
 import type { ApiServer } from '../kubernetes/api-server.ts';
 import type { Container, ContainerStart } from '../kubernetes/kubelet/runtime.ts';
 import { KILLED, type Launch } from '../machine/process.ts';
@@ -8,7 +9,8 @@ import type { Disk } from '../openbao/disk.ts';
 import type { Server } from '../openbao/server.ts';
 import type { World } from './world.ts';
 
-const tagOf = ({ spec }: ContainerStart): string => spec.image?.split(/[:@]/)[1] ?? '';
+const tagOf = ({ spec }: { readonly spec: { readonly image?: string | undefined } }): string =>
+  spec.image?.split(/[:@]/)[1] ?? '';
 
 /** Runs `bao server` on a disk. Like the real one, it labels its own pod, and a killed one leaves its labels. */
 export function startMember({ openbao }: World, api: ApiServer, start: ContainerStart, disk: Disk): Container {
@@ -50,9 +52,11 @@ export function startMember({ openbao }: World, api: ApiServer, start: Container
 
 /** How the executor of a container's image is started there. */
 export function launchIn(start: ContainerStart, launch: Partial<Launch>): [Launch, release: string] {
-  const { spec, env, files } = start;
+  const { pod, spec, env, files } = start;
   for (const { mountPath } of spec.volumeMounts ?? []) files.mkdirSync(mountPath, { recursive: true });
-  return [{ owner: 'production', args: spec.args ?? [], env, files, ...launch }, tagOf(start)];
+  const copier = pod.spec?.initContainers?.find(({ name }) => name === PROGRAM_COPIER);
+  const serverVersion = copier && tagOf({ spec: copier });
+  return [{ owner: 'production', args: spec.args ?? [], env, files, serverVersion, ...launch }, tagOf(start)];
 }
 
 /** Runs the container of a Job. One with a command of its own only waits for `kubectl exec`. */

@@ -25,7 +25,7 @@ export function openSandbox(
   const host = `sandbox-${alphanumeric(random, 8).toLowerCase()}`;
   const keys = staticKeys(seal, (path) => contentOf(process.launch.files, path) ?? Buffer.alloc(0));
   const replica = { entries, index, term: 1, peers: [{ id: host, host, isVoter: true }] };
-  const server = openbao.start({ id: host, host, keys, version: VERSION }, { replica });
+  const server = openbao.start({ id: host, host, keys, version: process.launch.serverVersion ?? VERSION }, { replica });
   const close = (): void => openbao.stop(server);
   process.onEnd(close);
   if (server.replica === undefined) return undefined;

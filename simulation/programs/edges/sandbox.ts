@@ -17,7 +17,7 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
     plugins: [],
     deletedGroups: [],
     quoteLog,
-    // The fake has no leases, and one version.
+    // The fake has no leases, and its versions do not differ.
     waitForLeases: () => Promise.resolve(true),
     tryAuditOptions: () => Promise.resolve([]),
     ...ofEarlierReleases,
