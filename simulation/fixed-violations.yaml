@@ -2715,7 +2715,7 @@
       - { do: credentialsExpire, type: ssh }
       - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1, returns: folders }
 - id: old-backups-named/by-recover
-  says: recover refuses for lack of the seal key, and does not name the earlier prefix
+  says: after an upgrade, recover does not name the earlier prefix, since the simulated sandbox has another version
   history:
     site: kubernetes
     seed: 8100183
@@ -2756,7 +2756,7 @@
       - { do: loseKeySecret }
       - { do: recover }
 - id: reaches-health/NoBackup
-  says: after a new prefix and the loss of the only volume, no printed command leads to the copy
+  says: after a new prefix and the loss of the only volume, the person passes over the retired disk with the data
   history:
     site: kubernetes
     seed: 8100341
@@ -2887,3 +2887,75 @@
       - { do: backUp }
       - { do: changeOrigin, onWorkstation: new }
       - { do: disableEngine, engine: secret }
+- id: reaches-health/MemberStuck
+  says: a kept disk with the cluster's ID and another Raft log stays behind, and no printed command helps
+  history:
+    site: kubernetes
+    seed: 123277
+    setup:
+      {
+        members: 3,
+        retention: { maxCount: 2, monthly: 3 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: true,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 12 }
+      - { do: rotateKey, mislaysFile: true }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: before, losesDisk: 0, returns: last }
+      - { do: damageSnapshot, row: -1 }
+      - { do: wait, minutes: 75 }
+      - { do: followStatus, line: 1 }
+      - { do: findKeyFile }
+      - { do: followStatus, line: 1 }
+      - { do: backUp }
+      - { do: loseNamespace, keepsVolumes: true, loadsKey: later, losesDisk: -1, returns: all }
+      - { do: write, engine: apps, count: 12 }
+      - { do: createAgain }
+      - { do: rotateKey, mislaysFile: false }
+      - { do: backUp }
+- id: comes-to-rest/writes
+  says: a healthy cluster writes its status because Kubernetes has cleaned up a Job
+  history:
+    site: kubernetes
+    seed: 30542038
+    setup:
+      { members: 3, retention: { maxAgeDays: 2 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
+    steps:
+      - { do: write, engine: apps, count: 12 }
+      - { do: wait, minutes: 180 }
+      - { do: verifyAll, asRoutine: true }
+      - { do: storeOutage }
+      - { do: setRetention, retention: { maxCount: 1, minAgeDays: 2 } }
+      - { do: listingLags }
+      - { do: write, engine: secret, count: 3 }
+      - { do: retireDisks }
+      - { do: backUp }
+      - { do: nights, count: 3 }
+- id: green-status/lost-engine-in-new-cluster
+  says: an engine that was lost between two backups of the first release raises no alarm after the upgrade
+  history:
+    site: kubernetes
+    seed: 123376
+    setup:
+      {
+        members: 1,
+        retention: { maxAgeDays: 2 },
+        hasCopy: false,
+        isVersioned: false,
+        isPrepared: false,
+        isLarge: false,
+      }
+    steps:
+      - { do: write, engine: secret, count: 1 }
+      - { do: write, engine: apps, count: 12 }
+      - { do: pinExecutor, release: 0 }
+      - { do: backUp }
+      - { do: loseAllVolumes }
+      - { do: createAgain }
+      - { do: disableEngine, engine: secret }
+      - { do: backUp }
+      - { do: pinExecutor, release: -1 }
+      - { do: backUp }

@@ -348,3 +348,15 @@
     seed: 1
     setup: *keepsAll
     steps: [{ do: rollBack, strategy: RollingUpdate, stopsAfter: 0, how: kill, isSynced: false }]
+
+- id: current-conditions/old-generation
+  says: A condition keeps the generation at which it was first found.
+  plant:
+    file: kube/conditions.ts
+    replace: 'observedGeneration: look.generation,'
+    with: 'observedGeneration: old?.observedGeneration ?? look.generation,'
+  history:
+    site: kubernetes
+    seed: 1
+    setup: *keepsAll
+    steps: [{ do: scale }]

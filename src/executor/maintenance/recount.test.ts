@@ -154,3 +154,12 @@ test('a run that deletes the first backup with a loss leaves nothing to count fo
   await maintain();
   expect(counted()).toEqual(before);
 });
+
+test('an engine that was lost between two backups of 0.1.0 is a loss', async () => {
+  const store = emptyStore();
+  await add(store, 3, APPS, 'first');
+  await add(store, 2, [], 'first');
+  await add(store, 1, [], 'first');
+  const [isHeld, , isRestoreRefused] = await alarms(store, await add(store, 0, [], 'new'));
+  expect({ isHeld, isRestoreRefused }).toEqual({ isHeld: true, isRestoreRefused: true });
+});

@@ -15,8 +15,9 @@ export interface Recount {
 }
 
 /**
- * The last backup before each upgrade from 0.1.0, and those on both sides of what seems to be a loss. If the plan
- * deletes the first backup with a loss, the next one takes its place, and is counted now and not by the next run.
+ * The backups of 0.1.0, first the last one before each upgrade, and those on both sides of what seems to be a loss. If
+ * the plan deletes the first backup with a loss, the next one takes its place, and is counted now and not by the next
+ * run.
  * @param history its backups have the best counts that are known
  */
 export function toRecount(plan: RetentionPlan, verified: ListedBackup, history: History): ListedBackup[] {
@@ -37,6 +38,8 @@ export function toRecount(plan: RetentionPlan, verified: ListedBackup, history: 
   return [
     ...[...lastOld, ...older.filter(({ key }) => lost.has(key))].filter(canBeRecounted),
     ...[...older, verified].filter((each) => sides.has(each.key) && lacksLastingCounts(each)),
+    // An engine may have been lost between two backups of 0.1.0. These come last, since a run reads only a few.
+    ...older.filter((each) => canBeRecounted(each) && !each.archived).toReversed(),
   ];
 }
 
