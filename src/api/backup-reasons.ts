@@ -155,7 +155,8 @@ export const BACKUP_CONDITIONS = {
   PredecessorBackups: {
     description:
       'Whether the bucket has backups of an earlier cluster with this name and other data. ' +
-      'For `spec.external`, that includes servers that are empty or have another cluster ID. Only set once such backups were found.',
+      'For `spec.external`, that includes servers that are empty or have another cluster ID. ' +
+      'Only set once such backups were found.',
     reasons: {
       Undecided:
         'It has, so this cluster may have been recreated empty. ' +

@@ -291,4 +291,27 @@ test(
   TIMEOUT_MS,
 );
 
+test(
+  'a backup from before a rekey needs the earlier keys, and a sealed server takes no restore',
+  async () => {
+    const rotate = 'bao operator rotate-keys -format=json';
+    const { nonce } = JSON.parse(await type(`${rotate} -init -key-shares=5 -key-threshold=3`)) as { nonce: string };
+    let output = '';
+    for (const key of kept.keys.slice(0, 3)) output = await type(`${rotate} -nonce=${nonce} ${key}`);
+    const { keys_base64: keys } = JSON.parse(output) as { keys_base64: string[] };
+    expect(await terminal().type('kubectl openbao rehearse', { replies: typedKeys(keys) })).toEqual({
+      code: 2,
+      output: expect.stringMatching(/a\s+rekey\s+since\s+does\s+not\s+change\s+old\s+backups/),
+    });
+    expect(await type('kubectl openbao rehearse', { replies: typedKeys() })).toContain('level 3 of 4');
+
+    await storeRestoreToken();
+    await type('bao operator seal');
+    await untilCondition(space(), CLUSTER, { type: 'Ready', status: 'False', reason: 'Sealed' });
+    const restore = 'kubectl openbao restore --token-secret=restore-login --yes --wait=10s';
+    expect((await terminal().type(restore)).output).toMatch(/Pending: [^]*is\s+sealed[^]*bao\s+operator\s+unseal/);
+  },
+  TIMEOUT_MS,
+);
+
 test('all examples are typed', () => expect(examples.left()).toEqual([]));

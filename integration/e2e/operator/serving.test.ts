@@ -78,7 +78,14 @@ test('READY-1: a member that cannot lead is not ready although its pod is, until
   await one().change(UNUSABLE);
   await untilAttention('one', 'Undo the last change of spec.configuration.audit', 180);
   await untilCondition(space(), 'one', { type: 'Ready', status: 'False', reason: 'NotServing' });
-  await one().change(IN_FILE);
+  // A member that cannot join must not pass for a lost voter.
+  await one().change({ replicas: 3 });
+  await one().until('has seen that', ({ members }) => members?.endsWith('/3') === true);
+  expect(await untilAttention('one', 'Undo the last change of spec.configuration.audit')).not.toContain(
+    'quorum is lost',
+  );
+  expect(Object.keys(await podsOf('one'))).toEqual(['one-0']);
+  await one().change({ ...IN_FILE, replicas: 1 });
   await untilSettled(one());
   expect(await one().secret('again')).toBe('written');
 });

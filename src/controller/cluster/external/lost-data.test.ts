@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { attentionFor, hintsFor } from '../../../advice/attention.ts';
 import { wordAdvice } from '../../../advice/advice.ts';
+import { attentionFor, hintsFor } from '../../../advice/attention.ts';
 import { adviceSubject } from '../../../advice/subject.ts';
 import { findCondition } from '../../../api/condition.ts';
 import { OPENED_WITH_KEYS } from '../../../health/opened-with-keys.ts';
