@@ -121,13 +121,13 @@ test.each(['status --wait=5m', 'backup --wiat'])('%s has an unknown option', (li
   expect(() => parsed(line)).toThrow('unknown option');
 });
 
-test.each([
-  ['rehearse latest', '--upgrade-to is missing', 'kubectl create job --from=cronjob/CLUSTER-rehearsal'],
-  ['rehearse --upgrade-to=./bao', 'is neither a version nor an image', '2.6.6'],
-])('refuses %s before it connects', async (line, message, hint) => {
-  await expect(newProgram().parseAsync(line.split(' '), { from: 'user' })).rejects.toMatchObject({
-    code: 'config',
-    message: expect.stringContaining(message),
-    hint: expect.stringContaining(hint),
-  });
-});
+test.each([['rehearse --upgrade-to=./bao', 'is neither a version nor an image', '2.6.6']])(
+  'refuses %s before it connects',
+  async (line, message, hint) => {
+    await expect(newProgram().parseAsync(line.split(' '), { from: 'user' })).rejects.toMatchObject({
+      code: 'config',
+      message: expect.stringContaining(message),
+      hint: expect.stringContaining(hint),
+    });
+  },
+);

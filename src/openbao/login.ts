@@ -25,6 +25,8 @@ export type Credentials =
       readonly mount?: string;
       readonly role: string;
       readonly jwt: string;
+      /** Set if the auth method is known to be of the type `jwt`, which asks Kubernetes nothing. */
+      readonly isPlainJwt?: true;
     }
   | {
       readonly kind: 'approle';
@@ -63,8 +65,14 @@ export function login(node: OpenBaoNode, credentials: Credentials, signal: Abort
       return useMethod(node, attempt, { name: role }, signal);
     }
     case 'jwt': {
-      const { mount = 'jwt', role, jwt } = credentials;
-      const attempt = { method: 'JWT', path: loginPath(mount), role: `role "${role}"`, jwt };
+      const { mount = 'jwt', role, jwt, isPlainJwt = false } = credentials;
+      const attempt = {
+        method: 'JWT',
+        path: loginPath(mount),
+        role: `role "${role}"`,
+        jwt,
+        mayBeReviewed: !isPlainJwt,
+      };
       return useMethod(node, attempt, { role, jwt: jwt.trim() }, signal);
     }
     case 'approle': {
@@ -223,6 +231,8 @@ interface Attempt {
   readonly role: string;
   readonly jwt?: string;
   readonly secretId?: string | undefined;
+  /** Whether the auth method may be of the type `kubernetes`. */
+  readonly mayBeReviewed?: boolean;
 }
 
 /** The fix for common refusals, by the server's message. */
@@ -291,7 +301,7 @@ async function explainRefusal(
   attempt: Attempt,
   signal: AbortSignal,
 ): Promise<FailureDetails> {
-  const isAmbiguous = attempt.jwt !== undefined && serverText === 'permission denied';
+  const isAmbiguous = attempt.mayBeReviewed === true && serverText === 'permission denied';
   const empty = isAmbiguous && (await node.request('POST', attempt.path, { body: {}, signal }).catch(asFailure));
   if (!(empty instanceof Refused) || empty.httpStatus !== 400) return { hint: hintFor(serverText, attempt) };
   const hint =

@@ -5,7 +5,7 @@ import type { ConditionType } from '../../api/reasons.ts';
 import { loginNotAsked } from '../openbao/backup-role.ts';
 
 /** The reconcile that has no finding for a condition. */
-export interface Occasion {
+interface Occasion {
   readonly generation: number;
   /** What it has found about other conditions. */
   readonly findings: readonly Finding[];

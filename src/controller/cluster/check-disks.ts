@@ -116,11 +116,18 @@ async function ownerByLog(
   member: string,
   leader: string,
 ): Promise<'cluster' | 'other' | undefined> {
-  if ((await ctx.openbao.findLagging([member, leader])).size === 0) return 'cluster';
+  const first = await ctx.openbao.findLagging([member, leader]);
+  if (first.size === 0) return 'cluster';
   const pair = readMembers(ctx).filter(({ pod }) => pod === member || pod === leader);
   const now = ctx.operator.now().getTime();
   const hadTime = pair.filter(({ ready, since }) => ready && now - since.getTime() > CATCH_UP_MS);
-  return hadTime.length === 2 ? 'other' : undefined;
+  if (hadTime.length < 2) return undefined;
+  // The operator may look for the first time, so a lost request or a busy member must not stop a disk.
+  const isStuck = [...(await ctx.openbao.findLagging([member, leader]))].some(([name, { appliedIndex }]) => {
+    const before = first.get(name)?.appliedIndex;
+    return before !== undefined && appliedIndex !== undefined && (name === leader || appliedIndex === before);
+  });
+  return isStuck ? 'other' : undefined;
 }
 
 /**

@@ -172,6 +172,20 @@ test('a disk with the ID of the cluster and another Raft log is not confirmed, a
   ]);
 });
 
+test('a member that stays behind while its index moves is not stopped', async () => {
+  const kube = new RunningCluster();
+  let reads = 0;
+  kube.openbao.override('bao-2', 'sys/leader', {
+    get raft_applied_index() {
+      return (reads++ % 7) + 1;
+    },
+  });
+  startOn(kube, 3, disksOf(kube, 3, 'kept'));
+  await live(kube, 26);
+  expect(reads).toBeGreaterThan(0);
+  expect(kube.cluster.status?.oldVolumes).toBeUndefined();
+});
+
 test('sealed members on one node get a loaded key from its copy, and then go back to the Secret', async () => {
   const kube = new RunningCluster();
   const mounted = () =>

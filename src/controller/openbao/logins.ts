@@ -124,7 +124,7 @@ export class ClusterLogins implements Logins {
     const wanted = { audience: loginAudience(this.#target.names), seconds: TOKEN_LIFE_SECONDS };
     const jwt = await client.createToken(account, wanted, signal);
     try {
-      return await login(leader, { kind: 'jwt', mount: OPERATOR_MOUNT, role, jwt }, signal);
+      return await login(leader, { kind: 'jwt', mount: OPERATOR_MOUNT, role, jwt, isPlainJwt: true }, signal);
     } catch (error) {
       if (!(error instanceof Failure) || error.code !== 'login-refused') throw error;
       // The usual hints for a refused login are about the roles of JWT methods.
@@ -185,7 +185,11 @@ export class ClusterLogins implements Logins {
     const jwt = recoveryToken(recoveryKey(sealKey), this.now());
     try {
       const { signal } = this.#target;
-      return await login(leader, { kind: 'jwt', mount: RECOVERY_MOUNT, role: RECOVERY_ROLE, jwt }, signal);
+      return await login(
+        leader,
+        { kind: 'jwt', mount: RECOVERY_MOUNT, role: RECOVERY_ROLE, jwt, isPlainJwt: true },
+        signal,
+      );
     } catch (error) {
       if (others.length === 0 || !isLockedOut(error)) throw error;
       return this.#logInBySealKey(leader, others);
