@@ -62,7 +62,7 @@ const EFFECTS: Readonly<Record<string, Effect>> = {
   rescue: shows('the cluster has a quorum'),
   // So has drills/upgrade.test.ts.
   'roll-back': shows(/nothing\s+to\s+roll\s+back/),
-  rehearse: shows('no answer differs'),
+  rehearse: (screen, example) => shows(example.includes('--upgrade-to') ? 'no answer differs' : 'level 4 of 4')(screen),
   card: async () => expect(await type('cat openbao-card.txt')).toContain(made.bucket),
   report: async () => expect(await type('tar -tzf report.tar.gz')).toContain('openbaocluster.json'),
   async backup(screen) {
