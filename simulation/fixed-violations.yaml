@@ -2959,3 +2959,25 @@
       - { do: backUp }
       - { do: pinExecutor, release: -1 }
       - { do: backUp }
+- id: retention/month
+  says: a retention that was set while the operator is down counts before it has reached the CronJob
+  history:
+    site: kubernetes
+    seed: 1260187
+    setup:
+      { members: 3, retention: { maxCount: 3 }, hasCopy: true, isVersioned: true, isPrepared: true, isLarge: false }
+    steps:
+      - { do: credentialsExpire, type: approle }
+      - { do: write, engine: secret, count: 12 }
+      - { do: nights, count: 1 }
+      - { do: limitRights, without: [list, read, delete] }
+      - { do: verifyAll, asRoutine: false }
+      - { do: write, engine: secret, count: 12 }
+      - { do: operatorDown }
+      - { do: verifyAll, asRoutine: false }
+      - { do: backUp }
+      - { do: repairStore }
+      - { do: setRetention, retention: { maxCount: 1 } }
+      - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
+      - { do: recover }
+      - { do: nights, count: 1 }

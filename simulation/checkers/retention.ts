@@ -4,7 +4,15 @@ import { isBetter } from '../model/better-backup.ts';
 import type { Scene } from '../model/scene.ts';
 import type { Observed } from '../world/observations.ts';
 import { ServerSite } from '../world/server-site.ts';
-import { COPY_BUCKET, COPY_RETENTION, folderOf, isFirstRelease, type Retention } from '../world/site.ts';
+import { KubernetesSite } from '../world/kubernetes-site.ts';
+import {
+  type BackupSettings,
+  COPY_BUCKET,
+  COPY_RETENTION,
+  folderOf,
+  isFirstRelease,
+  type Retention,
+} from '../world/site.ts';
 import { DAY } from '../world/world.ts';
 import type { Checker, Violated } from './checker.ts';
 
@@ -20,26 +28,43 @@ const SAME_MOMENT_MS = 5_000;
 export const retention: Checker = {
   name: 'retention',
   isFinal: true,
-  start: (scene, violated) => ({
-    observe(observation) {
-      if (observation.type === 'object') checkDeletion(scene, observation, violated);
-    },
-  }),
+  start(scene, violated) {
+    const { site } = scene;
+    let applied: Rules = site.settings;
+    // Only the operator brings a change of the spec to the CronJob, and its Jobs cannot read the spec.
+    const inForce = (): Rules => {
+      if (!(site instanceof KubernetesSite) || site.operator !== undefined) applied = site.settings;
+      return applied;
+    };
+    return {
+      observe(observation) {
+        if (observation.type === 'object') checkDeletion(scene, inForce(), observation, violated);
+      },
+      afterStep: () => void inForce(),
+    };
+  },
 };
 
-function checkDeletion(scene: Scene, { bucket, change, by }: Observed<'object'>, violated: Violated): void {
+type Rules = Pick<BackupSettings, 'retention' | 'pinned'>;
+
+function checkDeletion(
+  scene: Scene,
+  rules: Rules,
+  { bucket, change, by }: Observed<'object'>,
+  violated: Violated,
+): void {
   const snapshot = scene.model.snapshots.in(change.before?.body);
   if (by === undefined || !snapshot?.isOfProduction || !change.key.startsWith(folderOf(scene.site.settings))) return;
   scene.reached('a backup is deleted by retention');
   // A manifest without members gives no clone away.
   if (by.launch.owner === 'clone' && (snapshot.release ?? scene.site.settings.release) !== undefined) return;
-  const rule = ruleThatKeeps(scene, { key: change.key, snapshot }, bucket);
+  const rule = ruleThatKeeps(scene, rules, { key: change.key, snapshot }, bucket);
   if (rule !== undefined)
     violated(kindOf(rule, by.launch), `${change.key} is deleted, which production's retention keeps (${rule})`);
 }
 
-function ruleThatKeeps(scene: Scene, deleted: Backup, bucket: string): string | undefined {
-  const { retention: own, pinned = [] } = scene.site.settings;
+function ruleThatKeeps(scene: Scene, rules: Rules, deleted: Backup, bucket: string): string | undefined {
+  const { retention: own, pinned = [] } = rules;
   const left = scene.model.backups(bucket);
   if (isLastOfLiveData(scene, deleted, left)) return 'live-data';
   if (isLastOfLostEngine(scene, deleted, left)) return 'lost-engine';
