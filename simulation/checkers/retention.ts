@@ -2,9 +2,9 @@ import type { Launch } from '../machine/process.ts';
 import type { Backup } from '../model/backups.ts';
 import { isBetter } from '../model/better-backup.ts';
 import type { Scene } from '../model/scene.ts';
+import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { Observed } from '../world/observations.ts';
 import { ServerSite } from '../world/server-site.ts';
-import { KubernetesSite } from '../world/kubernetes-site.ts';
 import {
   type BackupSettings,
   COPY_BUCKET,
