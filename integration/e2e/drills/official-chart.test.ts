@@ -120,13 +120,16 @@ async function restoreAndUnseal([restore = '', restart = '', unseal = '', backup
   await type(backup);
 }
 
-/** Types the commands that `status` prints for an empty server. */
-async function followStatus([init = '', unseal = '', store = '', ...rest]: readonly string[]): Promise<void> {
+/** Types the commands that `status` prints for an empty server, expects all data, and returns their number. */
+async function followStatus(commands: readonly string[]): Promise<number> {
+  const [init = '', unseal = '', store = '', ...rest] = commands;
   const made = await type(init);
   const [key = '', token = ''] = [/Unseal Key 1: (\S+)/, /Root Token: (\S+)/].map((line) => line.exec(made)?.[1]);
   await type(unseal, { replies: [[/Unseal Key/, key]] });
   await type(store.replace('…', token));
   await restoreAndUnseal(rest);
+  await expectAllBack();
+  return commands.length;
 }
 
 async function expectAllBack(): Promise<void> {
@@ -237,11 +240,7 @@ test(
       code: 2,
       output: expect.stringMatching(/--token-secret: [^]*--force: [^]*not initialized/),
     });
-    await recordDrill('Official chart: the volume is lost', async () => {
-      await followStatus(commands);
-      await expectAllBack();
-      return commands.length;
-    });
+    await recordDrill('Official chart: the volume is lost', () => followStatus(commands));
     await expectHealthy();
   },
   TIMEOUT_MS,
@@ -254,10 +253,7 @@ test(
     (await TestNamespace.create(space().name, { exactName: true })).client.close();
     await recordDrill('Official chart: the namespace is lost', async () => {
       await sync();
-      const commands = await untilAdvised('the servers are empty');
-      await followStatus(commands);
-      await expectAllBack();
-      return commands.length;
+      return followStatus(await untilAdvised('the servers are empty'));
     });
     await expectHealthy();
   },

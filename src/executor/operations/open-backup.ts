@@ -17,7 +17,7 @@ import { wrongStaticKey } from '../../sandbox/wrong-key.ts';
 import type { BackupToTry } from '../repository/select.ts';
 import { type BackupToOpen, type FoundKeys, KeyFinder, type KeyFinderInput } from './backup-keys.ts';
 import {
-  keysMissing,
+  requireSealOrKeys,
   type SandboxVisit,
   type UnsealedSandbox,
   warnOfForm,
@@ -167,7 +167,7 @@ export class BackupOpener {
 
   async #begin(backup: BackupToOpen): Promise<Opening> {
     const settings = await this.#input.sealFor(backup.facts, backup.reader);
-    if ((settings.seal ?? settings.unsealKeys) === undefined) throw keysMissing(backup.facts, settings);
+    requireSealOrKeys(backup.facts, settings);
     return { ...backup, settings, hasWarned: false };
   }
 

@@ -63,6 +63,11 @@ export async function withUnsealedSandbox<T>(
   }
 }
 
+/** @throws {Failure} {@link keysMissing}, unless the settings have a seal or unseal keys */
+export function requireSealOrKeys(facts: BackupFacts, settings: SealSettings): void {
+  if ((settings.seal ?? settings.unsealKeys) === undefined) throw keysMissing(facts, settings);
+}
+
 /** The failure for a snapshot for which neither a seal nor unseal keys were given. */
 export function keysMissing({ key, seal }: BackupFacts, { threshold }: SealSettings): Failure {
   if (threshold !== undefined) return new NeedsUnsealKeys(key, threshold);

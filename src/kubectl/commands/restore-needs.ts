@@ -80,8 +80,13 @@ function lacksOfWhole(cluster: Cluster, servers: ExternalServers, { force }: Giv
   return !force && needsForce(cluster, servers) ? [MISSING_FORCE] : [];
 }
 
+/** Whether a Secret has the seal or the unseal keys for a partial restore into external servers. */
+export function hasSealInSecret(cluster: Pick<OpenBaoCluster, 'spec'>, partial: PartialSpec): boolean {
+  return (shownSpecOf(cluster).backup?.rehearsal?.sealSecretRef ?? partial.unsealKeysSecretRef) !== undefined;
+}
+
 function lacksOfPartial(cluster: Cluster, servers: ExternalServers, partial: PartialSpec): Lack[] {
-  if (shownSpecOf(cluster).backup?.rehearsal?.sealSecretRef ?? partial.unsealKeysSecretRef) return [];
+  if (hasSealInSecret(cluster, partial)) return [];
   if (servers.external?.sealType === undefined) return partial.typedUnsealKeys ? [] : [MISSING_KEYS, MISSING_SEAL];
   if (!hasShamirSeal(servers)) return [MISSING_SEAL];
   return partial.typedUnsealKeys ? [] : [MISSING_KEYS];

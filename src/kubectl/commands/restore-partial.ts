@@ -16,7 +16,6 @@ import { joinWords, sentences, words } from '../../base/words.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
-import { shownSpecOf } from '../../model/shown-spec.ts';
 import {
   PARTIAL_FLAGS,
   type PartialFlags,
@@ -29,6 +28,7 @@ import { readLoggedReport } from '../jobs/check.ts';
 import { type CommandProgress, failureFrom, warnIfInterrupted } from '../jobs/wait-for-job.ts';
 import type { Context } from './context.ts';
 import { type OpenFlags, unsealKeysOption } from './flags.ts';
+import { hasSealInSecret } from './restore-needs.ts';
 import {
   askAndCreate,
   createRestore,
@@ -107,7 +107,7 @@ export function withTypedKeys(
   { unsealKeysFile }: PartialRestoreFlags,
   terminal: Terminal,
 ): PartialSpec {
-  const hasSeal = (shownSpecOf(cluster).backup?.rehearsal?.sealSecretRef ?? partial.unsealKeysSecretRef) !== undefined;
+  const hasSeal = hasSealInSecret(cluster, partial);
   const isTyped = unsealKeysFile !== undefined || (isExternal(cluster) && !hasSeal && canAskOn(terminal));
   return isTyped ? { ...partial, typedUnsealKeys: true } : partial;
 }

@@ -10,7 +10,7 @@ import { describeRehearsalRun } from '../../../recovery/views/describe-rehearsal
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
 import { sweepWorkFolders } from '../../../sandbox/work-folder.ts';
 import { sealSettings } from '../../config/sandbox.ts';
-import { keysMissing } from '../../operations/open-sandbox.ts';
+import { requireSealOrKeys } from '../../operations/open-sandbox.ts';
 import type { SandboxSettings, SettingsFor } from '../../operations/open-settings.ts';
 import { type RehearsalResult, rehearse } from '../../operations/rehearse/rehearse.ts';
 import { markRehearsed, verifyOlder } from '../../operations/verify/older.ts';
@@ -101,7 +101,7 @@ export const rehearseCommand: Command = {
 function withKeys(settingsFor: SettingsFor<SandboxSettings>): SettingsFor<SandboxSettings> {
   return async (facts, reader) => {
     const settings = await settingsFor(facts, reader);
-    if ((settings.seal ?? settings.unsealKeys) === undefined) throw keysMissing(facts, settings);
+    requireSealOrKeys(facts, settings);
     return settings;
   };
 }

@@ -8,7 +8,7 @@ import { Keyring, type Keys, unseal } from '../../../reader/keys.ts';
 import { requireSignedSums } from '../../../reader/signed-sums.ts';
 import { rootKeyCopiesIn, UNSEAL_KEY } from '../../inspect/snapshot-facts.ts';
 import { KeyFinder } from '../backup-keys.ts';
-import { keysMissing } from '../open-sandbox.ts';
+import { requireSealOrKeys } from '../open-sandbox.ts';
 import type { PartialInput } from './input.ts';
 import type { SpooledSnapshot } from './spool.ts';
 
@@ -66,7 +66,7 @@ async function prove(
   facts: BackupFacts,
 ): Promise<{ readonly keys: Keys; readonly keyring: Keyring }> {
   const settings = await settingsFor(facts, reader);
-  if ((settings.seal ?? settings.unsealKeys) === undefined) throw keysMissing(facts, settings);
+  requireSealOrKeys(facts, settings);
   const finder = new KeyFinder({ sandboxFor: (_facts, seal) => ({ ...settings, ...seal }), signal });
   return finder.prove({ facts, reader }, settings);
 }

@@ -21,7 +21,7 @@ import { accountForRules } from '../../../questions/unasked-rules.ts';
 import { readMountedEngines } from '../../../sandbox/engines.ts';
 import { SEAL_NOT_INCLUDED } from '../../../sandbox/seal-configuration.ts';
 import { isUnloadable } from '../../../sandbox/unloadable.ts';
-import { keysMissing, type SandboxVisit, withUnsealedSandbox } from '../open-sandbox.ts';
+import { keysMissing, requireSealOrKeys, type SandboxVisit, withUnsealedSandbox } from '../open-sandbox.ts';
 import type { SandboxSettings } from '../open-settings.ts';
 import { type RehearsalInput, rehearseBackup } from './rehearse.ts';
 
@@ -51,7 +51,7 @@ export async function rehearseUpgrade(
   input: UpgradeInput,
 ): Promise<{ readonly result: UpgradeRehearsal; readonly withoutOld?: Failure }> {
   const { facts, settings, from } = input;
-  if ((settings.seal ?? settings.unsealKeys) === undefined) throw keysMissing(facts, settings);
+  requireSealOrKeys(facts, settings);
   const before = from instanceof Failure ? from : await askOld(input, from).catch(unlessFatal(facts));
   if (before instanceof Failure) return { result: resultOf(input, await openInNew(input)), withoutOld: before };
   let after: SecondInterview | undefined;
