@@ -33,8 +33,8 @@ unit: packages ## Unit tests, with coverage
 integration: packages ## Integration tests against real servers
 	$(WITH_OPENBAO) scripts/requirements.ts test
 	$(WITH_OPENBAO) scripts/run-tests.ts integration $(call selected,all)
-test: packages ## Unit tests, simulation and integration tests without the long files; LONG=all adds them, FILES=executor/copy picks
-	$(WITH_OPENBAO) scripts/requirements.ts test
+test: packages ## Unit tests, simulation and a few tests on real servers; LONG=all adds the long files, FILES=executor/copy picks
+	$(WITH_OPENBAO) scripts/requirements.ts test $(call selected,none)
 	$(WITH_OPENBAO) scripts/run-tests.ts unit simulation integration $(call selected,none)
 e2e: packages ## End-to-end tests in a Kubernetes cluster; SHARD=1/4 runs a quarter, KEEP=1 leaves what they made
 	$(WITH_OPENBAO) scripts/requirements.ts e2e

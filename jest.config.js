@@ -31,8 +31,8 @@ const inCluster = {
 export default {
   // Whole tiers run with those of scripts/testing/tier.ts.
   maxWorkers: 2,
-  // Workers leak the modules of each file, and coverage walks all of them again for the next. Restarts halve the unit
-  // tier's time.
+  // Workers leak the modules that Jest has loaded for a file, and coverage walks all of them again for the next.
+  // Restarts halve the time of the unit tier with coverage.
   workerIdleMemoryLimit: '350MB',
   testSequencer: `${import.meta.dirname}/scripts/testing/sequencer.ts`,
   // Real servers on a busy machine; what tests wait for says more than Jest does. It takes no such setting for one

@@ -11,6 +11,7 @@
 import { appendFile, readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import { countOf, formatResults, isGreen, parseResults, type TestResult } from './conformance/results.ts';
+import { JOB_VARIABLE } from './images/jobs.ts';
 import { script } from './script.ts';
 import {
   clearTier,
@@ -20,7 +21,7 @@ import {
   saveSummary,
   saveTier,
 } from './testing/results-folder.ts';
-import { parseLong, selectFiles, type Selection } from './testing/selection.ts';
+import { integrationJob, parseSelection, selectFiles, type Selection, SELECTION_OPTIONS } from './testing/selection.ts';
 import { summarize } from './testing/summary.ts';
 import { filesOf, requireShard, runTier, type TierRun } from './testing/tier.ts';
 
@@ -68,15 +69,15 @@ await script(async () => {
   const { values, positionals: tiers } = parseArgs({
     allowPositionals: true,
     options: {
-      long: { type: 'string', default: 'all' },
-      files: { type: 'string', default: '' },
+      ...SELECTION_OPTIONS,
       shard: { type: 'string', default: '' },
       journal: { type: 'string' },
       summary: { type: 'boolean', default: false },
     },
   });
   requireShard(values.shard);
-  const selection = { long: await parseLong(values.long), files: values.files.match(/\S+/g) ?? [] };
+  const selection = await parseSelection(values);
+  process.env[JOB_VARIABLE] = integrationJob(selection);
   const unknown = tiers.find((tier) => !/^[a-z\d]+$/.test(tier));
   if (unknown !== undefined) {
     throw new Error(`${unknown} is no tier. Name a project of jest.config.js, or files with --files.`);

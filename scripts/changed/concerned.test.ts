@@ -11,6 +11,7 @@ const edited = (...present: string[]) => ({ present, deleted: [] });
 test.each([
   ['src/executor/operations/backup/backup.ts', CASES],
   ['src/main/openbao-operator.ts', CASES],
+  ['src/main/openbao-operator.ts', 'simulation/tests/kubernetes-cases.test.ts'],
   ['src/recovery/kv/settings.ts', 'scripts/exported-names.test.ts'],
   ['src/recovery/kv/settings.ts', 'scripts/import-cycles.test.ts'],
   ['simulation/known-violations.yaml', CASES],

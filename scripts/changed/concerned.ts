@@ -13,7 +13,7 @@ const BEYOND_IMPORTS: readonly { readonly changed: RegExp; readonly tests: RegEx
   // These tests scan the source as text.
   { changed: SOURCE, tests: /^scripts\/(exported-names|import-cycles)\./ },
   // The cases run the programs as bundles, with the files that no unit test imports.
-  { changed: SOURCE, tests: /^simulation\/tests\/cases\./ },
+  { changed: SOURCE, tests: /^simulation\/tests\/(kubernetes-)?cases\./ },
   { changed: /^simulation\/(?!.*\.test\.ts$)/, tests: /^simulation\/tests\/(?!determinism\.)/ },
   {
     changed: /^scripts\/(run-tests\.ts|testing\/(?!slow-files\.|.*\.test\.ts$))/,

@@ -11,9 +11,13 @@ export interface Job {
 const STORES = ['minio', 'seaweedfs', 'fakeGcsServer', 'azurite'] as const;
 const CONTROL_PLANE = ['oldestApiServer', 'newestApiServer', 'etcd'] as const;
 
-/** What `make demo`, `make test` and `make e2e` use. */
+/** The variable that names the job of the integration tests for their set-up. Without it, the job is `test`. */
+export const JOB_VARIABLE = 'TESTS_JOB';
+
+/** What `make demo`, a plain `make test` (`quick`), all other integration tests (`test`) and `make e2e` use. */
 export const JOBS = {
   demo: { images: ['kindNode', NATIVE_BASE, 'openbao', 'seaweedfs'], tools: CLUSTER_TOOLS },
+  quick: { images: [NATIVE_BASE, 'openbao', 'vault', 'minio', 'fakeGcsServer', 'azurite'], tools: [] },
   test: {
     images: ['debian', 'debianAmd64', 'debianArm64', 'openbao', 'vault', ...STORES, 'postgres', ...CONTROL_PLANE],
     tools: ['crane', 'helm'],

@@ -1,7 +1,7 @@
 /** Runs scripts/run-tests.ts, and with it a real Jest, on a small project in a temporary folder. */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { XMLParser } from 'fast-xml-parser';
@@ -258,4 +258,26 @@ test("Jest's own ways to hide a failure count as failures", () => {
       test.failing('failing', () => expect(1).toBe(2));`,
   });
   expect(runTests('unit')).toMatchObject({ status: 1, count: '0 passed, 2 failed' });
+});
+
+test('the unit tests of a worker share their modules, except for a file that uses the object jest', () => {
+  const counting = (name: string, imported: string): string => `
+    import { ${imported} } from '@jest/globals';
+    import { count } from './counter.mjs';
+    test('${name} ' + count(), () => expect(new Error('a')).toEqual(expect.any(Error)));`;
+  // There is one file more than there are workers.
+  const numbers = Array.from({ length: availableParallelism() + 1 }, (_none, index) => index);
+  const files = numbers.flatMap((number): [string, string][] => [
+    [`unit/shared-${number}.test.mjs`, counting('shared', 'expect, test')],
+    [`unit/own-${number}.test.mjs`, counting('own', 'expect, jest, test')],
+  ]);
+  const counter = 'let files = 0; export const count = () => (files += 1);';
+  writeProject(
+    { ...Object.fromEntries(files), 'unit/counter.mjs': counter, 'unit/left-out.test.mjs': '' },
+    { testMatch: ['**/*.test.mjs'], transform: {} },
+  );
+  expect(runTests('unit', '--files=shared- own-').stdout).toContain(`\n${files.length} passed, 0 failed`);
+  const names = read('test-results/unit/results.jsonl');
+  expect(names).toContain('shared 2');
+  expect(new Set(names.match(/own \d+/g))).toEqual(new Set(['own 1']));
 });

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { longFiles, parseLong, selectFiles, turnAt } from './selection.ts';
+import { integrationJob, longFiles, parseLong, selectFiles, turnAt } from './selection.ts';
 import { SLOW_FILES, TURNS } from './slow-files.ts';
 
 describe('the list of slow files', () => {
@@ -8,9 +8,9 @@ describe('the list of slow files', () => {
     expect(() => longFiles('all')).not.toThrow();
   });
 
-  test('has each long file in one turn, unless it is left to the gate', () => {
+  test('has each long file in a turn, unless it is left to the gate', () => {
     const ofGate = Object.keys(SLOW_FILES).filter((file) => SLOW_FILES[file] === 'gate');
-    expect([...TURNS.flatMap((turn) => longFiles(turn)), ...ofGate].sort()).toEqual(longFiles('all').sort());
+    expect(new Set([...TURNS.flatMap((turn) => longFiles(turn)), ...ofGate])).toEqual(new Set(longFiles('all')));
   });
 
   test.each([
@@ -21,8 +21,15 @@ describe('the list of slow files', () => {
     'integration/executor/retention.test.ts',
     'integration/clone/fresh-copy.test.ts',
     'simulation/tests/cases.test.ts',
-  ])('keeps %s in every run', (file) => {
-    expect(SLOW_FILES[file]).toBe('always');
+    'simulation/tests/kubernetes-cases.test.ts',
+    'integration/not-listed.test.ts',
+  ])('keeps %s in every turn', (file) => {
+    expect(TURNS.filter((long) => !selectFiles([file], { long, files: [] }).includes(file))).toEqual([]);
+  });
+
+  test('leaves a backup with its restore in a run without long files, and no test on servers that it does not name', () => {
+    const files = ['integration/executor/backup-restore.test.ts', 'integration/not-listed.test.ts', 'src/a.test.ts'];
+    expect(selectFiles(files, { long: 'none', files: [] })).toEqual([files[0], files[2]]);
   });
 });
 
@@ -66,6 +73,14 @@ describe('a run', () => {
       'slow-files.ts lists files that do not exist: gone.test.ts',
     );
   });
+});
+
+test.each([
+  ['none', [], 'quick'],
+  ['none', ['executor/copy'], 'test'],
+  [3, [], 'test'],
+] as const)('LONG=%s with the FILES %j gets the images of the job %s', (long, files, job) => {
+  expect(integrationJob({ long, files })).toBe(job);
 });
 
 test.each(['0', '9', '1.0', 'ALL', 'gate', 'always'])('LONG=%s is refused', async (long) => {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { run } from '../run.ts';
-import { SLOW_FILES, type SlowFiles, type Turn, TURNS } from './slow-files.ts';
+import { SLOW_FILES, type SlowFiles, type Turn, TURNS, type When } from './slow-files.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const SECONDS_A_DAY = 86_400;
@@ -16,6 +16,12 @@ export interface Selection {
   /** Parts of paths. If there are any, exactly the files that match run, long or not. */
   readonly files: readonly string[];
 }
+
+/** The options by which the Makefile passes LONG and FILES, for `parseArgs`. */
+export const SELECTION_OPTIONS = {
+  long: { type: 'string', default: 'all' },
+  files: { type: 'string', default: '' },
+} as const;
 
 /** The turn of a day, in UTC. */
 export function turnAt(secondsSinceEpoch: number): Turn {
@@ -34,11 +40,23 @@ export async function parseLong(text: string): Promise<Long> {
   throw new Error(`LONG is ${text}. Give all, none, today, or a turn from 1 to ${TURNS.length}.`);
 }
 
+/** Reads the values of {@link SELECTION_OPTIONS}. */
+export async function parseSelection(values: Readonly<Record<keyof Selection, string>>): Promise<Selection> {
+  return { long: await parseLong(values.long), files: values.files.match(/\S+/g) ?? [] };
+}
+
 /**
- * The long files that a run includes.
+ * The listed long files that a run includes.
  * @throws if a listed file does not exist: its successor would join every run unnoticed
  */
 export function longFiles(long: Long, listed: SlowFiles = SLOW_FILES): string[] {
+  requireListedFiles(listed);
+  return Object.entries(listed)
+    .filter(([, when]) => when !== 'always' && isIncluded(when, long))
+    .map(([file]) => file);
+}
+
+function requireListedFiles(listed: SlowFiles): void {
   const missing = Object.keys(listed).filter((file) => !existsSync(join(ROOT, file)));
   if (missing.length > 0) {
     throw new Error(
@@ -46,9 +64,16 @@ export function longFiles(long: Long, listed: SlowFiles = SLOW_FILES): string[] 
         'Correct or remove their lines.',
     );
   }
-  return Object.entries(listed)
-    .filter(([, when]) => when !== 'always' && (long === 'all' || when === long))
-    .map(([file]) => file);
+}
+
+function isIncluded(when: When, long: Long): boolean {
+  if (when === 'always' || long === 'all') return true;
+  return when === 'each turn' ? long !== 'none' : when === long;
+}
+
+/** The key in `JOBS` of all that the integration tests of a run need. */
+export function integrationJob({ long, files }: Selection): 'quick' | 'test' {
+  return long === 'none' && files.length === 0 ? 'quick' : 'test';
 }
 
 /**
@@ -61,8 +86,9 @@ export function selectFiles(
   { long, files }: Selection,
   listed: SlowFiles = SLOW_FILES,
 ): string[] {
-  const leftOut = new Set(longFiles('all', listed)).difference(new Set(longFiles(long, listed)));
-  if (files.length === 0) return available.filter((file) => !leftOut.has(file));
+  requireListedFiles(listed);
+  const whenOf = (file: string): When => listed[file] ?? (file.startsWith('integration/') ? 'each turn' : 'always');
+  if (files.length === 0) return available.filter((file) => isIncluded(whenOf(file), long));
   const unmatched = files.filter((part) => !available.some((file) => matches(file, part)));
   if (unmatched.length > 0) {
     throw new Error(

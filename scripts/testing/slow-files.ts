@@ -5,19 +5,20 @@ export const TURNS = [1, 2, 3, 4, 5, 6, 7, 8] as const;
 export type Turn = (typeof TURNS)[number];
 
 /**
- * When a slow file runs.
- * - always: in every run, as any file that is not listed
+ * When a file runs.
+ * - always: in every run, also in a plain `make test`. That is the default outside of `integration/`
+ * - each turn: it is a long file, which runs with any turn and with all. That is the default in `integration/`
  * - a turn: it is a long file, which runs with that turn and with all
  * - gate: it is a long file that runs only with all, as in the release gate and the workflows
  */
-export type When = 'always' | Turn | 'gate';
+export type When = 'always' | 'each turn' | Turn | 'gate';
 
 /** Test files by their paths in the project. */
 export type SlowFiles = Readonly<Record<string, When>>;
 
 /**
  * The slow files of each tier, slowest first, which is the order in which they start. Each run prints the current
- * times.
+ * times. An integration test with `always` may use only the images of `JOBS.quick`.
  */
 export const SLOW_FILES: SlowFiles = {
   'src/controller/cluster/seal-key/rotate.test.ts': 3,
@@ -27,12 +28,18 @@ export const SLOW_FILES: SlowFiles = {
   'src/controller/restore/reconcile.test.ts': 2,
   'src/controller/restore/restarts.test.ts': 8,
   'src/executor/operations/copy/faults.test.ts': 7,
+  'src/executor/cli/wording.test.ts': 'each turn',
+  'src/controller/cluster/disk-check/advance.test.ts': 'each turn',
+  'src/reader/read-backup.oracle.test.ts': 'each turn',
+  'src/controller/restore/audit.test.ts': 'each turn',
 
-  'simulation/tests/cases.test.ts': 'always',
+  'simulation/tests/kubernetes-cases.test.ts': 'each turn',
   'simulation/tests/seeds.test.ts': 'always',
+  'simulation/tests/cases.test.ts': 'always',
   'simulation/tests/planted.test.ts': 4,
   'simulation/tests/roll-back.test.ts': 3,
   'simulation/tests/determinism.test.ts': 5,
+  'simulation/tests/endless.test.ts': 'each turn',
 
   'integration/release/release.test.ts': 'gate',
   'integration/upgrade/between-versions.test.ts': 'gate',
@@ -63,7 +70,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/recover/changes.test.ts': 4,
   'integration/recover/roles.test.ts': 7,
   'integration/executor/snapshot-source.test.ts': 6,
-  'integration/executor/released-backups.test.ts': 'always',
+  'integration/executor/released-backups.test.ts': 'each turn',
   'integration/executor/restore.test.ts': 7,
   'integration/executor/manual-backups.test.ts': 5,
   'integration/executor/standstill.test.ts': 8,
@@ -71,7 +78,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/executor/no-login.test.ts': 1,
   'integration/executor/set-up.test.ts': 3,
   'integration/clone/quickstart.test.ts': 7,
-  'integration/clone/fresh-copy.test.ts': 'always',
+  'integration/clone/fresh-copy.test.ts': 'each turn',
   'integration/executor/backup-restore.test.ts': 'always',
   'integration/executor/audit-devices.test.ts': 3,
   'integration/executor/listing.test.ts': 6,
@@ -99,10 +106,10 @@ export const SLOW_FILES: SlowFiles = {
   'integration/sandbox/live-cluster.test.ts': 4,
   'integration/executor/slow-line.test.ts': 5,
   'integration/executor/store-faults.test.ts': 6,
-  'integration/chart/api-servers.test.ts': 'always',
+  'integration/chart/api-servers.test.ts': 'each turn',
   'integration/openbao/restore.test.ts': 2,
   'integration/openbao/leader.test.ts': 1,
-  'integration/executor/breaks.test.ts': 'always',
+  'integration/executor/breaks.test.ts': 'each turn',
   'integration/sandbox/shamir.test.ts': 3,
   'integration/fake-openbao/raft-logs.test.ts': 6,
   'integration/openbao/yielding.test.ts': 8,
@@ -120,6 +127,7 @@ export const SLOW_FILES: SlowFiles = {
   'integration/recover/folder.test.ts': 2,
   'integration/printed/tools.test.ts': 8,
   'integration/monitoring/alerts.test.ts': 2,
+  'integration/recover/ca-and-key.test.ts': 'always',
 
   'integration/e2e/operator/rotation-waits.test.ts': 'gate',
   'integration/e2e/kubectl/actions.test.ts': 5,

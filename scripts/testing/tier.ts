@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { IMAGES } from '../../emulators/images.ts';
 import type { TestResult } from '../conformance/results.ts';
@@ -31,12 +32,17 @@ const REPORTER = join(import.meta.dirname, 'journal-reporter.mts');
 /** Tiers without real servers. They give the same result each time, so a failure gets no second try. */
 export const IN_MEMORY: ReadonlySet<string> = new Set(['unit', 'simulation']);
 
+/** A file with its servers takes up to about 1 GB of memory. */
+const MAX_FILES_WITH_SERVERS = 6;
+
 /**
  * How many files of a tier run at a time, where it differs from jest.config.js. Jest has no such setting for a project.
  */
 const CONCURRENCY: Readonly<Record<string, readonly string[]>> = {
-  // Both tiers wait for servers much of the time. These numbers keep two cores busy; with more, deadlines are missed.
-  integration: ['--maxWorkers=3'],
+  unit: ['--maxWorkers=100%'],
+  simulation: ['--maxWorkers=100%'],
+  // Both tiers wait for servers much of the time. These numbers keep the cores busy; with more, deadlines are missed.
+  integration: [`--maxWorkers=${Math.min(availableParallelism() + 1, MAX_FILES_WITH_SERVERS)}`],
   e2e: ['--maxWorkers=4'],
   // What one file of these two tiers does to the whole cluster would be felt by another.
   disruption: ['--runInBand'],

@@ -6,7 +6,7 @@ import { script } from '../../scripts/script.ts';
 import { parseDuration } from '../../src/base/units.ts';
 import { STEP_KINDS } from '../history/history.ts';
 import { bundleAll, type Bundles } from '../programs/programs.ts';
-import { type Case, formatCases, isKnown, LISTS, readCases } from '../run/cases.ts';
+import { type Case, casesOn, formatCases, isKnown, LISTS, readCases } from '../run/cases.ts';
 import { type Finding, search, type SearchOptions } from '../run/search.ts';
 import { shrink } from '../run/shrink.ts';
 import { type Player, Threads } from '../run/threads.ts';
@@ -41,15 +41,19 @@ function wholeNumber(name: string, text: string): number | undefined {
   return text === '' ? undefined : Number(text);
 }
 
-function searchOptions({ seed, duration, histories, site }: Given): SearchOptions {
+function parseSite(site: string): SearchOptions['site'] {
   if (site !== '' && !Object.hasOwn(STEP_KINDS, site))
     throw new Error(`SITE is ${site}. Give ${Object.keys(STEP_KINDS).join(' or ')}, or leave it out for both.`);
+  return (site || undefined) as SearchOptions['site'];
+}
+
+function searchOptions({ seed, duration, histories, site }: Given): SearchOptions {
   return {
     firstSeed: wholeNumber('SEED', seed) ?? Date.now() % 1e9,
     histories: wholeNumber('HISTORIES', histories) ?? Infinity,
     milliseconds: duration === '' && histories !== '' ? Infinity : parseDuration(duration || '1m', 'DURATION'),
     known: readCases(LISTS.known),
-    site: (site || undefined) as SearchOptions['site'],
+    site: parseSite(site),
   };
 }
 
@@ -112,5 +116,5 @@ await script(async () => {
   const { values } = parseArgs({ options: OPTIONS });
   if (values.replay === '')
     await searchAndShrink(searchOptions(values), parseDuration(values.shrink || '1m', 'SHRINK'));
-  else await replay(casesOf(values.replay), values.verbose !== '');
+  else await replay(casesOn(parseSite(values.site), casesOf(values.replay)), values.verbose !== '');
 });

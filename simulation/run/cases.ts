@@ -81,3 +81,8 @@ export function formatCases(cases: readonly Case[]): string {
   });
   return document.toString({ lineWidth: 0, singleQuote: true });
 }
+
+/** Those of some cases that play on a site, or all of them if none is given. */
+export function casesOn(site: SimulatedHistory['site'] | undefined, cases: readonly Case[]): Case[] {
+  return cases.filter(({ history }) => site === undefined || history.site === site);
+}

@@ -1,10 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { LISTS, readCases } from '../run/cases.ts';
 import { replayed } from './command.ts';
+import { describeFixedCases } from './fixed-cases.ts';
 
-const [known, fixed] = [readCases(LISTS.known), readCases(LISTS.fixed)];
-
-const newIn = (story = ''): string[] => story.match(/^NEW .*/gm) ?? [];
+const known = readCases(LISTS.known);
 
 describe('the known violations', () => {
   const stories = replayed('known');
@@ -16,11 +15,4 @@ describe('the known violations', () => {
   });
 });
 
-describe('the violations that were fixed', () => {
-  const stories = replayed('fixed');
-
-  test.each(fixed.map(({ id, says }, index) => [says, id, index] as const))('no longer: %s', (_says, id, index) => {
-    expect(stories[index]).toContain(`GONE ${id}`);
-    expect(newIn(stories[index])).toEqual([]);
-  });
-});
+describeFixedCases('servers');

@@ -21,9 +21,12 @@ export async function simulate(...flags: readonly string[]): Promise<string> {
 const LIST_TIMEOUT_MS = 20 * 60_000;
 
 /** The story of each case in a list, with its verdict in the last line. It is filled before the tests. */
-export function replayed(list: string): string[] {
+export function replayed(list: string, ...flags: readonly string[]): string[] {
   const stories: string[] = [];
-  beforeAll(async () => void stories.push(...(await simulate(`--replay=${list}`)).split('\n\n')), LIST_TIMEOUT_MS);
+  beforeAll(
+    async () => void stories.push(...(await simulate(`--replay=${list}`, ...flags)).split('\n\n')),
+    LIST_TIMEOUT_MS,
+  );
   return stories;
 }
 
