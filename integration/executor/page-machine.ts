@@ -1,6 +1,7 @@
 /** A machine for the commands of docs/servers, with `backup-executor` and a stand-in for its systemd services. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { NATIVE_BASE } from '../../emulators/images.ts';
 import { examplesIn, USER_PAGES } from '../../scripts/docs/examples.ts';
 import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { shellWord } from '../../src/base/shell.ts';
@@ -50,8 +51,8 @@ export class PageMachine implements AsyncDisposable {
   }
 
   /** @param folder a folder of this machine, which the container shares */
-  static async start(folder: string, program: ServerProgram = 'bao'): Promise<PageMachine> {
-    const machine = new PageMachine(await ExecutorContainer.startWith(program, folder), folder);
+  static async start(folder: string, program: ServerProgram = 'bao', ...more: ServerProgram[]): Promise<PageMachine> {
+    const machine = new PageMachine(await ExecutorContainer.startOn(NATIVE_BASE, [program, ...more], [folder]), folder);
     await machine.write('/usr/local/bin/backup-executor', `#!/bin/sh\nexec ${pinnedNode()} ${EXECUTOR} "$@"\n`);
     await machine.write('/usr/local/bin/systemctl', SYSTEMCTL);
     return machine;
