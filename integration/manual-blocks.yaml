@@ -269,7 +269,7 @@ docs/run/upgrades.md:
   Upgrade a cluster: e2e/manual/clusters.test.ts
   Try a version first: e2e/drills/upgrade.test.ts
   If answers differ: e2e/drills/upgrade.test.ts
-  On servers, and from Vault: executor/manual-backups.test.ts
+  On servers: executor/manual-backups.test.ts
   Roll back: e2e/drills/upgrade.test.ts
   LDAP, Kerberos and RADIUS:
     notTyped: it needs OpenBao 2.6, and the plugin from its registry
@@ -351,6 +351,12 @@ docs/runbooks/retention-held.md:
 
 docs/servers/disasters.md:
   Disasters without Kubernetes: executor/disasters.test.ts
+
+docs/servers/from-vault.md:
+  See what would differ: upgrade/move-from-vault.test.ts
+  Stop Vault: upgrade/move-from-vault.test.ts
+  Restore into OpenBao: upgrade/move-from-vault.test.ts
+  Back up OpenBao: upgrade/move-from-vault.test.ts
 
 docs/servers/login.md:
   No login works: executor/no-login.test.ts

@@ -151,7 +151,7 @@ test('a backup opens with its seal, and is rehearsed as a file is', async () => 
   await type(REHEARSALS, 'Without Kubernetes');
   await type(REHEARSALS, 'Without Kubernetes');
   await bao.shell('ln -s /openbao /var/tmp/new');
-  await type('docs/run/upgrades.md', 'On servers, and from Vault');
+  await type('docs/run/upgrades.md', 'On servers');
 }, 300_000);
 
 test('one verification marks a damaged backup of a copy', async () => {
