@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
 import { hasNextSteps, nextSteps, withNextSteps } from './advice.ts';
 
-const SERVICE = 'systemctl start backup-executor.service';
+const SERVICE = 'Use the command in your crontab, or with systemd: systemctl start backup-executor.service';
 
 test.each([
   [true, true, /administrator\. The token that restored is still valid/],

@@ -9,6 +9,7 @@ import type { GivenFlags } from '../../config/settings.ts';
 import type { RestorePlan } from '../../operations/restore/plan.ts';
 import { type CommandInput, OPEN_SETTINGS } from '../command.ts';
 import { flagWords, nameIn } from '../command-words.ts';
+import { RUN_SCHEDULED_BACKUP } from './scheduled-backup.ts';
 
 /** When `latest` can be restored again. */
 function wayOut({ reason }: Doubt): string {
@@ -93,8 +94,8 @@ export function nextSteps(
     `  - Log in as an administrator.${token}`,
     `    If no login works, see: ${EXECUTOR_COMMANDS.help({ command: 'generate-root' })}`,
     `  - ${hasTakenOver ? 'Run' : "If these are the cluster's own servers, run"} the scheduled backup now, ` +
-      'so that latest has this data:',
-    `      ${EXECUTOR_COMMANDS.startService()}`,
+      'so that latest has this data.',
+    `    ${RUN_SCHEDULED_BACKUP}`,
     '    Its token may be expired or missing in this data. A backup with your token does not show that.',
     `    Without a schedule: ${backupCommand(input, backup)}`,
     ...(hasTakenOver
@@ -113,7 +114,7 @@ export function withNextSteps(failure: Failure, input: Pick<CommandInput, 'setti
   if (!hasNextSteps(input)) return failure;
   const next =
     'Once the servers are back, prove two logins of the backup: log in as an administrator, ' +
-    `and run the scheduled backup: ${EXECUTOR_COMMANDS.startService()}`;
+    `and run the scheduled backup. ${RUN_SCHEDULED_BACKUP}`;
   return failure.with({ hint: joinWords([failure.hintWords ?? '', next], '\n') });
 }
 

@@ -1,10 +1,11 @@
 /** What the result of a partial restore says of the backup that it ends with. */
 import { nameOf } from '../../../archive/backup-names.ts';
 import { warning, type Words, words } from '../../../base/words.ts';
-import { EXECUTOR_COMMANDS, LIST_COMMAND } from '../../../printed/executor.ts';
+import { LIST_COMMAND } from '../../../printed/executor.ts';
 import type { ClosingBackup } from '../../operations/partial-restore/closing-backup.ts';
+import { RUN_SCHEDULED_BACKUP } from './scheduled-backup.ts';
 
-const MAKE_ONE = `a backup now, or latest lacks this restore: ${EXECUTOR_COMMANDS.startService()}`;
+const MAKE_ONE = `a backup now, or latest lacks this restore. ${RUN_SCHEDULED_BACKUP}`;
 
 /** The lines that name the backup and an alarm that is left, or say why the user has to make one. */
 export function describeClosingBackup(closing: ClosingBackup): Words[] {
