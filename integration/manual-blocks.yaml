@@ -349,6 +349,12 @@ docs/runbooks/retention-held.md:
   Accept the loss: e2e/manual/runbooks.test.ts
   Retention is held on servers: executor/disasters.test.ts
 
+docs/servers/compose.md:
+  Build the image: compose/manual.test.ts
+  Add the services: compose/manual.test.ts
+  Log in: compose/manual.test.ts
+  Back up and rehearse: compose/manual.test.ts
+
 docs/servers/disasters.md:
   Disasters without Kubernetes: executor/disasters.test.ts
 
