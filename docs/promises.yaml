@@ -195,6 +195,7 @@ WAYS-1: For each kind of loss, the first command that is printed brings the data
 EXTERNAL-1: External servers that are empty or have other data than the backups need attention, and the commands of status lead to their data and a new backup.
 EXTERNAL-2: Unseal keys that are typed into the plugin are enough to rehearse, to recover and to restore a part, and no object of Kubernetes gets them.
 EXTERNAL-3: The status says when unseal keys last opened a backup, and a rehearsal without them leaves that as it is.
+MOVE-1: The manual moves a server from file storage to Raft with all its data, and leaves the old storage as the way back.
 PARTIAL-1: restore --only-missing brings back lost mounts, namespaces, policies and identities with their IDs, keeps later writes, and revives no revoked token.
 PARTIAL-2: A partial restore is not applied if a write comes before its last check or a request still runs, unless lost writes are allowed; each write that is lost was acknowledged between the times that it reports.
 PARTIAL-3: A partial restore changes a mount that exists only if it is named, and refuses if a private key or a revocation would be lost.

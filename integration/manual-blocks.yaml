@@ -367,6 +367,11 @@ docs/servers/from-vault.md:
 docs/servers/login.md:
   No login works: executor/no-login.test.ts
 
+docs/servers/move-to-raft.md:
+  On a server: executor/move-to-raft.test.ts
+  In Docker Compose: compose/move-to-raft.test.ts
+  In the official chart: e2e/manual/move-to-raft.test.ts
+
 docs/servers/quorum.md:
   The quorum of servers is lost: quorum.test.ts
   Undo the rescue: quorum.test.ts

@@ -17,9 +17,9 @@ import { until } from '../servers/until.ts';
 const SERVER_CONFIGURATION = `disable_mlock = true
 api_addr = "http://openbao:8200"
 cluster_addr = "http://openbao:8201"
-storage "raft" { path = "/openbao/file", node_id = "one", performance_multiplier = 1 }
 listener "tcp" { address = "0.0.0.0:8200", tls_disable = true }
 `;
+const RAFT = 'storage "raft" { path = "/openbao/file", node_id = "one", performance_multiplier = 1 }';
 const STATIC_SEAL = 'seal "static" { current_key_id = "one", current_key = "file:///openbao/seal/key" }';
 /** Makes the seal key at the first start. Only the server's user may read it. */
 const MAKE_KEY = '[ -e /openbao/seal/key ] || (umask 77; head -c 32 /dev/urandom >/openbao/seal/key)';
@@ -30,6 +30,8 @@ const TERMINAL_TIMEOUT_MS = 120_000;
 /** What a project has. */
 export interface ProjectOptions {
   readonly seal: 'static' | 'shamir';
+  /** The server's stanza `storage`, if that is not Raft. */
+  readonly storage?: string;
   /** Further services, by their names. */
   readonly services?: Readonly<Record<string, object>>;
 }
@@ -113,12 +115,12 @@ export class ComposeProject implements AsyncDisposable {
     return { cwd: this.folder, env: { HOME: this.home, PATH: process.env.PATH ?? '', TERM: 'xterm' }, clearEnv: true };
   }
 
-  async #writeFiles({ seal, services = {} }: ProjectOptions): Promise<void> {
+  async #writeFiles({ seal, storage = RAFT, services = {} }: ProjectOptions): Promise<void> {
     const openbao = {
       image: IMAGES.openbao,
       entrypoint: ['sh', '-ec', `${MAKE_KEY}; exec bao server -config=/openbao/config`],
       user: 'openbao',
-      volumes: ['./config:/openbao/config:ro', './seal:/openbao/seal'],
+      volumes: ['./config:/openbao/config:ro', './seal:/openbao/seal', 'data:/openbao/file'],
     };
     const labelled = Object.entries({ openbao, ...services }).map(([name, service]): [string, object] => [
       name,
@@ -130,9 +132,12 @@ export class ComposeProject implements AsyncDisposable {
     await run('mkdir', ['--mode=777', join(this.folder, 'seal')]);
     await writeFile(
       join(this.folder, 'config/config.hcl'),
-      SERVER_CONFIGURATION + (seal === 'static' ? STATIC_SEAL : ''),
+      [SERVER_CONFIGURATION, storage, seal === 'static' ? STATIC_SEAL : ''].join('\n'),
     );
-    await writeFile(join(this.folder, 'compose.yaml'), stringify({ services: Object.fromEntries(labelled), networks }));
+    await writeFile(
+      join(this.folder, 'compose.yaml'),
+      stringify({ services: Object.fromEntries(labelled), networks, volumes: { data: {} } }),
+    );
     await writeFile(join(this.home, 'shell'), '');
   }
 

@@ -27,7 +27,9 @@ export const CLUSTER_CONDITIONS = {
         'Add the leader, or name the headless Service of all servers.',
       Sealed: '`spec.external`: the servers are sealed. Unseal them.',
       NotInitialized: '`spec.external`: the servers are not initialized.',
-      NoSnapshots: '`spec.external`: the servers do not use Raft storage, and only that has snapshots.',
+      NoSnapshots:
+        '`spec.external`: the servers do not use Raft storage, and only that has snapshots. ' +
+        '[Move them to it](../servers/move-to-raft.md).',
       NotOpenBao: '`spec.external`: another service responds at the address. Correct it.',
       CertificateNotTrusted: '`spec.external`: the CA in `caSecretRef` has not signed the certificate of the servers.',
       WrongServerName:

@@ -84,6 +84,11 @@ async function requireRaft(node: OpenBaoNode, signal: AbortSignal): Promise<void
 /** The `reason` of {@link storageFailure}. */
 export const NOT_RAFT = 'not-raft';
 
+/** The end of each message about a server without Raft storage. */
+export const HOW_TO_MOVE_TO_RAFT =
+  'From file or Pebble storage, follow docs/servers/move-to-raft.md. ' +
+  `From any other, stop the server and run: ${BAO.migrateStorage({})}`;
+
 /**
  * Why a server has no snapshots; undefined for one with Raft storage.
  * @param storage as `sys/seal-status` names it
@@ -94,7 +99,7 @@ export function storageFailure(address: string, storage = 'raft'): Failure | und
     reason: NOT_RAFT,
     hint: joinWords([
       words`Give the address (${flag('address')}) of an OpenBao with Raft storage, `,
-      `or move the data of this one there: ${BAO.migrateStorage({})}`,
+      `or move the data of this one there. ${HOW_TO_MOVE_TO_RAFT}`,
     ]),
   });
 }

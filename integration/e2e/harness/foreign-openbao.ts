@@ -13,13 +13,15 @@ const CONFIGURATION = `
     cluster_address = "[::]:8201"
     tls_disable = true
   }
-  storage "raft" { path = "/openbao/data" }
 `;
+const RAFT = 'storage "raft" { path = "/openbao/data" }';
 
 /** What differs from a server with a Shamir seal. */
 export interface ForeignOptions {
   /** A stanza `seal`, if it unseals itself. */
   readonly seal?: string;
+  /** Its stanza `storage`, if that is not Raft in the whole volume. */
+  readonly storage?: string;
   /** Secrets that its pod finds in `/secrets`, each in a folder of its name. */
   readonly secrets?: readonly string[];
   /** Whether its data is in the claim `data-<pod>`, and so outlasts the pod. */
@@ -76,6 +78,11 @@ export class ForeignOpenBao {
     return this.#space.kubectl('exec', pod, '--', 'env', token, ...env, 'bao', ...command);
   }
 
+  /** Runs a script in its pod, with the root token. */
+  shell(script: string): Promise<string> {
+    return this.#space.kubectl('exec', this.#pod, '--', 'env', `BAO_TOKEN=${this.#rootToken}`, 'sh', '-ec', script);
+  }
+
   /** Unseals it; see {@link bao} for `keys`. */
   async unseal(keys: ForeignOpenBao = this): Promise<void> {
     await this.bao(['operator', 'unseal', keys.unsealKey ?? '']);
@@ -99,7 +106,8 @@ const DATA_CLAIM = {
 };
 
 /** The objects that the official chart would make for a server. The operator sees pods with their name label. */
-export function foreignObjects(name: string, { seal = '', secrets = [], hasVolume }: ForeignOptions): Desired[] {
+export function foreignObjects(name: string, options: ForeignOptions): Desired[] {
+  const { seal = '', storage = RAFT, secrets = [], hasVolume } = options;
   const labels = { 'app.kubernetes.io/name': 'openbao', 'app.kubernetes.io/instance': name };
   const api = `http://${name}-0.${name}-internal:8200`;
   const container = {
@@ -131,7 +139,7 @@ export function foreignObjects(name: string, { seal = '', secrets = [], hasVolum
     ],
   };
   return [
-    desired(ConfigMap, { metadata: { name }, data: { 'server.hcl': CONFIGURATION + seal } }),
+    desired(ConfigMap, { metadata: { name }, data: { 'server.hcl': [CONFIGURATION, storage, seal].join('\n') } }),
     desired(Service, {
       metadata: { name: `${name}-internal` },
       spec: {

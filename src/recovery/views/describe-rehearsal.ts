@@ -6,6 +6,7 @@ import { isForeignKey } from '../../archive/keys.ts';
 import type { Failure } from '../../base/failure.ts';
 import { formatDuration } from '../../base/units.ts';
 import { joinWords, toned, type Words, words } from '../../base/words.ts';
+import { countWithNoun } from '../common/names.ts';
 
 const LEVELS = [
   'the backup was not read to its end',
@@ -36,7 +37,9 @@ function describe(verdict: Words, rehearsal: Rehearsal): Words {
       // Our own keys have the time.
       ...(isForeignKey(key) ? [`  the snapshot is from ${made}`] : []),
       ...(seconds > 0 ? [`  restored in ${formatDuration(seconds * 1_000)}`] : []),
-      ...(entries === undefined ? [] : [`  ${entries} entries in ${mounts ?? 0} secret engines`]),
+      ...(entries === undefined
+        ? []
+        : [`  ${entries} entries in ${countWithNoun(mounts ?? 0, ['secret engine', 'secret engines'])}`]),
       ...(canary === undefined ? [] : [`  the canary is from ${canary}`]),
       ...(why === undefined ? [] : [words`  ${why}`]),
       ...caveats(rehearsal),

@@ -8,7 +8,7 @@ import type { Failure } from '../../../base/failure.ts';
 import { isAboutCertificate } from '../../../base/network.ts';
 import { readStates, withNodes } from '../../../openbao/leader.ts';
 import type { ClusterAccess } from '../../../openbao/node.ts';
-import { NOT_RAFT, oncePerLeader, type ServerState } from '../../../openbao/state.ts';
+import { HOW_TO_MOVE_TO_RAFT, NOT_RAFT, oncePerLeader, type ServerState } from '../../../openbao/state.ts';
 import { tlsProblemOf } from '../../../openbao/tls.ts';
 import { BAO } from '../../../printed/bao.ts';
 import type { ReadContext } from '../../model/context.ts';
@@ -191,10 +191,7 @@ const TLS_DIAGNOSES = {
 
 function diagnoseFailure(failure: Failure | undefined): Diagnosis {
   const { code, reason, hint = '' } = failure ?? {};
-  if (reason === NOT_RAFT) {
-    const fix = `Move its data to Raft storage (${BAO.migrateStorage({})}): no other storage has snapshots`;
-    return { reason: 'NoSnapshots', fix };
-  }
+  if (reason === NOT_RAFT) return { reason: 'NoSnapshots', fix: `Move its data to Raft. ${HOW_TO_MOVE_TO_RAFT}` };
   if (code === 'server-failed') return { reason: 'NotOpenBao', fix: `Correct ${ADDRESSES}` };
   const problem = tlsProblemOf(failure);
   if (problem !== undefined) return TLS_DIAGNOSES[problem.about];
