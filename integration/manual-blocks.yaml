@@ -445,6 +445,5 @@ docs/start/upgrading.md:
     - e2e/manual/upgrading.test.ts
   To a published release:
     notTyped: it needs a published release
-  On servers:
-    notTyped: it needs the configuration of your servers. executor/check.test.ts runs this command
+  On servers: executor/set-up.test.ts
   Pinned executors: e2e/manual/upgrading.test.ts

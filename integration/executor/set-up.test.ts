@@ -6,7 +6,7 @@ import { cp, readFile, symlink, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
-import { examplesFor, linesNotPrinted } from '../../scripts/docs/examples.ts';
+import { type Example, examplesFor, examplesIn, linesNotPrinted } from '../../scripts/docs/examples.ts';
 import { run } from '../../scripts/run.ts';
 import { shellWord } from '../../src/base/shell.ts';
 import { OwnServer } from '../sandbox/own-servers.ts';
@@ -47,8 +47,11 @@ async function typeInClone(section: string): Promise<void> {
  * variables that earlier blocks have exported.
  * @param variables further ones, for this block only
  */
-async function type(section: string, ...variables: readonly string[]): Promise<string> {
-  const example = take(section);
+function type(section: string, ...variables: readonly string[]): Promise<string> {
+  return typeExample(take(section), ...variables);
+}
+
+async function typeExample(example: Example, ...variables: readonly string[]): Promise<string> {
   const save = variables.length === 0 ? 'export -p >~/variables' : '';
   const script = `cd; . ~/variables\n${example.script}${save}`;
   const shell = ['env', '-i', 'HOME=/root', 'NO_COLOR=1', `PATH=${ROOT_PATH}`, ...variables, 'bash', '-ec', script];
@@ -179,6 +182,21 @@ test('the extracted rules have the alerts of backups, and not those of the opera
 test('the help has the other logins, and the completion loads', async () => {
   expect(await type('Other logins')).toMatch(/--role-id-file[^]*--cert-role|--cert-role[^]*--role-id-file/);
   await type('Shell completion');
+});
+
+test('an upgrade, and each step that installs files, leave the edited settings, secrets and units as they are', async () => {
+  await bao.shell('sed -i "1i # edited" /etc/systemd/system/backup-executor-*.service');
+  const files = '/etc/backup-executor.* /etc/backup-executor/offsite.yaml /etc/systemd/system/*.service';
+  const before = await bao.shell(`sha256sum ${files}`);
+
+  await typeExample(examples.take('docs/start/upgrading.md', 'On servers'));
+  const installing = examplesIn('docs/servers/set-up.md').filter(
+    ({ script, typedBy }) => typedBy !== undefined && script.includes('--mode=6'),
+  );
+  expect(installing.length).toBeGreaterThanOrEqual(3);
+  for (const example of installing) await typeExample(example);
+
+  expect(await bao.shell(`sha256sum ${files}`)).toBe(before);
 });
 
 test('all examples are typed', () => {

@@ -152,8 +152,11 @@ export function examplesFor(testFile: string): AssignedExamples {
   };
 }
 
-/** A word that differs between runs: it has a digit, or it has no vowels, as backup IDs and the suffixes of pods. */
-const VARYING = /[\w.:+-]*(?:\d|\b[b-df-hj-np-tv-xz]{5,8}\b)[\w.:+-]*/g;
+/**
+ * A word that differs between runs: it has a digit, or it has no vowels, as backup IDs and the suffixes of pods. The
+ * punctuation after it is no part of it, so that it can follow a `…`.
+ */
+const VARYING = /[\w.:+-]*(?:\d|\b[b-df-hj-np-tv-xz]{5,8}\b)(?:[\w.:+-]*\w)?/g;
 
 /** A number with its unit, or several, as in `1 min 5 s`. */
 const QUANTITY = /#(?: (?:#|(?:ms|s|min|h|d|[kMG]?i?B|(?:second|minute|hour|day)s?)(?:\/s)?\b))+/g;

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { surfaceOfCommands } from '../release/surface-commands.ts';
-import { ASSIGNMENTS, ASSIGNMENTS_FILE, examplesIn, readPage, USER_PAGES } from './examples.ts';
+import { ASSIGNMENTS, ASSIGNMENTS_FILE, type Example, examplesIn, readPage, USER_PAGES } from './examples.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const examples = USER_PAGES.flatMap(examplesIn);
@@ -57,4 +57,32 @@ test('our programs have each command and flag in the blocks, also in those that 
   ]);
   const unknown = examples.flatMap(({ page, script }) => unknownIn(script, known).map((name) => `${page}: ${name}`));
   expect(unknown).toEqual([]);
+});
+
+const linesWhere = (matches: (line: string) => boolean, lines: (example: Example) => readonly string[]): string[] =>
+  examples.flatMap((example) =>
+    lines(example)
+      .filter(matches)
+      .map((line) => `${example.page}: ${line}`),
+  );
+
+test('no output shows a date or a version of OpenBao, since those of the run were not those of the reader', () => {
+  const dateOrVersion = /20\d\d-\d\d-\d\d|20\d{6}T|(?<![\d.])[12]\.\d+\.\d+(?![\d.]\d)/;
+  expect(
+    linesWhere(
+      (line) => dateOrVersion.test(line),
+      ({ shown }) => shown,
+    ),
+  ).toEqual([]);
+});
+
+/** Files that a block makes anew each time, and that nobody edits. */
+const MADE_ANEW = /placeholder\.pem|openbao-card\.txt|raft\/peers\.json|openbao-tutorial\/bin/;
+
+test('no block overwrites a file by a redirection, or a file in /etc by a copy', () => {
+  const redirects = (line: string): boolean => / > \S/.test(line) && !MADE_ANEW.test(line);
+  const copies = (line: string): boolean => /^ *(cp|install) (?!--directory).* \/etc\//.test(line);
+  const linesOf = ({ script }: Example): string[] => script.replaceAll('||\n', '||').split('\n');
+  expect(linesWhere(redirects, (example) => (/set -e?C/.test(example.script) ? [] : linesOf(example)))).toEqual([]);
+  expect(linesWhere(copies, linesOf)).toEqual([]);
 });

@@ -7,6 +7,8 @@ const { version } = packageJson;
 test.each([
   ['CHANGELOG.md', /(?<=^## )\S+/m],
   ['docs/start/installation.md', /(?<=^version=)\S+/gm],
+  ['docs/start/upgrading.md', /(?<=openbao-operator-)\d+\.\d+\.\d+/g],
+  ['docs/servers/set-up.md', /(?<=openbao-operator-|^)\d+\.\d+\.\d+/gm],
   ['docs/contributing/releasing.md', /(?<=openbao-operator-|VERSION=|npm version )\d+\.\d+\.\d+/g],
 ])('%s has the version of the package', (path, pattern) => {
   expect(new Set(readPage(path).match(pattern))).toEqual(new Set([version]));
