@@ -8,7 +8,7 @@ import { noImportCycles } from './scripts/import-cycles.ts';
 
 /**
  * The modules of src/, which are its folders, and what each may import besides itself.
- * CONTRIBUTING.md has the same table, and this one enforces it.
+ * docs/contributing/architecture.md has the same table, and this one enforces it.
  */
 const MODULES = {
   base: [],

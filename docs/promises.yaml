@@ -58,7 +58,7 @@ TUNE-2: target.concurrency is how many parts are uploaded at once (s3, azure; Go
 UPG-1: With upgrade.preUpgradeSnapshot a backup comes before a rolling update, and nothing is changed when it fails.
 UPG-2: The same applies before a blue/green update.
 UPG-3: upgrade.preUpgradeSnapshot without spec.backup is refused.
-UPG-4: With upgrade.rehearse no member is replaced until both versions answer alike on the pre-upgrade backup, or exactly their differences are accepted.
+UPG-4: With upgrade.rehearse no member is replaced until both versions answer the same on the pre-upgrade backup, or exactly their differences are accepted.
 UPG-5: A refused version names its newest backup, and one printed command goes back to it with the same name, address and CA, and with a backup of the upgraded data.
 UPG-6: A roll-back that is cut off at any step is finished by the same command, also beside a sync from Git, and each field of the manifest keeps its owner.
 OPS-1: .status.backup of an OpenBaoCluster reports the state of its backups.
@@ -246,7 +246,7 @@ ACCESS-5: An application in another namespace logs in with its ServiceAccount as
 ACCESS-6: The token of kubectl openbao login is revoked when its shell ends, and tokens that were created with it stay valid.
 LOAD-1: A backup that a sandbox cannot load fails at once with the sandbox's error and the backup to try, and is not marked as damaged.
 ASK-1: A rehearsal fails for a namespace, a mount, a policy, a database connection, the plugin catalog or an audit option that does not work in the sandbox, and names it.
-ASK-2: rehearse --upgrade-to lists what a new version answers otherwise, ordered by harm, with the policy, who is affected and the remedy of a known cause, and without a value.
+ASK-2: rehearse --upgrade-to lists what a new version answers differently, ordered by harm, with the policy, who is affected and the remedy of a known cause, and without a value.
 ASK-3: rehearse --upgrade-to asks each rule or names it as left out, and a difference that no real request can show stops nothing.
 MEMBER-1: A restore names a server that was removed from its cluster before it sends anything, and waits only for members.
 FILE-1: A file that is no snapshot is named for what it is, and none of it reaches a server.

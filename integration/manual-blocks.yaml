@@ -7,8 +7,9 @@ CHANGELOG.md:
 
 README.md:
   openbao-operator:
+    - notTyped: it empties dist/. release/release.test.ts unpacks an archive
+    - clone/quickstart.test.ts
     - notTyped: clone/quickstart.test.ts and e2e/demo.test.ts run the scripts of the first two
-    - notTyped: it empties dist/. release/release.test.ts unpacks an archive, and clone/push.test.ts pushes the images
   Try it on a snapshot of yours: clone/quickstart.test.ts
 
 docs/back-up/backups.md:

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { IMAGES } from '../../emulators/images.ts';
 import { SECRET } from '../../scripts/demo/story.ts';
-import { examplesFor, examplesIn, linesNotPrinted } from '../../scripts/docs/examples.ts';
+import { examplesFor, linesNotPrinted } from '../../scripts/docs/examples.ts';
 import { startServer } from '../../scripts/quickstart/server.ts';
 import { storyFor } from '../../scripts/quickstart/story.ts';
 import { Workspace } from '../../scripts/quickstart/workspace.ts';
@@ -88,12 +88,9 @@ test("another program named vault is passed over for OpenBao's image", async () 
   const { exitCode, output } = await machine.start().ended;
   expect(output).toMatch(/neither OpenBao nor Vault\nUsing OpenBao \S+ from the image [^]*level 4 of 4/);
   expect([exitCode, output, await machine.leftovers()]).toEqual([0, expect.stringMatching(LAST_LINE), []]);
-  const [inReadme = { shown: [] }] = examplesIn('README.md');
-  expect(inReadme.shown).toContain(SECRET);
-  expect(linesNotPrinted(inReadme, output)).toEqual([]);
 });
 
-test("the README's command rehearses a snapshot that bao has saved", async () => {
+test("the README's commands bring a deleted secret back, and rehearse a snapshot that bao has saved", async () => {
   await using workspace = await Workspace.create(new AbortController().signal);
   await copyProgram('bao', workspace.bin);
   await using server = await startServer(workspace, 'bao');
@@ -101,6 +98,14 @@ test("the README's command rehearses a snapshot that bao has saved", async () =>
     bao operator raft snapshot save last-night.snap`;
   await workspace.type(save, { env: server.access });
   const examples = examplesFor(import.meta.filename);
+  const first = examples.take('README.md', 'openbao-operator');
+  // There is no terminal for the question.
+  const typed = first.script.replace('backup-executor recover', 'bao kv delete secret/greeting\n$& --yes');
+  const screen = await workspace.type(`set -e; exec 2>&1\n${typed}bao kv get -field=value secret/greeting`, {
+    env: server.access,
+  });
+  expect([linesNotPrinted(first, screen), screen]).toEqual([[], expect.stringMatching(/hello$/)]);
+
   const example = examples.take('README.md', 'Try it on a snapshot of yours');
   const output = await workspace.type(example.script);
   expect(linesNotPrinted(example, output)).toEqual([]);

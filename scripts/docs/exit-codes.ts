@@ -35,8 +35,8 @@ function titleOf({ name, only }: CommandCodes): string {
 function section(command: CommandCodes): string[] {
   const { success, general = [], own = {}, also = {} } = command;
   const rows = CODES.flatMap((code): Row[] => {
-    const means = own[code] ?? (also[code] && `also: ${also[code]}`);
-    return means === undefined ? [] : [[code, means]];
+    if (own[code] === undefined) return [also[code] ?? []].flat().map((means) => [code, `also: ${means}`]);
+    return [own[code]].flat().map((means, index) => [code, index === 0 ? means : `or: ${means}`]);
   });
   const others = general.filter((code) => !rows.some(([listed]) => listed === code));
   const remarks = [others.length > 0 && `Other codes: ${numbersOf(others)}.`, remarksOn(command)].filter(Boolean);

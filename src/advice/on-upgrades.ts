@@ -19,7 +19,7 @@ export function adviceOnDifferences(cluster: string, rehearsal: UpgradeRehearsal
   const more = count - differences.length;
   return [
     {
-      says: 'The upgrade waits, because the new version answers otherwise. The log has the whole result',
+      says: 'The upgrade waits, because the new version answers differently. The log has the whole result',
       items: [...differences, ...(more > 0 ? [`${more} more, which only the log lists`] : [])],
       actions: [action('showJobLog', { job })],
     },

@@ -40,7 +40,7 @@ export function isAmbiguousAge(age = ''): boolean {
 /**
  * Why an age cannot be meant as it is written; undefined if it can.
  * @param name of the field or flag, for the message
- * @param asMinutes the ages that count as minutes all the same
+ * @param asMinutes the ages that count as minutes anyway
  */
 export function ageProblem(age: string | undefined, name: string, asMinutes = AMBIGUOUS): string | undefined {
   return age !== undefined && MONTHS.test(age.trim()) && !asMinutes.includes(age.trim())

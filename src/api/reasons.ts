@@ -208,7 +208,8 @@ export const CLUSTER_CONDITIONS = {
       SnapshotFailed:
         'The backup failed, so no member is replaced. Fix the problem in the message: the upgrade then continues.',
       Rehearsing: 'The old and the new version open that backup, and get the same questions.',
-      AnswersDiffer: 'The new version [answers otherwise](../run/upgrades.md#if-answers-differ). Also sets `Stalled`.',
+      AnswersDiffer:
+        'The new version [answers differently](../run/upgrades.md#if-answers-differ). Also sets `Stalled`.',
       NotRehearsed: 'The rehearsal has failed, or cannot start. Fix the problem in the message. Also sets `Stalled`.',
       SealKeyRotating:
         'The upgrade waits for the [rotation of the seal key](../run/seal-key.md#rotate-it), for at most 15 minutes.',

@@ -42,7 +42,7 @@ const folderSchema = locationSchema.extend({
   deleted: namesSchema,
   /** Secrets and folders that OpenBao lists but does not return. */
   unreadable: namesSchema,
-  /** The secrets of `unreadable` whose values are known all the same. Absent from older executors. */
+  /** The secrets of `unreadable` whose values are known anyway. Absent from older executors. */
   fileOnly: z.array(folderSecretSchema).readonly().optional(),
   /** Whether a secret has the name of the folder. */
   hasNamesake: z.boolean(),

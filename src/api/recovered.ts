@@ -92,7 +92,7 @@ export const secretSchema = locationSchema.extend({
   /** From the root namespace, such as `team/secret/app/db`. */
   path: z.string(),
   ...originSchema.shape,
-  /** With `rolledBackTo`: whether the wanted version is the right one all the same. Absent from older executors. */
+  /** With `rolledBackTo`: whether the wanted version is the right one anyway. Absent from older executors. */
   isUndisputed: z.boolean().optional(),
   /** When it was created, in KV version 2. Absent from older executors. */
   created: z.string().optional(),

@@ -362,7 +362,7 @@ const resultSchema = z.looseObject({
   partialPlan: partialPlanSchema.optional().catch(undefined),
   /** For `restore --dry-run` with keys, and `compare BACKUP live`: what a restore would change. */
   preview: previewSchema.optional().catch(undefined),
-  /** For `restore --dry-run` with keys: why there is no `preview`. The run succeeds all the same. */
+  /** For `restore --dry-run` with keys: why there is no `preview`. The run succeeds anyway. */
   previewFailure: failureSchema.optional().catch(undefined),
   /** For `restore` and `compare BACKUP live`: the keys that a restore puts back. Missing from older executors. */
   keys: keyChangesSchema.optional().catch(undefined),

@@ -3,7 +3,8 @@ import { type FailureCode, FAILURES } from './failure.ts';
 /** A program that has commands. */
 export type CommandProgram = 'backup-executor' | 'kubectl openbao';
 
-type Meanings = Readonly<Partial<Record<FailureCode, string>>>;
+/** A code with several meanings has a list, so that each gets its own line. */
+type Meanings = Readonly<Partial<Record<FailureCode, string | readonly string[]>>>;
 
 /** The exit codes of one command. */
 export interface CommandCodes {
@@ -104,7 +105,7 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     success: 'the backup has the path, which may be one secret, an empty engine, or a mount that cannot be listed',
     general: OPEN,
     also: {
-      config: `${NO_KEYS}; or the path is in a part of a mount that cannot be listed, and the backup may have it`,
+      config: [NO_KEYS, 'the path is in a part of a mount that cannot be listed, and the backup may have it'],
       'server-sealed': 'the path is in a namespace that has its own seal',
       'server-forbidden': 'the token may list nothing there, whether or not the backup has the path',
       'server-failed': 'the path is in a namespace that was locked',
@@ -116,7 +117,7 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     success: 'all backups of the period were read, and at least one has the path',
     general: OPEN,
     also: {
-      config: `${NO_KEYS}; or the path is a folder, or in a mount that cannot be listed`,
+      config: [NO_KEYS, 'the path is a folder, or in a mount that cannot be listed'],
       'server-forbidden': 'the token may not read the path, whether or not a backup has it',
       'object-missing': 'no backup of the period has the path',
     },
@@ -129,25 +130,33 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
       'or changed items that were not overwritten',
     general: OPEN,
     own: {
-      'object-exists':
-        'OpenBao has another key or role of that name, which is never replaced; ' +
-        'or the one item that you named has changed since the backup, and --overwrite is missing',
-      'object-missing':
-        'no backup has it; or the value is in doubt, and nothing was written; ' +
-        'or some secrets are not back, or not with their last values, because of a deletion; ' +
-        'or there was nothing to write, and another backup may have more; ' +
-        'or what was written is from a backup that a restore had discarded; or the backup lacks the key of a CA',
+      'object-exists': [
+        'OpenBao has another key or role of that name, which is never replaced',
+        'the one item that you named has changed since the backup, and --overwrite is missing',
+      ],
+      'object-missing': [
+        'no backup has the path',
+        'the value is in doubt, and nothing was written',
+        'because of a deletion, some secrets are not back, or not with their last values',
+        'there was nothing to write, but another backup may have more',
+        'what was written is from a backup whose data a restore had discarded',
+        'the backup lacks the private key of a CA',
+      ],
     },
     also: {
-      config:
-        `${NO_KEYS}; or the path is of a kind that does not come back; or the sandbox is older than the backup; ` +
-        'or a restriction would end, and --allow-lost-restrictions is missing',
+      config: [
+        NO_KEYS,
+        'the path is of a kind that does not come back',
+        'the sandbox is older than the backup',
+        'a restriction would end, and --allow-lost-restrictions is missing',
+      ],
       'server-sealed': 'the path is in a namespace that has its own seal',
       'server-forbidden': 'the token may not read or write some entries; the others are written',
-      'server-failed':
-        'some entries were passed over, cannot come back, were refused or read back otherwise, ' +
-        'and the others are written; or what is back does not work as before; ' +
-        'or the path is in a namespace that was locked',
+      'server-failed': [
+        'some entries were skipped or refused, cannot come back, or were read back differently; the others are written',
+        'what is back does not work as before',
+        'the path is in a namespace that was locked',
+      ],
     },
     note: 'If 25 comes with a note instead of an error, and you have what you need, you are done.',
   },
@@ -156,7 +165,7 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     success: 'both sides were compared, whether or not they differ',
     general: OPEN,
     also: {
-      config: `${NO_KEYS}; or the keys do not open the live data, or the cluster's executor is older than 0.4.0`,
+      config: [NO_KEYS, 'the keys do not open the live data', "the cluster's executor is older than 0.4.0"],
       'server-forbidden': 'the token may not read a snapshot',
       'rehearsal-failed': 'one side needs a sandbox, which would write the live data to disk',
     },
@@ -172,11 +181,12 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
       'with --dry-run, the checks have passed; in a partial restore, the cluster has what was asked for',
     general: [...SERVER, ...READ, ...WRITE, 'yielded', 'restore-unsettled', 'restore-dropped', 'network-open'],
     own: {
-      'restore-refused':
-        'nothing was sent, because the backup does not fit the servers or the keys do not open it; ' +
-        'or OpenBao or a proxy refused the snapshot; ' +
-        'or a partial restore found a place taken, a key that it would lose, or clients that write. ' +
-        'The data is unchanged',
+      'restore-refused': [
+        'nothing was sent, because the backup does not fit the servers or the keys do not open it',
+        'OpenBao or a proxy refused the snapshot, and the data is unchanged',
+        'a partial restore changed nothing, because it found a place taken, a key that it would lose, ' +
+          'or clients that write',
+      ],
       'rehearsal-failed':
         'in a partial restore, the seal does not open the live data, or the sandbox fails on the merged data',
     },
@@ -214,7 +224,9 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     only: 'backup-executor',
     success: 'the rules are applied; a hold or a lock of the store may have kept more',
     general: STORE,
-    own: { 'retention-failed': 'some backups could not be deleted; or a pin names no backup, and nothing was deleted' },
+    own: {
+      'retention-failed': ['some backups could not be deleted', 'a pin names no backup, and nothing was deleted'],
+    },
     also: { config: 'there is no rule, or the variables and --config name different stores' },
   },
   {

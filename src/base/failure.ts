@@ -68,7 +68,7 @@ export const FAILURES = {
     exit: 45,
     means: 'restored data could change systems that another cluster uses, since its network is not isolated',
   },
-  'answers-differ': { exit: 46, means: 'a new version answers otherwise than the old one on the same backup' },
+  'answers-differ': { exit: 46, means: 'a new version answers differently from the old one on the same backup' },
 
   'kubernetes-unreachable': { exit: 50, means: 'the Kubernetes API did not respond' },
   'kubernetes-refused': { exit: 51, means: 'the Kubernetes API refused a request' },

@@ -148,16 +148,15 @@ export function exitCodesTopic(program: CommandProgram): HelpTopic {
       const command = commands.find((each) => each.name === asked);
       if (command === undefined) return undefined;
       const { success, own = {}, also = {} } = command;
-      const meaningOf = (code: FailureCode): string =>
-        own[code] ?? [FAILURES[code].means, also[code]].filter(Boolean).join('. Also: ');
+      const itemsOf = (code: FailureCode): [string, string][] => {
+        const [first = '', ...others] = [own[code] ?? [FAILURES[code].means, also[code] ?? []]].flat(2);
+        return [exitItem(code, first), ...others.map((other): [string, string] => ['', `or: ${other}`])];
+      };
       return {
         name,
         summary: `the exit codes of ${program} ${asked}`,
         details: remarksOn(command) || undefined,
-        items: () => [
-          [' 0', success],
-          ...failuresOf(program, [command]).map((code) => exitItem(code, meaningOf(code))),
-        ],
+        items: () => [[' 0', success], ...failuresOf(program, [command]).flatMap(itemsOf)],
       };
     },
   };

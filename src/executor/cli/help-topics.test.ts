@@ -75,7 +75,7 @@ test('the table of exit codes has each command once, and hides those that the he
 
 test('help exit-codes COMMAND shows only the codes of that command, with their meanings there', () => {
   const page = outputOf('help', 'exit-codes', 'recover').replace(/\s+/g, ' ');
-  expect(page).toMatch(/ 11 server-sealed: OpenBao is sealed[^:]*Also: the path.* 25 object-missing: .*in doubt/);
+  expect(page).toMatch(/ 11 server-sealed: OpenBao is sealed[^:]*or: the path.* 25 object-missing: .*in doubt/);
   expect(page).not.toMatch(/an object with this key|restore-unsettled|kubernetes/);
   expect(outputOf('exit-codes', 'recover')).toBe(outputOf('help', 'exit-codes', 'recover'));
   expect(outputOf('help', 'exit-codes', 'rescue')).toBe("error: unknown command 'rescue'\n");

@@ -31,7 +31,7 @@ export interface GivenSettings {
   readonly failure?: Failure;
   /** Set if only retention rules are invalid. Whatever deletes nothing can still be done. */
   readonly onlyRules?: true;
-  /** What was ignored, or may be meant otherwise. */
+  /** What was ignored, or may be meant differently. */
   readonly warnings?: readonly Words[];
   /** Set if variables and the configuration file name different stores. `settings` has that of the variables. */
   readonly storeConflict?: Failure | undefined;

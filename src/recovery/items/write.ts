@@ -125,7 +125,7 @@ function requireNoWeaker(
   if (problem === undefined) return;
   throw new Failure('config', problem, {
     reason: WOULD_WEAKEN,
-    hint: 'To write it all the same, add --allow-lost-restrictions.',
+    hint: 'To write it anyway, add --allow-lost-restrictions.',
   });
 }
 

@@ -57,7 +57,7 @@ async function isWorthWaiting({ node, signal }: LiveServer, sentAt: number): Pro
 
 /**
  * Whether a failure shows that the request was not carried out. After a timeout, a lost leadership or an error of a
- * proxy, it may have been carried out all the same.
+ * proxy, it may have been carried out anyway.
  */
 function isFinal({ code, reason, httpStatus = 500 }: Failure): boolean {
   if (reason !== undefined) return reason !== 'internal-error' && reason !== 'leadership-lost';

@@ -78,7 +78,7 @@ export function failureOfWrites<T>(
   return cause.with({ message, cause, hint: adviceOn(cause) });
 }
 
-/** The hint for a failed write. A second run is advised only where it can end otherwise. */
+/** The hint for a failed write. A second run is advised only where it can end differently. */
 function adviceOn({ code, httpStatus = 500, hintWords }: Failure): Words | undefined {
   if (!OF_ONE_WRITE.has(code)) return joinWords([hintWords ?? [], 'The same command writes what is left.'].flat(), ' ');
   if (hintWords !== undefined) return hintWords;

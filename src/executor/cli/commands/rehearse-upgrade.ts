@@ -8,7 +8,7 @@ import type { CommandInput, CommandResult } from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { withBackup } from '../with-backup.ts';
 
-/** `rehearse --upgrade-to`: lists what a new version answers otherwise than the one that made a backup. */
+/** `rehearse --upgrade-to`: lists what a new version answers differently from the one that made a backup. */
 export function runUpgradeRehearsal(input: CommandInput, program: string): Promise<CommandResult> {
   const { settings, env, signal } = input;
   const settingsFor = sandboxSettingsFor({ ...input, settings: { ...settings, serverBinary: program } });

@@ -120,7 +120,7 @@ function lostVersion(
   return { versions, destroyedVersion: undefined, unreadableVersions: undefined, lostIn };
 }
 
-/** Whether a version in a discarded backup is the wanted one all the same; undefined for any other backup. */
+/** Whether a version in a discarded backup is the wanted one anyway; undefined for any other backup. */
 function isUndisputed(newest: SecretHit, hit: SecretHit, named: number | undefined): boolean | undefined {
   const { latest, written } = newest.found;
   const wanted = named ?? latest;

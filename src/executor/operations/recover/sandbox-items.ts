@@ -8,7 +8,7 @@ import { type ItemContents, type ItemsInBackup, nameOfItem, readContents } from 
 import type { BackupSearch, Hit } from './search.ts';
 
 /**
- * The contents of all items. If no sandbox can read some, the others come back all the same: a CA matters more
+ * The contents of all items. If no sandbox can read some, the others come back anyway: a CA matters more
  * than its roles.
  * @throws {Failure} that of the sandbox, if there are no others
  */
