@@ -38,7 +38,7 @@ function settings(): string {
     '# Settings of backup-executor',
     MADE,
     'A flag takes precedence over its variable, ' +
-      'and that over the [configuration file](../servers/set-up.md#back-up), whose keys are the ' +
+      'and the variable over the [configuration file](../servers/set-up.md#back-up), whose keys are the ' +
       'flags without their dashes. `backup-executor COMMAND --help` shows the flags of one command, ' +
       'and names the topics of `help` with the others.',
     '| flag | variable | field of an OpenBaoCluster | description | default |\n| --- | --- | --- | --- | --- |\n' +

@@ -5,6 +5,7 @@ import { MinioServer } from '../servers/minio.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { jsonOf } from '../servers/openbao-client.ts';
 import { shared } from '../servers/shared.ts';
+import { neverAborted, openFor } from '../stores/backups.ts';
 import { ExecutorHarness } from './harness.ts';
 
 const openbao = shared(() => OpenBaoServer.start());
@@ -58,4 +59,17 @@ test('the list of mounts shows a token that may only read snapshots, as an agent
   };
   expect(await enginesFor({ 'x-vault-token': await tokenWithOnly('backup') })).toContain('sys/');
   expect(await enginesFor({})).toEqual([]);
+});
+
+test("CHECK-1: check warns if the chart's snapshot agent writes above the backups, and not beside them", async () => {
+  const harness = await ExecutorHarness.on(openbao(), minio());
+  const name = `bao_${new Date().toISOString().slice(0, 10)}-0300.snapshot`;
+  await using store = await openFor(minio().target(harness.bucket), minio().credentials);
+  await store.putNew(`agent/${name}`, Buffer.from('snapshot'), neverAborted);
+  expect(await harness.run(['check'])).toMatchObject({ exitCode: 0, stdout: expect.not.stringContaining('agent') });
+  await store.putNew(name, Buffer.from('snapshot'), neverAborted);
+  expect(await harness.run(['check'])).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/warn +store: folder: the chart's snapshot agent writes to the top[^]*s3Uri/),
+  });
 });

@@ -1,4 +1,7 @@
-/** A stand-in for `systemctl`, made from the units of docs/systemd. It does not confine a service as systemd does. */
+/**
+ * A stand-in for `systemctl`, made from the units of docs/systemd. It limits a service's user, groups and capabilities,
+ * but not its files or system calls.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -19,10 +22,15 @@ function scriptOf(service: string): string {
     file.startsWith('-') ? `[ ! -e ${file.slice(1)} ] || . ${file.slice(1)}` : `. ${file}`,
   );
   const groups = ['$user', ...valuesIn(service, 'SupplementaryGroups')].join();
+  const capabilities =
+    valueOf('CapabilityBoundingSet')
+      .toLowerCase()
+      .match(/(?<=cap_)\w+/g) ?? [];
   return [
     ...variables,
     `user=$(id -un ${valueOf('User')} 2>/dev/null || echo root)`,
-    `cd /; setpriv --no-new-privs --reuid=$user --regid=$user --groups=${groups} ${valueOf('ExecStart')}`,
+    `[ $user = root ] || limit=--bounding-set=${['-all', ...capabilities].join(',+')}`,
+    `cd /; setpriv --no-new-privs $limit --reuid=$user --regid=$user --groups=${groups} ${valueOf('ExecStart')}`,
   ].join('; ');
 }
 

@@ -47,6 +47,6 @@ test('OUTSIDE-1: both restores name dropped users and rotated passwords, which t
   const partial = await site.execute('restore', backup, '--reset=database/', '--dry-run');
   expect(partial.output).toMatch(/passwords of database\/ are those of the backup/);
   expect(partial.output).toMatch(NO_UNDO);
-  expect(await site.execute('restore', renewed)).toEqual(ended(0, /One that was rotated since/));
+  expect(await site.execute('restore', renewed)).toEqual(ended(0, /A password that was rotated since/));
   await expect(site.shell('bao read database/creds/app')).rejects.toThrow(/password authentication failed/);
 });

@@ -76,6 +76,8 @@ export class ExecutorContainer implements AsyncDisposable {
       .withLabels(ownerLabel)
       .withExtraHosts([HOST_FROM_CONTAINERS])
       .withBindMounts([...mounts, { source: bin, target: '/openbao' }])
+      // As on a server, where the program of a packaged Vault asks for it.
+      .withAddedCapabilities('IPC_LOCK')
       .withEntrypoint(['sleep', 'infinity'])
       .start();
     resources.defer(async () => {

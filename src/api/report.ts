@@ -241,7 +241,7 @@ const findingSchema = z.object({
   side: z.string().optional(),
   /**
    * Of the server: `leader`, `login`, `snapshot`, `seal`. Of the store: `settings`, `write`, `abort`, `read`, `list`,
-   * `delete`, `class`, `latest`, `pins`. Of notifications: `url`, `test`.
+   * `delete`, `class`, `folder`, `latest`, `pins`. Of notifications: `url`, `test`.
    */
   check: z.string().optional(),
   /** Title for people. */

@@ -87,13 +87,19 @@ export async function startServer(input: ServerInput): Promise<Server> {
   const problem = server.hasEnded() ? 'did not start' : `did not respond within ${limit}`;
   await server[Symbol.asyncDispose]();
   signal.throwIfAborted();
-  throw serverFailure(
-    server,
-    problem,
-    NOT_EXECUTED.test(server.errors())
-      ? `Check that ${program} exists, is executable, and is not on a volume mounted with noexec.`
-      : 'Check that its version fits the backup, and the settings of the seal.',
-  );
+  throw serverFailure(server, problem, hintAfterFailedStart(program, server.errors()));
+}
+
+function hintAfterFailedStart(program: string, errors: string): string {
+  if (!NOT_EXECUTED.test(errors)) return 'Check that its version fits the backup, and the settings of the seal.';
+  // The kernel refuses a program with a file capability that the process may never have.
+  if (errors.includes('Operation not permitted')) {
+    return (
+      `Allow the capability IPC_LOCK, which ${program} asks for if it is from a package of Vault: ` +
+      'CapabilityBoundingSet=CAP_IPC_LOCK in a systemd unit, or --cap-add=IPC_LOCK for a container.'
+    );
+  }
+  return `Check that ${program} exists, is executable, and is not on a volume mounted with noexec.`;
 }
 
 async function spawnServer({

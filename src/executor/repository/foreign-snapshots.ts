@@ -25,12 +25,15 @@ export async function describeForeignSnapshots(
 ): Promise<Words[]> {
   const { pathPrefix } = repository.location;
   const wide = isWide ? await search(repository, pathPrefix && `${pathPrefix}/`, signal) : undefined;
-  const { count = 0, newest = '', isComplete } = wide ?? (await search(repository, repository.prefix, signal)) ?? {};
-  if (count === 0) return [];
-  const many = `${isComplete === true ? '' : 'at least '}${count} snapshot${count === 1 ? '' : 's'}`;
+  const found = wide ?? (await search(repository, repository.prefix, signal));
+  if (found === undefined || found.count === 0) return [];
+  const { count, newest, isComplete } = found;
+  const many = `${isComplete ? '' : 'at least '}${count} snapshot${count === 1 ? '' : 's'}`;
   const backup = printable(newest);
   const rehearse = withFlagsOfRun('rehearse', ({ flags }) => EXECUTOR_COMMANDS.rehearse({ backup, flags }));
-  return [words`${many} of another tool, which latest and retention ignore. To try the newest: ${rehearse}`];
+  // A listing is in the order of the names, so one that was cut off usually ends before the newest snapshots.
+  const which = isComplete ? 'To try the newest' : 'There are too many to list. To try one, which may be old';
+  return [words`${many} of another tool, which latest and retention ignore. ${which}: ${rehearse}`];
 }
 
 interface Found {
@@ -59,6 +62,40 @@ async function search(repository: Repository, prefix: string, signal: AbortSigna
     return undefined;
   }
   return { count, newest: newest.key, isComplete: seen <= MAX_OBJECTS };
+}
+
+/** The names that the snapshot agent of the official Helm chart gives to its snapshots, after their folder. */
+const AGENT_NAME = /^bao_\d{4}-\d\d-\d\d-\d{4}\.snapshot$/;
+/** An agent whose last snapshot is older has stopped, or has moved. It allows for a weekly schedule. */
+const AGENT_SILENCE_MS = 8 * 24 * 3_600_000;
+
+/**
+ * Returns the folder into which the chart's snapshot agent writes, if that is the cluster's folder or one above it. It
+ * has its final slash, and is empty for the top of the bucket.
+ */
+export async function findSnapshotAgent(
+  repository: Repository,
+  now: Date,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const since = new Date(now.getTime() - AGENT_SILENCE_MS);
+  const months = new Set([now, since].map((time) => time.toISOString().slice(0, 7)));
+  const hasAgentWritten = async (folder: string): Promise<boolean> => {
+    for (const month of months) {
+      for await (const { key, modified } of repository.objectsBelow(`${folder}bao_${month}-`, signal))
+        if (modified >= since && AGENT_NAME.test(key.slice(folder.length))) return true;
+    }
+    return false;
+  };
+  const { prefix } = repository;
+  const folders = [...prefix.matchAll(/^|(?<=\/)/g)].map(({ index }) => prefix.slice(0, index)).reverse();
+  try {
+    for (const folder of folders) if (await hasAgentWritten(folder)) return folder;
+  } catch {
+    // The smallest bucket policy allows no listing outside the cluster's own folder.
+    signal.throwIfAborted();
+  }
+  return undefined;
 }
 
 /** How many objects a search for clusters reads: five pages of a listing. The bucket may be large and shared. */

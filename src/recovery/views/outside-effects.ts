@@ -9,7 +9,8 @@ const EFFECTS = {
     `The leases of ${engines} end when the backup says, even if they were renewed since. ` +
     'Their users are then dropped, while applications use them. Later leases are forgotten, and cannot be renewed.',
   passwords: (engines: string): string =>
-    `The passwords of ${engines} are those of the backup. One that was rotated since, as by rotate-root, is refused.`,
+    `The passwords of ${engines} are those of the backup. ` +
+    'A password that was rotated since, for example by rotate-root, no longer works.',
   rotation: (engines: string): string =>
     `The static roles of ${engines} rotate their passwords again, at once if that is overdue.`,
 };

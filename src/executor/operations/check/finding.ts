@@ -23,6 +23,7 @@ export interface Check {
     | 'seal'
     | 'settings'
     | 'class'
+    | 'folder'
     | 'latest'
     | 'pins'
     | 'age'

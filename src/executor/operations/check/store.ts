@@ -22,6 +22,7 @@ import { type Permission, PERMISSIONS } from '../../repository/permissions.ts';
 import { toReportedVerdict } from '../../repository/reported-verdict.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { type CheckFinding, findingOf, notChecked, runCheck } from './finding.ts';
+import { checkNeighbour } from './neighbour.ts';
 import { rootKeyFailure } from './root-key.ts';
 
 /** The findings about the store, and its backups. */
@@ -75,7 +76,8 @@ export async function checkStore(
   };
   const { findings = [], ...summary } = passed.has('list') ? await summarize(repository, viewer, signal) : {};
   const permissions = tested.map(acceptLock).map((each) => (mayLackDelete ? acceptMissingDelete(each) : each));
-  return { findings: [...permissions, ...findings], ...protection, ...summary };
+  const neighbour = passed.has('list') ? await checkNeighbour(repository, viewer.now, signal) : [];
+  return { findings: [...permissions, ...neighbour, ...findings], ...protection, ...summary };
 }
 
 /**
