@@ -203,6 +203,10 @@ export default tseslint.config(
         'error',
         { selector: 'ObjectExpression > SpreadElement > ObjectExpression', message: 'Write one field to a line.' },
         {
+          selector: 'VariableDeclarator[id.type=ArrayPattern] > ArrayExpression.init:not(:has(> SpreadElement))',
+          message: 'Write one declaration to a line.',
+        },
+        {
           selector:
             'VariableDeclarator[id.name=/(^|_)(TIMEOUT|INTERVAL|DELAY|PAUSE|TTL|SKEW)$/]' +
             ':matches([init.value=type(number)], [init.operator="*"])',

@@ -240,7 +240,8 @@ test('RESCUE-4: the scripts of the plugin keep the first copy, and leave no peer
   const { index, clusterId } = await loseQuorum('again');
   expect(clusterId).toMatch(/^[\da-f-]{36}$/);
   const peers = [{ id: SURVIVOR, address: `${SURVIVOR}:8201`, non_voter: false }];
-  const [copy, sums] = [`before-rescue-${index}`, 'sha256sum vault.db raft/raft.db'];
+  const copy = `before-rescue-${index}`;
+  const sums = 'sha256sum vault.db raft/raft.db';
   const original = await shell(SURVIVOR, `cd "$data"; mkdir ${copy}.7.partial; ${sums}`);
   await servers.copy(SURVIVOR, copy);
   await expect(servers.restartWithPeers(SURVIVOR, index - 1, peers)).rejects.toThrow('index has changed');

@@ -23,7 +23,8 @@ const TICKS_PER_SECOND = 100;
  * Runs a program and discards its output. No other child of this process may end meanwhile: its CPU time would count.
  */
 export async function measure([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Usage> {
-  const [start, cpuBefore] = [performance.now(), childrenCpuSeconds()];
+  const start = performance.now();
+  const cpuBefore = childrenCpuSeconds();
   const child = spawn(program, args, {
     env: { PATH: process.env.PATH, ...env },
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -73,7 +73,8 @@ async function benchSize(bench: Bench): Promise<void> {
   await using source = await step('Prepare 400 MB', () => sourceWith(secrets, saveEmpty));
   await using minio = await MinioServer.start({ tls: true });
   const setup = await createSetup(bench, source, minio);
-  const [server, env] = [serverOf(setup), await sandboxEnv(bench.folder, setup)];
+  const server = serverOf(setup);
+  const env = await sandboxEnv(bench.folder, setup);
   const backup = await timed(bench, env, 'backup');
   const key = backup.report.backup?.key ?? '';
   const whole = await timed(bench, env, 'restore', key);
@@ -113,7 +114,8 @@ async function restoreBesideWriter(bench: Bench, count: number) {
   await using store = await Folder.start();
   await using provider = await startSlowProvider();
   const setup = await createSetup(bench, source, store);
-  const [server, env] = [serverOf(setup), await sandboxEnv(bench.folder, setup)];
+  const server = serverOf(setup);
+  const env = await sandboxEnv(bench.folder, setup);
   await server.write('sys/mounts/lost', { type: 'kv' });
   // Each slow write goes to a method of its own, so that none hides the loss of another.
   for (let slow = 1; slow <= 6 * count; slow += 1)

@@ -32,7 +32,8 @@ const CONTENTS: Readonly<Record<string, ManySecrets>> = {
 /** Secrets that differ between the two backups. */
 const CHANGED = 10;
 /** The rows that the others are compared with. `VERIFY` always runs. */
-const [VERIFY, PLAIN_RESTORE] = ['verify', 'bao restore'];
+const VERIFY = 'verify';
+const PLAIN_RESTORE = 'bao restore';
 const SANDBOX = 'sandbox';
 const ROUNDS = { fast: 5, slow: 1 };
 
@@ -130,7 +131,8 @@ async function backUpTwice(
 
 /** Recovers the last secret, which is one of the changed ones, and checks its values. */
 async function recoverOne(executor: Executor, command: string, { secrets, setup, env }: Pair): Promise<Usage> {
-  const [number, file] = [secrets.count - 1, join(setup.folder, 'recovered.json')];
+  const number = secrets.count - 1;
+  const file = join(setup.folder, 'recovered.json');
   const usage = await measureExecutor(executor, `${command} ${secrets.mount}${nameOf(number)} --file=${file}`, env);
   deepStrictEqual(JSON.parse(await readFile(file, 'utf8')), valuesOf(secrets, number, 2));
   await rm(file);

@@ -28,7 +28,9 @@ function table(first: string, second: string): string[][] {
 const codeIn = (cell: string): string[] => Array.from(cell.matchAll(/`(.+?)`/g), ([, code = '']) => code);
 const sorted = (lines: readonly string[]): string[] => [...new Set(lines)].sort();
 
-const [RELEASE, HOME, LISTED] = ['openbao-operator', 'openbao-system', 'team-a'];
+const RELEASE = 'openbao-operator';
+const HOME = 'openbao-system';
+const LISTED = 'team-a';
 const ACCOUNTS: Readonly<Record<string, string>> = {
   [RELEASE]: 'controller',
   [`${RELEASE}-provisioner`]: 'provisioner',
@@ -87,7 +89,11 @@ function granted(objects: readonly Rendered[]): string[] {
   const bound = objects.flatMap(({ metadata: { namespace } = {}, roleRef, subjects = [] }) => {
     if (roleRef === undefined) return [];
     const role = find(roleRef.kind, roleRef.name, roleRef.kind === 'Role' ? namespace : undefined);
-    const places = { all: 'all namespaces', [HOME]: 'its own namespace', [LISTED]: 'managed namespaces' };
+    const places: Record<string, string> = {
+      all: 'all namespaces',
+      [HOME]: 'its own namespace',
+      [LISTED]: 'managed namespaces',
+    };
     return subjects.flatMap(({ name }) => linesOf(ACCOUNTS[name] ?? name, String(places[namespace ?? 'all']), role));
   });
   const bindable = bound.flatMap((line) => /: bind clusterroles named (.+)/.exec(line)?.[1] ?? []);

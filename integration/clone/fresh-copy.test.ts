@@ -44,7 +44,8 @@ test('make also works if the user has installed the packages, which leaves no li
 });
 
 test('on a platform without a pinned Node, make names those that have one', async () => {
-  const [installed, aside] = [join(copy().path, NODE_PACKAGE), join(copy().address, 'aside')];
+  const installed = join(copy().path, NODE_PACKAGE);
+  const aside = join(copy().address, 'aside');
   await rename(installed, aside);
   try {
     await expect(type(MAKE)).rejects.toThrow(/installed no Node for Linux.*\n.*on amd64 or arm64/);

@@ -187,7 +187,8 @@ test('operators for single namespaces can coexist', async () => {
     const others = all.filter(({ metadata }) => metadata?.namespace !== namespace);
     return others.map(({ kind, metadata }) => `${kind ?? ''} ${metadata?.name ?? ''}`);
   };
-  const [one, other] = [await outside('team-a'), await outside('team-b')];
+  const one = await outside('team-a');
+  const other = await outside('team-b');
   expect(one).toHaveLength(4);
   expect(one.filter((object) => other.includes(object))).toEqual([]);
 });

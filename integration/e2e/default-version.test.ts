@@ -12,7 +12,8 @@ import { until } from '../servers/until.ts';
 import { TestNamespace } from './harness/namespace.ts';
 
 const CHART = join(import.meta.dirname, '../../chart');
-const [OLD, NEW] = ['1.2.3', '1.3.0'];
+const OLD = '1.2.3';
+const NEW = '1.3.0';
 
 /**
  * The CRD of clusters has names of its own here: no operator acts on the objects, and no other test sees the default

@@ -145,10 +145,8 @@ describe('HISTORY-1, RET-7: between two backups', () => {
       false,
     ],
   ])('%s', async (what, before, change, isLoss) => {
-    const [plain, routine] = [
-      what.replaceAll(' ', '-').toLowerCase(),
-      `keep-${what.replaceAll(' ', '-').toLowerCase()}`,
-    ];
+    const plain = what.replaceAll(' ', '-').toLowerCase();
+    const routine = `keep-${what.replaceAll(' ', '-').toLowerCase()}`;
     const backUpBoth = async () => [await backUp(server, plain), await backUp(server, routine, '--keep-lost-for=30d')];
     await server.shell(before);
     await backUpBoth();
@@ -263,7 +261,9 @@ test('HISTORY-2: the acceptance of a backup that retention has deleted is needed
   await server.shell(kv2With('late', 2));
   await night();
   await server.shell('bao secrets disable late');
-  const [first] = [await night(), await night(), await night()];
+  const first = await night();
+  await night();
+  await night();
   expect((await server.execute('list', '--quiet', ...storeOf('late'))).output).not.toContain(first.key);
   expect((await night(`--accepted-backup=${first.key}`)).held).toBeUndefined();
   expect((await night()).held).toBeUndefined();

@@ -25,7 +25,8 @@ test('CHECK-1: without the policy default, check passes the logins that backup s
     token_no_default_policy: true,
     token_num_uses: 1,
   });
-  const [may, mayNot] = [await tokenWithOnly('backup'), await tokenWithOnly('other')];
+  const may = await tokenWithOnly('backup');
+  const mayNot = await tokenWithOnly('other');
   // Without a token, the harness logs in at that role.
   for (const login of [{ token: may }, {}]) {
     expect(await harness.run(['backup'], login)).toMatchObject({ exitCode: 0 });

@@ -75,7 +75,8 @@ test('COPY-1: a backup is copied between every pair of providers, and the last c
 
 /** Three backups in a folder, the oldest first, and a copy in MinIO that has none of them yet. */
 async function threeBackups() {
-  const [from, to] = [await newLocation(files()), await newLocation(SERVERS.s3())];
+  const from = await newLocation(files());
+  const to = await newLocation(SERVERS.s3());
   for (let run = 0; run < 3; run += 1) await from.harness.run(['backup']);
   return {
     keys: (await from.harness.snapshotKeys()).sort(),

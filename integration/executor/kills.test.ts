@@ -66,7 +66,8 @@ describe('a run that is stopped', () => {
 describe('a deletion', () => {
   test('that breaks off half-way is reported, and aborted by a later run', async () => {
     const harness = await ExecutorHarness.on(openbao(), minio());
-    const [first, second] = [await harness.run(['backup']), await harness.run(['backup'])];
+    const first = await harness.run(['backup']);
+    const second = await harness.run(['backup']);
     expect([first.exitCode, second.exitCode]).toEqual([0, 0]);
     await using proxy = await FaultProxy.start(minio().address);
     proxy.inject({

@@ -103,7 +103,8 @@ test('RESCUE-7: the quiet listing gives a rescue the index and the members of th
 test('a snapshot that was moved to another disk and linked is still the latest', async () => {
   const harness = await ExecutorHarness.on(openbao(), folder());
   await backUp(harness);
-  const [key = '', disk] = [await backUp(harness), await folder().newBucket()];
+  const key = (await backUp(harness)) ?? '';
+  const disk = await folder().newBucket();
   for (const name of [key, `${key}.json`]) {
     await rename(join(harness.bucket, name), join(disk, basename(name)));
     await symlink(join(disk, basename(name)), join(harness.bucket, name));

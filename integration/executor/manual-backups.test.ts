@@ -187,7 +187,8 @@ test('a disabled engine opens a break, which one acceptance ends', async () => {
 });
 
 test('prune deletes a named backup', async () => {
-  const [made, newest] = [await backUp(), await backUp()];
+  const made = await backUp();
+  const newest = await backUp();
   await type(RETENTION, 'Delete one backup', { args: [shortId(made)] });
   expect(await execute('list')).not.toContain(shortId(made));
   expect(await execute('list')).toContain(shortId(newest));

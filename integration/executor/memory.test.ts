@@ -11,7 +11,8 @@ const minio = shared(() => MinioServer.start());
 /** Runs a backup, and returns its size, the most memory that its process had, and the bytes that it wrote to disk. */
 async function measured(harness: ExecutorHarness): Promise<{ bytes: number; peak: number; written: number }> {
   const running = await harness.start(['backup']);
-  let [peak, written] = [0, 0];
+  let peak = 0;
+  let written = 0;
   const done = new AbortController();
   const end = running.ended.finally(() => done.abort());
   while (!done.signal.aborted) {

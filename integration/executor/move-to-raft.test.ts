@@ -9,7 +9,8 @@ import { until } from '../servers/until.ts';
 import { PageMachine } from './page-machine.ts';
 
 const PAGE = 'docs/servers/move-to-raft.md';
-const [CONFIG, DATA] = ['/etc/openbao/openbao.hcl', '/opt/openbao/data'];
+const CONFIG = '/etc/openbao/openbao.hcl';
+const DATA = '/opt/openbao/data';
 const MOVE = `sh move-to-raft.sh ${DATA} https://127.0.0.1:8201`;
 const FILE_STORAGE = `storage "file" { path = "${DATA}" }`;
 

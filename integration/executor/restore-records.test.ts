@@ -13,7 +13,8 @@ test('after a rollback, latest is not restored until the next backup, and a test
   const backUp = async (): Promise<string> => (await harness.run(['backup'])).report?.backup?.key ?? '';
   const restore = async (...args: string[]) =>
     harness.run(['restore', ...args], { token: await openbao().adminToken() });
-  const [good, bad] = [await backUp(), await backUp()];
+  const good = await backUp();
+  const bad = await backUp();
   await using spare = await OpenBaoServer.start({ sealKey: openbao().sealKey });
   const before = await harness.objects();
   const tested = await harness.with(spare).run(['restore', good, '--test'], { token: await spare.adminToken() });

@@ -189,7 +189,7 @@ test('a restore on a terminal backs up first, and names exactly the standbys tha
   expect(stdout.includes('Restart these standbys')).toBe(stale.length > 0);
   // Its pre-restore backup shows the cluster's own servers.
   expect(stdout).toContain('- Run the scheduled backup now');
-  expect(stdout).not.toContain('has not taken over');
+  expect(stdout).not.toContain('If this was a test');
 });
 
 describe('SIZE-2: a server whose http_read_timeout is too short for the upload', () => {

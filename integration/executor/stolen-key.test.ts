@@ -147,7 +147,8 @@ describe('a bucket with versions', () => {
     const list = await harness.run(['list', asOf], options);
     expect(list.report?.recent?.map(({ key }) => key)).toEqual([third, keyOf(second)]);
 
-    const [folder, to] = [join(scratch().path, 'copy'), join(scratch().path, 'to.json')];
+    const folder = join(scratch().path, 'copy');
+    const to = join(scratch().path, 'to.json');
     await mkdir(folder);
     await writeFile(to, JSON.stringify({ provider: 'file', bucket: folder }));
     expect(await harness.run(['copy', `--to=${to}`, asOf], options)).toMatchObject({ exitCode: 0 });

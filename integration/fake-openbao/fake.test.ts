@@ -128,8 +128,8 @@ describe('the fake of OpenBao shows the same facts as real servers', () => {
     },
   );
 
-  test.concurrent('when standbys get a restore, and restart after one of another cluster', async () => {
-    await using both = await Comparison.create();
+  /** Restores another cluster's snapshot into three members, restarts the third, and writes. */
+  async function restoreOtherCluster(both: Comparison) {
     await both.step(
       initialize(OTHER, 'k1'),
       write(OTHER, 'secret', 'a', 1),
@@ -139,12 +139,23 @@ describe('the fake of OpenBao shows the same facts as real servers', () => {
     await formCluster(both, 3);
     await both.step({ type: 'restore', at: FIRST, snapshot: 0, isForced: false });
     await both.step(stop(THIRD), start(THIRD, 'k1'));
-    const facts = await both.step(write(FIRST, 'secret', 'a', 2));
+    return both.step(write(FIRST, 'secret', 'a', 2));
+  }
+
+  test.concurrent('when standbys get a restore, and restart after one of another cluster', async () => {
+    await using both = await Comparison.create();
+    const facts = await restoreOtherCluster(both);
     expect(facts[THIRD]).toMatchObject({ cluster: 0, ...(STANDBYS_SERVE && { secrets: { 'secret/a': 1 } }) });
-    if (!STANDBYS_SERVE) return;
-    await both.step({ type: 'log in', at: SECOND, by: 'jwt', isValid: true }, { type: 'snapshot', at: SECOND });
-    expect(both.fake.outcomes).toMatchObject([{ status: 400 }, { status: 307 }]);
-    const refused = await both.step({ type: 'restore', at: THIRD, snapshot: 0, isForced: false });
-    expect(refused[THIRD]).toEqual({ state: 'sealed' });
   });
+
+  // The fake's standbys always serve. Before 2.5 real ones pass each request on, so there is nothing to compare.
+  if (STANDBYS_SERVE)
+    test.concurrent('when standbys that serve get requests after such a restore', async () => {
+      await using both = await Comparison.create();
+      await restoreOtherCluster(both);
+      await both.step({ type: 'log in', at: SECOND, by: 'jwt', isValid: true }, { type: 'snapshot', at: SECOND });
+      expect(both.fake.outcomes).toMatchObject([{ status: 400 }, { status: 307 }]);
+      const refused = await both.step({ type: 'restore', at: THIRD, snapshot: 0, isForced: false });
+      expect(refused[THIRD]).toEqual({ state: 'sealed' });
+    });
 });

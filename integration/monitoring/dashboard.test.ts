@@ -67,7 +67,8 @@ test.each([
 ])('a metrics file whose last daily run was %s ago is red only if it is late', async (_ago, hours, isRed) => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'dashboard-'));
   const file = join(folder.path, 'openbao.prom');
-  const [finished, now] = ['2026-12-02T03:00:10Z', new Date('2026-12-02T03:00:11Z')];
+  const finished = '2026-12-02T03:00:10Z';
+  const now = new Date('2026-12-02T03:00:11Z');
   const backup = {
     key: 'k',
     kind: 'scheduled',

@@ -263,7 +263,9 @@ async function backUp(row: Pick<Row, 'env' | 'home'>): Promise<Run> {
 describe('the same environment for bao, vault and backup-executor', () => {
   test.concurrent.each(ROWS)('$name', async (row) => {
     const { name, works, exit = 0, prints = /^$/ } = row;
-    const [bao, vault, ours] = [await saves('bao', row), await saves('vault', row), await backUp(row)];
+    const bao = await saves('bao', row);
+    const vault = await saves('vault', row);
+    const ours = await backUp(row);
     // This variable names a file for the verdicts, as rows of a Markdown table.
     const cells = [name, ...[bao, vault].map((saved) => (saved ? 'saves' : 'fails')), ours.exitCode];
     await appendFile(process.env.VERDICTS_FILE ?? '/dev/null', `| ${cells.join(' | ')} |\n`);
@@ -315,7 +317,7 @@ describe('logins', () => {
     );
     const node = new OpenBaoNode({ timeout: 30_000, ca, clientCertificate: files && { cert, key } }, await valueOf(at));
     const state = await readState(node, testTimeout()).finally(() => node.close());
-    expect(serversFinding([state], false)).toMatchObject({ reason });
+    expect(serversFinding([state], { reachedByBackups: false })).toMatchObject({ reason });
   });
 
   test.each([

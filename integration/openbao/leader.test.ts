@@ -103,7 +103,8 @@ describe('the active server among three', () => {
     await server.setSecret('kept', 'through all of this');
     await server.write('sys/storage/raft/demote', { server_id: 'node-2' });
     await until('node-2 has no vote', async () => !(await server.voters()).includes('node-2'));
-    const [to, from] = [['node-2'], ['node-0', 'node-1']];
+    const to = ['node-2'];
+    const from = ['node-0', 'node-1'];
     await walk(server, (peers) => stepToLead(to, peers));
     expect((await server.leader()).name).toBe('node-2');
     await walk(server, (peers) => stepToLeave(from, to, peers));

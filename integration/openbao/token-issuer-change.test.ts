@@ -21,7 +21,8 @@ const send: SendToLeader = async (method, path, body) => {
 };
 
 test('INIT-5: only the logins that trusted the old Kubernetes cluster trust the new one, also after an interruption', async () => {
-  const [fresh, other] = [new TokenIssuer(), new TokenIssuer()];
+  const fresh = new TokenIssuer();
+  const other = new TokenIssuer();
   const here = { issuer: 'https://oidc.example.com/id/new', keys: [fresh.publicKey], kubernetesCa: 'CA' };
   const untouched = {
     'other-cluster': { ...OLD, jwt_validation_pubkeys: [other.publicKey] },

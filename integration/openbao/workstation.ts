@@ -88,7 +88,8 @@ export class Workstation implements AsyncDisposable {
   }
 
   async #writeCertificates(): Promise<void> {
-    const [ours, other] = [await authority(), await Authority.create('other')];
+    const ours = await authority();
+    const other = await Authority.create('other');
     await this.write('cas/ca.crt', ours.pem);
     await this.write('other-ca.crt', other.pem);
     const issued = Object.entries(CERTIFICATES).map(([name, hosts]) => [name, ours.issue(...hosts)] as const);

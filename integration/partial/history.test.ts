@@ -110,7 +110,8 @@ test.concurrent('RET-10: prune deletes a named backup, and monitoring takes that
   await using site = await start({ port: 8260, seal: SEAL });
   const metrics = '--metrics-file=/var/tmp/named.prom';
   await site.execute('backup', metrics);
-  const [unwanted, pinned] = [await site.backUp(), await site.backUp()];
+  const unwanted = await site.backUp();
+  const pinned = await site.backUp();
   const { backup: newest } = await reportOf(site, 'backup', metrics, '--max-count=9');
   expect(await site.execute('prune', unwanted)).toEqual(ended(2, /no terminal to ask on/));
   expect(await site.execute('prune', newest?.key ?? '', '--yes')).toEqual(ended(2, /it is the newest/));

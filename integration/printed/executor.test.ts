@@ -110,7 +110,8 @@ testCommands(runnerOf(EXECUTOR_COMMANDS, type), {
   },
   async verifyAll(run) {
     // The size of a backup does not show this damage.
-    const [older, newest] = [await backUp(), await backUp()];
+    const older = await backUp();
+    const newest = await backUp();
     await succeed(`printf damage | dd of='${BUCKET}/${older}' bs=1 seek=999 conv=notrunc 2>&1`);
     const completedBy = await provoke(`backup-executor rehearse ${STORE} ${sealFile()} --verified-last=${newest}`);
     expect(await run({ flags }, { completedBy, code: 17 })).toContain(older);

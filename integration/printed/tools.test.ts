@@ -105,7 +105,8 @@ testCommands(runnerOf(TOOL_COMMANDS, type), {
   async unsetVariables(run) {
     await shell(`mkdir -p ours/default/shop theirs; cp saved.snap ours/default/shop
         printf 'provider: file\nbucket: %s/ours\ncluster: shop\n' "$PWD" > ours.yaml`);
-    const [set, list] = ['export BACKUP_BUCKET=$PWD/theirs; ', 'backup-executor list --config=ours.yaml 2>&1'];
+    const set = 'export BACKUP_BUCKET=$PWD/theirs; ';
+    const list = 'backup-executor list --config=ours.yaml 2>&1';
     const printedBy = await shell(set + list);
     expect(printedBy).not.toContain('saved.snap');
     expect(await run({ names: ['BACKUP_BUCKET'] }, { printedBy, around: [set, `; ${list}`] })).toContain('saved.snap');

@@ -329,7 +329,9 @@ test('RECOVER-1: a later version that was destroyed needs --overwrite, since a w
 test('RECOVER-3: a narrow token recovers its own secrets, and sees names only where it may list them', async () => {
   const names = ['app/db', 'app/deep/unlisted', 'app/fixed', 'hr/layoffs'];
   await fill('narrow', names);
-  const [all, hr, none] = [await backUp('narrow'), await backUp('narrow/hr'), await backUp('narrow/no')];
+  const all = await backUp('narrow');
+  const hr = await backUp('narrow/hr');
+  const none = await backUp('narrow/no');
   for (const name of names) await call('DELETE', `narrow/metadata/${name}`);
   const token = await tokenWith('narrow', {
     'narrow/data/app/*': ['read', 'create', 'update'],
@@ -357,7 +359,8 @@ test('RECOVER-3: a narrow token recovers its own secrets, and sees names only wh
     undefined,
   ]);
 
-  const [present, absent] = [await recover('narrow/hr', hr, { token }), await recover('narrow/no', none, { token })];
+  const present = await recover('narrow/hr', hr, { token });
+  const absent = await recover('narrow/no', none, { token });
   expect(present).toEqual({ exit: 14, output: absent.output.replace('narrow/no', 'narrow/hr') });
 });
 

@@ -37,7 +37,8 @@ test('ITEM-1: a token sees and recovers only what it may, whether or not a backu
   expect(await commentAt(`${ACL}one/mine`)).toBe('planted mine');
   expect(await commentAt(`${ACL}one/layoffs`)).toBe('later');
 
-  const [there, notThere] = [await plugin(`${ACL}one/layoffs`, { token }), await plugin(`${ACL}one/none`, { token })];
+  const there = await plugin(`${ACL}one/layoffs`, { token });
+  const notThere = await plugin(`${ACL}one/none`, { token });
   expect(there).toMatchObject(ends(14, /your token may not read it/));
   expect(notThere).toEqual({ ...there, output: there.output.replaceAll('layoffs', 'none') });
   expect(await plugin(`${ACL}one/layoffs`, { token, to: `${ACL}one/mine-copy` })).toEqual(there);

@@ -51,7 +51,8 @@ async function enable(mount: string): Promise<void> {
   await until('the engine is ready', () => shell(`bao kv put ${mount}/ready v=1`));
 }
 
-let [first, second] = ['', ''];
+let first = '';
+let second = '';
 beforeAll(async () => {
   await writeFile(at('seal.hcl'), staticSeal('test-key', sealKey));
   for (const mount of ['kv', 'again', 'meta']) await enable(mount);

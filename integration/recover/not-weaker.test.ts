@@ -204,7 +204,9 @@ describe('between the products', () => {
   test.each(['vault', 'bao'])(
     'WEAKER-1: a move from Vault that %s reads names the fields that it drops',
     async (reader) => {
-      const [from, to, name] = [servers.vault(), servers.bao(), `moved-by-${reader}`];
+      const from = servers.vault();
+      const to = servers.bao();
+      const name = `moved-by-${reader}`;
       const engine = await PkiEngine.enable(from, name);
       await engine.fillSimply(0);
       await engine.write('roles/strict', ROLE);
@@ -239,7 +241,8 @@ describe('between the products', () => {
   });
 
   test('WEAKER-1: a role whose restriction the server lacks is written only with the flag', async () => {
-    const [from, to] = [servers.bao(), servers.vault()];
+    const from = servers.bao();
+    const to = servers.vault();
     await (await PkiEngine.enable(from, 'back')).write('roles/strict', ROLE);
     const { executor } = await backUpFor(machine(), from, folder());
     const line = 'recover back/ --recursive --yes';
@@ -257,7 +260,8 @@ describe('between the products', () => {
 });
 
 test('compare shows a policy whose text is the same, and whose expiry is not', async () => {
-  const [server, policy] = [servers.bao(), 'path "a" { capabilities = ["read"] }'];
+  const server = servers.bao();
+  const policy = 'path "a" { capabilities = ["read"] }';
   await server.write('sys/policies/acl/timed', { policy, ttl: '1h' });
   const { executor } = await backUp(server, folder());
   await server.write('sys/policies/acl/timed', { policy, ttl: '900h' });

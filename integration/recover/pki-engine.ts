@@ -151,7 +151,8 @@ export class PkiEngine {
       enable_aia_url_templating: true,
       crl_distribution_points: ['{{cluster_path}}/issuer/inter/crl/der'],
     });
-    const [bad, outside] = [await this.intermediate('bad', 'internal'), await this.intermediate('outside', 'exported')];
+    const bad = await this.intermediate('bad', 'internal');
+    const outside = await this.intermediate('outside', 'exported');
     for (const { issuer_id: id } of [bad, outside]) await this.write(`issuer/${id}/revoke`);
     await this.write('intermediate/generate/internal', {
       common_name: 'Pending',
@@ -163,7 +164,8 @@ export class PkiEngine {
     for (const path of ['issuer/gone', 'key/gone']) await this.request('DELETE', path);
     await this.write('config/issuers', { default: 'inter', default_follows_latest_issuer: true });
     await this.#configure(root, unnamed);
-    const [valid, revoked] = [await this.issue('root'), await this.issueRevoked('root')];
+    const valid = await this.issue('root');
+    const revoked = await this.issueRevoked('root');
     const revokedBelow = await this.issueRevoked('inter');
     await expired;
     return { root, unnamed, inter, outside, valid, revoked, revokedBelow };

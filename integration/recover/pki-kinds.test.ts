@@ -36,7 +36,8 @@ async function readItems(server: OracleServer, { path }: PkiEngine) {
     readApi: (at: string) => server.request<Values>('GET', at),
   });
   const mount = mountIn('', 'mounts', [path, { type: 'pki' }]);
-  const [source, listed] = [await itemSourceOf(backup, mount), await listItems(backup, mount)];
+  const source = await itemSourceOf(backup, mount);
+  const listed = await listItems(backup, mount);
   const items: KnownItem[] = [];
   for (const { kind, name } of listed) items.push({ kind, name, content: await kind.read(source, name) });
   return {
@@ -61,7 +62,8 @@ async function recover(
 ) {
   const { overwrite = false, token = server.access.token, killAt = () => false } = options;
   const node = new OpenBaoNode({ timeout: 60_000 }, server.access.container.address);
-  let [writes, isKilled] = [0, false];
+  let writes = 0;
+  let isKilled = false;
   const request: OpenBaoNode['request'] = (method, path, rest) => {
     if (path.startsWith(mount) && (method === 'POST' || path.includes('crl/rotate')))
       isKilled ||= killAt(path, ++writes);
@@ -245,7 +247,8 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
   });
 
   test('a certificate that was revoked and then imported as an issuer is revoked again, and is no change where it stayed', async () => {
-    const [engine, other] = [await newEngine(), await newEngine()];
+    const engine = await newEngine();
+    const other = await newEngine();
     await engine.fillSimply(0);
     const { csr } = await engine.write<{ csr: string }>('intermediate/generate/internal', {
       common_name: 'late',
@@ -289,7 +292,8 @@ describe.each<ServerProgram>(['bao', 'vault'])('on %s', (program) => {
           failures: [],
         });
         expect(await engine.request('GET', 'config/crl')).toEqual(own);
-        const [before, after] = [await original.readCrl('root'), await engine.readCrl('root')];
+        const before = await original.readCrl('root');
+        const after = await engine.readCrl('root');
         expect(after.serials).toEqual(before.serials);
         expect(after.number).toBeGreaterThan(before.number);
       },

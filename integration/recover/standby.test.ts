@@ -60,7 +60,8 @@ async function startPair() {
     const proxy = resources.use(await listenForContainers((host) => TcpProxy.to(target, host)));
     return { target, proxy, config: { cluster_addr: `https://${HOST_FROM_CONTAINERS.host}:${proxy.server.port}` } };
   };
-  const [toLeader, toStandby] = [await startProxy(), await startProxy()];
+  const toLeader = await startProxy();
+  const toStandby = await startProxy();
   const leader = resources.use(await OpenBaoServer.start({ config: toLeader.config }));
   const address = (await leader.leader()).addressForContainers();
   toLeader.target.hostname = new URL(address).hostname;

@@ -76,7 +76,8 @@ const published = shared(async () => {
   await using resources = new AsyncDisposableStack();
   const scratch = resources.use(await Folder.start()).address;
   const host = await startRegistry(scratch, resources);
-  const [candidate, folder] = [join(scratch, 'candidate'), join(scratch, 'release')];
+  const candidate = join(scratch, 'candidate');
+  const folder = join(scratch, 'release');
   await buildCandidate(candidate, CHECKOUT, CANDIDATE_IMAGES, { compression: 1 });
   resources.defer(async () => {
     await run('docker', ['rmi', ...Object.values(CANDIDATE_IMAGES)]);
@@ -281,7 +282,8 @@ test.each([
 test('the programs of an archive need no Node, and work through links into a path with spaces', async () => {
   await using prefix = await Folder.start();
   const top = archiveName(`linux-${NATIVE_ARCHITECTURE}`);
-  const [unpacked, bin] = [join(prefix.address, 'my programs'), join(prefix.address, 'bin')];
+  const unpacked = join(prefix.address, 'my programs');
+  const bin = join(prefix.address, 'bin');
   await Promise.all([mkdir(unpacked), mkdir(bin)]);
   await run('tar', ['-xf', join(published().folder, `${top}.tar.gz`), `--directory=${unpacked}`]);
   for (const name of ['backup-executor', 'kubectl-openbao'])
@@ -357,7 +359,8 @@ test.each(Object.entries(CANDIDATE_IMAGES))('the published %s is the image that 
 test('the published chart differs from the tested one only in its images', async () => {
   const linesOf = async (folder: string): Promise<string[]> =>
     (await run('tar', ['-xOf', join(folder, chartFile(version))])).split('\n');
-  const [tested, pinned] = [await linesOf(published().candidate), await linesOf(published().folder)];
+  const tested = await linesOf(published().candidate);
+  const pinned = await linesOf(published().folder);
   expect(pinned).toHaveLength(tested.length);
   const changed = pinned.filter((line, index) => line !== tested[index]);
   expect(changed.map((line) => line.trim().split(':')[0]).sort()).toEqual(

@@ -11,7 +11,8 @@ import { copyProgram } from '../servers/program.ts';
 // The crash itself needs a restore within a millisecond of a round of autopilot, so it shows too rarely for a test.
 test.each(['bao', 'vault'] as const)('a sandbox of %s runs no autopilot, which can crash a restore', async (name) => {
   await using work = await Folder.start();
-  const [folder, signal] = [work.address, testTimeout()];
+  const folder = work.address;
+  const signal = testTimeout();
   await copyProgram(name, folder);
   const { withoutNetwork: confine } = await confineNetwork({ folder, signal });
   await using server = await startServer({

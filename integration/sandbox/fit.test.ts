@@ -91,7 +91,8 @@ test.each<
 ])(
   'a backup with a %s seal goes into a server with %s by the printed steps',
   async (...[cluster, , optionsOf, steps, port]) => {
-    const [from, options] = [sources[cluster], await optionsOf()];
+    const from = sources[cluster];
+    const options = await optionsOf();
     await using target = await start({ port, ...options });
     const restore = (...flags: string[]) => target.execute('restore', ...storeOf(cluster), ...flags);
     expect(await restore('--dry-run')).toMatchObject({

@@ -140,7 +140,8 @@ test.concurrent('KEYFILE-4: a key file opens a snapshot', async () => {
 
 test.concurrent('KEYFILE-3: a key file that PowerShell has saved opens a snapshot, and a typo is refused', async () => {
   const key = Buffer.alloc(32, 0x33);
-  const [file, encoded] = [formatSealKeyFile('bao-unseal-key', { key }), key.toString('base64')];
+  const file = formatSealKeyFile('bao-unseal-key', { key });
+  const encoded = key.toString('base64');
   await writeFile(at('windows.yaml'), Buffer.from(`\uFEFF${file.replaceAll('\n', '\r\n')}`, 'utf16le'));
   await writeFile(at('typo.yaml'), file.replace(encoded, `A${encoded.slice(1)}`));
   const browse = (name: string) =>

@@ -84,7 +84,8 @@ test.concurrent('a transit seal is asked for the live data only after both keys 
 test.concurrent('PREVIEW-3: servers that are empty, new or sealed give no preview, and say why', async () => {
   const seal = `seal "static" { current_key_id = "k", current_key = "${'1'.repeat(64)}" }`;
   await using lost = await OwnServer.start(machine(), folder().address, { port: 8500, seal });
-  const [backup, flag] = [await saveAndChange(lost, 'lost.snap'), `--seal-file=${lost.file}`];
+  const backup = await saveAndChange(lost, 'lost.snap');
+  const flag = `--seal-file=${lost.file}`;
   const fails = (exitCode: number, text: RegExp) => ({ exitCode, output: expect.stringMatching(text) });
 
   await using empty = await OwnServer.startEmpty(machine(), folder().address, { port: 8510 });

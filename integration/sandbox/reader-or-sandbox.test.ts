@@ -46,7 +46,8 @@ test.concurrent.each(['static', 'shamir'])(
   'OPEN-1: with a %s seal, recover and compare need no server program, and print what they do with --sandbox',
   async (name) => {
     const keys = name === 'static' ? `--seal-file=${sealed.file}` : `--unseal-keys-file=${at('keys')}`;
-    const [older, newer] = [at(`${name}-1.snap`), at(`${name}-2.snap`)];
+    const older = at(`${name}-1.snap`);
+    const newer = at(`${name}-2.snap`);
     const runs = [
       [['recover', 'apps/db', `--backup=${newer}`, keys], /version 2, .*password\n +version 1, /],
       [['compare', older, newer, keys], /~ secret\/ \(UUID \w{8}, now \w{8}\)[^]*~ apps\/db/],
@@ -65,7 +66,8 @@ test.concurrent.each(['static', 'shamir'])(
 test.concurrent('OPEN-2: a layout that the reader does not know is read in a sandbox, with a note', async () => {
   const storage = await Storage.open([await readFile(at('static-2.snap'))], KEY);
   storage.put(`${new Namespace(storage).kv2('apps/').prefix}future/entry`, '{}');
-  const [file, seal] = [at('future.snap'), `--seal-file=${sealed.file}`];
+  const file = at('future.snap');
+  const seal = `--seal-file=${sealed.file}`;
   await writeFile(file, storage.snapshot());
 
   const recovered = await sealed.execute('recover', 'apps/db', `--backup=${file}`, seal);

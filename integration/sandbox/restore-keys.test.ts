@@ -221,7 +221,8 @@ test('a restore of a backup from before a rekey prints the plan that the manual 
 });
 
 test('RST-2: a backup from before a migration between two transit keys comes back by the printed steps', async () => {
-  const [earlier, later] = [await transitSeal('earlier'), await transitSeal('later')];
+  const earlier = await transitSeal('earlier');
+  const later = await transitSeal('later');
   await using server = await start({ port: 8410, seal: earlier });
   const migrate = async (): Promise<void> => {
     await server.restart(`${later}\n${earlier.replace('}', ', disabled = "true" }')}`);
@@ -389,7 +390,8 @@ test('the seal of an old Vault is named for OpenBao, and goes into Vault by the 
   for (const name of ['core/hsm/barrier-unseal-keys', 'core/shamir-kek']) storage.entries.delete(name);
   const config = { type: 'shamir', secret_shares: 1, secret_threshold: 1, stored_shares: 0 };
   storage.entries.set('core/seal-config', Buffer.from(JSON.stringify(config)));
-  const [file, key] = [await fileWith('old.snap', storage.snapshot()), storage.rootKey.toString('hex')];
+  const file = await fileWith('old.snap', storage.snapshot());
+  const key = storage.rootKey.toString('hex');
   const keys = `--unseal-keys-file=${await fileWith('old-keys', key)}`;
 
   await using openbao = await start({ port: 8610 });

@@ -91,7 +91,8 @@ test.concurrent.each([
   ["another cluster's", () => [...vault.keys, mistyped(bao.keys[0])], 'seem to be of another cluster'],
 ])('SHAMIR-1: of keys, %s open nothing, and the message has the cause', async (_what, given, cause) => {
   for (const way of WAYS) {
-    const [keys, args] = [given(), ['recover', 'secret/db', ...store(), ...way]];
+    const keys = given();
+    const args = ['recover', 'secret/db', ...store(), ...way];
     expect(await (keys === undefined ? bao.execute(...args) : withKeys(keys, ...args))).toMatchObject({
       exitCode: 2,
       output: expect.stringContaining(cause),
@@ -112,7 +113,8 @@ test.concurrent.each([
     server.token = /\b(hv)?s\.\w{24}/.exec(init)?.[0] ?? '';
     await server.enter(`${operator} unseal`, old);
     await until('the server is active', () => server.shell('bao write sys/mounts/secret type=kv'));
-    const [before, after] = [at(`${program}-before.snap`), at(`${program}-after.snap`)];
+    const before = at(`${program}-before.snap`);
+    const after = at(`${program}-after.snap`);
     await server.shell(`bao write secret/db value=old; bao operator raft snapshot save ${before}`);
     const begun = await server.shell(`${operator} ${rekey} -init -key-shares=7 -key-threshold=4`);
     const provide = `${operator} ${rekey} -nonce=${/Nonce +(\S+)/.exec(begun)?.[1] ?? ''} -format=${rekeyFormat}`;

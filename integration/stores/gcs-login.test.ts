@@ -64,7 +64,8 @@ const google = shared(() =>
 freshEnvironment();
 
 beforeEach(() => {
-  [received, redirected] = [[], []];
+  received = [];
+  redirected = [];
   const { address } = google();
   Object.assign(process.env, {
     GCE_METADATA_HOST: new URL(address).host,
@@ -94,7 +95,8 @@ afterEach(() => {
 
 /** The requests that `work` causes. */
 async function record(work: () => Promise<unknown>): Promise<{ received: object[]; redirected: string[] }> {
-  [received, redirected] = [[], []];
+  received = [];
+  redirected = [];
   await work();
   return { received, redirected };
 }

@@ -208,7 +208,8 @@ describe.each([
       await using bucket = await newBucket();
       const store = await bucket.open();
       await beginWithBody(store, 'thrice');
-      const [aborted, committed] = [await beginWithBody(store, 'thrice'), await beginWithBody(store, 'thrice')];
+      const aborted = await beginWithBody(store, 'thrice');
+      const committed = await beginWithBody(store, 'thrice');
       await aborted.abort();
       await committed.commit();
       expect(await committed.abort()).toBeUndefined();

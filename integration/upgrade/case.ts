@@ -85,7 +85,8 @@ export function casePlayer(
     await shell(`${SECRETS}\n${setUp}
         for n in $(seq ${policies}); do policy app-$n 'path "secret/app-'$n'/*" { capabilities = ["read"] }'; done`);
     expect(await answer()).toContain(before);
-    const [snapshot, keys] = [`/tmp/${port}.snap`, join(folder().address, `${port}.keys`)];
+    const snapshot = `/tmp/${port}.snap`;
+    const keys = join(folder().address, `${port}.keys`);
     await shell(`bao operator raft snapshot save ${snapshot}`);
     await writeFile(keys, server.keys.join('\n'));
 

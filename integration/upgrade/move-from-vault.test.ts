@@ -148,7 +148,8 @@ test('with an auto-unseal, the same restore needs the same stanza and no keys', 
   const { address, token } = vault;
   const seal = `seal "transit" {
     address = "${address}", token = "${token}", key_name = "cards", mount_path = "transit/" }`;
-  const [{ container }, path] = [machine(), folder().address];
+  const { container } = machine();
+  const path = folder().address;
   const source = await OwnServer.start(container, path, { port: 8400, program: 'vault', seal });
   await source.shell('vault kv put secret/app/db password=auto-unsealed');
   await source.shell(`sed -i '/^pin:/d; s/^cluster:.*/cluster: auto-unseal/' ${CONFIG}`);

@@ -78,7 +78,8 @@ test('a flaky file makes all its promises flaky; one that fails twice only those
 });
 
 test('results are counted, whichever run has written them', () => {
-  const [one, two] = [[ended('a', 'passed', 'x')], [ended('b', 'failed'), ended('b', 'skipped', 'y')]];
+  const one = [ended('a', 'passed', 'x')];
+  const two = [ended('b', 'failed'), ended('b', 'skipped', 'y')];
   const all = parseResults(formatResults(one) + formatResults(two));
   expect(all).toEqual([...one, ...two]);
   expect(countOf(all)).toBe('1 passed, 1 failed');

@@ -78,7 +78,8 @@ class WorkedHistory {
   /** Leaves the records of a restore into the cluster's own servers, without `--take-over`. */
   async restore(name: string): Promise<void> {
     this.#age -= DAY_MS;
-    const [time, clusterId] = [ago(this.#age), aManifest().cluster.id];
+    const time = ago(this.#age);
+    const clusterId = aManifest().cluster.id;
     const started = { restored: this.#key(name), time };
     const { end } = await startRecord(repositoryIn(this.#store), started, signal, { clusterId });
     await end({ time, applied: true, clusterId }, signal);

@@ -53,7 +53,8 @@ type Commands = Pick<Example, 'script' | 'shown'>;
 
 /** Separates the commands of a `console` block from their output. A command continues after `\`, `|` or `&&`. */
 function splitTranscript(lines: readonly string[]): Commands {
-  const [typed, shown]: [string[], string[]] = [[], []];
+  const typed: string[] = [];
+  const shown: string[] = [];
   let continues = false;
   for (const line of lines) {
     const isTyped: boolean = continues || line.startsWith('$ ');

@@ -6,7 +6,8 @@ const CODES = Object.keys(FAILURES) as FailureCode[];
 
 /** The reference of exit codes: their general meanings, and a section for each command. */
 export function exitCodesPage(made: string): string {
-  const [executor, plugin] = [CODES_OF_PROGRAM['backup-executor'], CODES_OF_PROGRAM['kubectl openbao']];
+  const executor = CODES_OF_PROGRAM['backup-executor'];
+  const plugin = CODES_OF_PROGRAM['kubectl openbao'];
   const commands = COMMAND_CODES.filter(({ isHidden }) => isHidden !== true);
   const links = commands.map(titleOf).map((title) => `[\`${title}\`](#${anchorOf(title)})`);
   return [

@@ -27,7 +27,8 @@ export interface TemporaryServer extends AsyncDisposable {
  * @throws with the server's own error, such as a port that is in use
  */
 export async function startServer(workspace: Workspace, name: ServerName, port?: number): Promise<TemporaryServer> {
-  const [api, cluster] = [`127.0.0.1:${port ?? (await freePort())}`, `127.0.0.1:${await freePort()}`];
+  const api = `127.0.0.1:${port ?? (await freePort())}`;
+  const cluster = `127.0.0.1:${await freePort()}`;
   const address = `http://${api}`;
   const configuration = {
     storage: { raft: { path: 'data', node_id: 'quickstart', performance_multiplier: 1 } },

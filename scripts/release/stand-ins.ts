@@ -25,7 +25,8 @@ export async function readTestedOpenBao(): Promise<TestedOpenBao> {
   await ensureImages(keys);
   const standIns: StandIn[] = [];
   for (const key of keys) {
-    const [ran, wanted] = [IMAGES[key], CURRENT_OPENBAO[key]];
+    const ran = IMAGES[key];
+    const wanted = CURRENT_OPENBAO[key];
     if (ran !== wanted || !(await isPublished(ran))) standIns.push({ ran, wanted });
   }
   return {

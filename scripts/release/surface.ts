@@ -107,7 +107,8 @@ function columnsOf(plural: string, version: Crd['spec']['versions'][number]): st
 
 /** What is missing or more restrictive in the current surface than in the released one. */
 export function breaksIn(released: readonly string[], current: readonly string[]): string[] {
-  const [before, now] = [placesOf(released), placesOf(current)];
+  const before = placesOf(released);
+  const now = placesOf(current);
   const broken = [...before].flatMap(([name, was]) => {
     const is = now.get(name);
     if (is === undefined) return [`${name} is gone`];

@@ -34,7 +34,11 @@ describe('the list of slow files', () => {
 });
 
 describe('a run', () => {
-  const [SHORT, SLOW, FIRST, SECOND, GATE] = ['Makefile', 'LICENSE', 'README.md', 'SECURITY.md', 'Dockerfile'];
+  const SHORT = 'Makefile';
+  const SLOW = 'LICENSE';
+  const FIRST = 'README.md';
+  const SECOND = 'SECURITY.md';
+  const GATE = 'Dockerfile';
   const listed = { [SLOW]: 'always', [FIRST]: 1, [SECOND]: 2, [GATE]: 'gate' } as const;
   const available = [SHORT, SLOW, FIRST, SECOND, GATE];
 

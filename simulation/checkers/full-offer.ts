@@ -51,7 +51,8 @@ function checkAdvisedBackup(
   const secretsOf = ({ engines, secrets }: Snapshot): Set<string> =>
     new Set(secrets.values().filter((secret) => engines.get(secret.replace(/\/.*/, '')) === engine));
   const earlier = model.comparableWith(offered).filter(({ snapshot }) => secretsOf(snapshot).size > 0);
-  const [advised, newest] = [earlier.find(({ key }) => shortId(key) === backup), earlier.at(-1)];
+  const advised = earlier.find(({ key }) => shortId(key) === backup);
+  const newest = earlier.at(-1);
   if (advised === undefined || newest === undefined || secretsOf(offered).size > 0) return;
   const missed = secretsOf(newest.snapshot).difference(secretsOf(advised.snapshot));
   if (missed.size > 0)

@@ -30,7 +30,9 @@ export const greenStatus: Checker = {
 
 function checkBackups({ world, site, model }: Scene<KubernetesSite>, violated: Violated): void {
   if (model.backups().length > 0 || model.unnoticedDamage > 0 || site.operator === undefined) return;
-  const [now, emptied, started] = [world.clock.now(), model.changedOutsideAt, site.operator.started];
+  const now = world.clock.now();
+  const emptied = model.changedOutsideAt;
+  const started = site.operator.started;
   if (site.hasListedSince(emptied)) violated('no-backup', 'status is healthy, but the bucket has no backup');
   else if (started > emptied && now - started > START_DELAY_MS)
     violated(

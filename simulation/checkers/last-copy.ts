@@ -34,10 +34,8 @@ function checkDeletion({ model, site }: Scene, { change, by }: Observed<'object'
   ];
   const gone = [...snapshot.secrets].filter((secret) => !copies.some((secrets) => secrets.has(secret)));
   const hasEngines = ![snapshot.release, site.settings.release].some(isFirstRelease);
-  const [live, lost] = [
-    gone.filter((secret) => model.live.has(secret)),
-    gone.filter((secret) => hasEngines && model.protectedLosses().includes(secret)),
-  ];
+  const live = gone.filter((secret) => model.live.has(secret));
+  const lost = gone.filter((secret) => hasEngines && model.protectedLosses().includes(secret));
   const cause = by?.launch.owner === 'clone' ? '-by-clone' : site.settings.release === undefined ? '' : '-by-release';
   if (live.length > 0) violated(`of-live-data${cause}`, `${change.key} is deleted, the last copy of ${some(live)}`);
   else if (lost.length > 0)

@@ -14,11 +14,15 @@ export const latest: Checker = {
   name: 'latest',
   start(scene, violated) {
     const { site, ask } = scene;
-    let [hasChanged, isCopied] = [false, false];
+    let hasChanged = false;
+    let isCopied = false;
     return {
       observe(observation) {
         if (observation.type === 'restore') checkFirstData(scene, observation, violated);
-        if (observation.type === 'object' || observation.type === 'restore') [hasChanged, isCopied] = [true, false];
+        if (observation.type === 'object' || observation.type === 'restore') {
+          hasChanged = true;
+          isCopied = false;
+        }
         if (observation.type === 'run' && observation.run.args[0] === 'copy') isCopied = observation.run.exitCode === 0;
       },
       async afterStep() {
@@ -97,7 +101,8 @@ function mayBeLatest({ model }: Scene, { key, snapshot }: Backup): boolean {
 }
 
 function isUnlisted(site: Scene['site'], { key }: Backup): boolean {
-  const [listed, manifest] = [site.bucket.listing(folderOf(site.settings)), `${key}.json`];
+  const listed = site.bucket.listing(folderOf(site.settings));
+  const manifest = `${key}.json`;
   return site.bucket.get(manifest) !== undefined && !listed.some((each) => each.key === manifest);
 }
 

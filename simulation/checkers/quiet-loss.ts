@@ -7,7 +7,8 @@ import { couldCompare, isGreen } from './green-backup.ts';
  * A number of secrets, and a share of them. With at least that number before, and less than that share left, half of
  * all data is gone however it is counted.
  */
-const [MANY_SECRETS, FEW_LEFT] = [60, 0.1];
+const MANY_SECRETS = 60;
+const FEW_LEFT = 0.1;
 
 /** No backup reports success after a private key has gone, or nearly all secrets of a backup that is still kept. */
 export const quietLoss: Checker = {
@@ -31,7 +32,8 @@ export const quietLoss: Checker = {
 };
 
 function compare({ site }: Scene, { key, snapshot }: Backup, own: Snapshot, violated: Violated): void {
-  const [had, left] = [snapshot.secrets.size, own.secrets.size];
+  const had = snapshot.secrets.size;
+  const left = own.secrets.size;
   if (!own.privateKeys.isSupersetOf(snapshot.privateKeys) && site.settings.retention.keepLostForDays === undefined)
     violated('private-key', `a backup reports success, although it lacks a private key of ${key}`);
   if (had >= MANY_SECRETS && left < had * FEW_LEFT)

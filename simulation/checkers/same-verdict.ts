@@ -59,7 +59,8 @@ function isComparable({ site, model }: Scene): boolean {
 
 async function compareChoices({ ask }: Scene, who: string, other: Choice, violated: Violated): Promise<void> {
   if (other.key === undefined) return;
-  const [verified, takes] = [await ask.verified(), `${who} takes ${other.key}`];
+  const verified = await ask.verified();
+  const takes = `${who} takes ${other.key}`;
   if (verified.key === undefined) violated(`${who}-takes-refused`, `${takes}, but verify latest refuses`);
   else if (verified.key !== other.key)
     violated(`${who}-takes-other`, `${takes}, but verify latest takes ${verified.key}`);

@@ -113,11 +113,9 @@ const ALWAYS = new Set(['write', 'backUp']);
  */
 export async function historyOf(seed: number, only?: SimulatedHistory['site']): Promise<SimulatedHistory> {
   const random = new Random(seed);
-  const [drawn, isOrdinary, share] = [
-    random.chance(KUBERNETES_SHARE),
-    random.chance(0.1),
-    random.pick([0.15, 0.25, 0.5]),
-  ];
+  const drawn = random.chance(KUBERNETES_SHARE);
+  const isOrdinary = random.chance(0.1);
+  const share = random.pick([0.15, 0.25, 0.5]);
   const site = only ?? (drawn ? 'kubernetes' : 'servers');
   const isUsed = (kind: AnyKind): boolean =>
     ALWAYS.has(kind.name) || (isOrdinary ? kind.isOrdinary : random.chance(kind.isReaction ? REACTION_SHARE : share));

@@ -107,7 +107,8 @@ export class ApiFixture {
 
   #respond(request: HttpRequest): HttpResponse {
     return refusing(() => {
-      const [summary, writes] = [summaryOf(request), isWrite(request)];
+      const summary = summaryOf(request);
+      const writes = isWrite(request);
       this.beforeRequest(summary);
       if (writes) this.countWrite();
       const response = respond(this.#plane, request, WATCH_CLOCK);

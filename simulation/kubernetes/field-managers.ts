@@ -119,7 +119,8 @@ function removedFields(before: Json, now: Json, prefix = ''): string[] {
 export function ownersIn(entries: NonNullable<NonNullable<KubeObject['metadata']>['managedFields']>): Ownership[] {
   const pathsIn = (tree: Json): string[] =>
     Object.entries(tree).flatMap(([key, below]) => {
-      const [name, paths] = [key.replace('f:', ''), pathsIn(below as Json)];
+      const name = key.replace('f:', '');
+      const paths = pathsIn(below as Json);
       return paths.length === 0 ? [name] : paths.map((path) => name + SEPARATOR + path);
     });
   return entries.map(({ manager = '', operation, subresource, time = '', fieldsV1 = {} }) => ({

@@ -17,8 +17,10 @@ export class MemorySocket extends Duplex implements Duplex {
 
   /** Both ends of a new connection. It closes when the process ends, which that process does not notice. */
   static pair(process: SimulatedProcess, onread?: OnReadOpts): { client: MemorySocket; server: MemorySocket } {
-    const [client, server] = [new MemorySocket(process, true), new MemorySocket(process, false)];
-    [client.#peer, server.#peer] = [server, client];
+    const client = new MemorySocket(process, true);
+    const server = new MemorySocket(process, false);
+    client.#peer = server;
+    server.#peer = client;
     if (onread !== undefined) client.on('data', (chunk: Buffer) => client.#read(chunk, onread));
     server.on('error', () => undefined);
     server.once(

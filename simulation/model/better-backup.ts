@@ -35,8 +35,10 @@ export function isBetter(model: Model, one: Snapshot, other: Snapshot): boolean 
     new Set(secrets.values().filter((secret) => (model.live.get(secret) ?? Infinity) <= taken));
   const isUnwanted = (secret: string): boolean => !model.live.has(secret) && !model.wasRemovedInPlace(secret);
   const unwantedIn = ({ secrets }: Snapshot): Set<string> => new Set(secrets.values().filter(isUnwanted));
-  const [live, otherLive] = [liveIn(one), liveIn(other)];
-  const [unwanted, otherUnwanted] = [unwantedIn(one), unwantedIn(other)];
+  const live = liveIn(one);
+  const otherLive = liveIn(other);
+  const unwanted = unwantedIn(one);
+  const otherUnwanted = unwantedIn(other);
   return (
     one.isOfProduction &&
     !(one.isOfEmptySuccessor && model.isDataGone) &&

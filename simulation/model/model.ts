@@ -199,7 +199,9 @@ export class Model {
 
   /** Notes that the OpenBaoCluster is gone, with all that people had ordered or chosen for it. */
   forgetDecisions(): void {
-    [this.orders, this.hasChosenFirstData, this.acceptsOldDisk] = [[], false, false];
+    this.orders = [];
+    this.hasChosenFirstData = false;
+    this.acceptsOldDisk = false;
   }
 
   /** Whether a disk has an earlier state of the lost data. */
@@ -223,7 +225,10 @@ export class Model {
     if (this.#isChosen(disk)) this.#takeKeptData(disk);
     // Without any secret, only the log distinguishes them from an empty successor.
     else if ((this.live.size > 0 || log === this.#liveLog) && this.isOn(disk)) this.isDataGone = false;
-    if (!this.isDataGone) [this.#liveLog, this.#liveClusterId] = [log, clusterIdIn(entries)];
+    if (!this.isDataGone) {
+      this.#liveLog = log;
+      this.#liveClusterId = clusterIdIn(entries);
+    }
   }
 
   /**
@@ -238,7 +243,9 @@ export class Model {
   #takeKeptData({ replica }: Disk): void {
     if (replica === undefined || replica.log === this.#givenUpLog) return;
     this.#setLive(secretsIn(replica.entries));
-    [this.#givenUpLog, this.#liveLog, this.isDataGone] = [undefined, replica.log, false];
+    this.#givenUpLog = undefined;
+    this.#liveLog = replica.log;
+    this.isDataGone = false;
   }
 
   /** Learns from what happens. The checkers see it first. */
@@ -303,7 +310,8 @@ export class Model {
     // Lost secrets stay wanted, unless a person has named the backup.
     if (this.isRestoreOrdered) this.lost.clear();
     const order = this.#site.awaitsFirstData ? undefined : this.orders.shift();
-    [this.isDataGone, this.hasChosenFirstData] = [false, false];
+    this.isDataGone = false;
+    this.hasChosenFirstData = false;
     const isRecordable = this.#isStoreWritable() && (order === undefined || !this.isOrderFromCopy);
     this.lastRestore = { time: this.#world.clock.now(), secrets, isRecordable };
   }

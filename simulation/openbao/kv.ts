@@ -51,7 +51,8 @@ export function setUpEngine({ storage }: Call, mount: Mount): void {
 
 /** Handles a request below a KV engine. */
 export function handleKv(call: Call, mount: Mount): Response {
-  const [folder, rest] = [dataFolder(mount), call.path.slice(mount.path.length)];
+  const folder = dataFolder(mount);
+  const rest = call.path.slice(mount.path.length);
   if (!isVersioned(mount))
     return call.method === 'LIST' ? list(call, folder, rest) : readOrWrite(call, folder + rest, call.body);
   if (rest === 'config') return handleConfig(call, `${folder}config`);

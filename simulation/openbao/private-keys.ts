@@ -48,7 +48,8 @@ export function addPrivateKey(context: Context, type: KeyEngineType): void {
 
 /** Deletes one key of an engine, if it has any. Its roles and settings stay. */
 export function deletePrivateKey({ storage }: Context, type: KeyEngineType): void {
-  const [prefix, [name]] = [prefixOf(storage.entries, type), keyNames(storage.entries, type)];
+  const prefix = prefixOf(storage.entries, type);
+  const [name] = keyNames(storage.entries, type);
   if (prefix === undefined || name === undefined) return;
   for (const folder of LAYOUTS[type].folders) storage.delete(prefix + folder + name);
 }

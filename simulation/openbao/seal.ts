@@ -73,7 +73,8 @@ export function hasNewestKey(inMemory: Entries, other: Entries): boolean {
  * key to open the data.
  */
 export function keyringOpens(inMemory: Entries, other: Entries): boolean {
-  const [known, needed] = [keyringIn(inMemory), keyringIn(other)];
+  const known = keyringIn(inMemory);
+  const needed = keyringIn(other);
   let term = needed.length;
   while (term > known.length && other.has(`${KEY_UPGRADES}${term - 1}`)) term -= 1;
   return known[term - 1] === needed[term - 1];

@@ -4,7 +4,8 @@ import { STEP_KINDS } from '../history/history.ts';
 import { withPlant } from '../programs/bundle.ts';
 import { isKnown, LISTS, readCases } from './cases.ts';
 
-const [known, planted] = [readCases(LISTS.known), readCases(LISTS.planted)];
+const known = readCases(LISTS.known);
+const planted = readCases(LISTS.planted);
 const KINDS = Object.values(STEP_KINDS).flat();
 
 test.each([

@@ -141,7 +141,8 @@ class Play {
   }
 
   #beginStep(): void {
-    [this.#timersOfStep, this.#stepBegan] = [0, this.#scene.world.clock.now()];
+    this.#timersOfStep = 0;
+    this.#stepBegan = this.#scene.world.clock.now();
   }
 
   #violated(id: string, says: string, isFinal = false): void {
@@ -163,7 +164,8 @@ class Play {
     const { world, model } = this.#scene;
     const kind = STEP_KINDS[this.#history.site].find(({ name }) => name === step.do) as StepKind | undefined;
     if (kind === undefined) throw new Error(`${this.#history.site} have no step ${step.do}`);
-    const [time, wasOrdinary] = [world.clock.now(), model.isOrdinary];
+    const time = world.clock.now();
+    const wasOrdinary = model.isOrdinary;
     this.#steps += 1;
     this.#beginStep();
     model.isOrdinary &&= kind.isOrdinary;
@@ -191,10 +193,12 @@ class Play {
   async #calm(): Promise<void> {
     const scene = this.#scene;
     const { world, site } = scene;
-    let [time, sentence] = [world.clock.now(), 'The faults stop.'];
+    let time = world.clock.now();
+    let sentence = 'The faults stop.';
     const tell = (next: string): void => {
       this.#story.tell(time, sentence);
-      [time, sentence] = [world.clock.now(), next];
+      time = world.clock.now();
+      sentence = next;
     };
     this.#beginStep();
     endFaults(scene);

@@ -82,7 +82,8 @@ export class Threads implements Player, AsyncDisposable {
 
 /** The outcome of a history that hangs. All else that the history had shown is lost with its thread. */
 function hung({ steps }: SimulatedHistory, milliseconds: number): Outcome {
-  const [id, says] = ['ends/hangs', `the simulated clock has stood still for ${milliseconds / 1_000} s of real time`];
+  const id = 'ends/hangs';
+  const says = `the simulated clock has stood still for ${milliseconds / 1_000} s of real time`;
   return {
     violations: [{ id, says, steps: steps.length, events: 0, kinds: steps.map((step) => step.do), isOrdinary: false }],
     events: 0,

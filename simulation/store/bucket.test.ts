@@ -2,7 +2,8 @@ import { expect, test } from '@jest/globals';
 import { Bucket } from './bucket.ts';
 
 const DAY = 86_400_000;
-const [SMALL, LARGE] = [Buffer.from('x'), Buffer.alloc(100)];
+const SMALL = Buffer.from('x');
+const LARGE = Buffer.alloc(100);
 
 function clockAt(time: number): { time: number; now(): number } {
   return {
@@ -51,7 +52,8 @@ test('a lifecycle rule hides a locked object, and keeps its version', () => {
 
 test('a copy has the time of its arrival, and a manifest arrives before its snapshot', () => {
   const clock = clockAt(DAY);
-  const [from, to] = [new Bucket(clock, { isVersioned: true }), new Bucket(clock)];
+  const from = new Bucket(clock, { isVersioned: true });
+  const to = new Bucket(clock);
   from.put('a.snap', LARGE, new Date(1_000));
   from.put('a.snap.json', SMALL, new Date(2_000));
   from.put('deleted', SMALL);

@@ -115,7 +115,8 @@ export class MemoryStore implements ObjectStore {
     return this.#request(['uploads', prefix, 'list'], signal, () => {
       const keys = [...bucket.uploads.keys()].filter((key) => key.startsWith(prefix) && only(key));
       const stale = keys.flatMap((key) => bucket.uploadsOf(key)).filter(({ begun }) => begun < before);
-      const [ended, finished]: [string[], string[]] = [[], []];
+      const ended: string[] = [];
+      const finished: string[] = [];
       for (const upload of stale) {
         if (this.#find(upload.key)) finished.push(upload.key);
         else {
@@ -151,7 +152,10 @@ export class MemoryStore implements ObjectStore {
     const { key } = upload;
     const { partSize = 10 * 2 ** 20 } = this.#client;
     const chunks: Buffer[] = [];
-    let [bytes, parts, isCompleting, hasEnded] = [0, 1, false, false];
+    let bytes = 0;
+    let parts = 1;
+    let isCompleting = false;
+    let hasEnded = false;
     const acceptPart = (): void => {
       if (!this.bucket.uploadsOf(key).includes(upload))
         throw new Failure('store-failed', `${key}: the store no longer knows the upload`);

@@ -3,7 +3,8 @@ import { simulate, totalsIn } from './command.ts';
 
 test('a search on servers gives the same run again, also with the executors of earlier releases', async () => {
   const flags = ['--site=servers', '--seed=13', '--histories=6'];
-  const [first, again] = [await simulate(...flags), await simulate(...flags)];
+  const first = await simulate(...flags);
+  const again = await simulate(...flags);
   expect(first).toMatch(/ [1-9]\d* {2}an earlier executor backs up/);
   expect(totalsIn(again)).toEqual(totalsIn(first));
 });
@@ -11,7 +12,9 @@ test('a search on servers gives the same run again, also with the executors of e
 test('the same seeds give the same run, and others another', async () => {
   const runOf = async (seed: number) =>
     totalsIn(await simulate('--site=kubernetes', `--seed=${seed}`, '--histories=1'));
-  const [first, again, other] = [await runOf(11), await runOf(11), await runOf(12)];
+  const first = await runOf(11);
+  const again = await runOf(11);
+  const other = await runOf(12);
   expect(again).toEqual(first);
   expect(other.fingerprint).not.toBe(first.fingerprint);
 });

@@ -30,8 +30,10 @@ export interface BackupSettings {
 /** What goes wrong with one run of the executor. */
 export type Trouble = Pick<Launch, 'diesAfterWrites' | 'clockAhead' | 'latency'>;
 
-/** The names of production in a bucket, and in Kubernetes. */
-export const [NAMESPACE, CLUSTER] = ['vault', 'bao'];
+/** The namespace of production, in a bucket and in Kubernetes. */
+export const NAMESPACE = 'vault';
+/** The name of production, in a bucket and in Kubernetes. */
+export const CLUSTER = 'bao';
 /** The bucket of the copy. */
 export const COPY_BUCKET = 'offsite';
 /** What the copy keeps. */

@@ -18,7 +18,11 @@ import { openSandbox } from './sandbox.ts';
 /** When every world begins, in milliseconds since the epoch. */
 export const START = Date.parse('2027-01-04T09:00:00Z');
 /** Milliseconds. */
-export const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
+export const MINUTE = 60_000;
+/** Milliseconds. */
+export const HOUR = 3_600_000;
+/** Milliseconds. */
+export const DAY = 86_400_000;
 /** Where a Job's report is. */
 const TERMINATION_LOG = '/dev/termination-log';
 

@@ -250,7 +250,8 @@ export function adviceOnRehearsals(subject: Subject): Advice[] {
 export function adviceOnCopies(subject: Subject): Advice[] {
   const copied = conditionOf(subject, BACKUP_COPIED);
   if (copied?.reason === 'Refused') return adviceOnCondition(copied, subject);
-  const [status, { cluster }] = [subject.status.backup ?? {}, subject.names];
+  const status = subject.status.backup ?? {};
+  const { cluster } = subject.names;
   return (status.copies ?? [])
     .filter(({ reason }) => isFailing(reason))
     .map((copy) => {
@@ -266,7 +267,8 @@ function actionsForCopy({ name, reason }: CopyStatus, cluster: string): Action[]
   const job = copyJobName(cluster, name);
   if (reason === 'PodStuck' || reason === 'CopyBehind') return [action('describe', { kind: 'job', name: job })];
   // Deleting the Job starts the next run.
-  const [log, runAgain] = [action('showJobLog', { job }), action('deleteJob', { job })];
+  const log = action('showJobLog', { job });
+  const runAgain = action('deleteJob', { job });
   if (reason === 'CopyFailed') return [log, runAgain];
   if (reason === 'BackupSkipped') return [log, action('backUp', { cluster }), runAgain];
   return [action('edit', { kind: 'openbaocluster', name: cluster })];

@@ -40,7 +40,8 @@ type Steps = Required<Pick<Advice, 'items' | 'actions'>>;
  * @param backup undefined for the latest
  */
 export function stepsToReplaceData(servers: ExternalServers, cluster: string, backup: string | undefined): Steps {
-  const [isShamir, pod] = [hasShamirSeal(servers), servers.external?.pod];
+  const isShamir = hasShamirSeal(servers);
+  const pod = servers.external?.pod;
   const restart = isShamir
     ? 'When the restore asks for it, restart the server from a second terminal, and enter the unseal keys of the ' +
       'BACKUP, one for each run. Do so on each server.'

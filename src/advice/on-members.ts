@@ -80,7 +80,8 @@ const VOLUME_UNAVAILABLE = /volume node affinity|PersistentVolume's node affinit
 /** The scheduler's message for nodes that are cordoned, as after a drain. */
 const CORDONED = /node\(s\) were unschedulable/;
 /** OpenBao's errors about its database, and those among them that are no corruption. */
-const [ABOUT_DATABASE, NOT_CORRUPT] = [/(vault|raft)\.db|bolt/i, /permission denied|no space left|timeout/i];
+const ABOUT_DATABASE = /(vault|raft)\.db|bolt/i;
+const NOT_CORRUPT = /permission denied|no space left|timeout/i;
 
 function adviceOnUnready({ pod, problem, waitingReason, empty }: Member, subject: Subject): Advice {
   if (empty && problem === undefined) {

@@ -78,7 +78,7 @@ export function crdOf(definition: KindDefinition, { isBrief = false } = {}): Jso
 /** Converts a schema to the structural form that CRDs require. */
 function structural(schema: z.ZodType): Json {
   const json = z.toJSONSchema(schema, { target: 'openapi-3.0', io: 'input' }) as Json;
-  return fit(json, false);
+  return fit(json, { inList: false });
 }
 
 /**
@@ -86,7 +86,7 @@ function structural(schema: z.ZodType): Json {
  * and keywords unknown to the API server, and defaults inside list items, which GitOps tools would report as permanent
  * drift.
  */
-function fit(schema: Json, inList: boolean): Json {
+function fit(schema: Json, { inList }: { readonly inList: boolean }): Json {
   const { type, description, additionalProperties, default: standard, ...others } = schema;
   const { properties, items, format, ...rest } = others;
   const preserves = schema['x-kubernetes-preserve-unknown-fields'] === true;
@@ -99,8 +99,8 @@ function fit(schema: Json, inList: boolean): Json {
     readOnly: undefined,
     format: format === 'date-time' ? format : undefined,
     additionalProperties: preserves || fields.length > 0 ? undefined : additionalProperties,
-    items: items === undefined ? undefined : fit(items as Json, true),
-    properties: properties && Object.fromEntries(fields.map(([name, field]) => [name, fit(field, inList)])),
+    items: items === undefined ? undefined : fit(items as Json, { inList: true }),
+    properties: properties && Object.fromEntries(fields.map(([name, field]) => [name, fit(field, { inList })])),
   };
   return Object.fromEntries(Object.entries(fitting).filter(([, value]) => !isImplicitBound(value)));
 }

@@ -30,7 +30,8 @@ export function parseTarget(input: unknown, nameOf: (path: string) => Words = na
 function schemaProblem(issue: z.core.$ZodIssue | undefined): TargetProblem {
   const path = issue?.path.join('.') ?? '';
   if (issue?.code !== 'invalid_value') return { field: path, description: issue?.message ?? 'is not valid' };
-  const [given, values] = [String(issue.input), issue.values.map(String)];
+  const given = String(issue.input);
+  const values = issue.values.map(String);
   const meant = values.find((value) => value.toLowerCase() === given.trim().toLowerCase());
   const description = `"${given}" is not one of ${values.join(', ')}`;
   if (meant !== undefined) return { field: path, description, hint: `Write ${meant}.` };

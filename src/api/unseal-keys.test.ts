@@ -11,8 +11,10 @@ import type { Words } from '../base/words.ts';
 import { fittingKeys, unsealKeySource } from './unseal-keys.ts';
 
 const SHARES = [1, 2, 3].map((byte) => Buffer.alloc(33, 0xf0 + byte));
-const [BASE64, HEX] = [SHARES.map((one) => one.toString('base64')), SHARES.map((one) => one.toString('hex'))];
-const [[FIRST = '', SECOND = ''], [FIRST_HEX = '']] = [BASE64, HEX];
+const BASE64 = SHARES.map((one) => one.toString('base64'));
+const HEX = SHARES.map((one) => one.toString('hex'));
+const [FIRST = '', SECOND = ''] = BASE64;
+const [FIRST_HEX = ''] = HEX;
 const PRINTED = `${BASE64.map((key, at) => `Unseal Key ${at + 1}: ${key}\n`).join('')}
 Initial Root Token: s.${'t'.repeat(24)}
 
@@ -151,7 +153,8 @@ test('what the plugin passes on also opens a backup with another threshold', asy
 
 /** What a command prints, or a person writes, for these keys. */
 function documentOf(random: Random, keys: readonly Buffer[]): string {
-  const [base64, hex] = [keys.map((key) => key.toString('base64')), keys.map((key) => key.toString('hex'))];
+  const base64 = keys.map((key) => key.toString('base64'));
+  const hex = keys.map((key) => key.toString('hex'));
   const either = random.pick([base64, hex]);
   const nonce = [4, 2, 2, 2, 6].map((length) => random.bytes(length).toString('hex')).join('-');
   const token = random.pick([

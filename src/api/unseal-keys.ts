@@ -122,7 +122,8 @@ export function fittingKeys({ keys, threshold }: UnsealKeys): string[] {
 
 /** The failure after every set of the keys was tried. */
 export function keysDoNotOpen(given: UnsealKeys): Failure {
-  const [{ threshold }, count] = [given, fittingKeys(given).length];
+  const { threshold } = given;
+  const count = fittingKeys(given).length;
   return count > threshold
     ? new Failure(
         'config',
@@ -163,7 +164,8 @@ async function askForKeys(
   );
   const typed = await askHidden(prompts, terminal, signal);
   return typed.map((text, at) => {
-    const [reading, place] = [readKey(text.trim()), `${kind} key ${at + 1}`];
+    const reading = readKey(text.trim());
+    const place = `${kind} key ${at + 1}`;
     if ('key' in reading) return { ...reading, place, isInComment: false };
     throw new Failure('config', `${place} ${reading.problem}`, { hint: reading.hint });
   });

@@ -130,7 +130,9 @@ export class ContentsVerifier implements TarListener {
 
   /** Compares the files with each other. */
   end(): void {
-    const [meta, state, sums] = [this.#file('meta.json'), this.#file('state.bin'), this.#file('SHA256SUMS')];
+    const meta = this.#file('meta.json');
+    const state = this.#file('state.bin');
+    const sums = this.#file('SHA256SUMS');
     requireSums(sums.content.toString('latin1'), [meta, state]);
     const sealed = this.#files.get('SHA256SUMS.sealed');
     if (!sealed || sealed.bytes === 0) {

@@ -82,7 +82,8 @@ export function formatSeparateList(engines: readonly EngineContents[]): string {
     return counts === undefined ? '' : ` ${shortEngineId(id)}:${counts}`;
   });
   const room = MAX_LIST_BYTES - formatEngineList(engines).length - formatLastingList(engines).length;
-  let [bytes, leftOut] = [items.join('').length, 0];
+  let bytes = items.join('').length;
+  let leftOut = 0;
   while (bytes > Math.max(0, room)) bytes -= items[leftOut++]?.length ?? 0;
   return `${leftOut > 0 ? `+${leftOut}` : ''}${items.slice(leftOut).join('')}`.trimStart();
 }
@@ -121,7 +122,8 @@ export function parseLastingList(
   contents:
     { readonly engines?: string | undefined; readonly lasting?: { readonly engines: string } | undefined } | undefined,
 ): ReadonlyMap<string, EngineCounts> | undefined {
-  const [items, list] = [parseItems(contents?.engines), contents?.lasting?.engines];
+  const items = parseItems(contents?.engines);
+  const list = contents?.lasting?.engines;
   if (items === undefined || list === undefined) return undefined;
   const lasting = [...list.matchAll(LASTING_ITEM)];
   if (lasting.length !== items.length || lasting.map(([text]) => text).join('') !== list) return undefined;

@@ -23,7 +23,9 @@ const PROGRAMS: FitSide[] = [
   { product: 'vault', version: '2.0.1' },
   {},
 ];
-const [NEWER, NEVER, FORK] = ['NewerVersion / yes', 'OpenBaoIntoVault', 'VaultIntoOpenBao / yes'];
+const NEWER = 'NewerVersion / yes';
+const NEVER = 'OpenBaoIntoVault';
+const FORK = 'VaultIntoOpenBao / yes';
 
 /** A row for each backup, and a column for each kind of servers. */
 const BY_PROGRAM = [
@@ -45,8 +47,10 @@ const SEALS: FitSide[] = [
   { sealType: 'plugin' },
   {},
 ];
-const [OWN, KEYS] = ['yes / Restart+Unseal', 'OtherUnsealKeys / Restart+Unseal'];
-const [TO_AUTO, TO_SHAMIR] = ['OtherSealType / Restart+Migrate', 'OtherSealType / AddSeal+Restart'];
+const OWN = 'yes / Restart+Unseal';
+const KEYS = 'OtherUnsealKeys / Restart+Unseal';
+const TO_AUTO = 'OtherSealType / Restart+Migrate';
+const TO_SHAMIR = 'OtherSealType / AddSeal+Restart';
 const TO_OTHER = 'OtherSealType / AddDisabledSeal+Restart+Migrate';
 
 const BY_SEAL = [
@@ -84,7 +88,8 @@ test('in all pairs of both, the program comes first, and every answer has whole 
   const sides = PROGRAMS.flatMap((program, p) => SEALS.map((seal, s) => ({ ...program, ...seal, p, s })));
   for (const backup of sides) {
     for (const servers of sides) {
-      const [ofProgram = '', ofSeal = ''] = [BY_PROGRAM[backup.p]?.[servers.p], BY_SEAL[backup.s]?.[servers.s]];
+      const ofProgram = BY_PROGRAM[backup.p]?.[servers.p] ?? '';
+      const ofSeal = BY_SEAL[backup.s]?.[servers.s] ?? '';
       const answers = answer(backup, servers).split(' / ');
       expect([answers[0], answers.at(-1)]).toEqual([
         (ofProgram === 'yes' ? ofSeal : ofProgram).split(' / ')[0],

@@ -6,7 +6,10 @@ import { invalidSnapshot } from './invalid-snapshot.ts';
 export const GZIP_SIGNATURE = Buffer.from([0x1f, 0x8b, 8]);
 const FIXED_BYTES = 10;
 /** The flags of RFC 1952 for the optional fields, in the order of those. OpenBao writes none. */
-const [EXTRA, NAME, COMMENT, CRC] = [4, 8, 16, 2];
+const EXTRA = 4;
+const NAME = 8;
+const COMMENT = 16;
+const CRC = 2;
 const RESERVED = 0xe0;
 /** The longest extra field, with a name and a comment as long as Go reads them. */
 const MAX_BYTES = 70_000;

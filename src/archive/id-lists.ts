@@ -16,7 +16,8 @@ export type IdLists = Readonly<Partial<Record<IdKind | 'keys', string | undefine
  */
 export function formatIdLists(engines: readonly EngineContents[], ids: StoredIds, room: number): IdLists {
   const named = engines.flatMap(({ id, keyDigests }) => (keyDigests === undefined ? [] : { id, keyDigests }));
-  let [bytes, count] = [0, 0];
+  let bytes = 0;
+  let count = 0;
   const keys = named
     .sort((a, b) => a.keyDigests.length - b.keyDigests.length)
     .filter(({ keyDigests }) => (count += keyDigests.length / KEY_DIGEST_LENGTH) <= MAX_KEY_DIGESTS)

@@ -20,7 +20,8 @@ export function digestOfKeyName(name: Buffer, at: number): string {
 /** Counts the digests of `older` that `newer` lacks. Both are sorted. */
 export function countLostDigests(older: string, newer: string): number {
   if (older === newer) return 0;
-  let [lost, other] = [0, 0];
+  let lost = 0;
+  let other = 0;
   for (let at = 0; at < older.length; at += KEY_DIGEST_LENGTH) {
     const digest = older.slice(at, at + KEY_DIGEST_LENGTH);
     while (other < newer.length && newer.slice(other, other + KEY_DIGEST_LENGTH) < digest) other += KEY_DIGEST_LENGTH;

@@ -67,7 +67,8 @@ const stampOf = (time: Date): string => time.toISOString().replace(/[-:]/g, '');
 export function parseObjectKey(key: string): KeyParts | undefined {
   const segments = key.split('/');
   const [, ...file] = FILE.exec(segments.pop() ?? '') ?? [];
-  const [cluster, namespace] = [segments.pop(), segments.pop()];
+  const cluster = segments.pop();
+  const namespace = segments.pop();
   if (file.length === 0 || cluster === undefined || namespace === undefined) return undefined;
   const [year, month, day, hour, minute, second, kind, clusterId] = file as [
     ...[string, string, string, string, string, string],

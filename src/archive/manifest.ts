@@ -175,11 +175,9 @@ export function describeArchive(
 /** The counts and IDs that a manifest has of a snapshot's data; undefined if its format is unknown. */
 export function describeContents({ contents, lasting, engines = [], ids }: StateSummary): BackupManifest['contents'] {
   if (contents === undefined) return undefined;
-  const [all, ofLasting, separate] = [
-    formatEngineList(engines),
-    formatLastingList(engines),
-    formatSeparateList(engines),
-  ];
+  const all = formatEngineList(engines);
+  const ofLasting = formatLastingList(engines);
+  const separate = formatSeparateList(engines);
   const room = MAX_LIST_BYTES - all.length - ofLasting.length - separate.length;
   return {
     entries: contents.entries,

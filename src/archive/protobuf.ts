@@ -6,7 +6,8 @@ export interface Varint {
 
 /** The longest varint that Protocol Buffers allows. */
 const MAX_VARINT_BYTES = 10;
-const [VARINT, LENGTH_DELIMITED] = [0, 2];
+const VARINT = 0;
+const LENGTH_DELIMITED = 2;
 /** Sizes of the wire types fixed64 and fixed32. */
 const FIXED_BYTES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
 

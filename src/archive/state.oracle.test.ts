@@ -21,7 +21,8 @@ const names = (random: Random, prefix: string, min = 0): string[] =>
 /** The keys of one engine below its prefix, and what they should count as. */
 function engineKeys(random: Random): { keys: string[]; counts: Partial<EngineContents> } {
   const inner = uuid(random);
-  const [secrets, versions] = [names(random, `${inner}/metadata/`), names(random, `${inner}/versions/`)];
+  const secrets = names(random, `${inner}/metadata/`);
+  const versions = names(random, `${inner}/versions/`);
   const certs = [...names(random, 'certs/'), ...names(random, 'revoked/')];
   return random.pick([
     {

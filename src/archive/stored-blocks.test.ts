@@ -52,7 +52,9 @@ test.each([[[100]], [[65_535]], [[20_000, 0, 20_000, 7]], [[65_535, 65_535, 1_00
 test.each([1, 3, 100])(
   'stored blocks in chunks of %i bytes are accepted exactly when zlib accepts them',
   async (size) => {
-    const [one, two, none] = [Buffer.from('one'), Buffer.from('two'), Buffer.alloc(0)];
+    const one = Buffer.from('one');
+    const two = Buffer.from('two');
+    const none = Buffer.alloc(0);
     const blocks = [storedBlock(one), storedBlock(none), storedBlock(two), storedBlock(none, true)];
     const whole = gzipOf(blocks, Buffer.from('onetwo'));
     expect(await unpack(whole, size)).toBe('onetwo');

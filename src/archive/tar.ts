@@ -137,7 +137,8 @@ export function filesAtStart(bytes: Buffer): FileAtStart[] | undefined {
   while (at + BLOCK_BYTES <= bytes.length) {
     const block = bytes.subarray(at, at + BLOCK_BYTES);
     if (!isValidHeader(block)) break;
-    const [name, size] = [nameOf(block), octalAt(block, 124, 12)];
+    const name = nameOf(block);
+    const size = octalAt(block, 124, 12);
     at += BLOCK_BYTES;
     if (isRegularFile(typeOf(block), name)) files.push({ name, start: bytes.subarray(at, at + size) });
     at += Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;

@@ -20,7 +20,8 @@ export function likeness(one: string, other: string): number {
     const letters = lettersOf(text);
     return new Set(Array.from({ length: Math.max(0, letters.length - 1) }, (_, at) => letters.slice(at, at + 2)));
   };
-  const [a, b] = [pairsOf(one), pairsOf(other)];
+  const a = pairsOf(one);
+  const b = pairsOf(other);
   return (2 * a.intersection(b).size) / Math.max(1, a.size + b.size);
 }
 

@@ -5,7 +5,7 @@ import { formatDuration } from './units.ts';
 export const LONG_STEP_MS = 10_000;
 /** The time between a step's further lines of progress. */
 export const PROGRESS_INTERVAL_MS = 30_000;
-/** The time in which an estimate has to be found to be in the first line. */
+/** The search for an estimate starts this long before the first line, so that the line can have it. */
 const ESTIMATE_LEAD_MS = 2_000;
 /** Begins each line of progress, so that the plugin finds it in the log of a Job. */
 export const PROGRESS_PREFIX = 'progress: ';

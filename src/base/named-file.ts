@@ -54,7 +54,8 @@ function readStart(path: string, length: number): Buffer {
   const bytes = Buffer.alloc(length);
   const file = openSync(path, 'r');
   try {
-    let [filled, read] = [0, 0];
+    let filled = 0;
+    let read = 0;
     do {
       read = readSync(file, bytes, filled, length - filled, null);
       filled += read;

@@ -3,7 +3,8 @@ import parse from 'semver/functions/parse.js';
 
 /** Whether one version is older than another. A suffix such as `-ubi` is ignored. */
 export function isOlder(version: string | undefined, than: string | undefined): boolean {
-  const [one, other] = [parse(version), parse(than)];
+  const one = parse(version);
+  const other = parse(than);
   return one !== null && other !== null && one.compareMain(other) < 0;
 }
 

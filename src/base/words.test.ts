@@ -63,7 +63,8 @@ test("a setting of a copy's destination has its own name", () => {
 });
 
 test('a terminal wraps a note below its label, but not a command on its own line', () => {
-  const [long, command] = ['word '.repeat(20).trim(), `  run ${'--flag '.repeat(20)}`];
+  const long = 'word '.repeat(20).trim();
+  const command = `  run ${'--flag '.repeat(20)}`;
   const text = note(`${long}\n${command}`);
   expect(String(text)).toBe(`note: ${long}\n${command}`);
   expect(render(text, { ...KUBERNETES, fit: fitParagraph }).split('\n')).toEqual([

@@ -26,7 +26,7 @@ export function copyJobName(cluster: string, copy: string): string {
  * @param field where the user has written the name
  * @throws {Failure} `config`, with the names that exist
  */
-export function findCopy<Copy extends Pick<CopySpec, 'name'>>(
+export function requireCopy<Copy extends Pick<CopySpec, 'name'>>(
   backup: { readonly copies?: readonly Copy[] | undefined } | undefined,
   name: string,
   field: string,
@@ -42,10 +42,10 @@ export function findCopy<Copy extends Pick<CopySpec, 'name'>>(
 
 /**
  * `spec.backup` with the target of a copy in place of its own; unchanged without a name.
- * @throws {Failure} as {@link findCopy}
+ * @throws {Failure} as {@link requireCopy}
  */
 export function usingCopy(backup: BackupSpec, name: string | undefined, field: string): BackupSpec {
-  return name === undefined ? backup : { ...backup, target: findCopy(backup, name, field).target };
+  return name === undefined ? backup : { ...backup, target: requireCopy(backup, name, field).target };
 }
 
 /** The key that a backup of the first store has in a copy, whose prefix may differ. Any other key stays as it is. */

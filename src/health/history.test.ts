@@ -106,7 +106,8 @@ describe('the status after a run', () => {
 });
 
 test('each run is counted once, in the order in which runs have ended', () => {
-  const [late, early] = [run('late', { ended: new Date('2026-01-03') }), run('early')];
+  const late = run('late', { ended: new Date('2026-01-03') });
+  const early = run('early');
   expect(uncountedOutcomes({}, [late, early])).toEqual([early, late]);
   expect(uncountedOutcomes({ countedJobs: ['early'] }, [late, early])).toEqual([late]);
 });

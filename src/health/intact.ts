@@ -74,7 +74,8 @@ function isAlarming(before: BackupStatus, seen: BucketSighting, vanished: number
 const timeOf = (time = ''): number => Date.parse(time);
 
 function prunedSince({ lastListing }: BackupStatus, inventory: Inventory | undefined): number {
-  const [earlier, pruned] = [lastListing?.pruned, inventory?.pruned];
+  const earlier = lastListing?.pruned;
+  const pruned = inventory?.pruned;
   if (earlier === undefined || pruned === undefined) return 0;
   // The count starts again if its record was deleted.
   return pruned < earlier ? pruned : pruned - earlier;

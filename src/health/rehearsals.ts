@@ -150,7 +150,8 @@ export function rehearsalProblem({ timeZone }: BackupSpec, { schedule }: Rehears
 /** Why the last rehearsal does not cover the latest backup. */
 function whyNotCovered({ rehearsal, lastSuccess }: BackupStatus, keys: SealKeys): string | undefined {
   if (rehearsal?.time === undefined) return 'no restore has been rehearsed yet';
-  const [opened, needed] = [rehearsal.sealKeyId, lastSuccess?.sealKeyId];
+  const opened = rehearsal.sealKeyId;
+  const needed = lastSuccess?.sealKeyId;
   if (opened === undefined || needed === undefined || opened === needed) return changedKeys(rehearsal, keys);
   return `the latest backup needs seal key ${needed}, and the last rehearsal was with ${opened}. Rehearse again`;
 }

@@ -33,7 +33,8 @@ type BackupJob = Pick<Job, 'metadata' | 'spec'>;
  */
 export function redirectedTo({ metadata = {}, spec }: BackupJob, key = ''): string | undefined {
   const { annotations = {} } = metadata;
-  const [target, parts] = [targetIn(spec), parseObjectKey(key)];
+  const target = targetIn(spec);
+  const parts = parseObjectKey(key);
   if (target === undefined || annotations[TARGET] === undefined) return undefined;
   const used = targetUrl({ ...target, ...parts });
   if (used !== annotations[TARGET]) return used;

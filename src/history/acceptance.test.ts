@@ -3,7 +3,8 @@ import { acceptsBackup, isAccepted } from './acceptance.ts';
 
 const key = (day: number, id: string, folder = 'ns/bao'): string =>
   `${folder}/202701${day}T000000.000Z-scheduled-${id.repeat(8)}.snap`;
-const [predecessor, newest] = [key(15, 'a'), key(20, 'b')];
+const predecessor = key(15, 'a');
+const newest = key(20, 'b');
 
 test.each<[string, string | undefined, boolean, boolean]>([
   ['the newest backup', newest, true, true],

@@ -28,7 +28,8 @@ export function backupName(key: string): string {
 export function acceptedName({ accepted = '', newest, clusterIds }: AcceptanceContext): string | undefined {
   const { clusterId } = parseObjectKey(accepted) ?? {};
   if (clusterId !== undefined && !clusterIds.some((id) => id.startsWith(clusterId))) return undefined;
-  const [name, last] = [backupName(accepted), backupName(newest)];
+  const name = backupName(accepted);
+  const last = backupName(newest);
   return name.startsWith(folderOf(last)) && name <= last ? name : undefined;
 }
 

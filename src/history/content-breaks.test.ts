@@ -167,7 +167,9 @@ test('a backup that a slow clock dated before the accepted one is still compared
       contents: contentsWith(engines),
     });
   };
-  const [slow, accepted, verified] = [on(10, 2, 'a:9'), on(15, 1, '').key, on(21, 3, '')];
+  const slow = on(10, 2, 'a:9');
+  const accepted = on(15, 1, '').key;
+  const verified = on(21, 3, '');
   const modified = new Map([[slow.key, on(20, 2, '').finished]]);
   const stored = { verified, manifests: [slow, verified], withoutObject: [], accepted, modified };
   const plan = planWithMarks(stored, { maxCount: 1, abandonedAfter: DAY_MS }, verified.finished);
@@ -216,7 +218,8 @@ test('with thousands of engines a manifest stays small, and a vanished one is no
 
 describe('an engine that a take-over has discarded', () => {
   const made = (day: number, engines: string, more: Partial<BackupManifest> = {}): BackupManifest => {
-    const [started, source] = [new Date(day * DAY_MS), { role: 'leader', address: 'here' } as const];
+    const started = new Date(day * DAY_MS);
+    const source = { role: 'leader', address: 'here' } as const;
     const contents = contentsWith(engines);
     return aManifest({
       key: dayKey(day),
@@ -229,7 +232,8 @@ describe('an engine that a take-over has discarded', () => {
     });
   };
   const restoreOf = (day: number, at: number, more: Partial<Restore> = {}): Restore => {
-    const [time, clusterId] = [new Date(at * DAY_MS), aManifest().cluster.id];
+    const time = new Date(at * DAY_MS);
+    const clusterId = aManifest().cluster.id;
     return {
       record: `restore-${at}`,
       restored: dayKey(day),

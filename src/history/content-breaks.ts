@@ -57,7 +57,7 @@ export interface ContentLoss {
  */
 export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] {
   const losses: ContentLoss[] = [];
-  let peaks = new Map<string, Map<Measure, EngineSample>>();
+  let peaks = peaksOf(undefined);
   let previous: ListedBackup | undefined;
   /** The peak of the total. */
   let largest: ListedBackup | undefined;
@@ -71,9 +71,8 @@ export function findLosses(compared: readonly BackupInLineage[]): ContentLoss[] 
       losses.push(...discardedIds(previous, backup).map((loss) => ({ ...loss, at })));
       previous = takeOver.restored?.cluster.id === backup.cluster.id ? takeOver.restored : undefined;
       withIds = previous;
-      peaks = new Map();
+      peaks = peaksOf(previous);
       largest = previous && largerOf(undefined, previous);
-      if (previous !== undefined) compareEngines(peaks, undefined, previous);
     }
     const ofTotal = previous ? compareTotals(previous, backup, largest) : [];
     const ofEngines = compareEngines(peaks, previous, backup);
@@ -107,9 +106,14 @@ function compareIds(older: ListedBackup | undefined, backup: ListedBackup): Dete
 
 /** Returns the losses of engines between two backups, whatever came before. */
 function compareEnginesOf(older: ListedBackup, backup: ListedBackup): DetectedLoss[] {
+  return compareEngines(peaksOf(older), older, backup);
+}
+
+/** Returns the peaks of the engines in a history that begins with a backup, or in an empty one. */
+function peaksOf(first: ListedBackup | undefined): Map<string, Map<Measure, EngineSample>> {
   const peaks = new Map<string, Map<Measure, EngineSample>>();
-  compareEngines(peaks, undefined, older);
-  return compareEngines(peaks, older, backup);
+  if (first !== undefined) compareEngines(peaks, undefined, first);
+  return peaks;
 }
 
 /** Returns what has an ID and was discarded by a take-over. Its last backup stays, without an alarm. */
@@ -156,7 +160,8 @@ function makeLoss(
   what: string,
   more: Partial<Break> = {},
 ): DetectedLoss {
-  const [lastGood, firstBad] = [good.key, bad.key];
+  const lastGood = good.key;
+  const firstBad = bad.key;
   const found = {
     kind: 'EntriesLost',
     message: `backup ${nameOf(firstBad)} has ${left} ${what}, but the older ${nameOf(lastGood)} has ${had}`,
@@ -211,7 +216,8 @@ function compareEngines(
 function engineLoss(peak: EngineSample, previous: ListedBackup, bad: EngineSample): DetectedLoss {
   const { id, measure } = bad;
   const last = takeSample(previous, id, measure);
-  const [decline, drop] = [compareSamples(peak, last), compareSamples(last, bad)];
+  const decline = compareSamples(peak, last);
+  const drop = compareSamples(last, bad);
   const good = !fallsBelow(decline, REGAINED, measure) && fallsBelow(drop, LOST, measure) ? last : peak;
   const newest = drop.had > 0 ? previous : good.backup;
   const pair = { id, older: good.backup, newer: bad.backup };

@@ -105,10 +105,12 @@ const NEW_SERVER = 36;
 
 /** Returns the total counts of two backups on the same basis, or undefined if one of the backups has no counts. */
 export function comparableTotals(older: ListedBackup, newer: ListedBackup): Totals | undefined {
-  const [before, now] = [older.contents, comparableContents(newer, older)];
+  const before = older.contents;
+  const now = comparableContents(newer, older);
   if (before === undefined || now === undefined) return undefined;
   if (before.lasting !== undefined && now.lasting !== undefined) {
-    const [had, left] = [before.lasting, now.lasting];
+    const had = before.lasting;
+    const left = now.lasting;
     return {
       entries: { had: had.entries, left: left.entries },
       mounts: { had: had.mounts, left: left.mounts },

@@ -61,7 +61,8 @@ function describePart(pair: EnginePair, measure: Measure): string {
 export function engineLossMessage(pair: EnginePair, measure: Measure, last: string): string {
   const { had, left } = changeOfEngine(pair, measure);
   if (left >= had) return `${describeWhole(pair, measure)} lost data after backup ${nameOf(last)}`;
-  const [lacks, newer] = [describeLostEngine(pair, measure), nameOf(pair.newer.key)];
+  const lacks = describeLostEngine(pair, measure);
+  const newer = nameOf(pair.newer.key);
   if (!isEmptied(pair, measure))
     return `backup ${newer} lacks ${lacks}, which the older ${nameOf(pair.older.key)} still has`;
   const isListed = listedEngines(pair.newer)?.has(pair.id) === true;

@@ -71,7 +71,8 @@ export function compareSamples(older: EngineSample, newer: EngineSample): CountC
 
 /** Leaves the new keys out of what is left, if the digests show that others are gone. */
 function withoutNewKeys({ id, older, newer }: EnginePair, change: CountChange): CountChange {
-  const [before, now] = [keyDigestsOf(older, id), keyDigestsOf(newer, id)];
+  const before = keyDigestsOf(older, id);
+  const now = keyDigestsOf(newer, id);
   const lost = before === undefined || now === undefined ? 0 : countLostDigests(before, now);
   return lost === 0 ? change : { had: change.had, left: change.had - lost };
 }
@@ -80,7 +81,8 @@ function withoutNewKeys({ id, older, newer }: EnginePair, change: CountChange): 
 function adjustForKind(pair: EnginePair, measure: Measure, change: CountChange): CountChange {
   const { id, older, newer } = pair;
   const { had, left } = change;
-  const [before, now] = [listedEngines(older, 'lasting')?.get(id), listedEngines(newer, 'lasting')?.get(id)];
+  const before = listedEngines(older, 'lasting')?.get(id);
+  const now = listedEngines(newer, 'lasting')?.get(id);
   if (before?.kind === 'identity') return adjustIdentities(pair, measure, change);
   // A transit engine without keys still has settings, which look like secrets of KV version 1 and must not count.
   if (before?.kind === 'transit') return { had, left: now !== undefined && now.kind === undefined ? 0 : left };

@@ -114,7 +114,8 @@ test('a key from before the bucket was copied to another prefix still accepts', 
 });
 
 test('two runs at the same time have no order', () => {
-  const [first, second] = [backup(1, 'A 101'), backup(2, 'A 100')];
+  const first = backup(1, 'A 101');
+  const second = backup(2, 'A 100');
   expect(findClusterLoss([first, { ...second, started: first.started }])).toBeUndefined();
 });
 
@@ -134,11 +135,9 @@ test('a restore into a scratch server does not excuse another cluster ID of the 
 });
 
 test('an origin does not succeed a clone that ran beside it, once its first backups are deleted', () => {
-  const [own, clone, next] = [
-    { ...backup(1, 'A 700'), origin: 'production' },
-    { ...backup(2, 'A 710 900'), origin: 'clone' },
-    { ...backup(3, 'A 720'), origin: 'production' },
-  ];
+  const own = { ...backup(1, 'A 700'), origin: 'production' };
+  const clone = { ...backup(2, 'A 710 900'), origin: 'clone' };
+  const next = { ...backup(3, 'A 720'), origin: 'production' };
   const breaksOf = (backups: MarkedBackup[]) =>
     findBreaks(historyWithMarks(backups, { acceptances: [own] }), next, {}).map(({ kind }) => kind);
   expect(breaksOf([clone, next])).toEqual(breaksOf([own, clone, next]));

@@ -137,7 +137,8 @@ function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBa
  * lower index shows a cluster that has come back on an older volume.
  */
 function logWentBack(earlier: ListedBackup, later: ListedBackup): Break | undefined {
-  const [had, has] = [earlier.raft.index, later.raft.index];
+  const had = earlier.raft.index;
+  const has = later.raft.index;
   const isConcurrent = later.started < earlier.finished && earlier.started < later.finished;
   if (has >= had || isConcurrent || earlier.cluster.id !== later.cluster.id || !isComparable(earlier, later))
     return undefined;

@@ -5,7 +5,8 @@ import { wantedInCopy } from './retention-copy.ts';
 import { contentsWith, type Day, DAY_MS, dayKey, repeatDay, run } from './testing/days.ts';
 import { evaluateLatest } from './verdict.ts';
 
-const [BOTH, ONE] = ['a:90 branch:9', 'a:90'];
+const BOTH = 'a:90 branch:9';
+const ONE = 'a:90';
 const keeping = (engines: string, days = 5) => ({
   contents: contentsWith(engines),
   keepLostSeconds: days * 86_400,

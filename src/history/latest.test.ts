@@ -20,7 +20,8 @@ test('the latest backup is the newest one from before a moment, and none that wa
 });
 
 test('a history that was abandoned for an old backup is not the latest, though its log had come further', () => {
-  const [lost, since] = [made('lost', 10_000, 1), [made('new', 4_001, 2), made('newer', 4_050, 3)]];
+  const lost = made('lost', 10_000, 1);
+  const since = [made('new', 4_001, 2), made('newer', 4_050, 3)];
   expect(latestBackup([lost, ...since], NOW)?.key).toBe('newer');
   expect(latestBackup([lost, ...since], NOW, { before: new Date('2026-12-18T01:30:00Z') })?.key).toBe('lost');
 });

@@ -55,7 +55,8 @@ export function* earlierBackups(
   let before = first.started;
   const isLeft = (backup: ListedBackup): boolean => !taken.has(backup.key) && isEligible(backup, before);
   const own = past.filter((backup) => origin !== undefined && backup.origin === origin);
-  const [newestOwn, newestOfAll] = [newestLeft(own, isLeft), newestLeft(past, isLeft)];
+  const newestOwn = newestLeft(own, isLeft);
+  const newestOfAll = newestLeft(past, isLeft);
   for (;;) {
     const next = newestOwn() ?? newestOfAll();
     if (next === undefined) return;
@@ -70,7 +71,8 @@ function newestLeft(
   backups: readonly ListedBackup[],
   isLeft: (backup: ListedBackup) => boolean,
 ): () => ListedBackup | undefined {
-  const [finished, started] = [backups.toSorted(byFinish), backups.toSorted(byStart)];
+  const finished = backups.toSorted(byFinish);
+  const started = backups.toSorted(byStart);
   // Only a backup that has started later can surpass another.
   const isSurpassed = (backup: ListedBackup): boolean =>
     started.findLast((other) => other === backup || (isLeft(other) && surpasses(other, backup))) !== backup;

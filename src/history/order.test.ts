@@ -34,7 +34,9 @@ test('the acceptance of a backup from a clock that was ahead does not cover a la
 });
 
 test('a backup from a clock that is behind follows the accepted one, also past a backup that was moved here', () => {
-  const [moved, accepted, behind] = [backup('old', 40, 9, 10), backup('old', 45, 11), backup('old', 50, 7, 12)];
+  const moved = backup('old', 40, 9, 10);
+  const accepted = backup('old', 45, 11);
+  const behind = backup('old', 50, 7, 12);
   const stored = new Map([moved, accepted, behind].map(({ key, stored: time = at(0) }) => [key, time]));
   expect(inOrder([behind, moved, accepted], stored)).toEqual([moved, accepted, behind]);
 });
@@ -52,10 +54,12 @@ const ofCluster = (id: string, made: ListedBackup, origin?: string): ListedBacku
   cluster: { id, name: '' },
   origin,
 });
-const [FIRST, SECOND] = ['aaaaaaaa', 'bbbbbbbb'];
+const FIRST = 'aaaaaaaa';
+const SECOND = 'bbbbbbbb';
 
 test("a backup from a clock that was ahead stands before another cluster's later ones", () => {
-  const [earlier, later] = [ofCluster(FIRST, ahead, 'a'), ofCluster(SECOND, backup('new', 5, 11), 'b')];
+  const earlier = ofCluster(FIRST, ahead, 'a');
+  const later = ofCluster(SECOND, backup('new', 5, 11), 'b');
   expect(breaksAt(later, [earlier])).toEqual(['OtherCluster']);
   expect(breaksAt(later, [earlier], later.key)).toEqual([]);
 });
@@ -78,7 +82,8 @@ test("a deleted acceptance covers another cluster's backups, also those after on
 });
 
 test("the acceptance of a backup from a clock that was ahead does not cover another cluster's later one", () => {
-  const [accepted, other] = [ofCluster(FIRST, ahead), ofCluster(SECOND, backup('new', 5, 21, 11))];
+  const accepted = ofCluster(FIRST, ahead);
+  const other = ofCluster(SECOND, backup('new', 5, 21, 11));
   expect(breaksAt(ofCluster(FIRST, backup('old', 41, 22, 12)), [accepted, other], accepted.key)).toContain(
     'OtherCluster',
   );

@@ -156,7 +156,8 @@ export function countSurpassing(backups: readonly BackupManifest[]): Map<BackupM
 
 /** Counts the matching items by binary search. The list must have all matching items at its start. */
 export function countLeading<T>(items: readonly T[], matches: (item: T) => boolean): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (matches(items[middle] as T)) low = middle + 1;

@@ -41,7 +41,8 @@ function restored(day: number, before: Day[], after: Day[], { engines = ['a'], p
   return run(days, undefined, { pinned, addresses: ['here'], partialRestores: [restore] });
 }
 
-const [WHOLE, LOST] = ['a:20 b:90', 'b:90'];
+const WHOLE = 'a:20 b:90';
+const LOST = 'b:90';
 
 test('the backup that the alarm has named stays for 30 days after the restore, and no loss is listed', () => {
   const before = [WHOLE, ...repeatDay(40, LOST)];
@@ -122,7 +123,8 @@ test.each([
     ['', 0],
     ['a:3', 0],
   ].map(([engines, roles], day) => {
-    const [contents, time] = [contentsWith(String(engines)), new Date(day * DAY_MS)];
+    const contents = contentsWith(String(engines));
+    const time = new Date(day * DAY_MS);
     const counted = { ...contents, entries: contents.entries + Number(roles), ids };
     return aManifest({
       key: dayKey(day),

@@ -38,10 +38,8 @@ class Life {
   backUp(kind: BackupKind = 'scheduled'): ListedBackup {
     const time = this.#tick();
     const key = objectKey({ ...LOCATION, time, kind, clusterId: this.id });
-    const [cluster, raft] = [
-      { id: this.id, name: '' },
-      { index: this.#clock, term: 1 },
-    ];
+    const cluster = { id: this.id, name: '' };
+    const raft = { index: this.#clock, term: 1 };
     const made = aManifest({ key, kind, cluster, raft, origin: this.origin, started: time, finished: time });
     this.backups.push(made);
     return made;
@@ -59,7 +57,8 @@ class Life {
   /** Keeps the present data, as the message of `latest` or of retention advises. */
   accept(): void {
     this.accepted = this.backUp().key;
-    [this.wanted, this.isEvident] = [this.id, true];
+    this.wanted = this.id;
+    this.isEvident = true;
   }
 
   /** Restores another cluster's data, with or without a pre-restore backup and a take-over, and backs it up. */
@@ -68,7 +67,8 @@ class Life {
     if (others.length === 0) return;
     const { key, cluster } = this.#random.pick(others);
     if (this.#random.chance()) this.backUp('pre-restore');
-    const [time, takesOver] = [this.#tick(), this.#random.chance()];
+    const time = this.#tick();
+    const takesOver = this.#random.chance();
     this.restores.push({
       record: '',
       restored: key,

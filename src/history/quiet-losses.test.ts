@@ -151,7 +151,8 @@ describe.each([
   ['the auth method with UUID people', 'auth/people/user/ann'],
   ['the namespace with UUID team', 'namespaces/team/sys/policy/own'],
 ])('%s', (what, key) => {
-  const [before, after] = [withIds(key), withIds('auth/other/config')];
+  const before = withIds(key);
+  const after = withIds('auth/other/config');
 
   test('keeps its last backup for 30 days once it is gone, without an alarm', () => {
     const keptLosses = { losses: [expect.objectContaining({ what, backup: dayKey(0) })] };
@@ -185,7 +186,8 @@ describe('in a manifest that has no room for all counts', () => {
   const crowded = (tested: Engine): Counted => only({ large: kv1(400), tested }, transits(1_490, 40_000_000));
 
   test('keys that are left out are not lost', () => {
-    const [whole, cut] = [only({}, transits(1_490, 1_000)), only({}, transits(1_490, 40_000_000))];
+    const whole = only({}, transits(1_490, 1_000));
+    const cut = only({}, transits(1_490, 40_000_000));
     expect(cut.contents?.separate?.split(' ').length).toBeLessThan(1_490);
     expect(run([whole, cut, cut])).toEqual({ kept: [1, 2] });
   });
@@ -209,7 +211,8 @@ describe('in a manifest that has no room for all counts', () => {
 });
 
 describe('old versions of secrets that still exist', () => {
-  const [many, few] = [only({ kv: kv2(100, 1_000) }), only({ kv: kv2(100, 200) })];
+  const many = only({ kv: kv2(100, 1_000) });
+  const few = only({ kv: kv2(100, 200) });
 
   test('keep their backup for 30 days without an alarm, although they were most of all data', () => {
     const expected = { kept: [0, 1, 29, 30], held: undefined, keptLosses: { losses: [{ backup: dayKey(0) }] } };

@@ -238,7 +238,8 @@ function findBackupShowingOrigin(
   unwanted: ReadonlySet<string>,
 ): string | undefined {
   const eligible = lineage.backups.filter(canBeLatest);
-  const [origins, newest] = [new Set(lineage.backups.map(({ origin }) => origin)), eligible.at(-1)];
+  const origins = new Set(lineage.backups.map(({ origin }) => origin));
+  const newest = eligible.at(-1);
   const others = backups.filter(
     (backup) => canBeLatest(backup) && !origins.has(backup.origin) && backup.cluster.id === newest?.cluster.id,
   );

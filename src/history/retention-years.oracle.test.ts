@@ -52,7 +52,8 @@ test(
       const limits = random.pick([{}, { maxCount: 24, minAge: 72 * HOUR_MS }, { maxAge: 7 * DAY_MS }]);
       const years = new Years(random, { ...limits, keep, abandonedAfter: DAY_MS }, STEP);
       years.run(5);
-      const [stepwise, once] = [years.planFor(years.kept), years.planFor(years.all)];
+      const stepwise = years.planFor(years.kept);
+      const once = years.planFor(years.all);
       expect([stepwise.delete, stepwise.held, once.held]).toEqual([[], undefined, undefined]);
       expect(keptIn(stepwise)).toEqual(keptIn(once));
       const firsts = firstsOf(years.all, keep);

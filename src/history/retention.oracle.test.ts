@@ -42,7 +42,8 @@ class World {
 
   constructor(random: Random) {
     this.#random = random;
-    const [maxCount, maxAge] = [random.int(1, 6), random.int(1, 30) * DAY];
+    const maxCount = random.int(1, 6);
+    const maxAge = random.int(1, 30) * DAY;
     this.policy = { abandonedAfter: DAY, ...random.pick([{ maxCount }, { maxAge }, { maxCount, maxAge }]) };
   }
 
@@ -126,7 +127,8 @@ class World {
   restoreElsewhere(): void {
     const { manifest } = this.#random.pick(this.#own);
     this.#time += 1_000;
-    const [started, kind] = [new Date(this.#time), 'pre-restore' as const];
+    const started = new Date(this.#time);
+    const kind = 'pre-restore' as const;
     const key = objectKey({ ...LOCATION, clusterId: SCRATCH.id, kind, time: started });
     const contents = { entries: 40, mounts: 0, engines: '' };
     const made = aManifest({ key, kind, started, finished: started, cluster: SCRATCH, contents });
@@ -143,7 +145,9 @@ class World {
     const saved = this.#last;
     if (saved === undefined) return;
     const random = this.#random;
-    const [proven, repeated, addresses] = [random.chance(), random.chance(), [random.pick(['here', 'alias'])]];
+    const proven = random.chance();
+    const repeated = random.chance();
+    const addresses = [random.pick(['here', 'alias'])];
     if (random.chance(0.7))
       saved.manifest = {
         ...saved.manifest,

@@ -321,11 +321,10 @@ function addSafeguards(
 ): AssessedBackup[] {
   const { history, newest, lineage, older, good, breaks, ended, datingLosses, ofStrangers } = evaluation;
   const run = { ...stored, accepted: lineage.accepted };
-  const [ofOtherServers, hasNewServers] = [
-    lastOfOtherServers(older, newest, run),
-    isFirstOfNewServers(older, newest, run),
-  ];
-  const [unwanted, withData] = [keysWithoutReason(assessed), new Set(breaks.flatMap((each) => each.withData))];
+  const ofOtherServers = lastOfOtherServers(older, newest, run);
+  const hasNewServers = isFirstOfNewServers(older, newest, run);
+  const unwanted = keysWithoutReason(assessed);
+  const withData = new Set(breaks.flatMap((each) => each.withData));
   const ends = new Map([...endsOfKeeping(ended)].map(([key, until]) => [key, ` ${formatTime(until)}`]));
   const againstClones: KeepRule[] = [
     ['OtherServer', (key) => ofOtherServers.has(key)],

@@ -268,12 +268,10 @@ function doubtsOfOrigins(history: History, latest: ListedBackup, query: LatestQu
     ? others.findLast((backup) => mayBeNewerOfSameServers(backup) || wasAcceptedInstead(backup))
     : others.findLast((backup) => isOfOtherServers(backup) && !isSuperseded(history, backup, latest, query));
   if (other === undefined) return [];
-  const [theirs, which] = [
-    other.origin ?? 'none',
-    isAsked
-      ? `is newer, and ${wasAcceptedInstead(other) ? 'was accepted' : 'may be of the same servers'}`
-      : 'is of other servers',
-  ];
+  const theirs = other.origin ?? 'none';
+  const which = isAsked
+    ? `is newer, and ${wasAcceptedInstead(other) ? 'was accepted' : 'may be of the same servers'}`
+    : 'is of other servers';
   return [
     {
       reason: 'OtherOrigin',

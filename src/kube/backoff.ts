@@ -5,12 +5,15 @@ export interface Backoff {
   readonly longest: number;
 }
 
+/** Milliseconds to wait after `failures` consecutive failures. Each call gives the same result. */
+export function steadyBackoffDelay(failures: number, { first, longest }: Backoff): number {
+  return Math.min(first * 2 ** (failures - 1), longest);
+}
+
 /**
- * Milliseconds to wait after `failures` consecutive failures. Up to half is subtracted at random, so that clients do
- * not retry in step.
+ * As {@link steadyBackoffDelay}, but up to half is subtracted at random, so that clients do not retry in step.
  * @param random from 0 to below 1, as `Math.random`
  */
-export function backoffDelay(failures: number, { first, longest }: Backoff, random = Math.random): number {
-  const pause = Math.min(first * 2 ** (failures - 1), longest);
-  return pause * (1 - random() / 2);
+export function backoffDelay(failures: number, backoff: Backoff, random = Math.random): number {
+  return steadyBackoffDelay(failures, backoff) * (1 - random() / 2);
 }

@@ -25,7 +25,9 @@ async function pass(seconds: number): Promise<void> {
 }
 
 async function candidate(kube: ApiFixture) {
-  const [stop, terms, vacancies] = [new AbortController(), [] as Term[], [] as boolean[]];
+  const stop = new AbortController();
+  const terms = [] as Term[];
+  const vacancies = [] as boolean[];
   const options = {
     client: kube.client,
     lease: LEASE,

@@ -110,7 +110,7 @@ export class Draft {
    * Whether an item of the backup is to come back if it is missing. Its name and its exceptions then count as used.
    * @param isImplied whether that holds for all items around it
    */
-  claim(path: string, isImplied: boolean): boolean {
+  claim(path: string, { isImplied }: { readonly isImplied: boolean }): boolean {
     const isExcepted = this.claimException(path);
     this.nameable.push(path);
     this.unmatched.delete(bare(path));

@@ -68,7 +68,8 @@ const PEM_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----[^-]+/g;
 export function irreplaceableIn(type: string, name: string, live: Buffer, backup: Buffer | undefined): Irreplaceable[] {
   if (isKv({ type })) return [];
   const rule = RULES.find((each) => each.type === type && name.startsWith(beforePlaceholder(each.pattern)));
-  const [text, oldText] = [live.toString('latin1'), backup?.toString('latin1')];
+  const text = live.toString('latin1');
+  const oldText = backup?.toString('latin1');
   const old = rule && oldText !== undefined ? parseExactJson(oldText) : undefined;
   const find = (own: string): string[] => {
     if (rule === undefined) return own.match(PEM_KEY) ?? [];

@@ -128,7 +128,8 @@ test.each([
 });
 
 test.each([0, 1, 65_534, 65_535, 65_536, 131_070])('gzip of %i bytes has the announced size', (size) => {
-  const [gzip, content] = [new StoredGzip(), Buffer.alloc(size, 'abc')];
+  const gzip = new StoredGzip();
+  const content = Buffer.alloc(size, 'abc');
   const packed = Buffer.concat([...gzip.write(content), ...gzip.flush(), ...gzip.write(content), ...gzip.end()]);
   expect(packed).toHaveLength(StoredGzip.sizeOf(size, size));
   expect(gunzipSync(packed).equals(Buffer.concat([content, content]))).toBe(true);

@@ -6,10 +6,11 @@ import { sumOf, sumsFile } from '../archive/sums.ts';
 import { TAR_BLOCK, tarFile, tarHeader } from '../archive/tar-header.ts';
 import { Failure } from '../base/failure.ts';
 import { byKey } from '../base/paths.ts';
+import { stepThrough } from '../reader/in-step.ts';
 import { sealLike } from '../reader/keys.ts';
 import { partOf } from './parts.ts';
 import type { MergePlan } from './plan.ts';
-import { firstKeyOf, type MergeSources, type PickedEntry, SortedEntries } from './sorted-entries.ts';
+import { type MergeSources, surveyedSnapshot } from './sources.ts';
 import { StoredGzip } from './stored-gzip.ts';
 
 /** A merged snapshot. */
@@ -31,8 +32,11 @@ export interface MergeOptions {
   readonly isRehearsed?: boolean;
 }
 
-/** Entries are hashed and packed in batches of this size. */
-const BATCH_BYTES = 256 * 1_024;
+/** An entry that the plan writes, as it stands in `state.bin`. */
+interface WrittenEntry {
+  readonly key: string;
+  readonly bytes: Buffer;
+}
 
 /** The fresh snapshot with the changes of a plan. Every other entry keeps its bytes. */
 export function mergeSnapshots(plan: MergePlan, sources: MergeSources, options: MergeOptions): MergedSnapshot {
@@ -54,7 +58,8 @@ export function mergeSnapshots(plan: MergePlan, sources: MergeSources, options: 
     return Buffer.concat([...files, Buffer.alloc(2 * TAR_BLOCK)]);
   };
   async function* chunks(beforeEnd?: () => Promise<void>): AsyncGenerator<Buffer> {
-    const [gzip, hash] = [new StoredGzip(), createHash('sha256')];
+    const gzip = new StoredGzip();
+    const hash = createHash('sha256');
     let left = stateBytes;
     yield* gzip.write(head);
     for await (const batch of mergedState(plan, written, sources, options)) {
@@ -72,7 +77,7 @@ export function mergeSnapshots(plan: MergePlan, sources: MergeSources, options: 
   return { bytes: StoredGzip.sizeOf(head.length + stateBytes + padding.length, tailOf(sumOf(meta)).length), chunks };
 }
 
-function stateSizeOf({ sides: { backup, live }, changes }: MergePlan, written: readonly PickedEntry[]): number {
+function stateSizeOf({ sides: { backup, live }, changes }: MergePlan, written: readonly WrittenEntry[]): number {
   let size = 0;
   for (const [part, { bytes }] of live.survey.parts) if (!changes.dropped.has(part)) size += bytes;
   for (const [part, { bytes }] of backup.survey.parts) if (changes.taken.has(part)) size += bytes;
@@ -101,32 +106,29 @@ function metaOf({ raft, members, membersIndex }: VerifiedArchive, stateBytes: nu
 /** The content of `state.bin`. It ends only after both sources are verified. */
 async function* mergedState(
   { sides, changes }: MergePlan,
-  written: readonly PickedEntry[],
+  written: readonly WrittenEntry[],
   sources: MergeSources,
   { isRehearsed }: MergeOptions,
 ): AsyncGenerator<Buffer> {
   const adopt = adopter(sides, isRehearsed === true);
-  await using live = new SortedEntries(sides.live, sources.live(), (key, value) =>
-    changes.dropped.has(partOf(key)) || changes.written.has(key) ? undefined : encodeEntry(key, value),
+  const live = surveyedSnapshot(sides.live, sources.live, (key, value) =>
+    changes.dropped.has(partOf(key)) || changes.written.has(key) ? undefined : value,
   );
-  await using backup = new SortedEntries(sides.backup, sources.backup(), (key, value) =>
-    changes.taken.has(partOf(key)) && !changes.withheld.has(key) ? encodeEntry(key, adopt(key, value)) : undefined,
+  const backup = surveyedSnapshot(sides.backup, sources.backup, (key, value) =>
+    changes.taken.has(partOf(key)) && !changes.withheld.has(key) ? adopt(key, value) : undefined,
   );
   const singles = written.toReversed();
   const batch: Buffer[] = [];
-  for (let size = 0; ;) {
-    if (backup.needsFill) await backup.fill();
-    if (live.needsFill) await live.fill();
-    const key = firstKeyOf(live.head, backup.head, singles.at(-1)) ?? '';
-    const bytes = live.take(key) ?? backup.take(key) ?? singles.pop()?.bytes;
-    if (bytes === undefined) break;
-    batch.push(bytes);
-    size += bytes.length;
-    if (size < BATCH_BYTES) continue;
-    yield Buffer.concat(batch.splice(0));
-    size = 0;
-  }
-  yield Buffer.concat(batch);
+  const add = (key: string, value: Buffer): void => {
+    for (let single = singles.at(-1); single !== undefined && single.key < key; single = singles.at(-1)) {
+      batch.push(single.bytes);
+      singles.pop();
+    }
+    batch.push(encodeEntry(key, value));
+  };
+  await using steps = stepThrough([live, backup], { shared: add, own: (_side, key, value) => add(key, value) });
+  while ((await steps.next()).done !== true) if (batch.length > 0) yield Buffer.concat(batch.splice(0));
+  yield Buffer.concat(singles.toReversed().map(({ bytes }) => bytes));
 }
 
 /**

@@ -21,7 +21,7 @@ export function planSingleEntries(draft: Draft, both: MergeSides<PlacedNamespace
     const isImplied = kind.path.startsWith('identity/') ? implied.takesIdentities : implied.takesAll;
     const living = new Map(singlesOf(draft.sides.live, both.live, kind).map((single) => [single.name, single]));
     const all = singlesOf(draft.sides.backup, both.backup, kind);
-    for (const single of all.filter(({ path }) => draft.claim(path, isImplied))) {
+    for (const single of all.filter(({ path }) => draft.claim(path, { isImplied }))) {
       const twin = living.get(single.name);
       if (twin === undefined) planLost(draft, single, both.backup);
       else planExisting(draft, { backup: single, live: twin }, namespace);
@@ -39,7 +39,7 @@ const OF_EVERY_NAMESPACE =
 export function planSingleEntriesOfLost(draft: Draft, namespace: PlacedNamespace): void {
   for (const { kind, key, path } of SINGLE_KINDS.flatMap((each) => singlesOf(draft.sides.backup, namespace, each))) {
     if (OF_EVERY_NAMESPACE.test(path.slice(namespace.path.length))) continue;
-    if (!draft.claim(path, true)) draft.changes.withheld.add(key);
+    if (!draft.claim(path, { isImplied: true })) draft.changes.withheld.add(key);
     else if (!hasExpired(draft, key)) draft.list({ kind, path });
   }
 }

@@ -6,7 +6,7 @@ import { isBuiltInMount, newcomersAt, planMount, takeMount, takePlugins } from '
 import { planSingleEntries, planSingleEntriesOfLost } from './plan-single-entries.ts';
 import { planPutBack } from './put-back.ts';
 import { writeRows } from './rows.ts';
-import type { MergeSources } from './sorted-entries.ts';
+import type { MergeSources } from './sources.ts';
 
 /** A merge. It may be written only if it has no obstacles. */
 export type MergePlan = Pick<
@@ -58,7 +58,7 @@ function planInside(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: b
   planContents(draft, both, takesAll);
   for (const child of backup.children) {
     const twin = live.children.find(({ uuid }) => uuid === child.uuid);
-    const isWanted = draft.claim(child.path, takesAll);
+    const isWanted = draft.claim(child.path, { isImplied: takesAll });
     if (twin === undefined) planLost(draft, child, both, isWanted);
     else planInside(draft, { backup: child, live: twin }, isWanted);
   }
@@ -67,9 +67,9 @@ function planInside(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: b
 function planContents(draft: Draft, both: MergeSides<PlacedNamespace>, takesAll: boolean): void {
   if (both.live.isLocked) draft.locked.push(both.live.path);
   for (const mount of both.backup.mounts) {
-    if (!isBuiltInMount(mount) && draft.claim(mount.path, takesAll)) planMount(draft, mount, both.live);
+    if (!isBuiltInMount(mount) && draft.claim(mount.path, { isImplied: takesAll })) planMount(draft, mount, both.live);
   }
-  const takesIdentities = draft.claim(`${both.backup.path}identity/`, takesAll);
+  const takesIdentities = draft.claim(`${both.backup.path}identity/`, { isImplied: takesAll });
   const entityIds = takesIdentities ? planIdentities(draft, both) : new Set<string>();
   planSingleEntries(draft, both, { takesAll, takesIdentities, entityIds });
 }
@@ -104,10 +104,10 @@ function takeNamespace(draft: Draft, namespace: PlacedNamespace, parent: PlacedN
   draft.changes.taken.add(storage.prefix);
   for (const mount of namespace.mounts) {
     if (isBuiltInMount(mount)) takeMount(draft, mount);
-    else if (draft.claim(mount.path, true)) planMount(draft, mount, undefined);
+    else if (draft.claim(mount.path, { isImplied: true })) planMount(draft, mount, undefined);
   }
   planIdentitiesOfLost(draft, namespace);
   planSingleEntriesOfLost(draft, namespace);
-  for (const child of namespace.children.filter((each) => draft.claim(each.path, true)))
+  for (const child of namespace.children.filter((each) => draft.claim(each.path, { isImplied: true })))
     takeNamespace(draft, child, namespace);
 }

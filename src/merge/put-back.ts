@@ -1,29 +1,37 @@
 /** Compares the named mounts that still exist with the backup, entry by entry. */
 import { createHash } from 'node:crypto';
 import { isSameJson } from '../base/json.ts';
+import { readInStep } from '../reader/in-step.ts';
 import { decodeKeyPart } from '../reader/namespace-storage.ts';
 import type { Draft } from './draft.ts';
 import type { MergeSides, PlacedMount } from './inventory.ts';
 import { hasOtherPassword, irreplaceableIn } from './irreplaceable.ts';
 import { partOf } from './parts.ts';
 import { itemOfMount, lastingParts, takeMount } from './plan-mounts.ts';
-import { firstKeyOf, type MergeSources, SortedEntries } from './sorted-entries.ts';
+import { type MergeSources, surveyedSnapshot } from './sources.ts';
 
 /** Plans those that differ, and refuses one that would lose a private key or a revocation. */
 export async function planPutBack(draft: Draft, sources: MergeSources): Promise<void> {
   const comparisons = draft.existing.map((mount) => new MountComparison(draft, mount));
   const byPart = new Map(comparisons.flatMap((each) => lastingParts(each.mount).map((part) => [part, each] as const)));
-  const pick = (key: string, value: Buffer): Buffer | undefined =>
-    byPart.has(partOf(key)) ? Buffer.from(value) : undefined;
-  await using backup = new SortedEntries(draft.sides.backup, sources.backup(), pick);
-  await using live = new SortedEntries(draft.sides.live, sources.live(), pick);
-  for (;;) {
-    if (backup.needsFill) await backup.fill();
-    if (live.needsFill) await live.fill();
-    const key = firstKeyOf(backup.head, live.head);
-    if (key === undefined) break;
-    byPart.get(partOf(key))?.add(key, { backup: backup.take(key), live: live.take(key) });
-  }
+  const pick = (key: string, value: Buffer): Buffer | undefined => (byPart.has(partOf(key)) ? value : undefined);
+  const backup = surveyedSnapshot(draft.sides.backup, sources.backup, pick);
+  const live = surveyedSnapshot(draft.sides.live, sources.live, pick);
+  /** An entry of one snapshot, whose other value comes next if the other snapshot has it too. */
+  let last: { readonly key: string; readonly values: (Buffer | undefined)[] } | undefined;
+  const compareLast = (): void =>
+    last && byPart.get(partOf(last.key))?.add(last.key, { backup: last.values[0], live: last.values[1] });
+  await readInStep([backup, live], {
+    shared: () => undefined,
+    own(side, key, value) {
+      if (last?.key !== key) {
+        compareLast();
+        last = { key, values: [] };
+      }
+      last.values[side] = Buffer.from(value);
+    },
+  });
+  compareLast();
   for (const comparison of comparisons) comparison.end();
 }
 
@@ -43,7 +51,6 @@ class MountComparison {
   add(key: string, values: MergeSides<Buffer | undefined>): void {
     const { backup, live } = this.#draft.sides;
     if (values.live === undefined) return void (this.#counts.returning += 1);
-    if (values.backup?.equals(values.live) === true) return;
     const old = values.backup && backup.plaintext(key, values.backup);
     // A live entry that is damaged holds nothing, and may be the reason for this restore.
     const current = live.keyring.decrypt(key, values.live) ?? values.live;
@@ -53,7 +60,8 @@ class MountComparison {
   }
 
   end(): void {
-    const [draft, mount] = [this.#draft, this.mount];
+    const draft = this.#draft;
+    const mount = this.mount;
     const twin = draft.sides.live.mounts.get(mount.row.uuid);
     const hasOtherTuning = !isSameJson(mount.row, twin?.row);
     if (!hasOtherTuning && Object.values(this.#counts).every((count) => count === 0)) return;

@@ -31,7 +31,7 @@ export class StoredGzip {
         const copied = piece.copy(this.#block, BLOCK_HEADER_BYTES + this.#filled, at);
         at += copied;
         this.#filled += copied;
-        if (this.#filled === BLOCK_BYTES) this.#endBlock(false);
+        if (this.#filled === BLOCK_BYTES) this.#endBlock({ isLast: false });
       }
     }
     return this.#done.splice(0);
@@ -39,19 +39,19 @@ export class StoredGzip {
 
   /** Returns all bytes so far. */
   flush(): Buffer[] {
-    this.#endBlock(false);
+    this.#endBlock({ isLast: false });
     return this.#done.splice(0);
   }
 
   /** Returns the rest. */
   end(): Buffer[] {
-    this.#endBlock(true);
+    this.#endBlock({ isLast: true });
     const trailer = Buffer.alloc(TRAILER_BYTES);
     trailer.writeUInt32LE(this.#length % 2 ** 32, trailer.writeUInt32LE(this.#crc));
     return [...this.#done.splice(0), trailer];
   }
 
-  #endBlock(isLast: boolean): void {
+  #endBlock({ isLast }: { readonly isLast: boolean }): void {
     const block = this.#block.subarray(0, BLOCK_HEADER_BYTES + this.#filled);
     block.writeUInt8(Number(isLast));
     block.writeUInt16LE(this.#filled, 1);
@@ -59,6 +59,7 @@ export class StoredGzip {
     if (this.#filled > 0) this.#crc = crc32(block.subarray(BLOCK_HEADER_BYTES), this.#crc);
     this.#length += this.#filled;
     this.#done.push(block);
-    [this.#block, this.#filled] = [Buffer.allocUnsafe(this.#block.length), 0];
+    this.#block = Buffer.allocUnsafe(this.#block.length);
+    this.#filled = 0;
   }
 }

@@ -47,7 +47,8 @@ export function encodeRequest({ uid, time, publicKey, user }: EmergencyRequest):
 /** The reverse of {@link encodeRequest}; undefined for anything else. */
 export function decodeRequest(text: string): EmergencyRequest | undefined {
   const [, uid = '', written = '', key = '', user = ''] = /^([^ ,]+),([^ ,]+),([\w-]+) (.*)$/.exec(text) ?? [];
-  const [time, publicKey] = [new Date(written), rsaKeyIn(key)];
+  const time = new Date(written);
+  const publicKey = rsaKeyIn(key);
   return publicKey === undefined || Number.isNaN(time.getTime()) ? undefined : { uid, time, publicKey, user };
 }
 

@@ -7,7 +7,7 @@ import type { KubeManifest, Stored } from '../kube/object.ts';
  * must not control it yet: Kubernetes warns about each running Job of a CronJob that it has not started itself.
  * @param isManual whether a user has requested it, which Kubernetes records in an annotation
  */
-export function jobFromCronJob(cronJob: Stored<CronJob>, name: string, isManual = true): KubeManifest<Job> {
+export function jobFromCronJob(cronJob: Stored<CronJob>, name: string, { isManual = true } = {}): KubeManifest<Job> {
   const { metadata, spec } = cronJob.spec.jobTemplate;
   const manual = isManual && { 'cronjob.kubernetes.io/instantiate': 'manual' };
   return {

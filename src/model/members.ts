@@ -4,7 +4,7 @@ import type { Stored } from '../kube/object.ts';
 import { TOOL_COMMANDS } from '../printed/tools.ts';
 import { type ClusterNames, type ClusterPlace, isPartOf, memberNames } from './names.ts';
 import { hasOnlyOwnGate } from './permit.ts';
-import { ACTIVE, GROUP, imageIn, PATHS, SERVER, USER } from './server-pod.ts';
+import { ACTIVE, imageIn, PATHS, SERVER, SERVER_GROUP_ID, SERVER_USER_ID } from './server-pod.ts';
 
 type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
 
@@ -225,7 +225,7 @@ function startObstacleOf({ spec, status }: Stored<Pod>): StartObstacle | undefin
 
 /** The user and group that the volumes of a pod have to belong to, as chown takes them. */
 function ownerIn(spec: Pod['spec']): string {
-  const { runAsUser = USER, fsGroup = GROUP } = spec?.securityContext ?? {};
+  const { runAsUser = SERVER_USER_ID, fsGroup = SERVER_GROUP_ID } = spec?.securityContext ?? {};
   return `${runAsUser}:${fsGroup}`;
 }
 

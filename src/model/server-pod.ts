@@ -79,8 +79,10 @@ export const STEP_DOWNS = 'openbao.org/step-downs';
 
 /** The container of OpenBao in the pod of a member. */
 export const SERVER = 'openbao';
-/** Who members run as by default. Their volumes have to belong to one of both. */
-export const [USER, GROUP] = [100, 1000];
+/** The user that members run as by default. Their volumes have to belong to this user, or to its group. */
+export const SERVER_USER_ID = 100;
+/** The group that members run as by default. */
+export const SERVER_GROUP_ID = 1000;
 
 /** Since when members should have the certificate with this digest, according to their StatefulSet. */
 export function certificateSince(set: Stored<StatefulSet> | undefined, digest: string, now: Date): string {

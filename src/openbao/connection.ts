@@ -27,7 +27,8 @@ export function connect(route: Route, onread?: net.OnReadOpts): net.Socket {
       skipVerify: route.skipVerify,
     };
     if (secure === undefined) return connect(toProxy, onread);
-    const [proxy, target] = [new URL(route.proxy), `${url.hostname}:${port}`];
+    const proxy = new URL(route.proxy);
+    const target = `${url.hostname}:${port}`;
     return connectThrough({ proxy, target, open: () => connect(toProxy), options: secure, onread });
   }
   const options = {

@@ -25,7 +25,8 @@ export interface JsonCall extends Pick<Call, 'method' | 'path' | 'query'> {
 
 type Send = (call: JsonCall) => Promise<RawResponse>;
 
-const [FIRST_PAUSE_MS, LAST_PAUSE_MS] = [50, 3_200];
+const FIRST_PAUSE_MS = 50;
+const LAST_PAUSE_MS = 3_200;
 /** How long the leader keeps a response that nobody fetches. */
 const WRAP_TTL = '60s';
 /** A server reports its own state. A standby fails to wrap what it knows of a token, and forwards an unknown token. */
@@ -90,7 +91,8 @@ async function unwrap(send: Send, token: string | undefined, wrappingToken: stri
 
 /** @param relativePath the same path within its namespace */
 function namespaceOf(path: string, relativePath: string): string {
-  const [whole, relative] = [path.replace(/\/$/, ''), relativePath.replace(/\/$/, '')];
+  const whole = path.replace(/\/$/, '');
+  const relative = relativePath.replace(/\/$/, '');
   return whole.endsWith(relative) ? whole.slice(0, -relative.length) : '';
 }
 

@@ -40,7 +40,8 @@ function parseWithNode(bytes: Buffer): Promise<Parsed | undefined> {
       // buffered.
       let body = '';
       response.push = (chunk: Buffer | null) => ((body += chunk?.toString('latin1') ?? ''), true);
-      const [type, location] = [headers['content-type'], headers.location];
+      const type = headers['content-type'];
+      const location = headers.location;
       result = () => (response.complete ? { status, type, location, body } : undefined);
     });
     request.on('error', () => undefined);

@@ -47,7 +47,8 @@ function compare(
   }
   const explain = (changes: readonly string[]): Explanation =>
     'rules' in question ? explainPath(question, changes, effect, isNew) : explainTrial(question, changes, isNew);
-  const [gained, lost] = [without(is.allowed, was.allowed), without(was.allowed, is.allowed)];
+  const gained = without(is.allowed, was.allowed);
+  const lost = without(was.allowed, is.allowed);
   const idle = [...(effect?.idle ?? []), ...(isOwnEntityByName(question) ? lost : [])];
   const describe = (kept: (changes: readonly string[]) => string[]): OpenDifference[] =>
     [

@@ -83,12 +83,14 @@ function ofItem(item: StoredItem, now: StoredItem, byName: ReadonlyMap<string, S
   const subject = labelOfItem(item);
   if (now.problem !== undefined) return [{ kind: 'Broken', subject, after: now.problem }];
   return item.kind.compared.flatMap((field): AnswerDifference[] => {
-    const [before, after] = [item.fields[field], now.fields[field]];
+    const before = item.fields[field];
+    const after = now.fields[field];
     // An old version lacks the fields that came later.
     if (before === undefined || shown(before) === shown(after)) return [];
     if (!field.startsWith('member_'))
       return [{ kind: 'Changed', subject: `${field} of ${subject}`, before: shown(before), after: shown(after) }];
-    const [members, membersNow] = [new Set(stringsIn(before)), new Set(stringsIn(after))];
+    const members = new Set(stringsIn(before));
+    const membersNow = new Set(stringsIn(after));
     const policies = stringsIn(item.fields.policies).map((name) => item.mount.namespace + name);
     const named = (ids: ReadonlySet<string>): string[] =>
       [...ids].map((id) => {

@@ -73,7 +73,8 @@ export async function interviewOld(sandbox: SandboxLogin, parts: readonly Checke
   const named = findCallers({ entities: activeEntitiesAmong(items), items, policies, rules });
   const meetings = findMeetings(named, rules);
   const callers = [...named, ...meetings.callers];
-  const [paths, trials] = [choosePathQuestions(callers, rules), chooseTrialQuestions(named, rules, items)];
+  const paths = choosePathQuestions(callers, rules);
+  const trials = chooseTrialQuestions(named, rules, items);
   const questions = { paths: paths.questions, trials: trials.questions };
   const endpoints = await readEndpointsByType(sandbox, mounts);
   const broken = await removeBrokenPolicies(sandbox, parts);
@@ -136,7 +137,8 @@ async function findEffects(
   );
   const effects = new Map<AccessQuestion, RealEffect>();
   await forEachConcurrently([...paths, ...trials], async (question) => {
-    const [was, is] = [allowedIn(before.get(question)), allowedIn(after.get(question))];
+    const was = allowedIn(before.get(question));
+    const is = allowedIn(after.get(question));
     const changed = was && is ? [...new Set(was).symmetricDifference(new Set(is))] : [];
     if (changed.length === 0) return;
     effects.set(

@@ -16,7 +16,8 @@ export function coversPath(pattern: string, path: string): boolean {
   const isGlob = pattern.endsWith('*');
   const stem = isGlob ? pattern.slice(0, -1) : pattern;
   if (!stem.includes('+')) return isGlob ? path.startsWith(stem) : path === stem;
-  const [wanted, given] = [stem.split('/'), path.split('/')];
+  const wanted = stem.split('/');
+  const given = path.split('/');
   if (isGlob ? given.length < wanted.length : given.length !== wanted.length) return false;
   return wanted.every((segment, at) => {
     const actual = given[at] ?? '';
@@ -36,7 +37,8 @@ export function samplePathsOf(pattern: string): string[] {
 
 /** A path that both patterns cover, where a server has to choose between their rules; undefined if there is none. */
 export function sharedPathOf(one: string, other: string): string | undefined {
-  const [first, second] = [one.split('/'), other.split('/')];
+  const first = one.split('/');
+  const second = other.split('/');
   const narrowness = (segment = '+'): number =>
     segment === '+' ? 0 : segment.endsWith('*') ? segment.length : Infinity;
   const path = Array.from({ length: Math.max(first.length, second.length) }, (_none, at) =>
@@ -52,7 +54,8 @@ export function widestPatternOf(template: string): string {
 
 /** Whether one request can be covered by both patterns. A server matches a folder with and without its slash. */
 export function patternsMeet(one: string, other: string): boolean {
-  const [first, second] = [fixedPartOf(one), fixedPartOf(other)];
+  const first = fixedPartOf(one);
+  const second = fixedPartOf(other);
   if (!first.startsWith(second) && !second.startsWith(first)) return false;
   const forms = (pattern: string): string[] => (pattern.endsWith('*') ? [pattern] : [pattern, `${pattern}/`]);
   return forms(one).some((form) => forms(other).some((each) => sharedPathOf(form, each) !== undefined));

@@ -129,7 +129,8 @@ export class RealEffects {
 
 /** The path of a question within a mount, if the same rules cover it there. */
 function placeIn(mount: MountInSandbox, { path, holdsAt }: PathQuestion): Place[] {
-  const [segments, own] = [path.split('/'), mount.path.split('/').slice(0, -1)];
+  const segments = path.split('/');
+  const own = mount.path.split('/').slice(0, -1);
   if (!own.slice(0, segments.length).every((name, at) => standsFor(segments[at] ?? '', name))) return [];
   const inMount = [...own, ...segments.slice(own.length)].join('/');
   return [inMount, `${inMount}/${ANY_SEGMENT}`]

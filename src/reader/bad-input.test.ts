@@ -121,7 +121,8 @@ describe('entries out of order', () => {
 });
 
 describe('a length that lies', () => {
-  const [key, value] = [field(1, 'z'), field(2, CONFIDENTIAL)];
+  const key = field(1, 'z');
+  const value = field(2, CONFIDENTIAL);
   const length = key.length + value.length;
   const framed = (...parts: Buffer[]): Buffer[] => [varint(Buffer.concat(parts).length), ...parts];
 

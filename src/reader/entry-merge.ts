@@ -55,7 +55,9 @@ export class EntryMerge {
       if (key !== undefined && entry.key >= key) return entry;
       this.#listener.own(this.#ahead, entry.key, entry.value);
     }
-    [this.#waiting, this.#waitingBytes, this.#first] = [[], 0, 0];
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+    this.#first = 0;
     return undefined;
   }
 

@@ -24,14 +24,17 @@ export interface Keys {
 /**
  * Field numbers in `BlobInfo` of go-kms-wrapping. A Shamir seal has no nonce there, but at the start of the ciphertext.
  */
-const [CIPHERTEXT, NONCE] = [1, 2];
+const CIPHERTEXT = 1;
+const NONCE = 2;
 /**
  * Where the version is in an encrypted entry, and the size of its header. The entry begins with the term of its key in
  * four bytes, and the version of its format in one.
  */
-const [VERSION_AT, HEADER_BYTES] = [4, 5];
+const VERSION_AT = 4;
+const HEADER_BYTES = 5;
 /** The versions of an encrypted entry's format. Version 2 binds a value to the key of its entry. */
-const [UNBOUND, BOUND] = [1, 2];
+const UNBOUND = 1;
+const BOUND = 2;
 
 const keySchema = z.base64().transform((text) => Buffer.from(text, 'base64'));
 /** An AES-256 key as Go writes it into JSON. */
@@ -103,7 +106,8 @@ export class Keyring {
    * @throws {UnknownLayout}
    */
   static open(entries: ReadonlyMap<string, Buffer>, { sealKeys = [], rootKeys = [] }: Keys): Keyring | undefined {
-    const [stored, keyring] = [entries.get(STORED_ROOT_KEY), entries.get(KEYRING)];
+    const stored = entries.get(STORED_ROOT_KEY);
+    const keyring = entries.get(KEYRING);
     if (keyring === undefined) throw new UnknownLayout('has no keyring where it is expected');
     requireKnownVersion(keyring);
     const unsealed = sealKeys.flatMap((key) => (stored && decryptRootKey(stored, key)) ?? []);

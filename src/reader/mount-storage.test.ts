@@ -11,7 +11,9 @@ function cluster() {
   const team = Namespace.initialize(storage).child('team');
   const folderOf = (table: 'mounts' | 'auth', type: string) =>
     `${team.prefix}${table === 'auth' ? 'auth' : 'logical'}/${team.mount(table, `${type}/`, type).uuid}/`;
-  const [pki, ssh, approle] = [folderOf('mounts', 'pki'), folderOf('mounts', 'ssh'), folderOf('auth', 'approle')];
+  const pki = folderOf('mounts', 'pki');
+  const ssh = folderOf('mounts', 'ssh');
+  const approle = folderOf('auth', 'approle');
   for (const key of ['certs/01', 'config/issuers', 'crls/1', 'crls/config', 'revoked/02', 'role/wéb', 'wal/1'])
     storage.put(pki + key, `of ${key}`);
   for (const key of ['otp/1', 'roles/a', 'roles/b', 'salt']) storage.put(ssh + key, `of ${key}`);

@@ -53,7 +53,8 @@ test(
       const written = [...secrets.values()].map(({ location }) => location);
       const { name, ...engine } = random.chance(0.8) ? random.pick(written) : cluster.anyLocation();
       const target = { ...engine, name: name.split('/').slice(0, random.int(1, 3)).join('/') };
-      const [kind, path] = [random.pick(['secret', 'folder', 'everything'] as const), pathOf(target)];
+      const kind = random.pick(['secret', 'folder', 'everything'] as const);
+      const path = pathOf(target);
       const snapshot = storage.snapshot(storage.state(), random.pick([0, 0, 1, 9]));
 
       const { backup } = await readBackup(
@@ -148,7 +149,8 @@ test(
     await forAll(100, async (random) => {
       const cluster = new RandomCluster(random);
       const { storage } = cluster;
-      const [whole, paths] = [storage.state(), storage.paths()];
+      const whole = storage.state();
+      const paths = storage.paths();
       // Most bytes are ciphertext, so half of the changes aim at the lengths and the key of one entry.
       const path = random.pick(paths);
       const start = Math.max(0, whole.indexOf(field(1, path)) - 2);

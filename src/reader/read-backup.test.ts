@@ -147,7 +147,8 @@ describe('KV version 2', () => {
   test('metadata and settings are shown as the API shows them', async () => {
     const { storage, root } = cluster();
     const engine = root.kv2('secret/');
-    const [first, second] = ['2026-01-01T00:00:00.00000012Z', '2026-02-01T00:00:00Z'];
+    const first = '2026-01-01T00:00:00.00000012Z';
+    const second = '2026-02-01T00:00:00Z';
     engine.configure({ maxVersions: 300, casRequired: true, deleteAfterSeconds: 90 });
     engine.put('db', [{ created: first }, { data: {}, created: second, deleted: '2026-03-01T00:00:00.5Z' }], {
       firstVersion: 127,
@@ -235,7 +236,8 @@ describe.each(['plain/', 'secret/'])('scopes in %s', (mount) => {
   test('the names of one level keep one secret of each subfolder, and the others do not pass for missing', async () => {
     const large = storage.clone();
     const namespace = new Namespace(large);
-    const [plain, versioned] = [namespace.kv1('plain/'), namespace.kv2('secret/')];
+    const plain = namespace.kv1('plain/');
+    const versioned = namespace.kv2('secret/');
     for (let number = 0; number < 50; number += 1) {
       plain.put(`app/deep/${number}/db`, {});
       versioned.put(`app/deep/${number}/db`, [{ data: {} }]);
@@ -274,7 +276,8 @@ describe.each(['plain/', 'secret/'])('scopes in %s', (mount) => {
 
 describe('one unreadable entry', () => {
   const { storage: whole, root } = cluster();
-  const [plain, versioned] = [root.kv1('plain/'), root.kv2('secret/')];
+  const plain = root.kv1('plain/');
+  const versioned = root.kv2('secret/');
   for (const name of ['app/bad', 'app/good']) {
     plain.put(name, { name });
     versioned.put(name, [{ data: { name } }]);

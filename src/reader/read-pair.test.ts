@@ -13,7 +13,8 @@ const LATER = new Date('2026-07-01T00:00:00Z');
 
 const storage = Storage.create('pair');
 const root = Namespace.initialize(storage);
-const [plain, versioned] = [root.kv1('plain/'), root.kv2('secret/')];
+const plain = root.kv1('plain/');
+const versioned = root.kv2('secret/');
 plain.put('same', { a: 'b' });
 versioned.put('same', [{ data: { a: 'b' } }]);
 

@@ -6,9 +6,9 @@ import type { VerifiedArchive } from '../archive/archive.ts';
 import { withKey } from '../archive/backup-names.ts';
 import { asFailure, Failure } from '../base/failure.ts';
 import { Collector, type Engine } from './collector.ts';
-import { EntryMerge, type MergeSide } from './entry-merge.ts';
-import { EntryStream } from './entry-stream.ts';
+import type { MergeSide } from './entry-merge.ts';
 import { UnknownLayout, WrongKey } from './failures.ts';
+import { readInStep, type SteppedSnapshot } from './in-step.ts';
 import { VersionedEngine } from './kv/versioned-engine.ts';
 import { OtherEngine } from './other-engine.ts';
 import { type ReadBackup, resultOf, type SnapshotToRead } from './read-backup.ts';
@@ -60,33 +60,21 @@ class PairReading {
   }
 
   async run(): Promise<[ReadBackup, ReadBackup]> {
-    const merge = new EntryMerge({
+    const ends: (VerifiedArchive | UnknownLayout | undefined)[] = [];
+    const snapshot = (side: MergeSide): SteppedSnapshot => ({
+      chunks: () => this.#inputs[side].chunks(),
+      onEnd: (archive) => (ends[side] = archive),
+      // An unknown layout waits for the end of the other snapshot, which may be damaged.
+      onFailure: (error) => {
+        if (!(error instanceof UnknownLayout)) throw this.#named(side, error);
+        ends[side] = error;
+      },
+    });
+    await readInStep([snapshot(0), snapshot(1)], {
       shared: (key, value) => this.#addShared(key, value),
       own: (side, key, value) => this.#addOwn(side, key, value),
     });
-    const open = async (side: MergeSide): Promise<EntryStream> =>
-      new EntryStream(await this.#inputs[side].chunks(), (key, value) => merge.add(side, key, value));
-    await using first = await open(0);
-    await using second = await open(1);
-    const ends: (VerifiedArchive | UnknownLayout | undefined)[] = [];
-    for (let side = merge.next; side !== undefined; side = merge.next) {
-      ends[side] = await this.#advance(side === 0 ? first : second, side);
-      if (ends[side] !== undefined) merge.end(side);
-    }
     return [this.#result(0, ends[0]), this.#result(1, ends[1])];
-  }
-
-  /**
-   * Reads one chunk of a snapshot. An unknown layout is returned, not thrown: it waits for the end of the other
-   * snapshot, which may be damaged.
-   */
-  async #advance(stream: EntryStream, side: MergeSide): Promise<VerifiedArchive | UnknownLayout | undefined> {
-    try {
-      return await stream.advance();
-    } catch (error) {
-      if (error instanceof UnknownLayout) return error;
-      throw this.#named(side, error);
-    }
   }
 
   #result(side: MergeSide, end: VerifiedArchive | UnknownLayout | undefined): ReadBackup {

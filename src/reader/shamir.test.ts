@@ -58,7 +58,8 @@ test('a search beyond the limit says that it was cut short, and how to narrow it
 
 test('a signal stops a long search', async () => {
   const random = new Random(1);
-  const [{ shares: keys }, { stored }] = [shamirSeal(random, 5, 200), shamirSeal(random, 5, 5)];
+  const { shares: keys } = shamirSeal(random, 5, 200);
+  const { stored } = shamirSeal(random, 5, 5);
   await expect(combineShares({ keys, threshold: 5 }, stored, AbortSignal.timeout(20))).rejects.toMatchObject({
     name: 'AbortError',
   });

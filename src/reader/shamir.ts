@@ -51,7 +51,8 @@ export async function combineShares(
  * @throws {Failure} `config` in place of a set beyond `limit`
  */
 export function* keySets(given: UnsealKeys, limit: number): Generator<string[]> {
-  const [keys, { threshold }] = [fittingKeys(given), given];
+  const keys = fittingKeys(given);
+  const { threshold } = given;
   let count = 0;
   for (const set of closestFirst(keys, threshold)) {
     if (++count > limit) throw cutShort(limit, threshold, keys.length);
@@ -87,7 +88,8 @@ function* closestFirst<T>(items: readonly T[], size: number): Generator<T[]> {
   }
   for (let span = size; span <= items.length; span++) {
     for (let start = 0; start + span <= items.length; start++) {
-      const [first, last] = [items[start] as T, items[start + span - 1] as T];
+      const first = items[start] as T;
+      const last = items[start + span - 1] as T;
       const between = items.slice(start + 1, start + span - 1);
       for (const rest of subsets(between, size - 2)) yield [first, ...rest, last];
     }

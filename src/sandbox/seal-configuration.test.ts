@@ -26,7 +26,8 @@ test('of all plugins and settings, a server gets only those of seals', () => {
     const seal = sealIn({ seal: { awskms: options }, plugin, plugin_directory: '/plugins', audit: [{}] });
     return seal && sealStanzas(seal);
   };
-  const [kms, secret] = [{ kms: { awskms: { command: 'kms' } } }, { secret: { aws: { command: 'aws' } } }];
+  const kms = { kms: { awskms: { command: 'kms' } } };
+  const secret = { secret: { aws: { command: 'aws' } } };
   const seal = [{ awskms: options }];
   expect(stanzasOf(secret, kms)).toEqual({ seal, plugin: [kms], plugin_directory: '/plugins' });
   expect(stanzasOf(secret)).toEqual({ seal });

@@ -15,7 +15,8 @@ const attempt = (cause = TWICE): string =>
   line(`failed to mount entry: error="${cause}"`) + line(`post-unseal setup failed: error="${cause}"`);
 
 async function serverWith(logged: string, { standby = true, hasEnded = false } = {}): Promise<Server> {
-  const [log, output] = [new ServerLog(), Readable.from([logged])];
+  const log = new ServerLog();
+  const output = Readable.from([logged]);
   log.read(output);
   await once(output, 'end');
   const health = { product: 'openbao', version: '2.4.0', sealed: false, standby, clusterId: 'id' };

@@ -112,7 +112,8 @@ async function spawnServer({
   isQuick,
   bytes,
 }: ServerInput): Promise<Server> {
-  const [data, temporary] = [join(folder, 'data'), join(folder, 'tmp')];
+  const data = join(folder, 'data');
+  const temporary = join(folder, 'tmp');
   await Promise.all([data, temporary].map((path) => mkdir(path, { recursive: true })));
   await using resources = new AsyncDisposableStack();
   const socket = resources.use(await socketIn(folder, 'api.sock'));

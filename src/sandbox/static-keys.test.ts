@@ -14,7 +14,8 @@ function inFile(name: string, content: string | Buffer): string {
 
 /** Its base64 has both `+` and `/`, and it is not valid UTF-8. */
 const KEY = Buffer.alloc(32, Buffer.from([0xfb, 0xff, 0xbe]));
-const [HEX, OTHER] = [KEY.toString('hex'), 'o'.repeat(32)];
+const HEX = KEY.toString('hex');
+const OTHER = 'o'.repeat(32);
 
 const keysOf = (options: Record<string, unknown>, env: Record<string, string> = {}) =>
   staticKeysOf(

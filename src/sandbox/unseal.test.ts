@@ -6,13 +6,16 @@ import { unsealWith } from './unseal.ts';
 
 const { signal } = new AbortController();
 const random = new Random(1);
-const [OLD, NEW, OTHER] = [shamirSeal(random, 4, 10), shamirSeal(random, 4, 7), shamirSeal(random, 4, 10)];
+const OLD = shamirSeal(random, 4, 10);
+const NEW = shamirSeal(random, 4, 7);
+const OTHER = shamirSeal(random, 4, 10);
 
 /** Enters keys into a server that opens with four of the new ones. */
 function unseal(keys: readonly string[], stored: Buffer | undefined) {
   const sets: string[][] = [[]];
   const request: Parameters<typeof unsealWith>[0]['request'] = (_method, _path, options) => {
-    const [{ key }, entered = []] = [options?.body as { key?: string }, sets.at(-1)];
+    const { key } = options?.body as { key?: string };
+    const entered = sets.at(-1) ?? [];
     if (key === undefined) sets.push([]);
     else if (entered.push(key) === 4 && !entered.every((one) => NEW.shares.includes(one)))
       return Promise.reject(new Failure('server-failed', 'cipher: message authentication failed'));

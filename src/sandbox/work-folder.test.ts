@@ -26,7 +26,8 @@ test('a sweep deletes the folders of killed runs, and nothing else', async () =>
   await abandoned('copy-remote', 'another-host');
   await abandoned('not-ours');
   await symlink('not-ours', join(parent, 'copy-linked'));
-  const [old, now] = [new Date('2020-01-01'), new Date()];
+  const old = new Date('2020-01-01');
+  const now = new Date();
   for (const [name, file, time] of [
     ['copy-photos', 'a.jpg', old],
     ['copy-oldrel', 'no-network.bpf', old],

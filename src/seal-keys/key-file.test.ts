@@ -5,8 +5,10 @@ import { digestOf } from '../base/digest.ts';
 import { Failure } from '../base/failure.ts';
 import { formatSealKeyFile, keysById, keysInData, parseSealKeyFile } from './key-file.ts';
 
-const [{ key }, { key: previous }] = [aSealKey('current'), aSealKey('previous')];
-const [KEY, PREVIOUS] = [key.toString('base64'), previous.toString('base64')];
+const { key } = aSealKey('current');
+const { key: previous } = aSealKey('previous');
+const KEY = key.toString('base64');
+const PREVIOUS = previous.toString('base64');
 const NAME = 'bao-unseal-key';
 const FILE = formatSealKeyFile(NAME, { key, previous });
 const SECRET = { apiVersion: 'v1', data: { key: KEY }, kind: 'Secret', metadata: { name: NAME } };

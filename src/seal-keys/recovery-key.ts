@@ -16,7 +16,8 @@ export function recoveryKey(sealKey: Buffer): KeyObject {
   const curve = createECDH('prime256v1');
   curve.setPrivateKey(d);
   const point = curve.getPublicKey();
-  const [x, y] = [point.subarray(1, 33), point.subarray(33)];
+  const x = point.subarray(1, 33);
+  const y = point.subarray(33);
   const encode = (part: Buffer): string => part.toString('base64url');
   return createPrivateKey({
     key: { kty: 'EC', crv: 'P-256', d: encode(d), x: encode(x), y: encode(y) },

@@ -138,9 +138,11 @@ function intoNewMount(loss: Loss, servers: Servers): Choice[] {
   const { within } = loss;
   const [way] = copy(loss);
   if (way === undefined || within === undefined) return copy(loss);
-  const [place, inNew] = [{ ...within, ...programOf(servers) }, { ...way, cost: 'new-mount' } as const];
+  const place = { ...within, ...programOf(servers) };
+  const inNew = { ...way, cost: 'new-mount' } as const;
   if (isAuthMethod(within)) {
-    const [path, type] = [within.mount.slice(AUTH.length, -1), within.type.slice(AUTH.length)];
+    const path = within.mount.slice(AUTH.length, -1);
+    const type = within.type.slice(AUTH.length);
     return [{ ...inNew, first: [BAO.enableAuthMethod({ ...place, path, type })] }];
   }
   if (loss.kind !== 'secret') return [inNew];

@@ -24,11 +24,9 @@ afterAll(() => installOperator());
 const take = (section: string): Example => examples.take('docs/run/applications.md', section);
 
 /** The examples that are typed twice: on a new cluster, and as a reader of the tutorial meets them. */
-const [allow, login, write] = [
-  take('Allow the cluster to check tokens'),
-  take('Write a secret'),
-  take('Write a secret'),
-];
+const allow = take('Allow the cluster to check tokens');
+const login = take('Write a secret');
+const write = take('Write a secret');
 
 /** The commands of an example, for the namespaces and the checkout of this test. */
 const scriptOf = ({ script }: Example): string =>

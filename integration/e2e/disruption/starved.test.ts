@@ -19,7 +19,8 @@ test('an operator without CPU time loses its lease, and works again without a re
   await using operator = await operatorSpace();
   const pods = () => operator.client.list(Pod, { namespace: operator.name, ...CONTROLLER });
   const runs = async () => (await pods()).map(({ status }) => status?.containerStatuses?.[0]?.containerID);
-  const [[pod], before] = [await pods(), await runs()];
+  const [pod] = await pods();
+  const before = await runs();
   if (pod === undefined) throw new Error('the operator has no pod');
   const losses = async () => (await operator.kubectl('logs', pod.metadata.name)).split('stopped leading').length;
   const earlier = await losses();

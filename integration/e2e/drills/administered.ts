@@ -25,7 +25,8 @@ export async function administeredCluster(space: TestNamespace, store: StoreInCl
   const textOf = async (name: string, key: string): Promise<string> =>
     textIn(await space.until(Secret, name, 'exists', () => true), key) ?? '';
   const forward = await space.forward('bao-0', API_PORT);
-  const [address, ca] = [`https://${forward.host}`, await textOf(names.certificate, 'ca.crt')];
+  const address = `https://${forward.host}`;
+  const ca = await textOf(names.certificate, 'ca.crt');
   const password = { secret: names.admin, value: await textOf(names.admin, PASSWORD) };
   const token = await logIn({ address, ca, close: () => undefined }, password, AbortSignal.timeout(60_000));
   const node = new OpenBaoNode({ timeout: 120_000, ca }, address);

@@ -26,7 +26,9 @@ export class BlueGreenCluster {
   #target: object | undefined;
 
   constructor(space: () => TestNamespace, s3: () => StoreInCluster, terminal: () => Terminal) {
-    [this.#space, this.#s3, this.#terminal] = [space, s3, terminal];
+    this.#space = space;
+    this.#s3 = s3;
+    this.#terminal = terminal;
   }
 
   /** Writes the manifest, with more fields of the spec and of its `backup`. */

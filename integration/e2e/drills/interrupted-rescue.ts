@@ -31,7 +31,8 @@ async function runOnce(namespace: string, args: readonly string[], earlier: read
   };
   const access = await openAccess({ namespace: [namespace] }, process.env, signal);
   const { client } = access;
-  const [patch, remove] = [client.patch.bind(client), client.delete.bind(client)];
+  const patch = client.patch.bind(client);
+  const remove = client.delete.bind(client);
   const after = async <T>(verb: string, kind: string, name: string, request: Promise<T>): Promise<T> => {
     const result = await request;
     if (CHANGED.includes(kind)) wrote(`${verb} ${kind} ${name}`);

@@ -22,9 +22,12 @@ import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal, type Typing } from '../harness/terminal.ts';
 import { recordDrill } from './drill.ts';
 
-const [PAGE, SET_UP] = ['docs/outage/external-servers.md', 'docs/run/existing-servers.md'];
-const [CLUSTER, POD] = ['openbao-backups', 'openbao-0'];
-const [TIMEOUT_MS, STEP_MS] = [900_000, 240_000];
+const PAGE = 'docs/outage/external-servers.md';
+const SET_UP = 'docs/run/existing-servers.md';
+const CLUSTER = 'openbao-backups';
+const POD = 'openbao-0';
+const TIMEOUT_MS = 900_000;
+const STEP_MS = 240_000;
 
 const examples = examplesFor(import.meta.filename);
 const space = shared(() => TestNamespace.create('drill-chart'));

@@ -122,7 +122,8 @@ test.concurrent(
 test(
   'without the first store, the partial restore that recover offers reads the same copy',
   async () => {
-    const [{ target }, offsite] = [await s3().backupFrom(copied()), await s3().backupFrom(copied())];
+    const { target } = await s3().backupFrom(copied());
+    const offsite = await s3().backupFrom(copied());
     const copies = [{ name: 'offsite', target: { ...offsite.target, pathPrefix: 'far' } }];
     await applyCluster(copied(), 'bao', { backup: { schedule: '0 3 1 1 *', target, copies } });
     await untilCondition(copied(), 'bao', { type: 'BackupHealthy', status: 'True' });

@@ -56,7 +56,8 @@ test('DRILL-10, KEYFILE-1, KEYFILE-5: the key of a deleted Secret comes back fro
 });
 
 test('KEYFILE-2: a wrong key is refused from a file, and is kept aside when it is in the Secret', async () => {
-  const [key, wrong] = [await savedKey('saved.yaml'), randomBytes(32)];
+  const key = await savedKey('saved.yaml');
+  const wrong = randomBytes(32);
   const manifest = formatSealKeyFile('bao-unseal-key', { key: wrong });
   await writeFile(at('wrong.yaml'), manifest);
   expect(await terminal().type('kubectl openbao seal-key load wrong.yaml')).toMatchObject({

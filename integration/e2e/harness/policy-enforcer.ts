@@ -46,7 +46,9 @@ export class PolicyEnforcer implements AsyncDisposable {
     };
     const [node] = await client.list(Node);
     enforcer.#node = node?.metadata.name ?? '';
-    const [policies, pods, namespaces] = [watch(NetworkPolicy, [namespace]), watch(Pod), watch(Namespace)];
+    const policies = watch(NetworkPolicy, [namespace]);
+    const pods = watch(Pod);
+    const namespaces = watch(Namespace);
     const services = watch(Service);
     const network = (): Network => ({
       policies: policies.list(),

@@ -150,7 +150,8 @@ export class SlowBackups implements AsyncDisposable {
   async #outcomes(): Promise<JobOutcome[]> {
     const labels = Object.entries(selectorOf(this.cluster.names.cluster, 'backup')).map((label) => label.join('='));
     const selection = { namespace: this.#space.name, labels: labels.join() };
-    const [jobs, pods] = [await this.#space.client.list(Job, selection), await this.#space.client.list(Pod, selection)];
+    const jobs = await this.#space.client.list(Job, selection);
+    const pods = await this.#space.client.list(Pod, selection);
     return jobs
       .map((job) => outcomeOf(job, pods, new Date()))
       .filter((outcome) => outcome !== undefined)

@@ -29,7 +29,10 @@ const space = shared(() => TestNamespace.create('actions'));
 const store = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.withBao(space().name));
 
-const [cluster, pod, role, sealKey] = ['bao', 'bao-0', 'auth/approle/role/backup', 'bao-unseal-key'];
+const cluster = 'bao';
+const pod = 'bao-0';
+const role = 'auth/approle/role/backup';
+const sealKey = 'bao-unseal-key';
 const inLogin = { isInLogin: true };
 /** What earlier cases have made. `good` and `bad` are the backups before and after the loss of `apps/`. */
 const made = { compared: '', bucket: '', job: '', good: '', bad: '', roleId: '' };
@@ -321,7 +324,8 @@ testCommands(runnerOn<OtherAction>(terminal), {
     expect(await exists(`secret/${adminTokenSecret(cluster)}`)).toBe(false);
   },
   async readCandidate(run) {
-    const [good, damaged] = [await backUp(), await backUp()];
+    const good = await backUp();
+    const damaged = await backUp();
     // Another digit in the middle of a manifest may leave it valid.
     await store().damage(made.bucket, manifestKey(damaged), 0);
     const completedBy = await refusalOf('kubectl openbao browse apps/');

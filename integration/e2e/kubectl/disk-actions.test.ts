@@ -25,7 +25,8 @@ const space = shared(() => TestNamespace.create('disk-actions'));
 const store = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.withBao(space().name));
 
-const [cluster, pod] = ['bao', 'bao-2'];
+const cluster = 'bao';
+const pod = 'bao-2';
 /**
  * What earlier cases have made: the settings of backups, a backup with `spare/`, the output of the rescue, and the
  * disks that were retained.

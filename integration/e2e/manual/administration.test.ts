@@ -128,7 +128,8 @@ test('a deleted seal key comes back from a member, from a file, and without the 
 });
 
 test('a wrong seal key is replaced, and a retired one is removed', async () => {
-  const [keys, other] = [await keysInSecret(), randomBytes(32)];
+  const keys = await keysInSecret();
+  const other = randomBytes(32);
   await writeFile(join(terminal().folder, 'other.yaml'), formatSealKeyFile('bao-unseal-key', { key: other }));
   const putOther = 'kubectl replace --force --filename=other.yaml';
   expect(await terminal().type(putOther)).toMatchObject(succeeds());

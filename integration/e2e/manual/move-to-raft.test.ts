@@ -15,8 +15,10 @@ import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
 
-const [PAGE, SET_UP] = ['docs/servers/move-to-raft.md', 'docs/run/existing-servers.md'];
-const [TIMEOUT_MS, STEP_MS] = [900_000, 240_000];
+const PAGE = 'docs/servers/move-to-raft.md';
+const SET_UP = 'docs/run/existing-servers.md';
+const TIMEOUT_MS = 900_000;
+const STEP_MS = 240_000;
 const ON_FILES = { storage: 'storage "file" { path = "/openbao/data" }', hasVolume: true };
 
 const examples = examplesFor(import.meta.filename);

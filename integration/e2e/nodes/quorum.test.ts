@@ -19,7 +19,8 @@ async function loseTwo() {
   await scene().leader('apart from the operator');
   const operators = await scene().operatorNodes();
   const lost = (await scene().members()).filter(({ node }) => !operators.includes(node));
-  const [nodes, disks] = [lost.map(({ node }) => node), await Promise.all(lost.map(diskOf))];
+  const nodes = lost.map(({ node }) => node);
+  const disks = await Promise.all(lost.map(diskOf));
   const died = Date.now();
   await scene().workers.switchOff(...nodes);
   const status = await scene().untilStatus(/the quorum is lost.* kubectl openbao rescue/);

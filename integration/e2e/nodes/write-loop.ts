@@ -23,6 +23,7 @@ function write(number: number): Promise<number> {
 
 let count = 0;
 setInterval(() => {
-  const [number, sent] = [(count += 1), Date.now()];
+  const number = (count += 1);
+  const sent = Date.now();
   void write(number).then((status) => process.stdout.write(`${number} ${sent} ${Date.now()} ${status}\n`));
 }, INTERVAL_MS);

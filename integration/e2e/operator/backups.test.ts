@@ -201,7 +201,7 @@ describe('with the seal key of the cluster', () => {
       await backUp(`first-to-${provider}`);
       await prod().setSecret('greeting', `as it was for ${provider}`);
       const { lastSuccess } = await backUp(`to-${provider}`);
-      const [key = ''] = [lastSuccess?.key];
+      const key = lastSuccess?.key ?? '';
       expect((await store().objects(bucket)).map((object) => object.key)).toEqual([key, `${key}.json`]);
       await untilCondition(space(), 'prod', READY);
       await prod().setSecret('greeting', 'later');

@@ -44,10 +44,8 @@ async function untilPeers(wanted: string[]): Promise<void> {
 
 /** What there is of members: their StatefulSets and their volumes. */
 async function leftovers(): Promise<string[]> {
-  const [sets, claims] = [
-    await space().client.list(StatefulSet, { namespace: space().name }),
-    await space().client.list(PersistentVolumeClaim, { namespace: space().name }),
-  ];
+  const sets = await space().client.list(StatefulSet, { namespace: space().name });
+  const claims = await space().client.list(PersistentVolumeClaim, { namespace: space().name });
   return [...sets, ...claims].map(({ metadata }) => metadata.name).sort();
 }
 

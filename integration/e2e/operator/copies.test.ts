@@ -53,10 +53,8 @@ test('COPY-4: a second store that is down stops neither a backup nor an upgrade,
   await s3().connect(target.bucket);
   await untilCondition(space(), 'bao', { type: 'BackupCopied', status: 'True' });
   for (const made of [key, status?.upgrade?.snapshot ?? '']) {
-    const [copy, original] = [
-      await s3().content(target.bucket, made),
-      await azure().content(first.target.bucket, made),
-    ];
+    const copy = await s3().content(target.bucket, made);
+    const original = await azure().content(first.target.bucket, made);
     expect(copy.equals(original)).toBe(true);
   }
   await space().kubectl('delete', 'openbaocluster', 'bao');

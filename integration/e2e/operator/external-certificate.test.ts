@@ -62,7 +62,8 @@ test('READY-4: a certificate for only an outside name reaches no member, whichev
     untilCondition(space(), 'own', { type: 'CertificatesValid', status: 'False', reason });
   await using bao = await ManagedCluster.start(space(), 'own');
   await bao.write('secret/kept', { value: 'yes' });
-  const [uid, own] = [await podUid(), await space().client.get(Secret, refTo('own-tls'))];
+  const uid = await podUid();
+  const own = await space().client.get(Secret, refTo('own-tls'));
 
   // As cert-manager does for an Ingress.
   const { cert, key } = await ca.issue('bao.example.com');

@@ -18,7 +18,8 @@ test('another seal key in the Secret reaches no member, and the right one is not
   await bao().setSecret('greeting', 'hello');
   await untilCondition(space(), 'bao', { type: 'CertificatesValid', status: 'True' });
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
-  const [right, uid] = [await space().client.get(Secret, refTo('bao-unseal-key')), await podUid()];
+  const right = await space().client.get(Secret, refTo('bao-unseal-key'));
+  const uid = await podUid();
   await replaceKey(Buffer.alloc(32, 7).toString('base64'));
   await bao().change({ podAnnotations: { test: 'key' } });
   const { message } = await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True' });
@@ -51,7 +52,8 @@ test('a seal key that was written again is recognized by OpenBao, although no vo
 test('a single member stays while its volume is being deleted, and gets a new one when others have the data', async () => {
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
-  const [uid, claim] = [await podUid(), refTo('data-bao-0')];
+  const uid = await podUid();
+  const claim = refTo('data-bao-0');
   await space().client.delete(PersistentVolumeClaim, claim);
   await bao().change({ podAnnotations: { test: 'volume' } });
   await untilCondition(space(), 'bao', { type: 'Stalled', status: 'True', reason: 'LastCopy' });

@@ -31,7 +31,8 @@ async function standbys(): Promise<string[]> {
 async function servesCurrentCertificate(member: string): Promise<boolean> {
   const { namespace, certificate } = bao().names;
   const { data = {} } = (await space().client.get(Secret, { namespace, name: certificate })) ?? {};
-  const [current, ca] = [atob(data['tls.crt'] ?? ''), atob(data['ca.crt'] ?? '')];
+  const current = atob(data['tls.crt'] ?? '');
+  const ca = atob(data['ca.crt'] ?? '');
   await using forward = await space().forward(member, 8200);
   const { hostname: host, port } = new URL(`https://${forward.host}`);
   const socket = tls.connect({ host, port: Number(port), ca });

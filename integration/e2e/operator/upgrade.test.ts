@@ -44,7 +44,8 @@ const uids = async (): Promise<string[]> => (await members()).map(({ metadata })
 if (!needsPlugin(before, 'auth', 'ldap')) {
   test('an upgrade to 2.7 names the mounts that it would end, and replaces nothing', async () => {
     await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
-    const [there, mounts] = [await uids(), ['sys/auth/staff', 'sys/mounts/accounts']];
+    const there = await uids();
+    const mounts = ['sys/auth/staff', 'sys/mounts/accounts'];
     for (const path of mounts) await bao().write(path, { type: 'ldap' });
     await bao().change({ image: missingImage('2.7.0') });
     const stalled = { type: 'Stalled', status: 'True', reason: 'MountsNeedPlugins' } as const;
@@ -65,7 +66,8 @@ if (!needsPlugin(before, 'auth', 'ldap')) {
 test('UPG-1: while the snapshot fails nothing is replaced, and the status names the cause', async () => {
   await untilCondition(space(), 'bao', { type: 'Reconciling', status: 'False' });
   await bao().setSecret('greeting', 'before the upgrade');
-  const [there, wrong] = [await uids(), { ...store().credentials, secretAccessKey: 'not-the-right-one' }];
+  const there = await uids();
+  const wrong = { ...store().credentials, secretAccessKey: 'not-the-right-one' };
   await space().apply(desired(Secret, { metadata: { name: 's3' }, stringData: wrong }));
   await bao().change({ version: after });
   const failed = { type: 'Upgraded', status: 'False', reason: 'SnapshotFailed' } as const;

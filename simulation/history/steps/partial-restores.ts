@@ -83,7 +83,8 @@ function backupWith({ model }: Scene, secret: string, row = 0): string | undefin
  */
 function startWriter(scene: Scene, writes: number): () => number {
   const { world, model } = scene;
-  let [limit, done] = [writes, 0];
+  let limit = writes;
+  let done = 0;
   world.observe(({ type }) => {
     const leader = type === 'snapshot' && done < limit ? servingLeader(scene) : undefined;
     if (leader === undefined) return;

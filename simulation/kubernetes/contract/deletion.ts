@@ -37,7 +37,8 @@ export const DELETION: Scenarios = {
   },
 
   async 'dependents go after their last owner'(stage) {
-    const [owner, second] = [await create(stage, 'owner'), await create(stage, 'second')];
+    const owner = await create(stage, 'owner');
+    const second = await create(stage, 'second');
     const grandchild = await create(stage, 'grandchild', [await create(stage, 'child', [owner])]);
     const shared = await create(stage, 'shared', [owner, second]);
     await stage.client.delete(ConfigMap, owner.metadata);

@@ -67,7 +67,8 @@ export const STATEFUL_SETS: Scenarios = {
   async 'a new template reaches a pod only when that is deleted, and the pod keeps its volume'(stage) {
     const { client, ref } = stage;
     await client.create(StatefulSet, statefulSetOf(stage));
-    const [old, volume] = [await member(stage), await volumeOf(stage)];
+    const old = await member(stage);
+    const volume = await volumeOf(stage);
     await client.patch(StatefulSet, ref, { spec: { template: { metadata: { annotations: { a: '1' } } } } });
     const { status } = await stage.untilIs(StatefulSet, ref, (set) => set.status?.observedGeneration === 2);
     expect(status?.updateRevision).toMatch(new RegExp(`^${ref.name}-\\w+$`));
@@ -120,7 +121,8 @@ export const STATEFUL_SETS: Scenarios = {
   async 'a StatefulSet with a further claim creates no pod behind one that lacks it'(stage) {
     const { client, ref } = stage;
     await client.create(StatefulSet, statefulSetOf(stage, { replicas: 2 }));
-    const [first, second] = [await member(stage), await member(stage, 1)];
+    const first = await member(stage);
+    const second = await member(stage, 1);
     await client.delete(StatefulSet, ref, { dependents: 'Orphan' });
     await stage.untilGone(StatefulSet, ref);
     const volumeClaimTemplates = ['data', 'audit'].map((name) => ({ metadata: { name }, spec: CLAIM }));
@@ -137,7 +139,8 @@ export const STATEFUL_SETS: Scenarios = {
   async 'a deleted claim stays while its pod does, and the next pod gets an empty volume'(stage) {
     const { client } = stage;
     await client.create(StatefulSet, statefulSetOf(stage));
-    const [pod, volume] = [await member(stage), await volumeOf(stage)];
+    const pod = await member(stage);
+    const volume = await volumeOf(stage);
     await client.delete(PersistentVolumeClaim, claimOf(stage));
     await stage.idle();
     expect((await client.get(PersistentVolumeClaim, claimOf(stage)))?.metadata).toMatchObject({

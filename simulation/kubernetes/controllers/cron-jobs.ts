@@ -57,8 +57,12 @@ function keepLast(api: ApiServer, jobs: readonly Stored<Job>[], type: JobConditi
 
 function schedule({ api, now, wakeAt }: ControllerContext, cronJob: Stored<CronJob>): void {
   const { metadata, spec, status } = cronJob;
-  let [due, next] = [0, nextRun(cronJob, Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp))];
-  while (next <= now) [due, next] = [next, nextRun(cronJob, next)];
+  let due = 0;
+  let next = nextRun(cronJob, Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp));
+  while (next <= now) {
+    due = next;
+    next = nextRun(cronJob, next);
+  }
   wakeAt(next);
   if (due !== 0 && now - due <= (spec.startingDeadlineSeconds ?? Infinity) * 1_000) startRun(api, cronJob, due);
 }

@@ -16,7 +16,8 @@ export interface NodeContext extends InputSources {
 /** Milliseconds until a readiness probe notices a change. */
 const PROBE_PERIOD_MS = 2_000;
 /** Milliseconds until Kubernetes notices a dead node, and from then until it deletes its pods. */
-const [NODE_GRACE_MS, TOLERATION_MS] = [50_000, 300_000];
+const NODE_GRACE_MS = 50_000;
+const TOLERATION_MS = 300_000;
 const RESTART_BACKOFF_MS = { first: 10_000, longest: 300_000 };
 /** The most bytes of a termination message. The kubelet keeps the end of a longer one. */
 const MESSAGE_BYTES = 4_096;

@@ -23,7 +23,8 @@ const allow = z.object({
 const BYTE = '(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])';
 const IPV4 = `${BYTE}(\\.${BYTE}){3}`;
 const IPV6 = '[0-9a-fA-F]*:[0-9a-fA-F:]*:[0-9a-fA-F:.]*';
-const [BITS4, BITS6] = ['([12]?[0-9]|3[0-2])', '(1[01][0-9]|12[0-8]|[1-9]?[0-9])'];
+const BITS4 = '([12]?[0-9]|3[0-2])';
+const BITS6 = '(1[01][0-9]|12[0-8]|[1-9]?[0-9])';
 
 const range = shaped(
   new RegExp(`^(${IPV4}/${BITS4}|${IPV6}/${BITS6})$`),

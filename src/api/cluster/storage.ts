@@ -49,7 +49,9 @@ export const storageClassesSchema = z
  * status.
  */
 export const addedClassRules: readonly CelRule[] = (['storage', 'auditStorage'] as const).map((field) => {
-  const [now, before, inUse] = [`self.spec.${field}`, `oldSelf.spec.${field}`, 'oldSelf.status.storageClasses'];
+  const now = `self.spec.${field}`;
+  const before = `oldSelf.spec.${field}`;
+  const inUse = 'oldSelf.status.storageClasses';
   return {
     rule:
       `!has(self.spec) || !has(oldSelf.spec) || !has(${now}) || !has(${before}) || ` +

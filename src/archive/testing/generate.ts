@@ -56,7 +56,8 @@ export function sumsOf(files: readonly PlainFile[]): PlainFile {
  * @param level 0 stores as OpenBao 2.6 does, 1 to 9 compress as earlier ones do
  */
 export function* pack(files: readonly PlainFile[], level: number): Generator<Buffer> {
-  let [crc, length] = [0, 0];
+  let crc = 0;
+  let length = 0;
   function* add(content: Buffer, times = 1): Generator<Buffer> {
     // Flushed, a piece ends at a whole byte and does not point back: packed once, it can be repeated.
     const packed = deflateRawSync(content, { level, finishFlush: constants.Z_FULL_FLUSH });

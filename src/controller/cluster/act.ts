@@ -220,7 +220,8 @@ async function changeMembers(
 ): Promise<Pick<MembersDone, 'phase' | 'wait'>> {
   const { image, obstacle, backup, runs } = upgrade;
   const target = ctx.spec.backup;
-  if (obstacle?.does === 'snapshot' && target !== undefined) await takeSnapshot(ctx, target, { given: image, runs });
+  if (obstacle?.does === 'snapshot' && target !== undefined)
+    await takeSnapshot(ctx, target, { imageBefore: image, runs });
   await advanceRehearsal(ctx, upgrade);
   if (await renewStatefulSet(ctx, { members, replicas, upgrade })) return {};
   const input = { members: inOrderOfClaims(ctx, members, replicas), replicas, backup, leader };

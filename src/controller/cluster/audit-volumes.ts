@@ -38,7 +38,8 @@ export async function renewStatefulSet(ctx: ClusterContext, situation: Situation
 }
 
 function needsOtherClaims(ctx: ReadContext, { members, replicas, upgrade }: Situation): boolean {
-  const [given, wanted] = [auditClaimIn(ctx.sets.active), wantedAuditClaim(ctx, ctx.names, replicas)];
+  const given = auditClaimIn(ctx.sets.active);
+  const wanted = wantedAuditClaim(ctx, ctx.names, replicas);
   if (given !== undefined) return wanted === undefined || wanted.storageClassName !== given.storageClassName;
   // Until all members have the volume, a member that is lost comes back only with the operator's help. So the change
   // begins only when it can end soon.

@@ -11,7 +11,9 @@ import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { RunningCluster, type SpecFields } from '../testing/running-cluster.ts';
 
 const hostsOf = (...members: string[]): string[] => members.map((one) => `${one}.bao-internal.team.svc`);
-const [ALL, THREE, OUTSIDE] = [hostsOf('*'), hostsOf('bao-0', 'bao-1', 'bao-2'), ['bao.example.com']];
+const ALL = hostsOf('*');
+const THREE = hostsOf('bao-0', 'bao-1', 'bao-2');
+const OUTSIDE = ['bao.example.com'];
 const MINE = { tls: { mode: 'External', secretRef: { name: 'mine' } } };
 const MANAGED = { tls: { mode: 'OperatorManaged', secretRef: null } };
 const BLUE_GREEN = { version: '2.6.2', upgrade: { strategy: 'BlueGreen', preUpgradeSnapshot: false } };

@@ -35,7 +35,8 @@ export async function findCertificateProblem(ctx: ReadContext): Promise<Certific
   const secret = await ctx.secrets.get(certificateOf(ctx.names, ctx.spec));
   if (secret === undefined) return undefined;
   if (ctx.spec.tls.mode !== 'External') return secretTaken(ctx, secret);
-  const [pair, ca] = [pairIn(secret), textIn(secret, 'ca.crt')];
+  const pair = pairIn(secret);
+  const ca = textIn(secret, 'ca.crt');
   if (pair === undefined || ca === undefined) return undefined;
   const { name } = secret.metadata;
   const chain = certificatesIn(pair.certificate);
@@ -153,8 +154,10 @@ function dueMembers(ctx: ReadContext): string[] {
  * all members are down.
  */
 function isNewSetDue({ operator, cluster, sets, spec }: ReadContext): boolean {
-  const [given, wanted] = [imageIn(sets.active), wantedImage(spec, operator.settings)];
-  if (spec.upgrade.strategy !== 'BlueGreen' || given === undefined || isSameRelease(given, wanted)) return false;
+  const imageBefore = imageIn(sets.active);
+  const wanted = wantedImage(spec, operator.settings);
+  if (spec.upgrade.strategy !== 'BlueGreen' || imageBefore === undefined || isSameRelease(imageBefore, wanted))
+    return false;
   const { version, upgrade, readyReplicas } = cluster.status ?? {};
   const isRolledBack = upgrade?.failure?.generation === cluster.metadata.generation;
   return readyReplicas !== 0 && !isRolledBack && !isOlder(versionOf(wanted), version);

@@ -15,7 +15,10 @@ export interface ObservedCertificates extends Certificates {
 }
 
 /** @param isApplied whether this reconcile gives members the Secret of the spec. Otherwise they keep theirs. */
-export async function observeCertificates(ctx: ReadContext, isApplied: boolean): Promise<ObservedCertificates> {
+export async function observeCertificates(
+  ctx: ReadContext,
+  { isApplied }: { readonly isApplied: boolean },
+): Promise<ObservedCertificates> {
   const kept = isApplied ? undefined : certificateSecretIn(ctx.sets.active?.spec?.template);
   const secretName = kept ?? certificateOf(ctx.names, ctx.spec);
   const secret = await ctx.secrets.get(secretName);

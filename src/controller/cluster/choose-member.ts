@@ -103,11 +103,11 @@ function whoCannotVote(
   const silent = members.find(({ pod }) => !peers.some(({ node_id: id, voter }) => voter && id === pod));
   if (silent === undefined) return undefined;
   const { pod, namespace, version = '' } = silent;
-  const given = leading?.version ?? '';
-  const fix = haveCompatibleHeartbeats(given, version)
+  const leaderVersion = leading?.version ?? '';
+  const fix = haveCompatibleHeartbeats(leaderVersion, version)
     ? `See the log of the leader. To restart ${pod}: ${command('deletePods', { pods: [pod] }, namespace)}`
-    : `The leader runs OpenBao ${given} and does not receive heartbeats of ${version}. ` +
-      `Set spec.version back to ${given} until ` +
+    : `The leader runs OpenBao ${leaderVersion} and does not receive heartbeats of ${version}. ` +
+      `Set spec.version back to ${leaderVersion} until ` +
       `${pod} is a voter, then to ${version} again`;
   return { reason: `${pod} is not a voter yet`, fix, isPolled: true };
 }

@@ -48,7 +48,7 @@ export function conditionsOf(
     ...modeFindings(observed.mode),
     ...lastCopyWhilePaused(observed),
   ];
-  const consistentFindings = consistent(findings, observed.running?.setUp.done);
+  const consistentFindings = consistent(findings, { mayBeReady: observed.running?.setUp.done });
   return [...consistentFindings, ...scheduleFindings(ctx, consistentFindings)];
 }
 
@@ -71,12 +71,12 @@ export function unservedConditions({ metadata }: OpenBaoCluster): readonly Findi
     `the operator has no permissions in namespace ${metadata.namespace}. ` +
     'Create an OpenBaoTenant there, or see the Ready condition ' +
     'of the existing one';
-  return consistent([{ type: 'Stalled', status: 'True', reason: 'NoTenant', message }], false);
+  return consistent([{ type: 'Stalled', status: 'True', reason: 'NoTenant', message }], { mayBeReady: false });
 }
 
 /** The conditions of a stalled cluster that cannot be observed. */
 export function unobservedConditions(mode: StalledMode): readonly Finding[] {
-  return consistent(modeFindings(mode), false);
+  return consistent(modeFindings(mode), { mayBeReady: false });
 }
 
 /** A finding from inside OpenBao. That is checked only now and then, so the stored condition counts in between. */
@@ -158,7 +158,7 @@ function lastCopyWhilePaused({ mode, members }: ClusterObservation): Finding[] {
  * Makes `Reconciling` false for a stalled cluster: otherwise tools that watch conditions would keep waiting.
  * @param mayBeReady false if a stalled cluster is not ready either, although its members may respond
  */
-function consistent(found: readonly Finding[], mayBeReady = true): readonly Finding[] {
+function consistent(found: readonly Finding[], { mayBeReady = true } = {}): readonly Finding[] {
   const findings = quorumFirst(found);
   const stalled = findCondition(findings, 'Stalled');
   if (stalled?.status !== 'True') return findings;

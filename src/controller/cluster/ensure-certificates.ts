@@ -141,7 +141,8 @@ async function readExternal({ secrets, names, spec }: ClusterContext): Promise<{
   if (secret === undefined) {
     throw new Failure('config', `spec.tls.secretRef: Secret ${name} does not exist`, { hint });
   }
-  const [pair, ca] = [pairIn(secret), textIn(secret, 'ca.crt')];
+  const pair = pairIn(secret);
+  const ca = textIn(secret, 'ca.crt');
   if (pair !== undefined && ca !== undefined) return { certificate: pair.certificate, ca };
   const missing = ['tls.crt', 'tls.key'].find((key) => textIn(secret, key) === undefined) ?? 'ca.crt';
   const isEmpty = secret.data?.[missing] !== undefined;

@@ -115,11 +115,11 @@ async function observeServers(
     return {
       isSetUp: ctx.cluster.status?.initialized === true,
       members: pods,
-      certificates: await observeCertificates(ctx, false),
+      certificates: await observeCertificates(ctx, { isApplied: false }),
     };
   }
   const common = {
-    certificates: await observeCertificates(ctx, true),
+    certificates: await observeCertificates(ctx, { isApplied: true }),
     kubernetesApi: await readKubernetesApi(ctx),
   };
   if (mode.name === 'restoring') return { ...common, isSetUp: true, members: pods };

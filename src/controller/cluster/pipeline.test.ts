@@ -190,7 +190,8 @@ describe.each(SCENARIOS)('a cluster that is $mode', (scenario) => {
     const kube = await clusterIn(scenario);
     await kube.reconcile('bao');
     const { client } = kube.operator;
-    const [get, names] = [client.get.bind(client), [] as string[]];
+    const get = client.get.bind(client);
+    const names = [] as string[];
     client.get = (kind, ref, signal) => {
       if (kind === Secret) names.push(ref.name);
       return get(kind, ref, signal);

@@ -16,7 +16,9 @@ const NOW = new Date(3_600_000);
 
 describe('nextToReplace', () => {
   test('takes standbys first and the active member last', () => {
-    const [first, second, third] = [member(0, { active: true }), member(1), member(2)];
+    const first = member(0, { active: true });
+    const second = member(1);
+    const third = member(2);
     expect(nextToReplace([first, second, third], 3, NOW)?.pod).toBe('bao-1');
     const renewed = [member(1, { current: true }), member(2, { current: true })];
     expect(nextToReplace([first, ...renewed], 3, NOW)?.pod).toBe('bao-0');
@@ -227,7 +229,8 @@ describe('a member whose volume goes with it', () => {
 test('volumes of members that left the cluster stay while those of the others are being deleted', async () => {
   const kube = new OperatorFixture();
   const cluster = kube.putCluster('bao', {});
-  const [go, stay] = [['bao-1', 'bao-2'], ['bao-0']];
+  const go = ['bao-1', 'bao-2'];
+  const stay = ['bao-0'];
   for (const member of go) kube.putVolume('bao', member);
   const drop = () => deleteVolumes({ operator: kube.operator, signal }, namesOf(cluster), { go, stay });
   const there = () => go.filter((member) => kube.get(PersistentVolumeClaim, `data-${member}`) !== undefined);

@@ -159,7 +159,8 @@ export async function scaleMembers(ctx: ClusterContext, plan: ScalePlan, mainten
   if (!removes) return { maintenance, replicas: next };
   if (!maintenance.mayShrink) return { maintenance, replicas: size };
   const all = memberNames(names.members);
-  const [go, stay] = [all.slice(spec.replicas), all.slice(0, spec.replicas)];
+  const go = all.slice(spec.replicas);
+  const stay = all.slice(0, spec.replicas);
   const kept = await deleteVolumes(ctx, names, { go, stay });
   return kept === undefined
     ? { maintenance, replicas: spec.replicas }

@@ -122,10 +122,8 @@ test.each([
   const made = (at: string) => ({
     metadata: { name: 'bao-0', uid: '1', resourceVersion: '1', creationTimestamp: `2026-12-18T${at}Z` },
   });
-  const [pod, volume] = [
-    { apiVersion: 'v1', kind: 'Pod', ...made(time) },
-    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...made('09:00:00') },
-  ];
+  const pod = { apiVersion: 'v1', kind: 'Pod', ...made(time) };
+  const volume = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...made('09:00:00') };
   expect(hasRestarted({ pod, volume })).toBe(expected);
 });
 

@@ -35,7 +35,7 @@ export async function writeBlindStatus(subject: Subject, findings: readonly Find
   const summary = conditions.some(isBackupAlarm) ? backup?.summary : undefined;
   // What the last maintenance has found goes too, so the next one must not wait for its time.
   operator.maintenanceSchedule.advance(cluster.metadata, operator.now(), 0);
-  await writeStatus(subject, { fields: { backup: backup && { ...backup, summary } }, findings }, true);
+  await writeStatus(subject, { fields: { backup: backup && { ...backup, summary } }, findings }, { isBlind: true });
 }
 
 /**
@@ -47,7 +47,7 @@ export async function writeBlindStatus(subject: Subject, findings: readonly Find
 export async function writeStatus(
   { operator, cluster, signal }: Subject,
   { fields, findings, events = [] }: StatusUpdate,
-  isBlind = false,
+  { isBlind = false } = {},
 ): Promise<ClusterStatus> {
   const before = cluster.status ?? {};
   const { generation } = cluster.metadata;

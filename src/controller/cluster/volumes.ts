@@ -115,7 +115,8 @@ export function storageClassesOf(ctx: ReadContext): ClusterStatus['storageClasse
     const all = claims.filter(({ volume }) => volume === wanted).map(({ claim }) => claim.spec?.storageClassName);
     return new Set(all).size === 1 ? all[0] : undefined;
   };
-  const [storage, auditStorage] = [classOf('storage'), classOf('auditStorage')];
+  const storage = classOf('storage');
+  const auditStorage = classOf('auditStorage');
   return (storage ?? auditStorage) === undefined ? undefined : { storage, auditStorage };
 }
 

@@ -80,7 +80,8 @@ test('large parts get the memory that they need', () => {
 });
 
 test('the pod is where spec.backup wants it, or else where the members are', () => {
-  const [nodeSelector, tolerations] = [{ pool: 'members' }, [{ key: 'members', operator: 'Exists' }]];
+  const nodeSelector = { pool: 'members' };
+  const tolerations = [{ key: 'members', operator: 'Exists' }];
   const members = { nodeSelector, tolerations, priorityClassName: 'high' };
   expect(podOf({}, members).pod).toMatchObject({ nodeSelector, tolerations, priorityClassName: undefined });
   const own = { nodeSelector: {}, tolerations: [], priorityClassName: 'low' };

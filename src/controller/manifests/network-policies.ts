@@ -50,10 +50,8 @@ function networkPolicies(input: NetworkInput): KubeManifest<NetworkPolicy>[] {
   const { isolated } = spec.network;
   const ofJobs = [...storage, ...notifyRules(spec)] as Egress[];
   const { 'app.kubernetes.io/component': server, ...whole } = selectorOf(names.cluster, 'server');
-  const [allMembers, allPods] = [
-    { podSelector: { matchLabels: selectorOf(names.cluster, 'server') } },
-    { podSelector: { matchLabels: whole } },
-  ];
+  const allMembers = { podSelector: { matchLabels: selectorOf(names.cluster, 'server') } };
+  const allPods = { podSelector: { matchLabels: whole } };
   const operator: Peer = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': home } },
     podSelector: { matchLabels: { 'app.kubernetes.io/component': 'controller' } },

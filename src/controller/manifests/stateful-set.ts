@@ -15,15 +15,15 @@ import { sealPluginOf } from '../../model/seal-plugin.ts';
 import {
   CERTIFICATE,
   DEFAULTS,
-  GROUP,
   IMAGE,
   PATHS,
   PROXY,
   type ProxyState,
   RESTART_ON,
   SERVER,
+  SERVER_GROUP_ID,
+  SERVER_USER_ID,
   TURN,
-  USER,
   writableMounts,
 } from '../../model/server-pod.ts';
 import { CONFIGURATION_FILE } from './configuration.ts';
@@ -209,7 +209,11 @@ function podSpec({
     enableServiceLinks: false,
     // A leader steps down when it is stopped; a snapshot that is being read may delay that.
     terminationGracePeriodSeconds: 60,
-    securityContext: podSecurity(spec, { runAsUser: USER, runAsGroup: GROUP, fsGroup: GROUP }),
+    securityContext: podSecurity(spec, {
+      runAsUser: SERVER_USER_ID,
+      runAsGroup: SERVER_GROUP_ID,
+      fsGroup: SERVER_GROUP_ID,
+    }),
     shareProcessNamespace: spec.shareProcessNamespace,
     initContainers: spec.initContainers?.map(sidecarOf),
     containers: [

@@ -37,7 +37,8 @@ export function pinnedImagesOf(ctx: ReadContext): PinnedImage[] {
  * until one has run the image.
  */
 export function pinnedExecutorOf(ctx: ReadContext): PinnedImage | undefined {
-  const [field, image] = [IMAGE_FIELDS.executor, ctx.spec.backup?.executorImage];
+  const field = IMAGE_FIELDS.executor;
+  const image = ctx.spec.backup?.executorImage;
   const stored = ctx.cluster.status?.pinnedImages?.find((each) => each.field === field && each.image === image);
   return observePin(ctx, field, image) ?? stored;
 }
@@ -79,7 +80,8 @@ function observePin(
     ...pods.flatMap((pod) => pullsIn(pod, containersWith(image, pod.spec))),
     // A webhook may have redirected the image of a pod, and a pod that has ended may be gone.
     ...jobs.flatMap((job): Pull[] => {
-      const [containers, pod] = [containersWith(image, job.spec?.template.spec), podOf(job, pods)];
+      const containers = containersWith(image, job.spec?.template.spec);
+      const pod = podOf(job, pods);
       if (pod !== undefined) return pullsIn(pod, containers);
       return containers.length > 0 && isTrue(job.status?.conditions, 'Complete') ? [{}] : [];
     }),

@@ -82,6 +82,7 @@ export async function readSealKeys(ctx: SecretSource): Promise<SealKeys> {
 
 /** The certificate and key in a Secret; undefined where one of them is missing or empty. */
 export function pairIn(secret: Stored<Secret>): { certificate: string; key: string } | undefined {
-  const [certificate, key] = [textIn(secret, 'tls.crt'), textIn(secret, 'tls.key')];
+  const certificate = textIn(secret, 'tls.crt');
+  const key = textIn(secret, 'tls.key');
   return certificate === undefined || key === undefined ? undefined : { certificate, key };
 }

@@ -1,4 +1,3 @@
-import * as z from 'zod';
 import { command } from '../../advice/actions.ts';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
@@ -7,6 +6,7 @@ import type { Ref } from '../../kube/object.ts';
 import { adminTokenSecret } from '../../model/administrator.ts';
 import { OWN_AUTH_PATH, SNAPSHOT_POLICY, subjectOf } from '../../model/backup-login.ts';
 import type { ClusterPlace } from '../../model/names.ts';
+import { readAuthMethods } from '../../openbao/auth-methods.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
 import { findBackupLogin, type WantedLogin } from './backup-login.ts';
@@ -41,18 +41,16 @@ export interface LoginPlan {
   readonly issuer: TokenIssuer;
 }
 
-const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
-
 /**
  * Creates or repairs the auth methods, roles and policies of the operator, and the login of backups. It writes to no
  * auth method of another name that exists: `auth/jwt` may be that of applications.
  * @param send with the rights of an administrator
  */
 export async function createLogins(send: SendToLeader, plan: LoginPlan): Promise<void> {
-  const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
-  const isMounted = ({ path }: SelfInitRequest): boolean => `${path.replace(/^sys\/auth\//, '')}/` in mounts;
+  const methods = await readAuthMethods(send);
+  const isMounted = ({ path }: SelfInitRequest): boolean => methods.has(path.replace(/^sys\/auth\//, ''));
   const { operator, sealKey, spec } = plan;
-  const backups = await backupRepairs(send, plan, 'jwt/' in mounts);
+  const backups = await backupRepairs(send, plan, methods.has('jwt'));
   const logins = firstLoginRequests(operator, sealKey, privilegeRequests(operator, spec));
   await sendAll(
     send,

@@ -1,7 +1,7 @@
-import * as z from 'zod';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
 import { Failure } from '../../base/failure.ts';
 import { ADMIN } from '../../model/administrator.ts';
+import { readAuthMethods } from '../../openbao/auth-methods.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import { ALL_RIGHTS, FIRST_LOGIN_POLICY } from './operator-login.ts';
 
@@ -47,15 +47,12 @@ export function administratorRequests(password: string): SelfInitRequest[] {
   ];
 }
 
-const mountsSchema = z.object({
-  data: z.object({ 'userpass/': z.object({ accessor: z.string(), description: z.literal(DESCRIPTION) }) }),
-});
-
 /**
  * The accessor of the first administrator's auth method; undefined if the operator has not created one in this data.
  */
 export async function findAdministrator(send: SendToLeader): Promise<string | undefined> {
-  return mountsSchema.safeParse(await send('GET', 'sys/auth')).data?.data[`${ADMIN.mount}/`].accessor;
+  const method = (await readAuthMethods(send)).get(ADMIN.mount);
+  return method?.description === DESCRIPTION ? method.accessor : undefined;
 }
 
 /**

@@ -54,7 +54,8 @@ export class ClusterLogins implements Logins {
   }
 
   async identity(): Promise<OperatorIdentity> {
-    const [operator, { names, signal }] = [this.#operator, this.#target];
+    const operator = this.#operator;
+    const { names, signal } = this.#target;
     return identityOf({ operator, names }, await operator.tokenIssuer.read(names.namespace, signal));
   }
 

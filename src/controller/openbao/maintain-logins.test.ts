@@ -45,7 +45,7 @@ class Cluster extends RunningCluster {
   async backUp(): Promise<string | undefined> {
     const cronJob = this.get(CronJob, 'bao-backup');
     const name = `manual-${(this.#runs += 1)}`;
-    if (cronJob !== undefined) this.api.create(Job, jobFromCronJob(cronJob, name, false));
+    if (cronJob !== undefined) this.api.create(Job, jobFromCronJob(cronJob, name, { isManual: false }));
     await this.pass(20_000);
     await this.reconcile('bao');
     const { lastFailure, countedJobs } = this.cluster.status?.backup ?? {};

@@ -70,7 +70,8 @@ async function checkLogins(ctx: ClusterContext, send: SendToLeader, tokens: Toke
 
 /** Asks only for what the operator may read. In data of earlier releases that is less, which one refusal shows. */
 function policyReader({ operator, cluster }: ClusterContext, send: SendToLeader): PolicyReader {
-  const [{ hidingPolicies }, { uid }] = [operator.maintenanceSchedule, cluster.metadata];
+  const { hidingPolicies } = operator.maintenanceSchedule;
+  const { uid } = cluster.metadata;
   return async (name) => {
     if (!isReadablePolicy(name) || hidingPolicies.has(uid)) return 'unreadable';
     const read = await readPolicy(send, name);

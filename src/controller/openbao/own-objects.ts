@@ -42,7 +42,8 @@ export async function findGaps(
   const missing: string[] = [];
   let isComplete = true;
   for (const { role, policy, isRequired } of logins) {
-    const [hasRole, read] = [await exists(role), await readPolicy(policy)];
+    const hasRole = await exists(role);
+    const read = await readPolicy(policy);
     isComplete &&= hasRole && typeof read !== 'string';
     if (isRequired && !hasRole) missing.push(`the role ${role}`);
     if (isRequired && read === 'missing') missing.push(`the policy ${policy}`);

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { SelfInitRequest } from '../../api/cluster/self-init.ts';
+import { readAuthMethods } from '../../openbao/auth-methods.ts';
 import { recoveryKey } from '../../seal-keys/recovery-key.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import {
@@ -14,7 +15,6 @@ import {
 import { type Logins, withPrivilege } from './privileged-sessions.ts';
 import { EMERGENCY, privilegeRole, ROTATION_PRIVILEGE, sendAll } from './privileges.ts';
 
-const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
 const listSchema = z.object({ data: z.object({ keys: z.array(z.string()) }) });
 
 /**
@@ -39,7 +39,7 @@ export async function renewRecoveryLogin(logins: Logins, sealKey: Buffer): Promi
   const identity = await logins.identity();
   await withPrivilege(logins, ROTATION_PRIVILEGE, async (send) => {
     // A login that an administrator has disabled stays so.
-    if (`${RECOVERY_MOUNT}/` in mountsSchema.parse(await send('GET', 'sys/auth')).data) {
+    if ((await readAuthMethods(send)).has(RECOVERY_MOUNT)) {
       await sendAll(send, [recoveryConfig(recoveryKey(sealKey))]);
       await revokeTokens(send, RECOVERY_MOUNT);
     }

@@ -1,13 +1,9 @@
 /**
  * The data says which OpenBaoCluster has initialized it. Nothing else shows that a volume was empty: its name does not.
  */
-import * as z from 'zod';
 import type { KubeObject, Stored } from '../../kube/object.ts';
+import { readAuthMethods } from '../../openbao/auth-methods.ts';
 import type { SendToLeader } from '../model/openbao.ts';
-
-const mountsSchema = z.object({
-  data: z.record(z.string(), z.object({ description: z.string().optional() })),
-});
 
 /** The description of the operator's auth method in data that a cluster initializes. */
 export function setUpMark({ metadata }: Stored<KubeObject>): string {
@@ -16,6 +12,6 @@ export function setUpMark({ metadata }: Stored<KubeObject>): string {
 
 /** Whether the data has the {@link setUpMark} of a cluster. */
 export async function wasSetUpFor(send: SendToLeader, cluster: Stored<KubeObject>): Promise<boolean> {
-  const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
-  return Object.values(mounts).some(({ description }) => description === setUpMark(cluster));
+  const methods = await readAuthMethods(send);
+  return methods.values().some(({ description }) => description === setUpMark(cluster));
 }

@@ -5,7 +5,9 @@ import { trustThisKubernetes } from './token-issuer-change.ts';
 
 const newKey = (): string =>
   generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' }).toString();
-const [OLD, NEW, FOREIGN] = [newKey(), newKey(), newKey()];
+const OLD = newKey();
+const NEW = newKey();
+const FOREIGN = newKey();
 const HERE = { issuer: 'https://kubernetes.default.svc', keys: [NEW], kubernetesCa: 'new CA' };
 const BACKUPS = { mount: 'jwt', role: 'backup', namespace: 'team', account: 'backups' };
 const EKS = 'https://oidc.example.com/id/old';
@@ -32,7 +34,9 @@ test.each<[string, Record<string, object>, string[]]>([
   const written: unknown[] = [];
   const send: SendToLeader = (method, path, body) => {
     if (method === 'POST') written.push(body);
-    const mounts = Object.fromEntries(Object.keys(configs).map((mount) => [`${mount}/`, { type: 'jwt' }]));
+    const mounts = Object.fromEntries(
+      Object.keys(configs).map((mount) => [`${mount}/`, { type: 'jwt', accessor: mount }]),
+    );
     const role = { bound_subject: 'system:serviceaccount:team:backups' };
     const [, mount = '', what] = path.split('/');
     return Promise.resolve({ data: path === 'sys/auth' ? mounts : what === 'role' ? role : configs[mount] });

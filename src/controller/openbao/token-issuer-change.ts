@@ -69,7 +69,8 @@ function trustsAnother(method: JwtMethod, tokens: KubernetesIdentity): boolean {
  * Whether a method has another issuer or other keys than this Kubernetes cluster. Keys behind a URL are not compared.
  */
 export function trustsOtherSigner(method: JwtMethod, tokens: TokenIssuer): boolean {
-  const [issuer, keys] = [issuerOf(method), keysOf(method)];
+  const issuer = issuerOf(method);
+  const keys = keysOf(method);
   if (issuer !== '' && issuer !== tokens.issuer) return true;
   if (keys.length === 0 || tokens.keys.some((key) => keys.includes(fingerprint(key)))) return false;
   // Of several keys, some may be those of another signer. With this issuer, maintenance adds ours to them.
@@ -86,7 +87,8 @@ function hasOtherCa(method: JwtMethod, { kubernetesCa }: KubernetesIdentity): bo
  * that alone is no evidence.
  */
 function hasSameTrust(method: JwtMethod, old: JwtMethod): boolean {
-  const [keys, url] = [keysOf(method), urlOf(method)];
+  const keys = keysOf(method);
+  const url = urlOf(method);
   if (keys.length > 0) {
     const isSameIssuer = ['', issuerOf(old)].includes(issuerOf(method));
     return isSameIssuer && keys.every((key) => keysOf(old).includes(key));

@@ -22,7 +22,10 @@ test('the canary is written once an hour, and with a new CA of Kubernetes', asyn
   let stored: Record<string, unknown> = { kubernetes_ca_cert: 'CA' };
   let writes = 0;
   const send = (method: string, _path: string, data?: unknown) => {
-    if (method === 'POST') [stored, writes] = [data as typeof stored, writes + 1];
+    if (method === 'POST') {
+      stored = data as typeof stored;
+      writes = writes + 1;
+    }
     return Promise.resolve({ data: stored });
   };
   const update = (ca: string, time: string) => {

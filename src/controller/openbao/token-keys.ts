@@ -1,11 +1,11 @@
 import { createHash, createPublicKey } from 'node:crypto';
 import * as z from 'zod';
 import { canaryOf, readCanary } from '../../api/canary.ts';
+import { readAuthMethods } from '../../openbao/auth-methods.ts';
 import type { SendToLeader } from '../model/openbao.ts';
 import type { TokenIssuer } from '../model/token-issuer.ts';
 import { configRequest, type OperatorIdentity } from './operator-login.ts';
 
-const mountsSchema = z.object({ data: z.record(z.string(), z.object({ type: z.string() })) });
 const configSchema = z.object({
   data: z.looseObject({
     bound_issuer: z.string().nullish(),
@@ -95,10 +95,8 @@ export interface JwtMethod {
  * The JWT auth methods of the root namespace. The operator's policy does not cover those with a slash in their path.
  */
 export async function readJwtMethods(send: SendToLeader): Promise<JwtMethod[]> {
-  const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
   const methods: JwtMethod[] = [];
-  for (const [path, { type }] of Object.entries(mounts)) {
-    const mount = path.replace(/\/$/, '');
+  for (const [mount, { type }] of await readAuthMethods(send)) {
     if (type !== 'jwt' || mount.includes('/')) continue;
     const method = await readJwtMethod(send, mount);
     if (method !== undefined) methods.push(method);
@@ -121,7 +119,8 @@ export async function writeJwtMethod(send: SendToLeader, { mount, config }: JwtM
 /** The keys that a login should have; undefined while those that it has will do. */
 function newKeys(there: readonly string[], current: readonly string[], known: readonly string[]): string[] | undefined {
   if (there.length === 0) return undefined;
-  const [have, want] = [there.map(fingerprint), current.map(fingerprint)];
+  const have = there.map(fingerprint);
+  const want = current.map(fingerprint);
   const kept = there.filter((_key, index) => {
     const one = have[index] ?? '';
     return want.includes(one) || !known.includes(one);

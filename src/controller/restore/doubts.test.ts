@@ -7,7 +7,8 @@ import type { RestoreObservation } from './observed.ts';
 import { aContext } from './testing/restores.ts';
 
 const keyOf = (day: number): string => `team/bao/202612${day}T030000.000Z-scheduled-0123abcd.snap`;
-const [OLDER, LATEST] = [keyOf(16), keyOf(17)];
+const OLDER = keyOf(16);
+const LATEST = keyOf(17);
 
 function afterCheck(verified: object, source: object = {}, ...restores: object[]) {
   const { restore, wanted } = aContext({ status: { phase: 'Preparing' }, wanted: { source } });

@@ -64,7 +64,8 @@ function laterRestore(
   key: string,
 ): Stored<OpenBaoRestore> | undefined {
   if (wanted === undefined) return undefined;
-  const [own, name] = [restore.metadata.namespace, clusterNameIn(restore)];
+  const own = restore.metadata.namespace;
+  const name = clusterNameIn(restore);
   const { target, asOf, namespace = own, cluster = name } = wanted.source;
   // Restores into this cluster discard nothing of another one.
   if (target !== undefined || namespace !== own || cluster !== name) return undefined;

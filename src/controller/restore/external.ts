@@ -155,7 +155,7 @@ function stepsTask(ctx: RestoreReadContext, states: readonly ServerState[]): str
   const lines = describeSteps(steps, { backup: { sealType }, servers: { product } });
   const restarts = waiting
     .flatMap(({ address }) => podAt(ctx, address) ?? [])
-    .filter((pod) => startTime === undefined || !hasStartedSince(pod, new Date(startTime), false))
+    .filter((pod) => startTime === undefined || !hasStartedSince(pod, new Date(startTime), { wasForced: false }))
     .map(({ metadata }) => command('deletePods', { pods: [metadata.name] }, ctx.names.namespace));
   const commands = [
     ...restarts,
@@ -188,7 +188,7 @@ function unsealTask(ctx: RestoreReadContext, states: readonly ServerState[]): st
 function restartTask(ctx: RestoreReadContext, states: readonly ServerState[]): string | undefined {
   const standbys = states.filter(({ role, version }) => needsRestart({ active: role === 'active', version }));
   const pods = standbys.map(({ address }) => podAt(ctx, address)).filter((pod) => pod !== undefined);
-  const [next] = pods.filter((pod) => !hasStartedSince(pod, phaseStart(ctx.restore), ctx.wanted.force));
+  const [next] = pods.filter((pod) => !hasStartedSince(pod, phaseStart(ctx.restore), { wasForced: ctx.wanted.force }));
   if (next === undefined) return undefined;
   const { name, namespace = ctx.names.namespace } = next.metadata;
   return (
@@ -202,7 +202,7 @@ function restartTask(ctx: RestoreReadContext, states: readonly ServerState[]): s
  * Whether a server has reloaded its data since `time`. A forced restore may seal it, and then unsealing is enough: it
  * becomes ready again.
  */
-function hasStartedSince({ status }: Stored<Pod>, time: Date, wasForced: boolean): boolean {
+function hasStartedSince({ status }: Stored<Pod>, time: Date, { wasForced }: { readonly wasForced: boolean }): boolean {
   const starts = (status?.containerStatuses ?? []).map(({ state }) => state?.running?.startedAt);
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime;
   return [...starts, wasForced ? ready : undefined].some((since) => since && new Date(since) > time);

@@ -61,6 +61,7 @@ export function partialArguments({ restore, wanted, spec }: RestoreReadContext, 
 
 /** The size of a backup whose rehearsal has room for a sandbox on the larger side, and for both snapshots. */
 export function bytesToProvideFor({ restore, cluster }: RestoreReadContext): number {
-  const [backup = 0, live = 0] = [restore.status?.bytes, latestBackupBytes(cluster.status?.backup)];
+  const backup = restore.status?.bytes ?? 0;
+  const live = latestBackupBytes(cluster.status?.backup) ?? 0;
   return Math.max(backup, live) + (backup + live) / SPACE_FACTOR;
 }

@@ -19,13 +19,13 @@ import type { RestoreObservation } from './observed.ts';
 function membersOf({ operator, names, sets, restore }: RestoreReadContext): Record<'old' | 'restarted', Member[]> {
   const pods = operator.pods.list(names.namespace);
   const updateRevision = isObserved(sets.active) ? sets.active?.status?.updateRevision : undefined;
-  const select = (isOld: boolean): Member[] =>
+  const select = ({ isOld }: { readonly isOld: boolean }): Member[] =>
     observeMembers(
       names,
       pods.filter(({ metadata }) => new Date(metadata.creationTimestamp) < phaseStart(restore) === isOld),
       { updateRevision, now: operator.now() },
     );
-  return { old: select(true), restarted: select(false) };
+  return { old: select({ isOld: true }), restarted: select({ isOld: false }) };
 }
 
 /**

@@ -2,7 +2,8 @@ import { expect, test } from '@jest/globals';
 import { slowWhenQuiet } from './quiet.ts';
 
 test('polling slows down to two minutes while a cluster stays as it is, and is quick again after a change', async () => {
-  let [time, resourceVersion] = [0, '1'];
+  let time = 0;
+  let resourceVersion = '1';
   const operator = {
     clusters: { get: () => ({ metadata: { resourceVersion } }) },
     now: () => new Date(time),

@@ -8,7 +8,8 @@ type Reconcile = ControllerOptions['reconcile'];
  * A cluster is polled after `SHARE` of the time for which it has not changed, but at least every `LONGEST_MS`
  * milliseconds.
  */
-const [SHARE, LONGEST_MS] = [0.1, 2 * 60_000];
+const SHARE = 0.1;
+const LONGEST_MS = 2 * 60_000;
 
 /**
  * Polls a cluster less often the longer it stays as it is: whatever it waits for may take days. Changes of watched

@@ -114,7 +114,8 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
   };
   clusters.onChange(rememberOrphaning(lasting));
   registerClusterMetrics(metrics.registry, () => clusters.list(), lasting.now);
-  let [isSynced, isVacant] = [false, false];
+  let isSynced = false;
+  let isVacant = false;
   const server = await serveTelemetry({
     port: telemetryPort(env),
     metrics,

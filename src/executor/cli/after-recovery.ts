@@ -74,7 +74,8 @@ interface StoredHold {
 async function readHold({ settings, sharedRepository, now, signal }: CommandInput): Promise<StoredHold> {
   if (sharedRepository === undefined || !hasStore(settings)) return {};
   const opened = await sharedRepository.open();
-  const [repository, query] = [opened.live, { now: now(), origin: settings.origin, accepted: settings.acceptedBackup }];
+  const repository = opened.live;
+  const query = { now: now(), origin: settings.origin, accepted: settings.acceptedBackup };
   const catalogue = await repository.list(signal);
   const verdict = evaluateLatest(catalogue, query);
   const plan = await planOfHold(verdict, { ...query, repository, catalogue, policy: policyOf(settings), signal });

@@ -24,7 +24,8 @@ const recover = (file: string, ...flags: string[]) => execute(['recover', 'secre
 const FOUND = { code: 0, stdout: expect.stringContaining('password') };
 const fails = (code: number, stderr: RegExp) => ({ code, stdout: '', stderr: expect.stringMatching(stderr) });
 
-const [own, shamir] = [cluster('own'), cluster('shamir', 'shamir')];
+const own = cluster('own');
+const shamir = cluster('shamir', 'shamir');
 const WRONG = '7'.repeat(64);
 
 test('a static or Shamir seal needs neither a program nor a work folder, unless --sandbox is given', async () => {
@@ -76,7 +77,8 @@ test('only a backup that needs the disabled seal gets the advice to keep it', as
 });
 
 test('compare names the backup that the seal does not open', async () => {
-  const [opens, other] = [own.save(), cluster('other').save()];
+  const opens = own.save();
+  const other = cluster('other').save();
   for (const pair of [
     [opens, other],
     [other, opens],
@@ -90,7 +92,8 @@ test('an unknown layout is never "not found": without a sandbox, the error has b
   const { storage, root, key, save } = cluster('later');
   const before = save();
   storage.put(`${root.kv2('secret/').prefix}future/entry`, '{}');
-  const [after, seal] = [save(), sealFile(stanza(key))];
+  const after = save();
+  const seal = sealFile(stanza(key));
   for (const run of [await recover(after, seal), await execute(['compare', before, after, seal])]) {
     expect(run).toEqual(fails(2, /unknown entries, so it needs a sandbox: --server-binary is missing/));
     expect(run.stderr.match(/^note: /gm)).toHaveLength(1);

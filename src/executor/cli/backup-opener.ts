@@ -1,4 +1,4 @@
-import { machineSettings } from '../config/sandbox.ts';
+import { machineSettings, requireMachineSettings } from '../config/sandbox.ts';
 import { BackupOpener } from '../operations/open-backup.ts';
 import type { CommandInput, CommandResult } from './command.ts';
 import { type KeyOptions, onMachine, sealSettingsFor } from './sandbox-settings.ts';
@@ -12,7 +12,7 @@ export function backupOpener(input: CommandInput, keys: KeyOptions = {}): Backup
   const { settings, env, log, progress, signal } = input;
   const sealFor = sealSettingsFor(input, keys);
   const usesSandbox = settings.sandbox === true;
-  if (usesSandbox) machineSettings(settings, env);
+  if (usesSandbox) requireMachineSettings(settings, env);
   return new BackupOpener({
     sealFor,
     sandboxFor: (facts, seal) => onMachine(input, machineSettings(settings, env, facts), seal),

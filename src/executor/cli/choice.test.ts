@@ -23,7 +23,8 @@ test('of two losses on different days, the backup between them is a candidate to
   const thursday = folder.add(1, 'other:90');
   const { code, candidates, ids, stderr } = await refusal(folder, 'restore');
   expect([code, ids]).toEqual([2, [thursday.id, wednesday.id, sunday.id]]);
-  const [old, needed] = [expect.stringContaining('UUID old'), expect.stringContaining('UUID needed')];
+  const old = expect.stringContaining('UUID old');
+  const needed = expect.stringContaining('UUID needed');
   const later = expect.stringContaining(`written after it, up to ${thursday.id}`);
   expect(candidates.map(({ loses }) => loses)).toEqual([[old, needed], [old, later], [later]]);
   expect(stderr).toMatch(new RegExp(`^${sunday.id}: made [-\\d]+ [:\\d]+ UTC, 5 d ago$`, 'm'));
@@ -32,7 +33,9 @@ test('of two losses on different days, the backup between them is a candidate to
 
 test('after a rollback and a test elsewhere, both restored backups are candidates, with the servers that got them', async () => {
   using folder = new Folder();
-  const [monday, tuesday, wednesday] = [folder.add(4, 'a:9'), folder.add(3, 'a:9'), folder.add(2, 'a:9')];
+  const monday = folder.add(4, 'a:9');
+  const tuesday = folder.add(3, 'a:9');
+  const wednesday = folder.add(2, 'a:9');
   folder.restore(1.5, tuesday.key, 'prod-1');
   folder.restore(1, monday.key, 'spare');
   const { candidates, ids } = await refusal(folder, 'restore');
@@ -65,7 +68,8 @@ test('beside a clone, the candidates are the newest backup of each side, and say
 
 test('the command of a candidate repeats all that was typed, and changes only the backup', async () => {
   using folder = new Folder();
-  const [good, bad] = [folder.add(3, 'a:9 b:50'), folder.add(2, 'b:50')];
+  const good = folder.add(3, 'a:9 b:50');
+  const bad = folder.add(2, 'b:50');
   const typed = ['--dry-run', '--skip-backup', '--force', '--wait=9m', '--test'];
   const { commands } = await refusal(folder, 'restore', '--before', new Date().toISOString(), ...typed);
   expect(commands.map((command) => command.trim().split(' ').sort())).toEqual(
@@ -99,7 +103,8 @@ test('a backup that is dated in the future has a verdict, although latest takes 
 
 test('list shows the candidates with commands that change nothing', async () => {
   using folder = new Folder();
-  const [good, bad] = [folder.add(3, 'a:9 b:50'), folder.add(2, 'b:50')];
+  const good = folder.add(3, 'a:9 b:50');
+  const bad = folder.add(2, 'b:50');
   const { stdout } = await execute(['list', ...folder.flags, '--max-count=3']);
   expect(stdout.split('\n').filter((line) => line.startsWith('  backup-executor restore'))).toEqual(
     [bad, good].map(({ id }) => `  backup-executor restore ${id} --dry-run ${folder.flags.join(' ')}`),

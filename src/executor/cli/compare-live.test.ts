@@ -52,7 +52,8 @@ const keysOf = (...all: Storage[]): string => `--unseal-keys-file=${write(all.ma
 
 /** Runs the comparison on a live snapshot that arrives in small chunks of reused memory. */
 async function compare(backup: Storage, live: Storage | readonly (Buffer | Failure)[], ...flags: string[]) {
-  const [path, reader] = [write(backup.snapshot()), fileReader()];
+  const path = write(backup.snapshot());
+  const reader = fileReader();
   const snapshots = { begun: 0, ended: 0 };
   async function* chunks(): AsyncGenerator<Buffer> {
     snapshots.begun += 1;
@@ -80,7 +81,8 @@ async function compare(backup: Storage, live: Storage | readonly (Buffer | Failu
   return { ...printed, stdout: printed.stdout.replace(path, 'BACKUP'), snapshots: snapshots.begun };
 }
 
-const [own, shamir] = [cluster('own'), cluster('shamir', 'shamir')];
+const own = cluster('own');
+const shamir = cluster('shamir', 'shamir');
 const SHOWN = { code: 0, stdout: expect.stringMatching(/^ {2}changes +secret\/db$/m), snapshots: 1 };
 const fails = (code: number, stderr: RegExp) => ({ code, stdout: '', stderr: expect.stringMatching(stderr) });
 
@@ -236,7 +238,8 @@ test.each([
   ['aa bb\n', { keys: ['aa', 'bb'], threshold: 2 }],
   ['\n', undefined],
 ])('the input of the plugin has the keys %j, and the snapshot after the cue', async (line, keys) => {
-  const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+  const stdout = new PassThrough();
   stdin.write(line);
   using input = await readPluginInput({ stdin, stdout });
   expect([await input.unsealKeys?.(2), stdout.read()]).toEqual([keys, null]);

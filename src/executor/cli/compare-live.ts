@@ -5,7 +5,7 @@ import { sideOf } from '../../archive/facts.ts';
 import { withWaysBack } from '../../recovery/views/describe-losses.ts';
 import { describePreview } from '../../recovery/views/describe-preview.ts';
 import { clusterAccess } from '../config/server.ts';
-import { loginCredentials } from '../config/server-login.ts';
+import { loginCredentials, requireLoginSettings } from '../config/server-login.ts';
 import { snapshotLimits } from '../config/snapshot-limits.ts';
 import { hasSealableNamespaces, keyChangesOf } from '../inspect/key-changes.ts';
 import { readSideAndKeys } from '../inspect/snapshot-facts.ts';
@@ -26,7 +26,7 @@ export async function liveSourceOf({ settings, options, env, log, signal }: Comm
   if (options.liveFromStdin === true) return readPluginInput(process);
   const cluster = clusterAccess(settings, { env, log, needsAddress: true });
   const credentials = () => loginCredentials(settings, env);
-  credentials();
+  requireLoginSettings(settings, env);
   const servers = { cluster, credentials, limits: snapshotLimits(settings) };
   return {
     snapshot: () => liveSnapshot(servers, signal),

@@ -93,7 +93,7 @@ function mount(path: string): string {
   return `--mount=type=bind,${field(`source=${source}`)},${field(`target=${path}`)}`;
 }
 
-function pathSettings(settings: Settings, isWritten: boolean): string[] {
+function pathSettings(settings: Settings, { isWritten }: { readonly isWritten: boolean }): string[] {
   return Object.entries<Setting<unknown>>(SETTINGS)
     .filter(([name, { value }]) => (value === 'FILE' || value === 'DIR') && WRITTEN.has(name) === isWritten)
     .map(([name]) => settings[name as SettingName])
@@ -101,7 +101,7 @@ function pathSettings(settings: Settings, isWritten: boolean): string[] {
 }
 
 function writtenFolders({ settings, options: { file } }: Input): string[] {
-  const files = [...pathSettings(settings, true), ...(typeof file === 'string' ? [file] : [])];
+  const files = [...pathSettings(settings, { isWritten: true }), ...(typeof file === 'string' ? [file] : [])];
   return files.map((path) => dirname(path));
 }
 
@@ -110,7 +110,7 @@ function readPaths(input: Input, { seal }: SandboxSettings): string[] {
   const snapshots = typeof options.backup === 'string' ? [options.backup] : argument.split('\n');
   return [
     ...snapshots.flatMap((path) => [path, manifestKey(path)]),
-    ...pathSettings(settings, false),
+    ...pathSettings(settings, { isWritten: false }),
     ...(seal === undefined ? [] : [...filesOf(seal), seal.pluginSettings.plugin_directory]),
     ...(settings.provider === 'file' ? [settings.bucket] : []),
     ...Object.entries(env).map(([name, path]) => (NAMES_FILE.test(name) ? path : undefined)),

@@ -52,7 +52,8 @@ test('a key that accepts something else is named', () => {
 });
 
 test('a hold gives the command that shows the loss, with IDs and only the flags that compare takes', () => {
-  const [lastGood, key] = [backup(1).key, backup(0).key];
+  const lastGood = backup(1).key;
+  const key = backup(0).key;
   const text = explain({ ...held, key, lastGood, losses: [{ what: 'it', backup: shortId(lastGood) }] }, {}, true, {
     bucket: 'b',
     maxCount: '2',

@@ -19,7 +19,8 @@ async function list(store: MemoryStore, accepted?: string): Promise<string> {
 }
 
 test('a backup with lost data is marked until the loss is accepted', async () => {
-  const [good, latest] = [backup(2 * HOUR), backup(HOUR)];
+  const good = backup(2 * HOUR);
+  const latest = backup(HOUR);
   const store = storeWith(good, latest);
   store.bucket.put(`${good.key}.keep`, Buffer.from('kept'));
   expect(await list(store)).toContain(`${good.key}  (has data that newer ones lack)`);
@@ -28,7 +29,8 @@ test('a backup with lost data is marked until the loss is accepted', async () =>
 });
 
 test('a backup is not called the latest if one from a slow clock may be newer', async () => {
-  const [first, behind] = [backup(2 * HOUR), { ...backup(9 * HOUR), raft: { index: 50, term: 3 } }];
+  const first = backup(2 * HOUR);
+  const behind = { ...backup(9 * HOUR), raft: { index: 50, term: 3 } };
   const store = storeWith(first, behind);
   store.bucket.put(behind.key, Buffer.from('snap'), ago(HOUR));
   expect(await list(store)).toContain(`${first.key}  (latest by date)`);
@@ -59,7 +61,10 @@ test('the newest backup that Vault made is named if OpenBao made others', async 
 });
 
 test('the table gives one reason for keeping a backup, and JSON gives all', async () => {
-  const [first, young, pinned, latest] = [backup(5 * HOUR), backup(3 * HOUR), backup(2 * HOUR), backup(HOUR)];
+  const first = backup(5 * HOUR);
+  const young = backup(3 * HOUR);
+  const pinned = backup(2 * HOUR);
+  const latest = backup(HOUR);
   const repository = repositoryIn(storeWith(first, young, pinned, latest));
   const { signal } = new AbortController();
   const catalogue = await repository.list(signal);
@@ -73,7 +78,8 @@ test('the table gives one reason for keeping a backup, and JSON gives all', asyn
   };
   const plan = await previewPlan({ ...viewer, repository, catalogue, policy, signal });
   const rows = listRows(catalogue, viewer, evaluateLatest(catalogue, viewer), plan);
-  const [year, month] = [NOW.toISOString().slice(0, 4), NOW.toISOString().slice(0, 7)];
+  const year = NOW.toISOString().slice(0, 4);
+  const month = NOW.toISOString().slice(0, 7);
   expect(String(backupListing(rows)).match(/\(kept: .*\)/g)).toEqual([
     `(kept: first of ${year})`,
     '(kept: too young to delete)',

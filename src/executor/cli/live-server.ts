@@ -5,7 +5,7 @@ import { withProduct } from '../../recovery/live/identity.ts';
 import { LeaderNode } from '../../recovery/live/leader.ts';
 import { type LiveSession, readPermissions } from '../../recovery/live/permissions.ts';
 import { clusterAccess } from '../config/server.ts';
-import { loginCredentials } from '../config/server-login.ts';
+import { loginCredentials, requireLoginSettings } from '../config/server-login.ts';
 import type { CommandInput } from './command.ts';
 
 /** Connects to the live server, logs in, does some work there, and logs out. */
@@ -17,7 +17,7 @@ export type WithLiveServer = <T>(work: (session: LiveSession) => Promise<T>) => 
  */
 export function liveServerOf({ settings, env, log, signal }: CommandInput): WithLiveServer {
   const cluster = clusterAccess(settings, { env, log, needsAddress: true, obeysNamespace: true });
-  loginCredentials(settings, env);
+  requireLoginSettings(settings, env);
   return (work) =>
     withLeader(cluster, { signal, mustBeOnly: true, orStandby: true }, async (node) => {
       // An agent may have replaced the token during the search.

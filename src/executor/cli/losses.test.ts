@@ -78,7 +78,8 @@ test('a command that only reads warns once of all lost engines', async () => {
 
 test('a break whose last good backup has vanished is reported until it is accepted, and refuses nothing', async () => {
   using folder = new Folder();
-  const [good, bad] = [folder.add(3, 'other:90 a:9'), folder.add(2, 'other:90')];
+  const good = folder.add(3, 'other:90 a:9');
+  const bad = folder.add(2, 'other:90');
   const breaks = [{ kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'a', hasVanished: false } }];
   folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
   for (const key of [good.key, `${good.key}.json`]) rmSync(join(folder.path, key));
@@ -94,7 +95,8 @@ test.each([
   ['its own servers does not end it if the data is not there', 'prod-1', 'other:90 a:2', true],
 ])('after the loss of a KV 1 engine, a restore without --take-over into %s', async (_what, server, after, isHeld) => {
   using folder = new Folder();
-  const [good, bad] = [folder.add(4, 'other:90 a:9'), folder.add(3, 'other:90')];
+  const good = folder.add(4, 'other:90 a:9');
+  const bad = folder.add(3, 'other:90');
   const breaks = [{ kind: 'EntriesLost', firstBad: bad.key, keepsAll: false, engine: { id: 'a', hasVanished: false } }];
   folder.put(`${good.key}.keep`, JSON.stringify({ breaks }));
   folder.restore(2, good.key, server);
@@ -127,7 +129,8 @@ test.each(['6m', '60m'])('--keep-lost-for=%s is refused, since months may be mea
 
 test('advice begins with the newest backup that has an engine, and the offer names the larger one too', async () => {
   using folder = new Folder();
-  const [peak, last] = [folder.add(3, 'other:90 app:14:5:5'), folder.add(2, 'other:90 app:13:4:5')];
+  const peak = folder.add(3, 'other:90 app:14:5:5');
+  const last = folder.add(2, 'other:90 app:13:4:5');
   folder.add(1, 'other:90');
   const { stdout } = await execute(['list', ...folder.flags]);
   expect(lossLines(stdout)).toEqual([
@@ -163,7 +166,9 @@ test("after a clone's backup, accepting the cluster's next one gives up the clon
 
 test('an offer names the backups that only the hold keeps', async () => {
   using folder = new Folder();
-  const [first, second, good] = [folder.add(4, 'a:900'), folder.add(3, 'a:900'), folder.add(2, 'a:900')];
+  const first = folder.add(4, 'a:900');
+  const second = folder.add(3, 'a:900');
+  const good = folder.add(2, 'a:900');
   folder.add(1, '');
   const lines = lossLines((await execute(['list', ...folder.flags, '--max-count=1'])).stdout).join();
   for (const { id } of [first, second, good]) expect(lines).toContain(id);

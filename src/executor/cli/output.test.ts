@@ -29,7 +29,8 @@ const chatty: Command = {
 };
 
 async function run(command: Partial<Command>, flags: GivenFlags = {}, env = {}, options = {}) {
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const process = Object.assign(new EventEmitter(), { stdout, stderr, env }) as never;
   const code = await runCommand({ ...chatty, ...command }, { argument: '', flags, options, version: '1', process });
   return { code, stdout: String(stdout.read() ?? ''), stderr: String(stderr.read() ?? '') };

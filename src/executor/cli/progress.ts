@@ -22,7 +22,8 @@ export class Progress {
 
   /** Shows bytes, rate and time, and if the total is known, a percentage and the time that is left. */
   bytes(count: number, total = 0, step?: string): void {
-    const [now, isTerminal] = [this.#clock(), this.#out.isTTY];
+    const now = this.#clock();
+    const isTerminal = this.#out.isTTY;
     if (this.#isComplete || count <= this.#start.count || count < this.#count) {
       this.#start = { time: now, count };
       this.#nextShown = now + (isTerminal ? REDRAW_INTERVAL_MS : LONG_STEP_MS);

@@ -2,7 +2,7 @@ import process from 'node:process';
 import { type UnsealKeySource, unsealKeySource } from '../../api/unseal-keys.ts';
 import type { BackupFacts } from '../../archive/facts.ts';
 import { warning } from '../../base/words.ts';
-import { machineSettings, sealSettings } from '../config/sandbox.ts';
+import { machineSettings, requireMachineSettings, requireSealSettings, sealSettings } from '../config/sandbox.ts';
 import { ambiguousFiles, replacedOptions } from '../config/sandbox-seal.ts';
 import { readFactsAndKeys } from '../inspect/snapshot-facts.ts';
 import type { MachineSettings, SandboxSettings, SealSettings, SettingsFor } from '../operations/open-settings.ts';
@@ -28,7 +28,7 @@ export function sealSettingsFor(
   { mayAsk = true, unsealKeys }: KeyOptions = {},
 ): SettingsFor<SealSettings> {
   const { settings, env, signal } = input;
-  sealSettings(settings, env);
+  requireSealSettings(settings, env);
   const source = unsealKeys ?? unsealKeySource(settings.unsealKeysFile, mayAsk ? process : undefined, input);
   return async (facts, reader, asking) => {
     const given = sealSettings(settings, env, facts);
@@ -46,7 +46,7 @@ export function sealSettingsFor(
 /** As {@link sealSettingsFor}, for a command that always starts a sandbox. */
 export function sandboxSettingsFor(input: CommandInput, keys: KeyOptions = {}): SettingsFor<SandboxSettings> {
   const sealFor = sealSettingsFor(input, keys);
-  machineSettings(input.settings, input.env);
+  requireMachineSettings(input.settings, input.env);
   return async (facts, reader) => {
     // First, so that the user does not enter unseal keys in vain.
     const machine = machineSettings(input.settings, input.env, facts);

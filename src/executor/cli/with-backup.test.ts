@@ -15,7 +15,8 @@ import { verifyCommand } from './commands/verify.ts';
 
 const snapshot = Buffer.concat([...pack(snapshotFiles({ stateBytes: 2_000 }), 1)]);
 const sha256 = createHash('sha256').update(snapshot).digest('hex');
-const [old, newest] = [backup(7_200_000), backup(3_600_000)];
+const old = backup(7_200_000);
+const newest = backup(3_600_000);
 
 let bucket = '';
 beforeEach(() => {

@@ -48,7 +48,8 @@ export function checkLimitNames(settings: Settings, env: NodeJS.ProcessEnv): str
     (name) => /^BACKUP_(RETENTION_)?MAX_?(COUNT|AGE)$/.test(name) && env[name] && !known.includes(name),
   );
   if (unknown === undefined) return [];
-  const [message, hint] = [`${unknown}: is not a retention limit`, `Use ${known.join(' or ')}.`];
+  const message = `${unknown}: is not a retention limit`;
+  const hint = `Use ${known.join(' or ')}.`;
   if (isCalendarOnly(policyOf(settings))) throw new Failure('config', message, { hint });
   return [`${message}, and is ignored. ${hint}`];
 }

@@ -17,7 +17,9 @@ function write(name: string, content: string | Buffer): string {
   return join(folder, name);
 }
 
-const [first, second, third] = [aSealKey('1'), aSealKey('2'), aSealKey('3')];
+const first = aSealKey('1');
+const second = aSealKey('2');
+const third = aSealKey('3');
 const ENTRIES = { key: third.key, [`retired-${first.id}`]: first.key, [`retired-${second.id}`]: second.key };
 const TEXT = formatSealKeyFile('bao-unseal-key', ENTRIES);
 const KEY_FILE = write('keys.yaml', TEXT);

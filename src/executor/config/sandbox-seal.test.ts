@@ -107,7 +107,8 @@ test('a folder without a configuration, and a file that is missing, are refused'
 });
 
 test('a relative file is that of the working directory, or else the one next to the configuration', () => {
-  const [key, ca] = [write('seal.key', 'key'), write('ca.pem', 'ca')];
+  const key = write('seal.key', 'key');
+  const ca = write('ca.pem', 'ca');
   write('package.json', '{}');
   const options = 'a = "file://seal.key" b = "file://package.json" tls_ca_cert = "ca.pem" key_name = "ca.pem"';
   expect(open(write('server.hcl', `seal "transit" { ${options} }`), 'transit').seal?.options).toEqual({

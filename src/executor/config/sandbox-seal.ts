@@ -26,7 +26,12 @@ const PATH_OPTIONS = /^((tls_)?(ca_cert|client_cert|client_key)|tls_ca_path|serv
  * @returns undefined if it has none, as with a Shamir seal
  * @throws {Failure} `config`
  */
-export function readSeal(path: string, env: NodeJS.ProcessEnv, type?: string, isDisabled = false): Seal | undefined {
+export function readSeal(
+  path: string,
+  env: NodeJS.ProcessEnv,
+  type?: string,
+  { isDisabled = false } = {},
+): Seal | undefined {
   const isFolder = existsSync(path) && statSync(path).isDirectory();
   const items = (isFolder ? filesIn(path) : [path]).flatMap(readBlocks).flatMap((block) => Object.entries(block));
   // The server ignores the case of these names.

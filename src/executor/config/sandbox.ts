@@ -63,7 +63,7 @@ function disabledSeal(settings: Settings, env: NodeJS.ProcessEnv, enabled: Seal 
   const { sealFile } = settings;
   if (enabled === undefined || enabled.replacedBy !== undefined || sealFile === undefined) return undefined;
   if (isKeyFile(sealFile)) return undefined;
-  const found = readSeal(sealFile, env, enabled.type, true);
+  const found = readSeal(sealFile, env, enabled.type, { isDisabled: true });
   const seal = found && { ...found, pluginSettings: enabled.pluginSettings };
   return seal && { seal, env: sandboxEnvironment(settings, env, seal) };
 }
@@ -73,7 +73,8 @@ function disabledSeal(settings: Settings, env: NodeJS.ProcessEnv, enabled: Seal 
  * force.
  */
 function requireFit(facts: BackupFacts, { product, version }: ServerHealth): void {
-  const [backup, servers] = [sideOf(facts), { product, version }];
+  const backup = sideOf(facts);
+  const servers = { product, version };
   const fit = fitOf(backup, servers, { isForced: true });
   if (fit.fits) return;
   throw new Failure(
@@ -122,4 +123,20 @@ function sealFor(
   }
   if (seal === undefined || pluginDir === undefined) return seal;
   return { ...seal, pluginSettings: { ...seal.pluginSettings, plugin_directory: pluginDir } };
+}
+
+/**
+ * Checks the settings of the seal, before a backup is chosen.
+ * @throws {Failure} `config`, as {@link sealSettings}
+ */
+export function requireSealSettings(settings: Settings, env: NodeJS.ProcessEnv): void {
+  sealSettings(settings, env);
+}
+
+/**
+ * Checks that a sandbox has its program and its folder, before a backup is chosen.
+ * @throws {Failure} `config`, as {@link machineSettings}
+ */
+export function requireMachineSettings(settings: Settings, env: NodeJS.ProcessEnv): void {
+  machineSettings(settings, env);
 }

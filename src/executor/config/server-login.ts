@@ -31,6 +31,14 @@ export function loginCredentials(settings: Settings, env: NodeJS.ProcessEnv): Cr
   return appRoleCredentials(settings, env) ?? foundToken(settings, env);
 }
 
+/**
+ * Checks the settings of the login, before any slow work.
+ * @throws {Failure} `config`, as {@link loginCredentials}
+ */
+export function requireLoginSettings(settings: Settings, env: NodeJS.ProcessEnv): void {
+  loginCredentials(settings, env);
+}
+
 function requireOneLogin({ jwtRole, tokenFile, roleIdFile, certRole }: Settings, env: NodeJS.ProcessEnv): void {
   const logins = [
     [flag('jwt-role'), jwtRole],

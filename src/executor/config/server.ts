@@ -81,7 +81,8 @@ function requireAddresses(settings: RunSettings, { env, needsAddress }: ClusterA
  * @param used name of the flag or variable with the addresses
  */
 function requireOneServer(used: Words, env: NodeJS.ProcessEnv): void {
-  const [agent, address] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'ADDR')];
+  const agent = variableIn(env, 'AGENT_ADDR');
+  const address = variableIn(env, 'ADDR');
   if (agent?.name !== used || address === undefined || address.value === agent.value) return;
   throw new Failure('config', `${address.name} and ${agent.name} are both set, and may lead to different clusters`, {
     hint: `Unset ${agent.name} to use the server in ${address.name}.`,
@@ -129,7 +130,8 @@ function withoutOtherServer(
 
 /** A line for each variable that has no effect with these settings. */
 function unusedIn(settings: Settings, env: NodeJS.ProcessEnv, { obeysNamespace }: ClusterAccessInput): string[] {
-  const [agent, namespace] = [variableIn(env, 'AGENT_ADDR'), variableIn(env, 'NAMESPACE')];
+  const agent = variableIn(env, 'AGENT_ADDR');
+  const namespace = variableIn(env, 'NAMESPACE');
   const given = hasOwnLogin(settings, env) ? 'an address and a login are given' : '--address is given';
   return [
     ...(agent && agent.name !== addressesOf(settings, env).name ? [`${agent.name} is not obeyed: ${given}`] : []),

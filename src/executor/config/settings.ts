@@ -58,7 +58,7 @@ export async function readSettings(
   const failures: Failure[] = [];
   const ofRules: Failure[] = [];
   /** Keeps the error of one setting, so that the others can still be read. */
-  const attempt = <T>(read: () => T, isRule = false): T | undefined => {
+  const attempt = <T>(read: () => T, { isRule = false } = {}): T | undefined => {
     try {
       return read();
     } catch (error) {
@@ -76,17 +76,17 @@ export async function readSettings(
   }
   for (const [name, setting] of Object.entries(SETTINGS) as [SettingName, Setting<unknown>][]) {
     const sources = sourcesOf(setting, flags[name], env, configured[name]);
-    const value = attempt(() => valueOf(setting, sources), RULES.has(name));
+    const value = attempt(() => valueOf(setting, sources), { isRule: RULES.has(name) });
     if (value === undefined) continue;
     settings[name] = value;
     for (const given of sources) onGiven(given, name);
   }
-  attempt(() => requireKnownRules(env), true);
-  attempt(() => warnings.push(...checkLimitNames(settings as Settings, env)), true);
+  attempt(() => requireKnownRules(env), { isRule: true });
+  attempt(() => warnings.push(...checkLimitNames(settings as Settings, env)), { isRule: true });
   warnings.push(...ambiguousAges(settings as Settings));
-  attempt(() => requireUsableCalendar(settings as Settings), true);
+  attempt(() => requireUsableCalendar(settings as Settings), { isRule: true });
   const blocks = sourcesOf({ ...SETTINGS.retention, adds: true }, flags.retention, env, configured.retention);
-  attempt(() => addPins(settings, blocks.slice(1)), true);
+  attempt(() => addPins(settings, blocks.slice(1)), { isRule: true });
   const named = namedAddressOf(flags, env, configured);
   return {
     settings: { ...(settings as Settings), ...named },

@@ -42,7 +42,8 @@ export async function upgradePrograms(
 function requireUpgrade({ product, version }: FitSide, next: ProgramVersion): void {
   const isBack = (product ?? 'openbao') === next.product ? isOlder(next.version, version) : product === 'openbao';
   if (!isBack) return;
-  const [from, to] = [programName(product, version), programName(next.product, next.version)];
+  const from = programName(product, version);
+  const to = programName(next.product, next.version);
   throw new Failure('config', `${NEW}: ${to} is no upgrade from ${from}, whose data it may not be able to read`, {
     hint: byPlace({
       kubernetes: 'Name a later version, or an earlier backup.',

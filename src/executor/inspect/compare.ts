@@ -27,7 +27,8 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
   const hasOtherSettings = (name: string): boolean =>
     newer.histories.has(name) && newer.histories.get(name)?.settings !== older.histories.get(name)?.settings;
   const engines = [...new Set([...older.engineIds.keys(), ...newer.engineIds.keys()])].filter(isCompared);
-  const [from, to] = [older.clusterId, newer.clusterId];
+  const from = older.clusterId;
+  const to = newer.clusterId;
   const difference = {
     ...(from !== to && { clusters: { from, to } }),
     parts: Object.fromEntries(parts) as Compared['parts'],
@@ -86,7 +87,8 @@ function differenceOf(
  * The versions of a secret that only the older backup has, as one entry. A secret that is listed as removed needs none.
  */
 function lostVersions(name: string, older: Contents, newer: Contents): string[] {
-  const [before, after] = [older.histories.get(name), newer.histories.get(name)];
+  const before = older.histories.get(name);
+  const after = newer.histories.get(name);
   const values = older.secrets.get(name);
   if (before === undefined || (values !== undefined && after === undefined)) return [];
   const isBack = values !== undefined && values === newer.secrets.get(name);

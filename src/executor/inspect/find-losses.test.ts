@@ -13,7 +13,8 @@ interface Side {
 
 function contentsOf({ mounts = {}, secrets = [], entities = {}, team }: Side): Contents {
   const all = Object.entries({ 'identity/': 'identity i', ...mounts }).map(([path, what]) => {
-    const [namespace, [type = '', uuid]] = [path.startsWith('team/') ? 'team/' : '', what.split(' ')];
+    const namespace = path.startsWith('team/') ? 'team/' : '';
+    const [type = '', uuid] = what.split(' ');
     return [path, mountIn(namespace, 'mounts', [path.slice(namespace.length), { type, uuid }])] as const;
   });
   const empty = ['secrets engines', 'auth methods', 'policies', 'password policies', 'histories', 'engineIds'];

@@ -68,7 +68,8 @@ export function hasSealableNamespaces({ engines }: VerifiedArchive): boolean {
 
 /** Whether the IDs of the clusters differ or, for a snapshot without a manifest, the entries that have them. */
 export function areOfDifferentClusters(sides: Omit<KeySides, 'isForced'>): boolean {
-  const [one, other] = [sides.backup.clusterId, sides.live.clusterId];
+  const one = sides.backup.clusterId;
+  const other = sides.live.clusterId;
   if (one !== undefined && other !== undefined) return one !== other;
   // The same cluster writes that entry again if its name changes, so its root key has to differ too.
   return [CLUSTER_INFO, STORED_ROOT_KEY].every((name) => compareEntry(sides, name) === 'other');
@@ -84,7 +85,8 @@ export function wasRekeyed(sides: Omit<KeySides, 'isForced'>): boolean {
 }
 
 function compareEntry({ backup, live }: Omit<KeySides, 'isForced'>, name: string): Likeness {
-  const [one, other] = [backup.entries.get(name), live.entries?.get(name)];
+  const one = backup.entries.get(name);
+  const other = live.entries?.get(name);
   if (one === undefined || other === undefined) return 'unknown';
   return one.equals(other) ? 'same' : 'other';
 }
@@ -131,7 +133,8 @@ function underSameSealKey(sides: KeySides, name: string): Likeness {
 }
 
 function encryptionKey({ backup, live }: KeySides): Likeness {
-  const [one, other] = [termIn(backup.entries), live.entries && termIn(live.entries)];
+  const one = termIn(backup.entries);
+  const other = live.entries && termIn(live.entries);
   if (one === undefined || other === undefined) return 'unknown';
   return one === other ? 'same' : 'other';
 }

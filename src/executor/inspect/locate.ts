@@ -69,14 +69,14 @@ export async function findMount(backup: MountTables, path: string, namespace = '
   const mounts = (await backup.mounts(namespace, table)).map((each) => mountIn(namespace, table, each));
   const mount = mounts.find((each) => folder.startsWith(each.mount));
   if (mount !== undefined) return { mount, rest: folder.slice(mount.mount.length, -1) };
-  if (mounts.some((each) => each.mount.startsWith(folder))) return aboveMounts(path, false);
+  if (mounts.some((each) => each.mount.startsWith(folder))) return aboveMounts(path, { isNamespace: false });
   return table === 'auth' ? { miss: { readPath: path } } : findInChild(backup, path, namespace);
 }
 
 async function findInChild(backup: MountTables, path: string, parent: string): Promise<InMount | NotInBackup> {
   const [name = '', ...others] = path.slice(parent.length).split('/');
   if (!(await backup.namespaces(parent)).includes(`${name}/`)) return { miss: {} };
-  if (others.length === 0) return aboveMounts(path, true);
+  if (others.length === 0) return aboveMounts(path, { isNamespace: true });
   const state = await backup.namespaceState(parent, `${name}/`);
   if (state === 'open') return findMount(backup, path, `${parent}${name}/`);
   const message = `${path}: the namespace ${parent}${name}/ is ${state} in the backup`;
@@ -105,7 +105,7 @@ export function cannotRecover(path: string, within: InMount): NotInBackup {
 }
 
 /** The miss for a path above mounts. @param isNamespace otherwise it is only the beginning of their paths */
-function aboveMounts(path: string, isNamespace: boolean): NotInBackup {
+function aboveMounts(path: string, { isNamespace }: { readonly isNamespace: boolean }): NotInBackup {
   const what = isNamespace ? 'is a namespace' : 'is only the beginning of the path of a secrets engine';
   const hint = 'Name one secrets engine, or a path in it. The command browse lists what the backup has there.';
   const unrecoverable = { namespace: `${path}/`, mount: '', type: 'namespace', path: `${path}/` };

@@ -15,7 +15,8 @@ export function previewOf(backup: Contents, live: Contents, unfinished: Readonly
     ...side,
     histories: new Map([...side.histories].filter(isAlike)),
   });
-  const [before, after] = [alike(live), alike(backup)];
+  const before = alike(live);
+  const after = alike(backup);
   const { parts, moreParts, items, clusters, skipped = [], unreadable = [] } = compareContents(before, after);
   const effects = Object.entries({ ...parts, ...moreParts, ...items }).map(
     ([part, { removed, changed, added }]) =>

@@ -31,7 +31,9 @@ export async function readFolder(
   const located = await locate(backup, path);
   if (!('location' in located)) return located;
   const { location } = located;
-  const [secrets, fileOnly, deleted]: [FolderSecret[], FolderSecret[], string[]] = [[], [], []];
+  const secrets: FolderSecret[] = [];
+  const fileOnly: FolderSecret[] = [];
+  const deleted: string[] = [];
   const deletions = new Map<string, DeletedVersion>();
   let size = 0;
   const unreadable = await walkFolder(backup, location, async (secret, name, metadata) => {

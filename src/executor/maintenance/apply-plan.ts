@@ -148,7 +148,8 @@ async function isOvertaken(repository: Repository, gone: string, signal: AbortSi
  * dated in the future, and was there before.
  */
 function followsClosely(key: string, earlierKey: string): boolean {
-  const [later, earlier] = [parseObjectKey(key), parseObjectKey(earlierKey)];
+  const later = parseObjectKey(key);
+  const earlier = parseObjectKey(earlierKey);
   if (later === undefined || earlier === undefined || key === earlierKey) return false;
   const delay = later.time.getTime() - earlier.time.getTime();
   return later.clusterId === earlier.clusterId && delay >= 0 && delay < LONGEST_RUN_MS;

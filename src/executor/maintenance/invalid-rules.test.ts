@@ -6,7 +6,8 @@ import { runMaintenance } from './maintenance.ts';
 const DAY = 24 * 3_600_000;
 
 test('with an invalid rule the limits delete nothing, and the failure names the rule', async () => {
-  const [old, made] = [backup(3 * DAY), backup(0)];
+  const old = backup(3 * DAY);
+  const made = backup(0);
   const input = {
     repository: repositoryIn(storeWith(old, made)),
     made,

@@ -39,7 +39,9 @@ function failToRead(store: MemoryStore, key: string, failure: Failure, then?: ()
 }
 
 test('a clock that is ahead makes no backup too old, and no upload abandoned', async () => {
-  const [old, young, made] = [backup(3 * DAY), backup(HOUR), backup(0)];
+  const old = backup(3 * DAY);
+  const young = backup(HOUR);
+  const made = backup(0);
   const store = storeWith(old, young, made);
   store.bucket.uploads.set(backup(1).key, ago(1));
   const policy = { maxAge: DAY, abandonedAfter: DAY };
@@ -48,7 +50,9 @@ test('a clock that is ahead makes no backup too old, and no upload abandoned', a
 });
 
 test.concurrent('a run whose backup is not listed fails, deletes nothing, and reports no inventory', async () => {
-  const [old, newer, made] = [backup(3 * DAY), backup(DAY), backup(0)];
+  const old = backup(3 * DAY);
+  const newer = backup(DAY);
+  const made = backup(0);
   const store = storeWith(old, newer, made);
   const listed = store.bucket.listing('').filter(({ key }) => key < made.key);
   jest.spyOn(store.bucket, 'listing').mockReturnValue(listed);
@@ -58,7 +62,8 @@ test.concurrent('a run whose backup is not listed fails, deletes nothing, and re
 });
 
 test('a run waits for a listing that lags', async () => {
-  const [old, made] = [backup(DAY), backup(0)];
+  const old = backup(DAY);
+  const made = backup(0);
   const store = storeWith(old, made);
   jest.spyOn(store.bucket, 'listing').mockReturnValueOnce([]);
   const done = await maintain(store, made);
@@ -66,12 +71,14 @@ test('a run waits for a listing that lags', async () => {
 });
 
 test('a run succeeds if a later one has already deleted its backup', async () => {
-  const [made, later] = [backup(1_000), backup(0)];
+  const made = backup(1_000);
+  const later = backup(0);
   expect((await maintain(storeWith(later), made)).failure).toBeUndefined();
 });
 
 describe('a backup that is not listed', () => {
-  const [old, made] = [backup(DAY), backup(0)];
+  const old = backup(DAY);
+  const made = backup(0);
   const future = backup(NOW.getTime() - Date.now() - 300 * DAY);
   const without = (store: MemoryStore, alsoAlone: boolean): void => {
     const list = store.bucket.listing.bind(store.bucket);
@@ -112,7 +119,8 @@ describe('a backup that is not listed', () => {
 });
 
 test('only uploads of our own backups are aborted, however old those of others are', async () => {
-  const [made, { key }] = [backup(0), backup(9 * DAY)];
+  const made = backup(0);
+  const { key } = backup(9 * DAY);
   const store = storeWith(made);
   const beside = (name: string): string => key.replace(/[^/]+$/, name);
   const ours = [key, manifestKey(key), beside('check-0a1b2c3d-upload')];
@@ -122,7 +130,9 @@ test('only uploads of our own backups are aborted, however old those of others a
 });
 
 test('of a manifest without its object nothing else is deleted, and only when no copy can be under way', async () => {
-  const [gone, coming, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const gone = backup(3 * DAY);
+  const coming = backup(2 * DAY);
+  const made = backup(0);
   const store = storeWith(gone, made);
   await store.delete(gone.key);
   store.bucket.put(manifestKey(coming.key), Buffer.from(JSON.stringify(coming)), ago(HOUR));
@@ -134,7 +144,9 @@ test('of a manifest without its object nothing else is deleted, and only when no
 test.each(['store-forbidden', 'store-failed', 'store-unreachable'] as const)(
   'a backup whose manifest cannot be read (%s) is left alone, and the others are still processed',
   async (code) => {
-    const [locked, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+    const locked = backup(3 * DAY);
+    const old = backup(2 * DAY);
+    const made = backup(0);
     const store = storeWith(locked, old, made);
     const key = manifestKey(locked.key);
     failToRead(store, key, new Failure(code, `${key} is locked`));
@@ -146,7 +158,9 @@ test.each(['store-forbidden', 'store-failed', 'store-unreachable'] as const)(
 );
 
 test('a manifest that is listed and not found is reported, and keeps no other backup from being deleted', async () => {
-  const [lost, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const lost = backup(3 * DAY);
+  const old = backup(2 * DAY);
+  const made = backup(0);
   const store = storeWith(lost, old, made);
   failToRead(store, manifestKey(lost.key), new Failure('object-missing', 'no such key'));
   const done = await maintain(store, made, { policy: ONE });
@@ -160,7 +174,9 @@ test('a manifest that is listed and not found is reported, and keeps no other ba
 test.each(['object-missing', 'store-failed', 'store-unreachable'] as const)(
   'a snapshot without a manifest that cannot be read (%s) keeps no backup from being deleted',
   async (code) => {
-    const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+    const orphan = backup(3 * DAY);
+    const old = backup(2 * DAY);
+    const made = backup(0);
     const store = storeWith(old, made);
     store.bucket.put(orphan.key, Buffer.from('lost'), orphan.finished);
     failToRead(store, orphan.key, new Failure(code, 'no data'));
@@ -171,7 +187,9 @@ test.each(['object-missing', 'store-failed', 'store-unreachable'] as const)(
 );
 
 test('a store that is down is no fault of the object that was read last', async () => {
-  const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const orphan = backup(3 * DAY);
+  const old = backup(2 * DAY);
+  const made = backup(0);
   const store = storeWith(old, made);
   store.bucket.put(orphan.key, Buffer.from('snap'), orphan.finished);
   const down = new Failure('store-unreachable', 'connection refused');
@@ -188,7 +206,9 @@ test('a store that is down is no fault of the object that was read last', async 
 
 describe('what changed in the store since the plan was made', () => {
   test('no backup is deleted when the newer one is gone', async () => {
-    const [orphan, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+    const orphan = backup(3 * DAY);
+    const old = backup(2 * DAY);
+    const made = backup(0);
     const store = storeWith(old, made);
     store.bucket.put(orphan.key, Buffer.from('snap'), orphan.finished);
     failToRead(store, orphan.key, new Failure('not-a-backup', 'broken'), () => store.delete(made.key));
@@ -199,7 +219,9 @@ describe('what changed in the store since the plan was made', () => {
   });
 
   test('a manifest stays when its object has come', async () => {
-    const [orphan, copied, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+    const orphan = backup(3 * DAY);
+    const copied = backup(2 * DAY);
+    const made = backup(0);
     const store = storeWith(copied, made);
     await store.delete(copied.key);
     store.bucket.put(orphan.key, Buffer.from('snap'), orphan.finished);
@@ -212,7 +234,8 @@ describe('what changed in the store since the plan was made', () => {
 });
 
 test('an upload that is still listed for a finished backup is left alone, and reported', async () => {
-  const [old, made] = [backup(2 * DAY), backup(0)];
+  const old = backup(2 * DAY);
+  const made = backup(0);
   const store = storeWith(old, made);
   for (const { key, finished } of [old, made]) store.bucket.uploads.set(key, finished);
   store.bucket.uploads.set(backup(3 * DAY).key, ago(3 * DAY));
@@ -223,7 +246,9 @@ test('an upload that is still listed for a finished backup is left alone, and re
 });
 
 test('a backup that is locked on purpose keeps no other from being deleted', async () => {
-  const [held, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const held = backup(3 * DAY);
+  const old = backup(2 * DAY);
+  const made = backup(0);
   const store = storeWith(held, old, made);
   const remove = store.delete.bind(store);
   jest
@@ -240,7 +265,9 @@ test.each<[string, MaintenanceInput['policy'], boolean]>([
   ['fails where a limit is set: the bucket grows for ever', ONE, true],
   ['is fine where none is set', { abandonedAfter: DAY }, false],
 ])('retention that may delete nothing %s', async (_how, policy, fails) => {
-  const [gone, old, made] = [backup(3 * DAY), backup(2 * DAY), backup(0)];
+  const gone = backup(3 * DAY);
+  const old = backup(2 * DAY);
+  const made = backup(0);
   const store = storeWith(gone, old, made);
   await store.delete(gone.key);
   const hint = 'Allow s3:DeleteObject there.';
@@ -256,7 +283,8 @@ test.each<[string, MaintenanceInput['policy'], boolean]>([
 });
 
 test('backups that the store protects for a time are no fault of retention', async () => {
-  const [old, made] = [backup(2 * DAY), backup(0)];
+  const old = backup(2 * DAY);
+  const made = backup(0);
   const store = storeWith(old, made);
   jest.spyOn(store, 'delete').mockRejectedValue(new ObjectProtected(old.key));
   const { deleted, failure, notes } = await maintain(store, made, { policy: ONE });
@@ -265,10 +293,8 @@ test('backups that the store protects for a time are no fault of retention', asy
 });
 
 test('of the newest backups the first is one of the given origin, and names it', () => {
-  const [own, other] = [
-    { ...backup(DAY), origin: 'us' },
-    { ...backup(0), origin: 'them' },
-  ];
+  const own = { ...backup(DAY), origin: 'us' };
+  const other = { ...backup(0), origin: 'them' };
   const [first, second] = reportNewestBackups([own, other], NOW, 'us');
   expect(first).toMatchObject({ key: own.key, origin: 'us', sealKeyId: own.seal.keyId });
   expect(second).toMatchObject({ key: other.key, origin: undefined, sealKeyId: undefined });
@@ -317,7 +343,8 @@ test('while the newest backup seems to have lost data, nothing is deleted until 
 });
 
 test('a pre-restore backup deletes nothing: the backup to restore may be too old', async () => {
-  const [old, newer] = [backup(3 * DAY), backup(HOUR)];
+  const old = backup(3 * DAY);
+  const newer = backup(HOUR);
   const made = { ...backup(0), kind: 'pre-restore' } as const;
   const policy = { maxAge: DAY, abandonedAfter: DAY };
   expect(await maintain(storeWith(old, newer, made), made, { policy })).toMatchObject({
@@ -329,7 +356,8 @@ test('a pre-restore backup deletes nothing: the backup to restore may be too old
 test.each([HOUR, 3 * DAY])(
   'an orphan that was copied %i ms after its start is found by a time after its start',
   async (age) => {
-    const [old, made] = [backup(9 * DAY), backup(0)];
+    const old = backup(9 * DAY);
+    const made = backup(0);
     const store = storeWith(old, made);
     const orphan = backup(age).key;
     store.bucket.put(orphan, Buffer.concat([...pack(snapshotFiles({ stateBytes: 9, index: 39 }), 1)]), NOW);

@@ -199,10 +199,8 @@ function describeRest(
   const gone = new Set(deleted);
   const left = catalogue.backups.filter(({ key }) => !gone.has(key));
   const unusable = catalogue.unusable.filter(({ key }) => !gone.has(key) && !gone.has(`${key}.json`));
-  const [rest, query] = [
-    { ...catalogue, backups: left, unusable },
-    { now, origin: made.origin, accepted, addresses },
-  ];
+  const rest = { ...catalogue, backups: left, unusable };
+  const query = { now, origin: made.origin, accepted, addresses };
   const inventory = summarizeBackups(rest, query, { made, changes });
   // A restore runs on another machine, so the verdict goes by the store's clock and not by this one's.
   const byStore = { ...query, now: catalogue.lastModified };

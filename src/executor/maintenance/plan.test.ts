@@ -150,7 +150,8 @@ test('the last backup with an engine stays after it was archived, until the loss
 
 test('a marker goes when its loss is accepted, but not by a run of another origin', async () => {
   const { store, all, keys } = await fill(['kv:9', '']);
-  const [marker, made] = [markerKey(keys[0] ?? ''), all[1] as BackupManifest];
+  const marker = markerKey(keys[0] ?? '');
+  const made = all[1] as BackupManifest;
   await prune(store, 9, { made });
   await prune(store, 9, { made: { ...made, origin: 'other' }, accepted: made.key });
   expect(await store.head(marker)).toBeDefined();
@@ -160,7 +161,8 @@ test('a marker goes when its loss is accepted, but not by a run of another origi
 
 test('the marker of a damaged backup stays until its loss is accepted, and then goes', async () => {
   const { store, all, keys } = await fill(['kv:9', '']);
-  const [marker, made] = [markerKey(keys[0] ?? ''), all[1] as BackupManifest];
+  const marker = markerKey(keys[0] ?? '');
+  const made = all[1] as BackupManifest;
   await prune(store, 9, { made });
   store.bucket.put(`${keys[0] ?? ''}.damaged`, Buffer.from('rotten'), NOW);
   await prune(store, 9, { made });

@@ -99,7 +99,8 @@ async function planWithChecks(planning: Planning): Promise<CheckedPlan> {
       if (hasLimit(policy) && !(await checks.pass(plan, verified, olderThan(verified, backups)))) continue;
     }
     const notes = [...failedChecks].map(([key, problem]) => words`${key}: does not count as a backup: ${problem}`);
-    const [released, accepted] = [releasedBy(plan, planning), newlyAccepted(catalogue, planning.accepted, verified)];
+    const released = releasedBy(plan, planning);
+    const accepted = newlyAccepted(catalogue, planning.accepted, verified);
     return {
       plan,
       catalogue: { ...catalogue, backups: recounter.withLastingCounts(catalogue.backups) },
@@ -121,7 +122,8 @@ function planOnce(
   const { withoutObject, modified, received, archived } = catalogue;
   const verified = made ?? newestOfOrigin(usable, planning, failedChecks);
   const marked = markedBackups(catalogue.unusable);
-  const [manifests, damaged] = [[...usable, ...marked], new Set(marked.map(({ key }) => key))];
+  const manifests = [...usable, ...marked];
+  const damaged = new Set(marked.map(({ key }) => key));
   const stored = {
     verified,
     manifests,

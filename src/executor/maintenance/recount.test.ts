@@ -131,7 +131,8 @@ test.each([
 ])('an engine is missed that only a backup of 0.1.0 with %s has', async (_what, age, origin) => {
   const store = emptyStore();
   const good = await add(store, age, APPS, 'first');
-  const [stored, snapshot] = [ago(DAY_MS), store.bucket.get(good.key)?.body ?? Buffer.alloc(0)];
+  const stored = ago(DAY_MS);
+  const snapshot = store.bucket.get(good.key)?.body ?? Buffer.alloc(0);
   store.bucket.put(good.key, snapshot, stored);
   store.bucket.put(manifestKey(good.key), Buffer.from(JSON.stringify({ ...good, origin })), stored);
   const made = { ...(await add(store, 0, [], 'new')), raft: good.raft };

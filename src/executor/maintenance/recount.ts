@@ -26,7 +26,8 @@ export function toRecount(plan: RetentionPlan, verified: ListedBackup, history: 
   const own = findLineage(history, verified, {}).backups.filter(({ cluster }) => cluster.id === verified.cluster.id);
   const older = own.slice(0, own.indexOf(verified));
   const lastOld = older.filter((each, at) => isLegacy(each) && !isLegacy(older[at + 1] ?? verified));
-  const [lost, deleted] = [new Set(withLostData), new Set(plan.delete.map(({ key }) => key))];
+  const lost = new Set(withLostData);
+  const deleted = new Set(plan.delete.map(({ key }) => key));
   const losses = breaks.filter(({ kind }) => kind === 'EntriesLost');
   const unsure = losses.filter(({ isOfLasting }) => isOfLasting !== true);
   const sides = new Set([
@@ -116,7 +117,9 @@ export class Recounter {
   }
 
   async #read(manifest: BackupManifest): Promise<BackupManifest['contents']> {
-    const [repository, signal, { key }] = [this.#repository, this.#signal, manifest];
+    const repository = this.#repository;
+    const signal = this.#signal;
+    const { key } = manifest;
     try {
       const archive = await repository.verify(key, { signal });
       requireDescribed(manifest, archive);

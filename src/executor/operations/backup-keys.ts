@@ -65,7 +65,8 @@ export class KeyFinder {
     if (seal?.type === 'static' && disabled === undefined) return staticKeys(settings);
     const { signal } = this.#input;
     const stored = await this.#storedIn(backup, settings);
-    const [rootKey, keyring] = [stored.get(STORED_ROOT_KEY), stored.get(KEYRING)];
+    const rootKey = stored.get(STORED_ROOT_KEY);
+    const keyring = stored.get(KEYRING);
     if (rootKey === undefined || keyring === undefined)
       throw new UnknownLayout('has no stored root key or no keyring where they are expected');
     if (unsealKeys !== undefined) return { keys: await this.#combine(backup, unsealKeys, rootKey), used: settings };

@@ -26,7 +26,8 @@ export function followingMoves(withBackup: WithBackup, log: (line: Words) => voi
       return (now && (await findMove(backup, now))) ?? { result: await read(backup) };
     });
     if ('result' in first) return first.result;
-    const [from, to] = [pathOfMount(first.from), pathOfMount(first.to)];
+    const from = pathOfMount(first.from);
+    const to = pathOfMount(first.to);
     if (!named.has(from)) log(note(`${to} was at ${from} in ${nameOf(facts.key)}, and is followed there`));
     named.add(from);
     const path = (from + `${scope.path}/`.slice(to.length)).slice(0, -1);

@@ -122,7 +122,8 @@ export class BackupOpener {
    * KV secrets, but secrets that are alike in both may be left out of both.
    */
   async openPair<T>(one: BackupToOpen, other: BackupToOpen, read: Read<T>): Promise<[T, T]> {
-    const [first, second] = [await this.#begin(one), await this.#begin(other)];
+    const first = await this.#begin(one);
+    const second = await this.#begin(other);
     return this.#readerOrSandbox<[T, T]>(
       [first, second],
       async () => {

@@ -275,7 +275,10 @@ async function readPast(listing: Listing, backups: readonly ListedBackup[], json
     const received = listing.objects.get(key)?.modified;
     return received && { key, received, content: await json(key, schema) };
   };
-  const [recorded, acceptances, earlier, marks]: [Restore[], Acceptance[], Marks[], BreakMark[]] = [[], [], [], []];
+  const recorded: Restore[] = [];
+  const acceptances: Acceptance[] = [];
+  const earlier: Marks[] = [];
+  const marks: BreakMark[] = [];
   const partialRestores: PartialRestore[] = [];
   await forEachConcurrently(listing.records, async ({ key }) => {
     partialRestores.push(...(await readPartialRestore(key, read)));

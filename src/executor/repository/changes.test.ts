@@ -8,7 +8,9 @@ import { describeFolderChanges, fatesIn, lastIntact } from './lost-backups.ts';
 
 const { signal } = new AbortController();
 const HOUR = 3_600_000;
-const [first, second, third] = [backup(30 * HOUR), backup(20 * HOUR), backup(10 * HOUR)];
+const first = backup(30 * HOUR);
+const second = backup(20 * HOUR);
+const third = backup(10 * HOUR);
 
 async function listed(store: MemoryStore) {
   const repository = repositoryIn(store);

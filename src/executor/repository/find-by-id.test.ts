@@ -7,7 +7,8 @@ import { backupsToTry, type ResolvedBackup, selectBackup } from './select.ts';
 
 const { signal } = new AbortController();
 /** Two backups with the same ID, found by a search. */
-const [newer, older] = [backup(12_752_000), backup(160_255_000)];
+const newer = backup(12_752_000);
+const older = backup(160_255_000);
 const ID = 'kkwkdwtc';
 const selector = { wanted: ID, now: NOW, withoutManifest: false };
 

@@ -49,7 +49,8 @@ interface Found {
  */
 async function search(repository: Repository, prefix: string, signal: AbortSignal): Promise<Found | undefined> {
   let newest = { key: '', modified: new Date(0) };
-  let [count, seen] = [0, 0];
+  let count = 0;
+  let seen = 0;
   try {
     for await (const object of repository.objectsBelow(prefix, signal)) {
       if (++seen > MAX_OBJECTS) break;

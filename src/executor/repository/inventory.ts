@@ -31,7 +31,8 @@ export function summarizeBackups(
   query: LatestQuery,
   { made, changes, verdict }: InventoryOptions = {},
 ): Inventory {
-  const [{ backups }, { now }] = [catalogue, query];
+  const { backups } = catalogue;
+  const { now } = query;
   const unusable = findUnusable(catalogue, query);
   const own = backups.find(({ key }) => key === made?.key) ?? made;
   const earlier = own
@@ -101,7 +102,8 @@ export function reportNewestBackups(backups: readonly BackupManifest[], now: Dat
 /** Converts a manifest into the form in which reports name a backup. */
 export function toReportedBackup(manifest: BackupManifest): ReportedBackup {
   const { key, kind, bytes, sha256, leaderSeconds, source, origin, provenBy } = manifest;
-  const [started, finished] = [manifest.started.toISOString(), manifest.finished.toISOString()];
+  const started = manifest.started.toISOString();
+  const finished = manifest.finished.toISOString();
   const { keyId, rootKeyId } = manifest.seal;
   const keys = { sealKeyId: keyId, rootSealKeyId: rootKeyId === keyId ? undefined : rootKeyId };
   return { key, kind, bytes, sha256, started, finished, leaderSeconds, source, origin, ...keys, provenBy };

@@ -3,7 +3,8 @@ import { Failure } from '../../base/failure.ts';
 import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 
 const { signal } = new AbortController();
-const [older, newer] = [backup(7_200_000), backup(3_600_000)];
+const older = backup(7_200_000);
+const newer = backup(3_600_000);
 
 test.each(['toLowerCase', 'toUpperCase'] as const)(
   'a share that shows the name of a file after %s lists the backup that its key opens',

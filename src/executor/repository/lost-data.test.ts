@@ -5,7 +5,8 @@ import { backup, NOW, repositoryIn, storeWith } from '../testing/backups.ts';
 import { LATEST, selectBackup } from './select.ts';
 
 const { signal } = new AbortController();
-const [kept, latest] = [backup(9), backup(8)];
+const kept = backup(9);
+const latest = backup(8);
 
 test.each([
   ['is marked as damaged', `${kept.key}.damaged`],

@@ -56,7 +56,7 @@ export class LatestRefused extends Failure {
   /** Whether several backups could be meant, so that even a command that only reads cannot take `latest`. */
   readonly isAmbiguous: boolean;
 
-  constructor(failure: Failure, verdict: ReportedVerdict | undefined, isAmbiguous = false) {
+  constructor(failure: Failure, verdict: ReportedVerdict | undefined, { isAmbiguous = false } = {}) {
     const { code, words, hintWords: hint, reason, cause } = failure;
     super(code, words, { hint, reason, cause });
     this.verdict = verdict;

@@ -12,10 +12,8 @@ import { type BackupQuery, backupsToTry, LATEST, selectBackup } from './select.t
 import { findUnusable } from './unusable.ts';
 
 test('the latest backup is one of the given origin, if it has made any', async () => {
-  const [own, other] = [
-    { ...backup(2), origin: 'own' },
-    { ...backup(1), origin: 'other' },
-  ];
+  const own = { ...backup(2), origin: 'own' };
+  const other = { ...backup(1), origin: 'other' };
   const latestFor = async (origin?: string) => {
     const selector = { wanted: LATEST, origin, now: NOW, withoutManifest: false };
     return (await selectBackup(repositoryIn(storeWith(own, other)), selector, new AbortController().signal)).key;
@@ -28,7 +26,8 @@ test('the latest backup is one of the given origin, if it has made any', async (
 test.each(['store-forbidden', 'store-failed'] as const)(
   'an old backup is not restored silently because the newest one cannot be read (%s)',
   async (code) => {
-    const [old, newest] = [backup(2), backup(1)];
+    const old = backup(2);
+    const newest = backup(1);
     const store = storeWith(old, newest);
     const read = store.read.bind(store);
     jest.spyOn(store, 'read').mockImplementation((key) => {
@@ -84,7 +83,9 @@ const DAMAGES: [string, FailureCode, (store: MemoryStore, manifest: BackupManife
 ];
 
 describe.each(DAMAGES)('a backup that %s', (_what, code, damage) => {
-  const [oldest, old, newest] = [backup(3 * HOUR), backup(2 * HOUR), backup(HOUR)];
+  const oldest = backup(3 * HOUR);
+  const old = backup(2 * HOUR);
+  const newest = backup(HOUR);
   const damaged = async (...broken: BackupManifest[]): Promise<MemoryStore> => {
     const store = storeWith(oldest, old, newest);
     for (const each of broken) await damage(store, each);
@@ -118,7 +119,9 @@ describe.each(DAMAGES)('a backup that %s', (_what, code, damage) => {
 });
 
 test('a young snapshot without a manifest is a warning, unless it is the copy of an old one', async () => {
-  const [old, copied, young] = [backup(48 * HOUR), backup(24 * HOUR), backup(60_000)];
+  const old = backup(48 * HOUR);
+  const copied = backup(24 * HOUR);
+  const young = backup(60_000);
   const store = storeWith(old);
   store.bucket.put(young.key, Buffer.from('snap'), ago(1_000));
   const warn = jest.fn();
@@ -129,7 +132,8 @@ test('a young snapshot without a manifest is a warning, unless it is the copy of
 });
 
 test('latest warns if retention keeps an older backup for its data', async () => {
-  const [good, latest] = [backup(2 * HOUR), backup(HOUR)];
+  const good = backup(2 * HOUR);
+  const latest = backup(HOUR);
   const store = storeWith(good, latest);
   store.bucket.put(`${good.key}.keep`, Buffer.from('kept'));
   const warn = jest.fn();
@@ -139,7 +143,8 @@ test('latest warns if retention keeps an older backup for its data', async () =>
 });
 
 test('archived backups are known by their keys, and selecting one fails as archived', async () => {
-  const [old, newest] = [backup(2 * HOUR), backup(HOUR)];
+  const old = backup(2 * HOUR);
+  const newest = backup(HOUR);
   const store = storeWith(old, newest);
   archive(store, old.key);
   expect(await outcome(store, { before: newest.started })).toContain('(object-archived)');
@@ -167,7 +172,8 @@ describe('a backup from the future', () => {
 });
 
 test('a backup that was stored last and has the highest index is not skipped because its clock was behind', async () => {
-  const [first, behind] = [backup(2 * HOUR), { ...backup(9 * HOUR), raft: { index: 50, term: 3 } }];
+  const first = backup(2 * HOUR);
+  const behind = { ...backup(9 * HOUR), raft: { index: 50, term: 3 } };
   const store = storeWith(first, behind);
   expect(await outcome(store)).toBe(first.key);
   store.bucket.put(behind.key, Buffer.from('snap'), ago(HOUR));
@@ -177,7 +183,8 @@ test('a backup that was stored last and has the highest index is not skipped bec
 test('latest warns after a restore of an older backup, until the next backup', async () => {
   const at = (index: number): BackupManifest => ({ ...backup((9 - index) * HOUR), raft: { index, term: 1 } });
   const saved = (index: number): BackupManifest => ({ ...at(index), kind: 'pre-restore' });
-  const [good, bad] = [at(1), at(2)];
+  const good = at(1);
+  const bad = at(2);
   const warnings = async (last: BackupManifest, restored?: BackupManifest): Promise<unknown[]> => {
     const store = storeWith(good, bad, last);
     const { key, raft, cluster } = restored ?? last;
@@ -202,7 +209,10 @@ test.each(['the same', 'a later'])('latest reports a restore of another backup i
     origin: 'the same',
   });
   const saved = (index: number): BackupManifest => ({ ...at(index), kind: 'pre-restore', origin });
-  const [good, latest, newer, last] = [at(1), at(2), saved(3), saved(4)];
+  const good = at(1);
+  const latest = at(2);
+  const newer = saved(3);
+  const last = saved(4);
   const discarded = async ({ key, raft, cluster }: BackupManifest, before?: Date): Promise<unknown> => {
     const store = storeWith(good, latest, newer, last);
     const addresses = [latest.source?.address ?? 'a'];
@@ -237,7 +247,9 @@ describe('a cluster that was created again', () => {
     const key = objectKey({ ...LOCATION, time: each.started, kind, clusterId: cluster.id });
     return { ...each, key, kind, origin, cluster };
   };
-  const [older, lost, empty] = [made(9, 'old', 'a'), made(8, 'old', 'a'), made(3, 'new', 'b')];
+  const older = made(9, 'old', 'a');
+  const lost = made(8, 'old', 'a');
+  const empty = made(3, 'new', 'b');
   const all = [older, lost, empty];
 
   test.each(['new', 'a third one', undefined])('makes latest show both candidates (origin %s)', async (origin) => {
@@ -301,7 +313,8 @@ describe('a cluster that was created again', () => {
   });
 
   test('is in doubt also if its predecessor had undone a restore', async () => {
-    const [before, between] = [made(7, 'old', 'a', 'pre-restore'), made(6, 'old', 'c', 'pre-restore')];
+    const before = made(7, 'old', 'a', 'pre-restore');
+    const between = made(6, 'old', 'c', 'pre-restore');
     const rebuilt = made(3, 'old', 'b');
     const store = storeWith(lost, before, between, rebuilt);
     for (const [from, to] of [
@@ -356,10 +369,8 @@ describe('a cluster that was created again', () => {
   });
 
   test('without origins is known by its cluster ID, until a restore has replaced its data', async () => {
-    const [first, second] = [
-      { ...lost, origin: undefined },
-      { ...empty, origin: undefined },
-    ];
+    const first = { ...lost, origin: undefined };
+    const second = { ...empty, origin: undefined };
     const store = storeWith(first, second);
     expect(await outcome(store)).toMatch(new RegExp(`two backups: ${empty.key} .* ${lost.key}`));
     expect(await outcome(store, { accepted: empty.key })).toBe(empty.key);
@@ -390,7 +401,9 @@ describe('a cluster that was created again', () => {
     const live = (hours: number, id: string): BackupManifest => on('https://live', made(hours, 'old', id));
     const saved = (hours: number, id: string): BackupManifest =>
       on('https://scratch', made(hours, 'old', id, 'pre-restore'));
-    const [first, rebuilt, next] = [live(8, 'a'), live(7, 'b'), live(1, 'b')];
+    const first = live(8, 'a');
+    const rebuilt = live(7, 'b');
+    const next = live(1, 'b');
     const record = (store: MemoryStore, from: BackupManifest, { key, cluster }: BackupManifest): unknown =>
       store.bucket.put(
         `${from.key}.replaced`,
@@ -407,7 +420,8 @@ describe('a cluster that was created again', () => {
       );
 
     test.each([[[]], [[next]]])('stays in doubt after both candidates were tried there (%#)', async (later) => {
-      const [fresh, tried] = [saved(5, 'c'), saved(4, 'a')];
+      const fresh = saved(5, 'c');
+      const tried = saved(4, 'a');
       const store = storeWith(first, rebuilt, fresh, tried, ...later);
       record(store, fresh, first);
       record(store, tried, rebuilt);
@@ -433,7 +447,8 @@ describe('a cluster that was created again', () => {
     });
 
     test('is settled if that server makes the backups from then on', async () => {
-      const [fresh, moved] = [saved(5, 'c'), on('https://scratch', live(1, 'a'))];
+      const fresh = saved(5, 'c');
+      const moved = on('https://scratch', live(1, 'a'));
       const store = storeWith(first, rebuilt, fresh, moved);
       record(store, fresh, first);
       expect(await outcome(store)).toBe(moved.key);

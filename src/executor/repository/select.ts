@@ -225,14 +225,14 @@ function selectLatest(
   if (found === undefined) throw new LatestRefused(noBackupFailure(repository, history, selector), verdict);
   const { doubts } = evaluated;
   const ambiguous = predecessorFailure(history, evaluated, selector) ?? replacedClusterFailure(evaluated, selector);
-  if (ambiguous !== undefined) throw new LatestRefused(ambiguous, verdict, true);
+  if (ambiguous !== undefined) throw new LatestRefused(ambiguous, verdict, { isAmbiguous: true });
   if (doubts.length > 0 && selector.refusal) throw new LatestRefused(selector.refusal(doubts), verdict);
   for (const message of messagesBesidesPredecessors(evaluated)) selector.warn?.(message);
   const misdated = findMisdated(history, found.manifest, selector.before);
   if (misdated !== undefined) {
     const hint = 'A clock was probably wrong. Name the backup that you want, or make a new backup.';
     const failure = new Failure('config', misdatedMessage(found.manifest, misdated), { hint });
-    throw new LatestRefused(failure, verdict, true);
+    throw new LatestRefused(failure, verdict, { isAmbiguous: true });
   }
   warnOfOthers(history, found, evaluated, selector);
   if (selector.refusal) warnOfKeptLosses(found.manifest, evaluated, selector);

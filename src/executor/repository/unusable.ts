@@ -114,11 +114,12 @@ function foreignTest(
   { origin }: LatestFilter,
 ): (clusterId: string, manifest: ListedBackup | undefined) => boolean {
   if (origin === undefined || selected?.origin !== origin) return () => false;
-  const idsOf = (isOwn: boolean): Set<string> =>
+  const idsOf = ({ isOwn }: { readonly isOwn: boolean }): Set<string> =>
     new Set(
       backups.filter((backup) => (backup.origin === origin) === isOwn).map(({ cluster }) => cluster.id.slice(0, 8)),
     );
-  const [own, others] = [idsOf(true), idsOf(false)];
+  const own = idsOf({ isOwn: true });
+  const others = idsOf({ isOwn: false });
   return (clusterId, manifest) =>
     manifest === undefined ? others.has(clusterId) && !own.has(clusterId) : manifest.origin !== origin;
 }

@@ -19,7 +19,8 @@ export const ago = (age: number): Date => new Date(NOW.getTime() - age);
 /** The manifest of a backup that was made `age` milliseconds ago. */
 export function backup(age: number): BackupManifest {
   const { kind, cluster } = aManifest();
-  const [started, finished] = [ago(age), ago(age)];
+  const started = ago(age);
+  const finished = ago(age);
   const key = objectKey({ ...LOCATION, time: started, kind, clusterId: cluster.id });
   return aManifest({ key, bytes: 4, started, finished });
 }

@@ -19,7 +19,8 @@ export const { signal } = new AbortController();
 
 /** A source with hourly backups, oldest first, and an empty destination. */
 export async function stores(count: number): Promise<Stores> {
-  const [from, to] = [emptyStore(), emptyStore()];
+  const from = emptyStore();
+  const to = emptyStore();
   const keys: string[] = [];
   for (let at = 0; at < count; at += 1) keys.push(await addBackup(from, (count + 5 - at) * HOUR, 100 + at));
   const copy = (limits: Limits = {}, more: Partial<CopyInput> = {}): Promise<CopyResult> =>

@@ -65,7 +65,8 @@ export function run(
     };
     const plan = planWithMarks(stored, { maxCount: 2, maxAge, pinned, abandonedAfter: DAY_MS }, started);
     manifests = manifests.filter(({ key }) => plan.keep.some((kept) => kept.key === key));
-    [last, marks] = [plan, marksAfter(plan, marks)];
+    last = plan;
+    marks = marksAfter(plan, marks);
   }
   return { kept: manifests.map(({ raft }) => raft.index), held: last?.held, keptLosses: last?.keptLosses };
 }

@@ -138,7 +138,7 @@ async function showNextStep(
 }
 
 async function intoSecret(run: Run, secret: RecoveredSecret): Promise<Recovered> {
-  requireRecoverFlags(run.options, false);
+  requireRecoverFlags(run.options, { mayBeItem: false });
   const { live, permissions, options, terminal, commandFor } = run;
   const { path } = secret;
   await permissions.requireRead(apiPath(await liveLocation(live, secret), 'data'), path);

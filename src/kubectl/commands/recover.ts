@@ -51,7 +51,7 @@ export function recoverCommand(context: Context): Command {
     .addOption(unsealKeysOption())
     .addOption(sandboxOption())
     .action(async (path: string, _name: unknown, options: RecoverOptions, command: Command) => {
-      requireRecoverFlags(options, mayBeItem(path));
+      requireRecoverFlags(options, { mayBeItem: mayBeItem(path) });
       await lookInto(context, command, async ({ live, access, cluster, backup, runExecutor }) => {
         const { retentionHeld, earlierTargets } = cluster.status?.backup ?? {};
         const lastGood = retentionHeld?.lastGood;

@@ -13,7 +13,8 @@ const runForReport = jest.fn<(access: unknown, job: KubeManifest<Job>) => Promis
 jest.unstable_mockModule('../jobs/check.ts', () => ({ runForReport, readLoggedReport: jest.fn() }));
 const { restoreCommand } = await import('./restore.ts');
 
-const [KEY, TIME] = [keyOfDay(17), '2020-01-01T00:00:00.000Z'];
+const KEY = keyOfDay(17);
+const TIME = '2020-01-01T00:00:00.000Z';
 const lastSuccess = { key: keyOfDay(16), kind: 'manual', time: '2026-12-16T09:00:00Z', bytes: 1 };
 const row = {
   id: shortId(KEY),

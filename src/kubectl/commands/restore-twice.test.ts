@@ -11,7 +11,8 @@ const made = (day: number) => ({
   time: `2026-12-${day}T03:00:10Z`,
   bytes: 1,
 });
-const [newest, older] = [made(18), made(17)];
+const newest = made(18);
+const older = made(17);
 
 function scene() {
   const kube = new ApiFixture();

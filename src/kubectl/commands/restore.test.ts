@@ -17,7 +17,8 @@ const made = (day: number): BackupMade => ({
   time: `2026-12-${day}T03:00:10Z`,
   bytes: 1_000,
 });
-const [newest, older] = [made(18), made(17)];
+const newest = made(18);
+const older = made(17);
 const status = { backup: { lastSuccess: newest, recent: [newest, older] } };
 
 const BEFORE = '2026-12-18T00:00:00.000Z';
@@ -246,7 +247,8 @@ test('refuses the latest backup of a listing if the last run stored one that is 
 });
 
 test('guesses no backup for a time if a report was lost', () => {
-  const [cluster, selector] = [withStatus({ targetFailure: lost }), { before: '2026-12-31' }];
+  const cluster = withStatus({ targetFailure: lost });
+  const selector = { before: '2026-12-31' };
   expect(choose(cluster, selector, listingOf(made(19))).known).toEqual(made(19));
   expect(choose(cluster, selector).known).toBeUndefined();
 });
@@ -319,7 +321,8 @@ test.each([
 });
 
 test('Ctrl-C says that the restore continues, and how to cancel it', async () => {
-  const [stop, lines] = [new AbortController(), [] as string[]];
+  const stop = new AbortController();
+  const lines = [] as string[];
   const restore = { metadata: { name: 'undo' }, status: { phase: 'Pending' } };
   const access = { client: { get: () => Promise.resolve(restore) }, typed: ['--namespace=prod'] };
   const waiting = untilRestored(access as never, restore as never, {

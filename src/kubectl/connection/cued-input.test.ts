@@ -6,7 +6,8 @@ import { Failure } from '../../base/failure.ts';
 import { type CuedInput, sendOnCue } from './cued-input.ts';
 
 function start(rest: CuedInput['rest']) {
-  const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+  const stdout = new PassThrough();
   return { stdin, stdout, output: sendOnCue({ stdin, stdout }, { first: 'keys\n', cue: 'ready\n', rest }) };
 }
 

@@ -7,7 +7,8 @@ import { withoutTakenLines } from './taken-lines.ts';
 test('a line is taken as soon as it ends, wherever the chunks end, and all other text stays', async () => {
   const bytes = Buffer.from('first\n{"ours":"ä"}\n{"other":1}\n{"ours":2}\n{"cut');
   for (let at = 0; at <= bytes.length; at += 1) {
-    const [source, taken] = [new PassThrough(), [] as string[]];
+    const source = new PassThrough();
+    const taken = [] as string[];
     const rest = text(withoutTakenLines(source, (line) => line.includes('ours') && taken.push(line) > 0));
     source.write(bytes.subarray(0, at));
     source.write(bytes.subarray(at));

@@ -134,7 +134,8 @@ export function overviewOf(state: ClusterState): Overview {
 /** What needs attention, the most urgent first: a stale status comes before all that it says. */
 export function attentionIn(state: ClusterState): Advice[] {
   const subject = adviceSubject(state);
-  const [onStaleness, all] = [adviceOnStaleness(state), attentionFor(subject)];
+  const onStaleness = adviceOnStaleness(state);
+  const all = attentionFor(subject);
   if (onStaleness.length === 0) return all;
   const observed = new Set(observedAdvice(subject).map(({ says }) => says));
   return [

@@ -39,7 +39,7 @@ async function describeBlocker(
   now: Date,
 ): Promise<Blocker> {
   const { namespace, name, labels = {}, deletionTimestamp } = pod.metadata;
-  const blocker = (cause: string, fix: Action, endsByItself = false): Blocker => ({
+  const blocker = (cause: string, fix: Action, { endsByItself = false } = {}): Blocker => ({
     message: `only one pod opens a backup at a time, and ${cause}: ${commandOf(fix, access.typed)}`,
     endsByItself,
   });
@@ -56,5 +56,5 @@ async function describeBlocker(
   const remove = action('deleteJob', { job: job.metadata.name });
   return job.metadata.labels?.[COMPONENT] === AD_HOC
     ? blocker(`the Job ${jobName} of another recover or compare is running. If it is no longer in use`, remove)
-    : blocker(`the rehearsal ${jobName} is running. To go first`, remove, true);
+    : blocker(`the rehearsal ${jobName} is running. To go first`, remove, { endsByItself: true });
 }

@@ -5,7 +5,7 @@ import { AWS_TOKEN_FILE } from '../../api/cluster/variables.ts';
 import { RETENTION_SETTINGS, retentionSettings } from '../../api/retention-settings.ts';
 import { type SettingName, SETTINGS } from '../../api/settings.ts';
 import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
-import { findCopy, keyInCopy } from '../../health/copies.ts';
+import { keyInCopy, requireCopy } from '../../health/copies.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
@@ -30,7 +30,7 @@ const backupOf = (cluster: Cluster): BackupSpec | undefined => specOf(cluster, c
 /** The key that a backup has in the selected copy; unchanged without one. */
 export function keyWith(cluster: Cluster, { copy }: CopyFlag, key: string): string {
   const backup = copy === undefined ? undefined : backupOf(cluster);
-  return backup && copy ? keyInCopy(key, backup, findCopy(backup, copy, '--copy')) : key;
+  return backup && copy ? keyInCopy(key, backup, requireCopy(backup, copy, '--copy')) : key;
 }
 
 /**
@@ -40,7 +40,7 @@ export function keyWith(cluster: Cluster, { copy }: CopyFlag, key: string): stri
 export function withCopy(job: KubeManifest<Job>, cluster: Cluster, { copy }: CopyFlag): KubeManifest<Job> {
   if (copy === undefined && shownSpecOf(cluster).backup?.rehearsal?.copy === undefined) return job;
   const backup = backupOf(cluster);
-  const store = copy === undefined ? backup : findCopy(backup, copy, '--copy');
+  const store = copy === undefined ? backup : requireCopy(backup, copy, '--copy');
   return store === undefined ? job : withStore(job, store, backup?.executorImage);
 }
 

@@ -137,7 +137,8 @@ function serverIn(
   isExternalCluster: boolean,
   warn: Warn,
 ): { readonly given: Variable | undefined; readonly token: string; readonly source: string } {
-  const [address, agent] = [variableIn(env, 'ADDR'), variableIn(env, 'AGENT_ADDR')];
+  const address = variableIn(env, 'ADDR');
+  const agent = variableIn(env, 'AGENT_ADDR');
   const { value: token = '', name: source = '' } = tokenIn(env, address?.value ?? DEFAULT_ADDRESS) ?? {};
   if (agent === undefined) return { given: address, token, source };
   if (token === '' || (address === undefined && isExternalCluster)) return { given: agent, token, source };

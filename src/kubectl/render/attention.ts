@@ -7,7 +7,8 @@ import type { Unchecked } from '../diagnosis/overview.ts';
 
 /** The section "What needs attention": numbered problems, each with commands to copy. Empty without any. */
 export function describeAttention(attention: readonly WordedAdvice[], now: Date): Words[] {
-  const [current, stale] = [attention.filter(({ isStale }) => !isStale), attention.filter(({ isStale }) => isStale)];
+  const current = attention.filter(({ isStale }) => !isStale);
+  const stale = attention.filter(({ isStale }) => isStale);
   const section = (heading: Words, all: readonly WordedAdvice[], first: number): Words[] => {
     const items = all.flatMap((advice, index) => ['', ...describeAdvice(advice, 3, `${first + index}.`, now)]);
     return items.length === 0 ? [] : ['', heading, ...items];

@@ -112,7 +112,8 @@ function keysFor({ credentials: { keys }, seal }: Card): string[] {
 function staticKeysFor({ keyId, previousKeyId }: CardSeal): string[] {
   const extract = (entry: string, id: string, file: string): string[] => {
     const names = /^[0-9a-f]{8}$/.test(id) ? `(${entry}|${RETIRED_PREFIX}${id})` : entry;
-    const [find, decode] = [`awk '/ ${names}:/{k=$2} END{print k}' … |`, `base64 -d > ${file}`];
+    const find = `awk '/ ${names}:/{k=$2} END{print k}' … |`;
+    const decode = `base64 -d > ${file}`;
     return find.length + decode.length < WIDTH ? [`${find} ${decode}`] : [find, `  ${decode}`];
   };
   return [

@@ -226,7 +226,8 @@ describe('RESCUE-1: it changes nothing', () => {
   ])(
     'if %s during the question, and deletes nothing if that happens during the copy',
     async (_what, change, message) => {
-      const [asking, copying] = [new Scene([DEAD, {}, DEAD]), new Scene([DEAD, {}, DEAD])];
+      const asking = new Scene([DEAD, {}, DEAD]);
+      const copying = new Scene([DEAD, {}, DEAD]);
       asking.onQuestion = () => void change(asking);
       expect(await refusal(asking, BOTH)).toMatch(message);
       copying.onStep = () => void change(copying);

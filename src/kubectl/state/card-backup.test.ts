@@ -16,7 +16,8 @@ const backupForCard = (status: object, created?: string) => choose(status, creat
 
 test('after a restore, the card has the restored backup, or the latest with a warning', () => {
   const lastSuccess = made(13, 'pre-restore', 'cccccccc');
-  const [empty, restored] = [made(12, 'manual', 'bbbbbbbb'), made(11, 'manual', 'aaaaaaaa')];
+  const empty = made(12, 'manual', 'bbbbbbbb');
+  const restored = made(11, 'manual', 'aaaaaaaa');
   const doubt = { reason: 'Restored', alternative: restored.key };
   const restore = {
     spec: { cluster: 'bao' },
@@ -32,7 +33,8 @@ test('after a restore, the card has the restored backup, or the latest with a wa
 });
 
 test('after a start from the backup before an empty cluster, the card has that backup and its seal key', () => {
-  const [empty, restored] = [{ ...made(12, 'manual', 'bbbbbbbb'), sealKeyId: 'k2' }, made(11, 'manual', 'aaaaaaaa')];
+  const empty = { ...made(12, 'manual', 'bbbbbbbb'), sealKeyId: 'k2' };
+  const restored = made(11, 'manual', 'aaaaaaaa');
   const initFrom = { backup: restored.key, sealKeyIds: ['k1'] };
   const status = { clusterId: 'aaaaaaaa-0000', initFrom, backup: { recent: [empty, restored] } };
   expect(backupForCard(status)).toEqual({ ...restored, sealKeyId: 'k1' });
@@ -40,7 +42,8 @@ test('after a start from the backup before an empty cluster, the card has that b
 });
 
 test('after a start from an older backup, the card has that one until the cluster makes its own', () => {
-  const [discarded, restored] = [made(12, 'manual', 'aaaaaaaa'), made(11, 'manual', 'aaaaaaaa')];
+  const discarded = made(12, 'manual', 'aaaaaaaa');
+  const restored = made(11, 'manual', 'aaaaaaaa');
   const status = { clusterId: 'aaaaaaaa-0000', initFrom: { backup: restored.key } };
   const backup = { lastSuccess: discarded, recent: [discarded, restored] };
   const created = '2026-12-12T12:00:00Z';

@@ -12,7 +12,7 @@ import { settingsFrom, TARGET_SETTINGS } from '../../api/target-settings.ts';
 import { Failure } from '../../base/failure.ts';
 import { parseJson } from '../../base/json.ts';
 import { words } from '../../base/words.ts';
-import { findCopy, usingCopy } from '../../health/copies.ts';
+import { requireCopy, usingCopy } from '../../health/copies.ts';
 import { type BackupMade, type BackupStatus } from '../../health/history.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import type { RehearsalStatus } from '../../health/rehearsals.ts';
@@ -161,7 +161,7 @@ async function latestIn(resource: Stored<OpenBaoCluster>, access: Access<ReadOnl
 
 /** The latest backup in a copy. Its size and seal keys are known while the status has it among the recent ones. */
 function latestInCopy(spec: ClusterSpec, history: NonNullable<ClusterStatus['backup']>, name: string): BackupMade {
-  findCopy(spec.backup, name, '--copy');
+  requireCopy(spec.backup, name, '--copy');
   const { lastSuccess, recent = [], copies } = history;
   const { key = '' } = copies?.find((copy) => copy.name === name)?.latest ?? {};
   const made = [lastSuccess, ...recent].find((each) => each && backupName(each.key) === backupName(key));

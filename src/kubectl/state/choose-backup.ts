@@ -8,7 +8,7 @@ import { nameOf } from '../../archive/backup-names.ts';
 import { Failure, type FailureCode } from '../../base/failure.ts';
 import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { mergeCandidates, namedCandidate, restoredCandidate } from '../../health/candidates.ts';
-import { findCopy } from '../../health/copies.ts';
+import { requireCopy } from '../../health/copies.ts';
 import { describeDoubt } from '../../health/doubts.ts';
 import {
   type BackupMade,
@@ -73,7 +73,7 @@ export function selectedSource(
   cluster: Pick<OpenBaoCluster, 'spec' | 'status'>,
   { backup, before, asOf, copy }: SelectionFlags,
 ): SelectedSource {
-  if (copy !== undefined) findCopy(shownSpecOf(cluster).backup, copy, '--copy');
+  if (copy !== undefined) requireCopy(shownSpecOf(cluster).backup, copy, '--copy');
   if (backup !== undefined && before !== undefined)
     throw new Failure('config', '--before: has no effect with --backup, which names one backup', {
       hint: 'Remove one of them.',

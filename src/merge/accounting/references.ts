@@ -18,7 +18,8 @@ export function findLostReferences(plan: MergePlan, merged: SnapshotInventory): 
   const returning = new ReturningIds(plan);
   // Identities name nothing else, and reading them all takes time in which clients must not write.
   const hasIdentities = plan.items.some(({ kind }) => ['auth', 'entity', 'group', 'mfa'].includes(kind));
-  const [before, after] = [objectsOf(plan.sides.backup, hasIdentities), objectsOf(merged, hasIdentities)];
+  const before = objectsOf(plan.sides.backup, hasIdentities);
+  const after = objectsOf(merged, hasIdentities);
   const restrictions = new Restrictions(before);
   const twinOf = twinsIn(after);
   const found = before.flatMap((object) => {
@@ -26,15 +27,22 @@ export function findLostReferences(plan: MergePlan, merged: SnapshotInventory): 
     const named = returning.namedIn(object.message).filter(([id]) => !object.id.includes(id));
     const kept = new Map(twin && named.length > 0 ? returning.namedIn(twin.message) : []);
     const lost = named.filter(([id]) => !kept.has(id));
-    const ofObject = lost.map(([id, to]) => reference(object, to, twin, restrictions.restrictsBy(object, id)));
+    const ofObject = lost.map(([id, to]) =>
+      reference(object, to, twin, { restricts: restrictions.restrictsBy(object, id) }),
+    );
     const needed = returning.has(object.id) ? restrictions.namedBy(object).filter((each) => !twinOf(each)) : [];
-    return [...ofObject, ...needed.map((each) => reference(each, object.path, undefined, true))];
+    return [...ofObject, ...needed.map((each) => reference(each, object.path, undefined, { restricts: true }))];
   });
   // What is gone and restricts nothing stands among the missing items.
   return [...found.filter(({ isGone, restricts }) => restricts || !isGone), ...lostQuotas(plan, merged)];
 }
 
-function reference({ path }: ReadObject, to: string, twin: ReadObject | undefined, restricts: boolean): LostReference {
+function reference(
+  { path }: ReadObject,
+  to: string,
+  twin: ReadObject | undefined,
+  { restricts }: { readonly restricts: boolean },
+): LostReference {
   return { path, to, isGone: twin === undefined, restricts };
 }
 

@@ -53,7 +53,8 @@ export class LiveAliases {
    * @param strays the entities that give way to it
    */
   add(alias: Buffer, owner: string, strays: StrayEntities | undefined): void {
-    const [of, namespace] = [this.#of, this.#namespace.path];
+    const of = this.#of;
+    const namespace = this.#namespace.path;
     const item = {
       kind: 'alias',
       path: this.#pathOf(alias),

@@ -9,7 +9,8 @@ import { packFrames, unpackFrames } from './snappy.ts';
 const FOLDERS = STORED.identity.buckets;
 
 /** Field numbers. A bucket has its key and its items, an item its ID and an `Any`, and that a type and a message. */
-const [NAME, CONTENT] = [1, 2];
+const NAME = 1;
+const CONTENT = 2;
 
 /** One item of a bucket. */
 export interface PackedItem {

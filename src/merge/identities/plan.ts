@@ -165,7 +165,8 @@ function aliasesOf({ kind, buckets, local }: Family, side: keyof Buckets, id: st
 function store({ kind, buckets, local }: Family, id: string, isLost: boolean, aliases: LiveAliases): void {
   const field = FIELDS[kind].aliases;
   for (const { backup, live } of local ? [buckets, local] : [buckets]) {
-    const [old, current] = [backup.items.get(id), live.items.get(id)];
+    const old = backup.items.get(id);
+    const current = live.items.get(id);
     if (old === undefined) {
       // Deleting an entity can leave its local aliases behind, which must not come to life.
       if (isLost && current !== undefined) live.put({ ...current, message: Buffer.alloc(0) });

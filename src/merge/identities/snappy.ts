@@ -4,12 +4,14 @@ import { crc32c } from '../../base/crc32c.ts';
 
 /** The mark `S` of the servers, and the identifier of a stream. */
 const START = Buffer.from('S\xff\x06\x00\x00sNaPpY', 'latin1');
-const [COMPRESSED, UNCOMPRESSED] = [0, 1];
+const COMPRESSED = 0;
+const UNCOMPRESSED = 1;
 /**
  * Where the length of a frame ends, and where its data begins. A frame begins with its type, its length in three bytes,
  * and a checksum, which counts towards that length.
  */
-const [LENGTH_END, DATA_AT] = [4, 8];
+const LENGTH_END = 4;
+const DATA_AT = 8;
 const MAX_FRAME_BYTES = 65_536;
 
 /** Unpacks an entry, which need not be compressed; undefined if its frames are invalid. */

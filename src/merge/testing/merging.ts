@@ -42,11 +42,10 @@ export async function mergeOf(
     if (keyring === undefined) throw new Error('The seal key does not open the storage');
     return { chunks, side: new SnapshotInventory(survey, keyring) };
   };
-  const [old, fresh] = [await open(backup, 1), await open(live, 0)];
-  const [sides, sources] = [
-    { backup: old.side, live: fresh.side },
-    { backup: old.chunks, live: fresh.chunks },
-  ] as const;
+  const old = await open(backup, 1);
+  const fresh = await open(live, 0);
+  const sides = { backup: old.side, live: fresh.side } as const;
+  const sources = { backup: old.chunks, live: fresh.chunks } as const;
   const wanted = { only: [], except: [], onlyMissing: false, ...selection };
   const plan = await planMerge(sides, { selection: wanted, earlierRuns, now: new Date('2027-01-01') }, sources);
   const snapshot = (): MergedSnapshot => mergeSnapshots(plan, sources, { sealKey: live.sealKey });

@@ -58,7 +58,8 @@ const NOT_OBEYED: Readonly<Record<string, string>> = {
 /** A line for each variable that `bao` or `vault` would obey and we do not. It never shows a value. */
 export function unobeyedIn(env: NodeJS.ProcessEnv): string[] {
   const overridden = OBEYED.flatMap((name) => {
-    const [bao, vault] = [env[`BAO_${name}`], env[`VAULT_${name}`]];
+    const bao = env[`BAO_${name}`];
+    const vault = env[`VAULT_${name}`];
     if (bao === undefined || !vault || bao === vault) return [];
     const why = bao === '' ? 'is set, though empty' : 'has another value';
     return [`VAULT_${name} is not obeyed: BAO_${name} ${why}, and takes precedence as it does for bao`];

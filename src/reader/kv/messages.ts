@@ -23,8 +23,10 @@ const METADATA = {
 const VERSION_STATE = { created: 1, deletion: 2, destroyed: 3 };
 const VERSION = { data: 1 };
 /** Numbers of the fields of an item of a map, and of a time or a duration. */
-const [KEY, VALUE] = [1, 2];
-const [SECONDS, NANOSECONDS] = [1, 2];
+const KEY = 1;
+const VALUE = 2;
+const SECONDS = 1;
+const NANOSECONDS = 2;
 
 /** The end of the year 9999, the last time that protobuf allows. */
 const MAX_SECONDS = 253_402_300_799;

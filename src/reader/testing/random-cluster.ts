@@ -84,7 +84,8 @@ export class RandomCluster {
     this.storage.put(`${namespace.prefix}auth/${uuid}/user/ann`, CONFIDENTIAL);
     namespace.policy('app', `# ${CONFIDENTIAL}`, random.pick(['acl', 'password']));
     for (const mount of new Set(random.list(1, 2, () => random.pick(['kv/', 'kv-b/', 'a/kv/'])))) {
-      const [engine, fields] = [random.pick([1, 2, 2] as const), { local: random.chance(0.2) }];
+      const engine = random.pick([1, 2, 2] as const);
+      const fields = { local: random.chance(0.2) };
       const writer = engine === 1 ? namespace.kv1(mount, fields) : namespace.kv2(mount, fields);
       if (!(writer instanceof Kv1) && random.chance()) writer.configure({ maxVersions: 5, deleteAfterSeconds: 60 });
       this.#engines.push({ top: { namespace: path, mount, engine, name: '' }, writer });

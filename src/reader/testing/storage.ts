@@ -59,7 +59,8 @@ export class Storage {
   /** The storage in a snapshot of a real server, to which entries can then be added. */
   static async open(snapshot: AsyncIterable<Buffer> | Iterable<Buffer>, sealKey: Buffer): Promise<Storage> {
     const entries = entriesOf((await readState(snapshot)).state);
-    const [stored, ring] = [entries.get(STORED_ROOT_KEY), entries.get(KEYRING)];
+    const stored = entries.get(STORED_ROOT_KEY);
+    const ring = entries.get(KEYRING);
     if (stored === undefined || ring === undefined) throw new Error('The snapshot lacks its keys');
     const [encoded] = JSON.parse(openBlob(sealKey, stored).toString()) as [string];
     const rootKey = Buffer.from(encoded, 'base64');

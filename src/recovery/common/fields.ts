@@ -27,7 +27,8 @@ export function fieldsIn(body: Values, named: Values): Values {
 
 /** The sorted names of the fields in which two bodies differ. An absent field equals an empty one. */
 export function differingFields(one: Values, other: Values): string[] {
-  const [first, second] = [withoutEmpty(one), withoutEmpty(other)];
+  const first = withoutEmpty(one);
+  const second = withoutEmpty(other);
   return Object.keys({ ...first, ...second })
     .filter((field) => !isDeepStrictEqual(first[field], second[field]))
     .sort();

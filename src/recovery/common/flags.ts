@@ -104,7 +104,7 @@ export function applyChoice(
  */
 export function requireRecoverFlags(
   { recursive, overwrite, secretVersion, file, to }: RecoverFlags,
-  mayBeItem: boolean,
+  { mayBeItem }: { readonly mayBeItem: boolean },
 ): void {
   if (to !== undefined) requireValidTo(to, { recursive, file });
   if (recursive === true && secretVersion !== undefined) {

@@ -25,7 +25,7 @@ test.each([
   [{ to: 'kv/a\u009b2J\n' }, 'kv/a%C2%9B2J%0A has a character that is not printable'],
   [{ to: 'kv/../sys/a' }, 'the segment . or ..'],
 ])('the flags %j are refused before a search', (flags, message) => {
-  expect(() => requireRecoverFlags(flags, false)).toThrow(message);
+  expect(() => requireRecoverFlags(flags, { mayBeItem: false })).toThrow(message);
 });
 
 test.each([
@@ -92,7 +92,10 @@ test.each([
 });
 
 test('the version of the destination decides which secrets can be written', () => {
-  const [plain, error, empty, tab] = [secret('a'), secret('b', { error: 1 }), secret('c', {}), secret('\t')];
+  const plain = secret('a');
+  const error = secret('b', { error: 1 });
+  const empty = secret('c', {});
+  const tab = secret('\t');
   const of2 = folderWith({ secrets: [plain, error, empty], fileOnly: [tab], unreadable: ['damaged', '\t'] });
   const of1 = fitTo(of2, 1);
   expect(of1).toMatchObject({ secrets: [plain], unreadable: ['damaged', 'b', 'c', '\t'] });
@@ -104,5 +107,5 @@ test.each([
   [{ error: 1 }, 'To get their values, add --file.'],
 ])('a secret with the values %j is passed over in KV version 1, and the hint has a way to get it', (data, hint) => {
   const folder = fitTo(folderWith({ secrets: [secret('a', data)] }), 1);
-  expect(unreadableFailure(folder, false, () => true)).toMatchObject({ exitCode: 15, hint });
+  expect(unreadableFailure(folder, { isFile: false }, () => true)).toMatchObject({ exitCode: 15, hint });
 });

@@ -33,7 +33,11 @@ export function notBackFailure(
  * Fails if entries of the backup were passed over.
  * @param isFile whether the secrets went to a file, which can have more than a server
  */
-export function unreadableFailure(folder: RecoveredFolder, isFile: boolean, maySee: MaySee): Failure | undefined {
+export function unreadableFailure(
+  folder: RecoveredFolder,
+  { isFile }: { readonly isFile: boolean },
+  maySee: MaySee,
+): Failure | undefined {
   const groups = unreadableByReason(folder).filter(({ isInFile }) => !(isFile && isInFile));
   if (groups.length === 0) return undefined;
   const reasons = groups.map(

@@ -21,7 +21,7 @@ export function planFailure(
   return (
     forbiddenFailure(folder, plan.secrets.filter(({ state }) => state === 'forbidden').length) ??
     forbiddenTuningFailure(plan.tuning) ??
-    unreadableFailure(folder, false, maySee) ??
+    unreadableFailure(folder, { isFile: false }, maySee) ??
     stillDamaged(destination, plan, maySee) ??
     stillDeleted(destination, plan, maySee) ??
     outdatedFailure(folder, namesFromBackup(plan)) ??

@@ -184,7 +184,7 @@ export function saveFolder(
     report: { ...report, written: secrets.length, left: 0 },
     failure:
       forbiddenFailure(folder, all.length - secrets.length) ??
-      unreadableFailure(folder, true, maySee) ??
+      unreadableFailure(folder, { isFile: true }, maySee) ??
       notBackFailure(folder, gaps.onlyDeleted, maySee) ??
       discardedNotice(folder, names, maySee),
   };

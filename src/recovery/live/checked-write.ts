@@ -16,7 +16,8 @@ export const IS_MISSING = 'it is missing';
 
 /** How long a write waits for an election. */
 const PATIENCE_MS = 30_000;
-const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [10, 500];
+const FIRST_PAUSE_MS = 10;
+const LONGEST_PAUSE_MS = 500;
 
 /** One change of the live server. */
 export interface Write {

@@ -32,7 +32,8 @@ export async function requireUnmoved(
 ): Promise<void> {
   const moved = await findMovedEngine(live, engine, engines);
   if (moved === undefined) return;
-  const [from, to] = [engine.namespace + engine.mount, moved.namespace + moved.path];
+  const from = engine.namespace + engine.mount;
+  const to = moved.namespace + moved.path;
   const what = engine.mount.startsWith('auth/') ? 'auth method' : 'secrets engine';
   throw new Failure('config', `${from}: the ${what} was moved to ${to} since the backup`, { hint: hintFor(moved) });
 }

@@ -69,7 +69,8 @@ export async function planTuning(
   const there = await readTuning(live, place);
   if (there === undefined) return undefined;
   const { found, system, uuid } = there;
-  const [wanted, isOwn] = [tuningOf(inBackup, system), uuid === mountId];
+  const wanted = tuningOf(inBackup, system);
+  const isOwn = uuid === mountId;
   const differing = differingFields(found, wanted);
   if (differing.length === 0 || (isOwn && !isWhole)) return undefined;
   const isMissing = (field: string): boolean => !isOwn && !(field in found);
@@ -220,7 +221,8 @@ async function findOtherTuning(
 ): Promise<string | undefined> {
   const there = await readTuning(live, place);
   if (there === undefined) return IS_MISSING;
-  const [found, wanted] = [there.found, wantedFor(there.system)];
+  const found = there.found;
+  const wanted = wantedFor(there.system);
   const lines = describeTuning({ found, wanted }, differingFields(found, wanted));
   return lines.length === 0 ? undefined : `it differs from the backup (${lines.join('; ')})`;
 }

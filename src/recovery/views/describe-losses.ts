@@ -13,7 +13,8 @@ export function withWaysBack(text: string, comparison: Comparison, { servers, so
   const [first] = losses;
   if (first === undefined) return text;
   const given = { ...servers, isForeignBackup: clusters !== undefined || isOfLaterVersion };
-  const [ways, whole] = [waysBack(first, given), losses.some((loss) => waysBack(loss, given).length === 1)];
+  const ways = waysBack(first, given);
+  const whole = losses.some((loss) => waysBack(loss, given).length === 1);
   const last = whole ? [] : [describeWay(ways.at(-1) ?? ways[0], first, source, 'Or ')];
   const heading = "How what is missing comes back, with an administrator's token:";
   return words`${text}\n\n${heading}\n\n${joinWords([...listWaysBack(losses, given, source), ...last], '\n')}`;

@@ -58,7 +58,8 @@ export async function findLostNamespace(
   for (const { index } of namespace.matchAll(/\//g)) {
     const path = namespace.slice(0, index + 1);
     const engines = await liveEngines(live, path).catch(unlessAborted(live));
-    const [id, liveId] = [namespaceIds[path], engines?.find((each) => each.path === 'cubbyhole/')?.uuid];
+    const id = namespaceIds[path];
+    const liveId = engines?.find((each) => each.path === 'cubbyhole/')?.uuid;
     if (id !== undefined && liveId !== undefined && id !== liveId) return { path, state: 'replaced' };
     if (engines === undefined && (await lacksNamespace(live, path))) return { path, state: 'gone' };
   }

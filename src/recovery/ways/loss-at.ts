@@ -14,7 +14,8 @@ const TOKEN_ROLE = /^auth\/token\/roles\/./;
  */
 export function lossAt(within: LostMount, rest: string): Loss {
   const { namespace, mount, type } = within;
-  const [whole, path] = [namespace + mount, namespace + mount + rest];
+  const whole = namespace + mount;
+  const path = namespace + mount + rest;
   const isFolder = path.endsWith('/');
   if (mount === '') return { kind: 'single', path };
   if (isKv({ type })) return { kind: isFolder ? 'folder' : 'secret', path, within };

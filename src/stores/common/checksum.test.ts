@@ -7,7 +7,8 @@ describe('combineCrc32', () => {
   const text = Buffer.from('a snapshot in several parts, the last one short');
 
   test.each([0, 1, 7, 8, 20, text.length - 1, text.length])('gives the sum of the whole, cut at %i', (cut) => {
-    const [first, second] = [text.subarray(0, cut), text.subarray(cut)];
+    const first = text.subarray(0, cut);
+    const second = text.subarray(cut);
     expect(combineCrc32(crc32(first), crc32(second), second.length)).toBe(crc32(text));
   });
 

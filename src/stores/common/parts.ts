@@ -79,7 +79,7 @@ export class PartWriter {
     let taken = 0;
     while (taken < chunk.length) {
       this.#throwIfFailed();
-      if (this.#filled === this.#options.partSize) await this.#send(false);
+      if (this.#filled === this.#options.partSize) await this.#send({ last: false });
       // Not from the pool of small buffers, and not zeroed: pages that are never written cost no memory.
       this.#filling ??= this.#free.pop() ?? Buffer.allocUnsafeSlow(this.#options.partSize);
       const room = this.#options.partSize - this.#filled;
@@ -94,7 +94,7 @@ export class PartWriter {
   /** Sends what is left as the last part and waits for all parts. */
   async finish(): Promise<void> {
     this.#throwIfFailed();
-    await this.#send(true);
+    await this.#send({ last: true });
     await this.settled();
     this.#throwIfFailed();
   }
@@ -105,7 +105,7 @@ export class PartWriter {
   }
 
   /** Waits until another part may be sent, then sends what is filled. */
-  async #send(last: boolean): Promise<void> {
+  async #send({ last }: { readonly last: boolean }): Promise<void> {
     while (this.#sending.size >= this.#options.concurrency) await Promise.race(this.#sending);
     this.#throwIfFailed();
     const buffer = this.#filling ?? Buffer.alloc(0);

@@ -16,7 +16,8 @@ export function reuseReadBuffer(agent: http.Agent): void {
   const connect = agent.createConnection.bind(agent);
   agent.createConnection = (options, done) => {
     const buffer = Buffer.allocUnsafeSlow(SIZE);
-    let [start, end] = [0, 0];
+    let start = 0;
+    let end = 0;
     const flush = (): void => {
       const bytes = buffer.subarray(start, end);
       start = end;
@@ -30,7 +31,10 @@ export function reuseReadBuffer(agent: http.Agent): void {
         end += length;
         // A short read may be the last one before the server closes or resets the connection.
         if (end === SIZE || length < RECORD) flush();
-        if (end === SIZE) [start, end] = [0, 0];
+        if (end === SIZE) {
+          start = 0;
+          end = 0;
+        }
         // The client pauses the connection itself.
         return true;
       },

@@ -9,7 +9,8 @@ import { TOOL_COMMANDS } from '../../printed/tools.ts';
  */
 export async function inheritOwner(created: FileHandle, path: string): Promise<void> {
   if (process.getuid?.() !== 0) return;
-  const [{ uid, gid, mode }, own] = [await stat(dirname(path)), await created.stat()];
+  const { uid, gid, mode } = await stat(dirname(path));
+  const own = await created.stat();
   // A file server may refuse that to root, or have no owners at all.
   if (uid !== own.uid || gid !== own.gid) await created.chown(uid, gid).catch(() => undefined);
   // The group's permission to write, and the setgid bit.

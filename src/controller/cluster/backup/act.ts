@@ -105,7 +105,7 @@ async function startRun(
 ): Promise<void> {
   const { operator, names, signal } = ctx;
   const cronJob = await operator.client.get(CronJob, { namespace: names.namespace, name: names[from] }, signal);
-  if (cronJob !== undefined) await createJob(ctx, jobFromCronJob(cronJob, name, false));
+  if (cronJob !== undefined) await createJob(ctx, jobFromCronJob(cronJob, name, { isManual: false }));
 }
 
 /** Suspends the CronJob of rehearsals. The next apply of the cluster's objects restores the schedule. */

@@ -83,7 +83,8 @@ function uncountedOutcome(ctx: ReadContext, run: Run | undefined, target: string
 
 /** The stored history of a copy. What was known about another location does not count. */
 function storedHistory({ cluster }: ReadContext, { spec }: ObservedCopy): CopyHistory {
-  const [name, target] = [spec.name, targetUrl(spec.target)];
+  const name = spec.name;
+  const target = targetUrl(spec.target);
   const stored = cluster.status?.backup?.copies?.find((copy) => copy.name === name && copy.target === target);
   return stored ?? { name, target };
 }

@@ -367,7 +367,8 @@ describe('a rehearsal', () => {
 
   test('that finds no backup corrects the history, by a listing if its executor is older', async () => {
     const none = { failure: { code: 'object-missing', exitCode: 25, message: 'there is no backup' } };
-    const [bao, older] = [await Fixture.start(), await Fixture.start()];
+    const bao = await Fixture.start();
+    const older = await Fixture.start();
     await bao.run('rehearsal', { ...none, inventory: { count: 0, bytes: 0 } });
     expect(bao.condition('BackupHealthy')).toMatch(/^False BackupMissing/);
     await older.run('rehearsal', none);
@@ -395,7 +396,8 @@ describe('a rehearsal', () => {
 
 test('a quota that refuses the pod of a backup is quoted, and backups are not ready', async () => {
   const bao = await Fixture.start();
-  const [name, rehearsal] = [bao.begin('backup'), bao.begin('rehearsal')];
+  const name = bao.begin('backup');
+  const rehearsal = bao.begin('rehearsal');
   const note = `Error creating: pods "${name}-x1" is forbidden: failed quota: q: must specify limits.cpu`;
   const metadata = { name: 'event', creationTimestamp: bao.kube.operator.now().toISOString() };
   const regarding = { kind: 'Job', name, uid: bao.kube.get(Job, name)?.metadata.uid };

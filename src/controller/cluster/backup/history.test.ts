@@ -235,7 +235,7 @@ test.each([
     CronJob,
     JSON.parse(text.replace('"env":[', `"env":[${JSON.stringify({ name, value })},`)) as never,
   );
-  kube.put(Job, jobFromCronJob(cronJob, 'one', false));
+  kube.put(Job, jobFromCronJob(cronJob, 'one', { isManual: false }));
   endJob(kube, 'one', { backup: { ...MADE, key }, inventory: { count: 1, bytes: 1_000 } });
   await kube.reconcile('bao');
   expect(statusOf(kube)).toMatchObject({ lastFailure: { code: 'backup-unusable' }, consecutiveFailures: 1 });

@@ -46,7 +46,8 @@ export function updateHistory(ctx: ReadContext, observed: ObservedBackups): Back
   const { status: stored = {}, metadata } = ctx.cluster;
   const target = targetUrl(observed.spec.target);
   const before = statusFor(stored.backup ?? {}, target);
-  const [listings, backups] = [outcomesOf(observed.inventories), outcomesOf(observed.backups)];
+  const listings = outcomesOf(observed.inventories);
+  const backups = outcomesOf(observed.backups);
   let history: BackupStatusUpdate = { status: before, events: [] };
   // Backups come first: a listing that overlaps one is out of date, and any other listing is newer.
   for (const outcome of uncountedOutcomes(before, backups)) history = addBackup(ctx, history, outcome, observed);
@@ -134,7 +135,8 @@ function addListing(
   outcome: JobOutcome,
   { spec, backups, inventories }: ObservedBackups,
 ): BackupStatusUpdate {
-  const [target, origin] = [targetUrl(spec.target), ctx.cluster.metadata.uid];
+  const target = targetUrl(spec.target);
+  const origin = ctx.cluster.metadata.uid;
   const isAtServer = failedAtServer(outcome);
   // A check that failed at the server may still have listed the bucket.
   if (isAtServer && outcome.report?.inventory === undefined) return before;

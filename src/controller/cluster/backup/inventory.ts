@@ -27,7 +27,8 @@ const LOGIN_RETRY_INTERVAL_MS = 30_000;
 /**
  * Seconds for which a finished inventory Job stays, at least and at most. One that failed is repeated only after that.
  */
-const [INVENTORY_TTL_SECONDS, MAX_TTL_SECONDS] = [300, 3_600];
+const INVENTORY_TTL_SECONDS = 300;
+const MAX_TTL_SECONDS = 3_600;
 
 /**
  * Milliseconds over which the listings after a start of the operator are spread, so that their pods do not all start at

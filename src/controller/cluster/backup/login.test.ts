@@ -122,7 +122,7 @@ describe('a login at external servers', () => {
     const kube = await tried();
     const cronJob = kube.get(CronJob, 'bao-backup');
     if (cronJob === undefined) throw new Error('there is no CronJob');
-    kube.put(Job, jobFromCronJob(cronJob, 'earlier', false));
+    kube.put(Job, jobFromCronJob(cronJob, 'earlier', { isManual: false }));
     kube.api.patch(OpenBaoClusters, { namespace: 'team', name: 'bao' }, { spec: { backup: { jwtAuthRole: 'other' } } });
     await check(kube, refused());
     endJob(kube, 'earlier', LISTED);

@@ -1,4 +1,5 @@
 import type { BackupStatus } from '../../../health/history.ts';
+import { steadyBackoffDelay } from '../../../kube/backoff.ts';
 import type { ReadContext } from '../../model/context.ts';
 import type { ObservedBackups } from './observe.ts';
 import type { BackupChange } from './steps.ts';
@@ -12,7 +13,7 @@ const MARGIN_MS = 5 * MINUTE;
 
 /** Milliseconds before a Job is repeated that has failed so many times in a row: from a minute to an hour. */
 export function retryDelay(failures: number): number {
-  return Math.min(MINUTE * 2 ** (failures - 1), 60 * MINUTE);
+  return steadyBackoffDelay(failures, { first: MINUTE, longest: 60 * MINUTE });
 }
 
 /**

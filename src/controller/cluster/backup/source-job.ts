@@ -2,7 +2,7 @@ import { backupSchema, type BackupSpec } from '../../../api/cluster/backup.ts';
 import type { CopySpec } from '../../../api/cluster/copies.ts';
 import type { RestoreSource } from '../../../api/restore-source.ts';
 import { Failure } from '../../../base/failure.ts';
-import { findCopy, keyInCopy } from '../../../health/copies.ts';
+import { keyInCopy, requireCopy } from '../../../health/copies.ts';
 import type { ExecutorInput } from '../../manifests/executor-pod.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { executorInput } from './objects.ts';
@@ -26,7 +26,7 @@ export const CLEARED_LOGIN = {
  * @throws {Failure} `config` if the cluster has no such copy
  */
 export function copyOf({ spec }: ReadContext, { source, field }: NamedSource): CopySpec | undefined {
-  return source.copy === undefined ? undefined : findCopy(spec.backup, source.copy, `${field}.copy`);
+  return source.copy === undefined ? undefined : requireCopy(spec.backup, source.copy, `${field}.copy`);
 }
 
 /**
@@ -83,6 +83,7 @@ export function keyArgument(key: string): string {
 
 /** Translates a key of the first store, which the status of a cluster has, into that of the source's copy. */
 function keyInSource(ctx: ReadContext, named: NamedSource, key: string): string {
-  const [{ backup }, copy] = [ctx.spec, copyOf(ctx, named)];
+  const { backup } = ctx.spec;
+  const copy = copyOf(ctx, named);
   return backup && copy ? keyInCopy(key, backup, copy) : key;
 }

@@ -73,7 +73,8 @@ function isDue(
   { result, since = '' }: DiskCheck,
 ): boolean {
   if (run?.outcome === undefined) return run === undefined;
-  const [now, ended] = [operator.now().getTime(), run.outcome.ended.getTime()];
+  const now = operator.now().getTime();
+  const ended = run.outcome.ended.getTime();
   if (result === 'Pending') return ended < Date.parse(since) && hasBackedUpSince(cluster, ended);
   return !run.outcome.succeeded && now - ended > RETRY_MS && now - Date.parse(since) < RETRY_FOR_MS;
 }

@@ -38,7 +38,8 @@ export function diskCheckFailure({ diskCheck, names }: ReadContext): Failure | u
 export function diskCheckFindings(ctx: ReadContext, members: readonly Member[], found: readonly Finding[]): Finding[] {
   const { diskCheck: check } = ctx;
   if (check === undefined) return [];
-  const [stalled, ready] = [findCondition(found, 'Stalled'), findCondition(found, 'Ready')];
+  const stalled = findCondition(found, 'Stalled');
+  const ready = findCondition(found, 'Ready');
   if (check.result === 'BackupAhead') return backupAheadFindings(ctx, check, stalled);
   const lost = stalled?.reason === 'QuorumLost' ? quorumFinding(members, caution(ctx)) : undefined;
   if (lost !== undefined) return stalledBy(lost);

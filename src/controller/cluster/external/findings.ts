@@ -17,7 +17,7 @@ const NOTHING_TO_CHANGE: Finding = {
 
 /** Ready, Reconciling and Stalled for external servers. */
 export function externalFindings(ctx: ReadContext, states: readonly ServerState[], backups: BackupReport): Finding[] {
-  return [serversFinding(states, haveReached(ctx, backups)), NOTHING_TO_CHANGE, NOT_STALLED];
+  return [serversFinding(states, { reachedByBackups: haveReached(ctx, backups) }), NOTHING_TO_CHANGE, NOT_STALLED];
 }
 
 /**

@@ -11,7 +11,8 @@ import { endJob } from '../../testing/end-job.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 
 const SERVERS = ['openbao-1', 'openbao-0'];
-const [OLD_ID, NEW_ID] = ['aaaaaaaa-0000', 'bbbbbbbb-0000'];
+const OLD_ID = 'aaaaaaaa-0000';
+const NEW_ID = 'bbbbbbbb-0000';
 const time = '2026-12-18T03:00:00.000Z';
 const key = 'team/backups/20261218T030000.000Z-scheduled-aaaaaaaa.snap';
 const latest = { key, kind: 'scheduled', time, bytes: 1 };

@@ -109,7 +109,10 @@ function isOpen({ role }: ServerState): boolean {
  * The condition `Ready` for external servers, with the fix if they cannot be backed up.
  * @param reachedByBackups whether backup pods have reached them, even if the operator has not
  */
-export function serversFinding(states: readonly ServerState[], reachedByBackups: boolean): Finding {
+export function serversFinding(
+  states: readonly ServerState[],
+  { reachedByBackups }: { readonly reachedByBackups: boolean },
+): Finding {
   const type = 'Ready';
   const leader = states.find(({ role }) => role === 'active');
   if (leader !== undefined) {
@@ -133,7 +136,7 @@ export function serversFinding(states: readonly ServerState[], reachedByBackups:
 
 /** Whether no login can succeed now. Backup pods may reach servers that the operator cannot. */
 export function isClosed(states: readonly ServerState[]): boolean {
-  const { status, reason } = serversFinding(states, false);
+  const { status, reason } = serversFinding(states, { reachedByBackups: false });
   return status === 'False' && reason !== 'Unreachable';
 }
 

@@ -54,7 +54,8 @@ function verdictIn(search: StoreSearch): ReportedVerdict | undefined {
 }
 
 function choiceOf(ctx: ReadContext, search: StoreSearch): InitChoice {
-  const [verdict, found] = [verdictIn(search), foundBy(search)];
+  const verdict = verdictIn(search);
+  const found = foundBy(search);
   if (verdict?.doubt !== undefined) return choiceIn(verdict);
   if (found === undefined) return {};
   const { key, before, asOf } = search.source;

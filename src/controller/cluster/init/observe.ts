@@ -57,8 +57,10 @@ export interface ObservedInit {
 /** Reads the state of a cluster that waits for its first data. */
 export async function observeInit(ctx: InitReadContext): Promise<ObservedInit> {
   const { cluster, names, secrets } = ctx;
-  const [searches, sealKeys] = [await observeSearches(ctx), await readSealKeys(ctx)];
-  const [restore, volume] = [await readRestore(ctx), firstVolume(ctx)];
+  const searches = await observeSearches(ctx);
+  const sealKeys = await readSealKeys(ctx);
+  const restore = await readRestore(ctx);
+  const volume = firstVolume(ctx);
   const key = await secrets.get(names.unsealKey);
   const inputs = digestOf(
     JSON.stringify([cluster.metadata.generation, key?.metadata.resourceVersion, searches[0]?.job]),

@@ -341,7 +341,8 @@ describe('the restore', () => {
   });
 
   test('of a backup under a retired key starts the member with that key too', async () => {
-    const [old, current] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
+    const old = Buffer.alloc(32, 1);
+    const current = Buffer.alloc(32, 2);
     const kube = new OperatorFixture();
     kube.putCluster('bao', SPEC);
     const data = dataOfKeys({ key: current, [RETIRED_PREFIX + digestOf(old)]: old });

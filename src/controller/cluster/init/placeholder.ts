@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import type { Secret } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
+import { readAuthMethods } from '../../../openbao/auth-methods.ts';
 import type { ClusterContext } from '../../model/context.ts';
 import type { OpenBao } from '../../model/openbao.ts';
 import { bootstrapSecret } from '../../openbao/bootstrap.ts';
@@ -13,8 +14,6 @@ import { readClusterId } from '../../openbao/maintenance.ts';
 
 /** The marker: an auth method without roles. */
 export const PLACEHOLDER_MOUNT = 'openbao-operator-placeholder';
-
-const mountsSchema = z.object({ data: z.record(z.string(), z.unknown()) });
 
 /** The first configuration of a placeholder: the marker instead of the user's requests, and no administrator. */
 export function placeholderSecret(ctx: ClusterContext): Promise<KubeManifest<Secret>> {
@@ -33,7 +32,7 @@ export function placeholderSecret(ctx: ClusterContext): Promise<KubeManifest<Sec
  */
 export function readPlaceholderId(openbao: Pick<OpenBao, 'withSession'>): Promise<string | undefined> {
   return openbao.withSession(async (send) => {
-    const { data: mounts } = mountsSchema.parse(await send('GET', 'sys/auth'));
-    return `${PLACEHOLDER_MOUNT}/` in mounts ? z.string().parse(await readClusterId(send)) : undefined;
+    const methods = await readAuthMethods(send);
+    return methods.has(PLACEHOLDER_MOUNT) ? z.string().parse(await readClusterId(send)) : undefined;
   });
 }

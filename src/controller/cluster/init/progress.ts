@@ -116,7 +116,8 @@ function reportedDoubt(backup: FoundBackup): InitProgress | undefined {
  * recorded only there, and a copy may lack the record of the first store.
  */
 function discardedElsewhere(first: StoreSearch, other: StoreSearch): InitProgress | undefined {
-  const [backup, latest] = [foundBy(first), foundBy(other)];
+  const backup = foundBy(first);
+  const latest = foundBy(other);
   if (backup === undefined || latest?.discarded === undefined) return undefined;
   const { restored } = latest.discarded;
   const isSame = (key = ''): boolean => backupName(key) === backupName(backup.key);
@@ -314,7 +315,8 @@ function versionObstacle(
 
 /** The wait while the old cluster may still run. */
 function oldClusterRunning(ctx: ReadContext, first: StoreSearch, backup: FoundBackup): InitProgress | undefined {
-  const [{ key }, { source }] = [backup, first];
+  const { key } = backup;
+  const { source } = first;
   if (!isAfterCreation(ctx, backup) || source.key !== undefined || ctx.spec.network.isolated) return undefined;
   const says =
     `${key} was made after this cluster was created, so the old cluster may still run. ` +

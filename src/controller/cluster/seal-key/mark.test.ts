@@ -39,7 +39,8 @@ class KeyChange {
   async configure(key: string, config?: object): Promise<string | undefined> {
     const { kube } = this;
     const configuration = () => kube.get(ConfigMap, 'bao-config')?.data;
-    const [before, pod] = [configuration(), kube.get(Pod, 'bao-0')];
+    const before = configuration();
+    const pod = kube.get(Pod, 'bao-0');
     const { status = { initialized: true } } = kube.get(OpenBaoClusters, 'bao') ?? {};
     kube.putCluster('bao', { replicas: 1, unseal: { config } }, status);
     kube.putSealKey('bao', key);

@@ -72,7 +72,8 @@ test('a cluster whose volumes name no key is asked for its own before the Secret
 test('if no member shows its key, OpenBao is asked whether it was set up with the one in the Secret', async () => {
   const kube = await serving();
   await swap(kube, 'new');
-  const [cluster, secret] = [kube.get(OpenBaoClusters, 'bao'), kube.get(Secret, 'bao-unseal-key')];
+  const cluster = kube.get(OpenBaoClusters, 'bao');
+  const secret = kube.get(Secret, 'bao-unseal-key');
   if (cluster === undefined || secret === undefined) throw new Error('not there');
   const send = (isOwn: boolean) => {
     kube.openbao.serve(['bao-0'], { sealKey: isOwn ? 'new' : 'right' });

@@ -170,7 +170,8 @@ function isConfigured(
   { sets: { active } }: ReadContext,
   { metadata: { labels = {}, annotations = {} } }: Stored<Pod>,
 ): boolean {
-  const [revision, restartOn] = [active?.status?.updateRevision, restartOnIn(active)];
+  const revision = active?.status?.updateRevision;
+  const restartOn = restartOnIn(active);
   return (
     (revision !== undefined && isObserved(active) && labels['controller-revision-hash'] === revision) ||
     (restartOn !== undefined && annotations[RESTART_ON] === restartOn)

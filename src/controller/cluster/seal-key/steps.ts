@@ -257,7 +257,7 @@ async function ensureRun(
   const run = runsOf(ctx, component).find(({ job }) => job.metadata.name === name);
   if (run !== undefined) return run;
   const template = await operator.client.get(CronJob, { namespace: names.namespace, name: cronJob }, signal);
-  if (template !== undefined) await createJob(ctx, jobFromCronJob(template, name, false));
+  if (template !== undefined) await createJob(ctx, jobFromCronJob(template, name, { isManual: false }));
   return undefined;
 }
 

@@ -26,7 +26,8 @@ test.each([
 });
 
 const NEXT = semver.inc(DEFAULT_OPENBAO_VERSION, 'patch') ?? '';
-const [OLD, NEW] = [memberNames('bao', 3), memberNames('bao-green', 3)];
+const OLD = memberNames('bao', 3);
+const NEW = memberNames('bao-green', 3);
 
 /** Puts members there that are ready, with volumes. */
 function putMembers(kube: OperatorFixture, members: readonly string[], version: string): void {

@@ -46,7 +46,8 @@ export async function removeOutgoingSet(
 
 /** @returns what the removal waits for */
 async function removeMembers(ctx: ClusterContext, others: ClusterNames): Promise<string | undefined> {
-  const [from, to] = [memberNames(others.members), memberNames(ctx.names.members)];
+  const from = memberNames(others.members);
+  const to = memberNames(ctx.names.members);
   const stay = memberNames(ctx.names.members, ctx.sets.active?.spec?.replicas);
   const reelected = findReelected(ctx, from);
   if (reelected !== undefined) return `${describeReelection(reelected)}. ${howToRetry(ctx, reelected)}`;

@@ -14,8 +14,12 @@ import type { UpgradePlan } from './plan.ts';
 import { type Occasion, preUpgradeJob, snapshotRun } from './snapshot.ts';
 
 /** Starts the pre-upgrade backup, replacing an unusable one. */
-export async function takeSnapshot(ctx: ClusterContext, backup: BackupSpec, { given, runs }: Occasion): Promise<void> {
-  await replaceJob(ctx, preUpgradeJob(ctx, backup, given), snapshotRun(ctx, runs)?.job);
+export async function takeSnapshot(
+  ctx: ClusterContext,
+  backup: BackupSpec,
+  { imageBefore, runs }: Occasion,
+): Promise<void> {
+  await replaceJob(ctx, preUpgradeJob(ctx, backup, imageBefore), snapshotRun(ctx, runs)?.job);
 }
 
 /**

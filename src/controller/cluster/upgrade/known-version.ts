@@ -12,6 +12,7 @@ export function isKnownVersion(version: string | undefined): boolean {
 
 /** Whether the tags of an image differ from the version that its OpenBao reports. */
 export function hasOtherVersion({ image, version }: Member): boolean {
-  const [tagged, actual] = [minorOf(versionOf(image)), minorOf(version)];
+  const tagged = minorOf(versionOf(image));
+  const actual = minorOf(version);
   return tagged !== undefined && actual !== undefined && tagged !== actual;
 }

@@ -6,7 +6,8 @@ import type { Origin } from '../../testing/origin.ts';
 import { RunningCluster, type SpecFields } from '../../testing/running-cluster.ts';
 import { SKIP_MOUNT_CHECK } from './mounts-obstacle.ts';
 
-const [OLD, NEW] = ['openbao:2.6.3', 'openbao:2.7.0'];
+const OLD = 'openbao:2.6.3';
+const NEW = 'openbao:2.7.0';
 
 /** A cluster of 2.6.3 with mounts of these types, by their paths below `sys/`. */
 async function withMounts(

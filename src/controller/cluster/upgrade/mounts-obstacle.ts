@@ -48,9 +48,9 @@ function lacksMounts(version: string | undefined): version is string {
  * version without them: an upgrade that has begun must be able to end.
  */
 function stillHasMounts({ cluster, sets }: ReadContext, members: readonly Member[]): boolean {
-  const given = [sets.active, sets.other].map((set) => versionOf(imageIn(set) ?? ''));
+  const versionsOfSets = [sets.active, sets.other].map((set) => versionOf(imageIn(set) ?? ''));
   const running = members.find(({ active }) => active)?.version ?? cluster.status?.version;
-  return sets.active !== undefined && !members.some(hasOtherVersion) && ![...given, running].some(lacksMounts);
+  return sets.active !== undefined && !members.some(hasOtherVersion) && ![...versionsOfSets, running].some(lacksMounts);
 }
 
 function needPlugins({ methods, engines }: Mounts, version: string): CurrentPhase | undefined {

@@ -20,7 +20,7 @@ const judge = (more: Partial<UpgradeSituation> = {}) =>
   obstacleTo({
     cluster: { metadata: METADATA },
     wanted: NEW ?? '',
-    given: OLD ?? '',
+    imageBefore: OLD ?? '',
     members: [leader, member(1), member(2)],
     replicas: 3,
     lastVersion: '2.4.0',
@@ -80,7 +80,7 @@ describe('a cluster that is not well', () => {
 
 describe('an upgrade that makes no progress', () => {
   const members = [leader, broken, member(2)];
-  const halfDone = { given: NEW ?? '', members, snapshot: { state: 'due' } } as const;
+  const halfDone = { imageBefore: NEW ?? '', members, snapshot: { state: 'due' } } as const;
 
   test('can be reverted at once while the old version leads', () => {
     expect(judge({ ...halfDone, wanted: OLD ?? '' })).toBeUndefined();
@@ -110,7 +110,7 @@ test('data that a newer version has written are not given to an older one', () =
   // As with an executor that reports no versions.
   const upgrade = { phase: 'Members', from: '2.4.0', to: '2.4.1', started: '', snapshot: 'before.snap' } as const;
   const cluster = { metadata: METADATA, status: { backup: {}, upgrade } };
-  const found = judge({ wanted: OLD ?? '', given: NEW ?? '', members, cluster });
+  const found = judge({ wanted: OLD ?? '', imageBefore: NEW ?? '', members, cluster });
   expect(found).toMatchObject({ reason: 'Downgrade', does: 'replace' });
   expect(found?.message).toContain('roll-back bao --backup=before.snap');
 });
@@ -118,7 +118,8 @@ test('data that a newer version has written are not given to an older one', () =
 describe('new members whose heartbeats are incompatible with the old ones', () => {
   const { since, until } = HEARTBEATS_DIFFER;
   const { major, minor, patch } = semver.parse(until) ?? { major: 0, minor: 0, patch: 0 };
-  const [before, last] = [`${major}.${minor - 1}.0`, `${major}.${minor}.${patch - 1}`];
+  const before = `${major}.${minor - 1}.0`;
+  const last = `${major}.${minor}.${patch - 1}`;
   const found = (version: string, next: string) => {
     const members = [member(0, { active: true, version })];
     return missingHeartbeats({ wanted: `openbao:${next}`, members, lastVersion: undefined });

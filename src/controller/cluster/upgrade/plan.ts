@@ -58,22 +58,22 @@ export function planUpgrade(
 ): UpgradePlan {
   const { operator, spec } = ctx;
   const wanted = wantedImage(spec, operator.settings);
-  const given = (isSetUp ? imageNow(ctx, members, wanted) : undefined) ?? wanted;
+  const imageBefore = (isSetUp ? imageNow(ctx, members, wanted) : undefined) ?? wanted;
   const runs = runsOf(ctx, 'backup');
   const backup = readingJob(ctx);
-  const rehearsal = findUpgradeRehearsal(ctx, { wanted, given, members, runs });
-  const input = { wanted, given, members, runs, backup, mounts, rehearsal };
+  const rehearsal = findUpgradeRehearsal(ctx, { wanted, imageBefore, members, runs });
+  const input = { wanted, imageBefore, members, runs, backup, mounts, rehearsal };
   const isBlueGreen = needsNewSet(ctx, input);
   const obstacle = firstObstacle(ctx, input, isBlueGreen);
   const found = { wanted, obstacle, backup, runs, rehearsal, bringsNewSet: isBlueGreen && obstacle === undefined };
   if (obstacle !== undefined) {
     const pausesBackups = obstacle.does === 'pause' || obstacle.does === 'snapshot';
-    return { ...found, image: given, pausesBackups, snapshot: undefined };
+    return { ...found, image: imageBefore, pausesBackups, snapshot: undefined };
   }
   const snapshot = backsUpFirst(spec.upgrade) ? snapshotKey(ctx, runs) : undefined;
   return isBlueGreen
-    ? { ...found, image: given, pausesBackups: spec.upgrade.blueGreen.autoPromote, snapshot }
-    : { ...found, image: wanted, pausesBackups: given !== wanted, snapshot };
+    ? { ...found, image: imageBefore, pausesBackups: spec.upgrade.blueGreen.autoPromote, snapshot }
+    : { ...found, image: wanted, pausesBackups: imageBefore !== wanted, snapshot };
 }
 
 /**
@@ -107,7 +107,7 @@ function imageNow(
   );
 }
 
-type PlanInput = Pick<UpgradeSituation, 'wanted' | 'given' | 'members' | 'backup' | 'mounts' | 'rehearsal'> & {
+type PlanInput = Pick<UpgradeSituation, 'wanted' | 'imageBefore' | 'members' | 'backup' | 'mounts' | 'rehearsal'> & {
   readonly runs: readonly Run[];
 };
 
@@ -123,44 +123,48 @@ function firstObstacle(ctx: ReadContext, input: PlanInput, isBlueGreen: boolean)
  * Why members keep their image: they could not unseal with the desired one.
  * @throws {Failure} `config` if they could not with the current one either, as in a new cluster
  */
-function sealObstacle({ spec }: ReadContext, { wanted, given, members }: PlanInput): CurrentPhase | undefined {
+function sealObstacle({ spec }: ReadContext, { wanted, imageBefore, members }: PlanInput): CurrentPhase | undefined {
   const message = whySealFails(spec, wanted, members);
   if (message === undefined) return undefined;
-  if (whySealFails(spec, given, members) !== undefined) throw new Failure('config', message);
+  if (whySealFails(spec, imageBefore, members) !== undefined) throw new Failure('config', message);
   return phase('sealNeedsPlugin', message);
 }
 
 function rotationObstacle(
   { operator, cluster, sets }: ReadContext,
-  { wanted, given }: PlanInput,
+  { wanted, imageBefore }: PlanInput,
 ): CurrentPhase | undefined {
   const rotation = cluster.status?.sealKeyRotation;
   const isRotating = rotation !== undefined && delaysUpgrades(rotation, operator.now());
   // Members that are down may need another registry, or their earlier version back. The rotation would wait for them.
-  const isUpgrade = !isSameRelease(given, wanted) && !isWayBack(cluster.status?.version, { wanted, given });
+  const isUpgrade = !isSameRelease(imageBefore, wanted) && !isWayBack(cluster.status?.version, { wanted, imageBefore });
   return isRotating && isUpgrade && sets.other === undefined ? phase('rotation') : undefined;
 }
 
-function isWayBack(last: string | undefined, { wanted, given }: Pick<PlanInput, 'wanted' | 'given'>): boolean {
-  return last !== undefined && versionOf(wanted) === last && versionOf(given) !== last;
+function isWayBack(
+  last: string | undefined,
+  { wanted, imageBefore }: Pick<PlanInput, 'wanted' | 'imageBefore'>,
+): boolean {
+  return last !== undefined && versionOf(wanted) === last && versionOf(imageBefore) !== last;
 }
 
 /**
  * Whether a new set of members is due. If the cluster has been down for long there is no leader to join, so its members
  * are replaced in place. A brief election does not count.
  */
-function needsNewSet({ cluster, spec, sets }: ReadContext, { wanted, given, members }: PlanInput): boolean {
+function needsNewSet({ cluster, spec, sets }: ReadContext, { wanted, imageBefore, members }: PlanInput): boolean {
   // A restarting member must not change the decision about new members that were abandoned or are waiting.
   const isDecided =
     cluster.status?.upgrade?.failure?.generation === cluster.metadata.generation ||
     (sets.other !== undefined && isComing(sets.other, wanted));
   const isUp = isDecided || members.some(({ idle }) => !idle);
-  return spec.upgrade.strategy === 'BlueGreen' && isUp && !isSameRelease(given, wanted);
+  return spec.upgrade.strategy === 'BlueGreen' && isUp && !isSameRelease(imageBefore, wanted);
 }
 
 function obstacleToJoin(ctx: ReadContext, input: PlanInput): CurrentPhase | undefined {
   const { cluster, sets } = ctx;
-  const [last, lastVersion] = [cluster.status?.upgrade, lastWriter(ctx)];
+  const last = cluster.status?.upgrade;
+  const lastVersion = lastWriter(ctx);
   if (last?.failure?.generation === cluster.metadata.generation) return phase('rolledBack', last.failure.message);
   if (sets.other === undefined)
     return missingHeartbeats({ ...input, lastVersion }) ?? lockedOut(ctx) ?? occupied(ctx) ?? findObstacle(ctx, input);
@@ -231,7 +235,7 @@ export interface UpgradeSituation {
   /** Image that the spec asks for. */
   readonly wanted: string;
   /** Image that new pods get. */
-  readonly given: string;
+  readonly imageBefore: string;
   readonly members: readonly Member[];
   readonly replicas: number;
   /** The last version that is known to have written the data. */
@@ -249,10 +253,10 @@ export interface UpgradeSituation {
 
 /** Why new pods cannot get the desired image yet. */
 export function obstacleTo(situation: UpgradeSituation): CurrentPhase | undefined {
-  const { wanted, given, members } = situation;
+  const { wanted, imageBefore, members } = situation;
   const leader = members.find(({ active }) => active);
   // The image is already in use, or still leads: no newer version has written the data.
-  if ([given, leader?.image].some((image) => isSameRelease(image, wanted))) return undefined;
+  if ([imageBefore, leader?.image].some((image) => isSameRelease(image, wanted))) return undefined;
   const refused = downgrade(situation);
   if (refused !== undefined) return refused;
   return leader === undefined
@@ -300,9 +304,9 @@ function leaderless(situation: UpgradeSituation): CurrentPhase | undefined {
   return snapshot === undefined || (isDown && (hasSnapshot || goesBack)) ? undefined : phase('noLeader');
 }
 
-function unwell({ given, members, replicas }: UpgradeSituation): CurrentPhase | undefined {
+function unwell({ imageBefore, members, replicas }: UpgradeSituation): CurrentPhase | undefined {
   // A stuck upgrade may be superseded by another, which also replaces its broken member.
-  const isHalfDone = members.some(({ image }) => !isSameRelease(image, given));
+  const isHalfDone = members.some(({ image }) => !isSameRelease(image, imageBefore));
   const well = members.filter(({ ready, leaving }) => ready && !leaving).length;
   if (well >= replicas || isHalfDone) return undefined;
   const broken = members.find(({ ready }) => !ready);

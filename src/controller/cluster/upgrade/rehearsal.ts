@@ -65,8 +65,8 @@ function plannedRehearsal(
   upgrade: Upgrade,
 ): { readonly job: KubeManifest<Job>; readonly key: string; readonly made: JobOutcome } | undefined {
   const { names, spec } = ctx;
-  const { given, wanted } = upgrade;
-  if (!spec.upgrade.rehearse || spec.backup === undefined || isSameRelease(given, wanted)) return undefined;
+  const { imageBefore, wanted } = upgrade;
+  if (!spec.upgrade.rehearse || spec.backup === undefined || isSameRelease(imageBefore, wanted)) return undefined;
   const made = currentSnapshotRun(ctx, spec.backup, upgrade)?.outcome;
   if (made?.report?.backup === undefined) return undefined;
   const { key, bytes } = made.report.backup;
@@ -83,15 +83,16 @@ function plannedRehearsal(
 }
 
 /** The image of the leader. In an upgrade that is half done, the leader still has the image from before it. */
-function leadingImage({ given, members }: Upgrade): string {
-  return members.find(({ active, image }) => active && !isSameRelease(image, given))?.image ?? given;
+function leadingImage({ imageBefore, members }: Upgrade): string {
+  return members.find(({ active, image }) => active && !isSameRelease(image, imageBefore))?.image ?? imageBefore;
 }
 
 /**
  * The image in which a rehearsal runs the version of `image`. `rehearsal.image` stands in for images that have no `sh`.
  */
 function sandboxImage({ spec }: ReadContext, image: string): string {
-  const [own, version] = [spec.backup?.rehearsal?.image, versionOf(image)];
+  const own = spec.backup?.rehearsal?.image;
+  const version = versionOf(image);
   return own === undefined || version === undefined ? image : withImageVersion(own, version);
 }
 

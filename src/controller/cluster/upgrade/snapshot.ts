@@ -3,6 +3,7 @@ import { ACCEPTED_DIFFERENCES } from '../../../api/cluster/upgrade.ts';
 import { sentence } from '../../../base/failure.ts';
 import { hasBackup } from '../../../health/history.ts';
 import { TARGET, targetUrl } from '../../../health/target.ts';
+import { type Backoff, steadyBackoffDelay } from '../../../kube/backoff.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import type { KubeManifest } from '../../../kube/object.ts';
 import { labelsOf } from '../../../model/names.ts';
@@ -20,17 +21,13 @@ export type PreUpgradeBackup =
 
 /** Milliseconds for which a snapshot is recent enough to start the upgrade. It allows for a restart of the operator. */
 const FRESH_MS = 3 * 60_000;
-/**
- * Milliseconds after which a pre-upgrade backup that failed is tried again; doubled with each failure, up to
- * {@link LONGEST_RETRY_INTERVAL_MS}.
- */
-const RETRY_INTERVAL_MS = 15_000;
-const LONGEST_RETRY_INTERVAL_MS = 5 * 60_000;
+/** The pauses before a pre-upgrade backup that failed is tried again. */
+const RETRY_BACKOFF: Backoff = { first: 15_000, longest: 5 * 60_000 };
 
 /** What a snapshot is made for. */
 export interface Occasion {
   /** Image of the members before the upgrade. The target image may still change. */
-  readonly given: string;
+  readonly imageBefore: string;
   /** The existing backup runs. */
   readonly runs: readonly Run[];
 }
@@ -48,9 +45,13 @@ export function findSnapshot(ctx: ReadContext, backup: BackupSpec, occasion: Occ
 }
 
 /** The pre-upgrade run, unless it was made for another upgrade or with other settings. */
-export function currentSnapshotRun(ctx: ReadContext, backup: BackupSpec, { given, runs }: Occasion): Run | undefined {
+export function currentSnapshotRun(
+  ctx: ReadContext,
+  backup: BackupSpec,
+  { imageBefore, runs }: Occasion,
+): Run | undefined {
   const run = snapshotRun(ctx, runs);
-  return run !== undefined && hasSameDigest(run.job, preUpgradeJob(ctx, backup, given)) ? run : undefined;
+  return run !== undefined && hasSameDigest(run.job, preUpgradeJob(ctx, backup, imageBefore)) ? run : undefined;
 }
 
 /** Whether a Job has ended so recently that the next step of an upgrade may rest on it. */
@@ -61,7 +62,7 @@ export function isFreshOutcome({ operator }: ReadContext, { ended }: { readonly 
 /** Milliseconds after which a failed pre-upgrade backup is tried again. */
 function retryDelay({ cluster }: ReadContext): number {
   const failures = cluster.status?.backup?.consecutiveFailures ?? 1;
-  return Math.min(RETRY_INTERVAL_MS * 2 ** (failures - 1), LONGEST_RETRY_INTERVAL_MS);
+  return steadyBackoffDelay(failures, RETRY_BACKOFF);
 }
 
 /** Key of the last snapshot that was made before an upgrade, as long as its Job is there. */
@@ -76,9 +77,9 @@ export function snapshotRun({ names }: ReadContext, runs: readonly Run[]): Run |
 
 /**
  * The Job that makes the pre-upgrade backup.
- * @param given image of the members before the upgrade
+ * @param imageBefore image of the members before the upgrade
  */
-export function preUpgradeJob(ctx: ReadContext, backup: BackupSpec, given: string): KubeManifest<Job> {
+export function preUpgradeJob(ctx: ReadContext, backup: BackupSpec, imageBefore: string): KubeManifest<Job> {
   const { names } = ctx;
   const job = {
     metadata: {
@@ -91,5 +92,5 @@ export function preUpgradeJob(ctx: ReadContext, backup: BackupSpec, given: strin
   };
   // An acceptance asks for another backup and rehearsal: the data may have changed since those that a person has read.
   const accepted = ctx.spec.upgrade.rehearse ? ctx.cluster.metadata.annotations?.[ACCEPTED_DIFFERENCES] : undefined;
-  return withDigest(job, given + (accepted ?? ''));
+  return withDigest(job, imageBefore + (accepted ?? ''));
 }

@@ -7,11 +7,12 @@ import { formatBytes, formatDuration } from '../../../base/units.ts';
 import { joinWords, note, sentences, toned, warning, type Words, words } from '../../../base/words.ts';
 import { addTokenRepair } from '../../../openbao/token.ts';
 import { backupKindOf } from '../../config/backup-kind.ts';
-import { locationOf, openRepository } from '../../config/repository.ts';
+import { openRepository } from '../../config/repository.ts';
 import { policyOf } from '../../config/retention.ts';
 import { clusterAccess } from '../../config/server.ts';
-import { loginCredentials } from '../../config/server-login.ts';
+import { loginCredentials, requireLoginSettings } from '../../config/server-login.ts';
 import type { GivenFlags } from '../../config/settings.ts';
+import { requireSetting } from '../../config/settings.ts';
 import { snapshotLimits } from '../../config/snapshot-limits.ts';
 import { type MaintenanceResult, runMaintenance } from '../../maintenance/maintenance.ts';
 import { type BackupResult, makeBackup } from '../../operations/backup/backup.ts';
@@ -65,9 +66,8 @@ export const backupCommand: Command = {
     const kind = backupKindOf(settings);
     const policy = policyOf(settings);
     const credentials = () => loginCredentials(settings, env);
-    // Fail early if the cluster's name or the credentials are missing.
-    locationOf(settings);
-    credentials();
+    requireSetting(settings, 'cluster');
+    requireLoginSettings(settings, env);
     await using repository = await openRepository(settings);
     const { origin, acceptedBackup: accepted } = settings;
     const limits = snapshotLimits(settings);

@@ -161,7 +161,8 @@ test('control characters are escaped in text, and exact in JSON', async () => {
 
 test('the reader keeps no value for it, and at the top no name of a secret', async () => {
   const scope: NamesScope = { kind: 'names', path: '', isRecursive: true };
-  const [all, top] = [await opened(storage, scope), await opened(storage, { ...scope, isRecursive: false })];
+  const all = await opened(storage, scope);
+  const top = await opened(storage, { ...scope, isRecursive: false });
   expect(await all.has(at('plain/', 'db'))).toBe(true);
   for (const read of [
     () => all.readPlain(at('plain/', 'db')),

@@ -27,7 +27,9 @@ afterEach(() => {
 const day = (number: number): Date => new Date(Date.UTC(2026, 0, 0) + number * DAY_MS);
 const at = (number: number): string => day(number).toISOString();
 const values = (letter: string) => ({ password: CONFIDENTIAL + letter, user: 'app' });
-const [A, B, C] = [values('a'), values('b'), values('c')];
+const A = values('a');
+const B = values('b');
+const C = values('c');
 const wrote = (time: number, data?: Version['data'], deleted?: number): Version => ({
   data,
   created: at(time),
@@ -117,7 +119,9 @@ test('of 150 versions with three values, three are changes', async () => {
   );
 });
 
-const [v1, v2, v3] = [wrote(1.25, A), wrote(2.25, B), wrote(2.5, C)];
+const v1 = wrote(1.25, A);
+const v2 = wrote(2.25, B);
+const v3 = wrote(2.5, C);
 const FIRST = '1.25: appeared (version 1): +password, +user';
 
 test.each<[string, Fill[], string[]]>([

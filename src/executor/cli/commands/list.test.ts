@@ -6,7 +6,9 @@ import { Folder } from '../../testing/folder.ts';
 
 test('--before gives the verdict for that time, and still lists all backups', async () => {
   using folder = new Folder();
-  const [oldest, middle, newest] = [folder.add(5, ''), folder.add(3, ''), folder.add(1, '')];
+  const oldest = folder.add(5, '');
+  const middle = folder.add(3, '');
+  const newest = folder.add(1, '');
   folder.restore(0.5, middle.key, 'prod-1');
   const listed = async (...days: number[]) => {
     const flags = days.map((each) => `--before=${new Date(Date.now() - each * DAY_MS).toISOString()}`);

@@ -50,7 +50,8 @@ export const pruneCommand: Command = {
   ],
   run: async (input) => {
     const { settings, storeConflict, argument, options, now, signal } = input;
-    const [policy, names] = [policyOf(settings), operandsIn(argument)];
+    const policy = policyOf(settings);
+    const names = operandsIn(argument);
     if (names.length === 0 && (policy.maxCount ?? policy.maxAge ?? policy.keep) === undefined) {
       throw new Failure('config', 'neither --max-count nor --max-age is given, so nothing would be deleted', {
         hint: 'Give one of them, a period such as --keep-daily, or the ID of a backup.',

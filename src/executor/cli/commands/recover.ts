@@ -88,14 +88,14 @@ export const recoverCommand: Command = {
   run: async (given) => {
     await using sharedRepository = new SharedRepository(given.settings);
     const input = { ...given, sharedRepository };
-    requireFlags(input.options, mayBeItem(input.argument));
+    requireFlags(input.options, { mayBeItem: mayBeItem(input.argument) });
     const opener = backupOpener(input);
     return withNotesOf(opener, await runRecover(input, searchOf(input, opener), repeated(input)));
   },
 };
 
-function requireFlags(flags: RecoverFlags, mayBeItem: boolean): void {
-  requireRecoverFlags(flags, mayBeItem);
+function requireFlags(flags: RecoverFlags, { mayBeItem }: { readonly mayBeItem: boolean }): void {
+  requireRecoverFlags(flags, { mayBeItem });
   if (flags.yes !== true || flags.recursive === true || flags.to !== undefined || mayBeItem) return;
   throw new Failure('config', '--yes: works only with --recursive or --to', {
     hint: 'To write one secret to the server, add --to with its path.',
@@ -162,7 +162,7 @@ async function handOver(run: RecoverRun, found: Found): Promise<CommandResult> {
   if ('folder' in found) return runRecoverFolder(run, found.folder);
   if ('items' in found) return (await import('./recover-items.ts')).runRecoverItems(run, found.items);
   if ('secret' in found) {
-    requireFlags(run.input.options, false);
+    requireFlags(run.input.options, { mayBeItem: false });
     return runRecoverSecret(run, found.secret);
   }
   throw await failureOfMiss(run.input, found.miss);

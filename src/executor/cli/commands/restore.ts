@@ -124,7 +124,8 @@ export const restoreCommand: Command = {
     // Fail early if credentials are missing.
     const { kind } = credentials();
     const timeoutFor = timeoutOf(options.wait);
-    const [force, stated] = [options.force === true, statedBy(settings)];
+    const force = options.force === true;
+    const stated = statedBy(settings);
     const use: Parameters<typeof withBackup>[1] = async (backup, repository, source) => {
       await using resources = new AsyncDisposableStack();
       const destination = await destinationOf(input, source, backup.key, resources);

@@ -70,7 +70,8 @@ export function urlFailure(
   status: RunStatus,
   env: NodeJS.ProcessEnv,
 ): { readonly failure: Failure; readonly isDoubt: boolean } | undefined {
-  const [urls, variable] = [urlsOf(command, env), NOTIFY_VARIABLES[command][status]];
+  const urls = urlsOf(command, env);
+  const variable = NOTIFY_VARIABLES[command][status];
   if (urls[status] === '') return undefined;
   try {
     const url = parseUrl(urls[status], status, urls.success);

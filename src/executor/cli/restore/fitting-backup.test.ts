@@ -22,7 +22,8 @@ const { folder } = temporaryFiles();
 
 /** Restores `latest` into a Vault, from hourly backups of these programs. The last was made one hour ago. */
 async function restoreLatest(makers: readonly Partial<BackupManifest>[], ...flags: string[]) {
-  const [store, bucket] = [emptyStore(), mkdtempSync(join(folder, 'bucket-'))];
+  const store = emptyStore();
+  const bucket = mkdtempSync(join(folder, 'bucket-'));
   const ids: string[] = [];
   for (const [at, maker] of makers.entries())
     ids.push(shortId(await addBackup(store, (makers.length - at) * HOUR, 10 + at, maker)));

@@ -75,7 +75,8 @@ export function nothingToRestore(run: PlannedRun): CommandResult {
 export function resultOfApplied(run: Required<PlannedRun>, applied: AppliedPartial): CommandResult {
   if (applied.state === 'NothingToRestore') return nothingToRestore(run);
   const { input, restore, prepared, preRestoreBackup } = run;
-  const [data, window] = [reportOfPartial(run, applied), describeWindow(applied.window)];
+  const data = reportOfPartial(run, applied);
+  const window = describeWindow(applied.window);
   const discarded = summarizeDiscarded(prepared.plan.items);
   const replaced = countReplaced(prepared.plan);
   const losses = [

@@ -25,7 +25,8 @@ export function typedKeySource(folder: string, input: Input, waitMs = WAIT_MS): 
 }
 
 async function requestKeys(folder: string, threshold: number, input: Input, waitMs: number): Promise<UnsealKeySource> {
-  const [request, keys] = [join(folder, TYPED_KEYS.request), join(folder, TYPED_KEYS.keys)];
+  const request = join(folder, TYPED_KEYS.request);
+  const keys = join(folder, TYPED_KEYS.keys);
   await writeFile(`${request}.new`, String(threshold));
   await rename(`${request}.new`, request);
   input.log('waiting for the plugin to hand over the unseal keys');

@@ -254,7 +254,8 @@ export interface UploadedSnapshot {
 async function uploadSnapshot(input: SnapshotUpload): Promise<UploadedSnapshot> {
   const broken = new AbortController();
   const signal = AbortSignal.any([input.signal, broken.signal]);
-  const [forServer, forStore] = [new Stopwatch(), new Stopwatch()];
+  const forServer = new Stopwatch();
+  const forStore = new Stopwatch();
   const upload = await forStore.waitFor(input.store.begin(input.key, signal));
   try {
     const snapshot = await forServer.waitFor(input.open(signal));

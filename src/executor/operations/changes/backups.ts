@@ -65,7 +65,8 @@ export function routeThrough(catalogue: Catalogue, query: RouteQuery): BackupsIn
     manifest,
     isDiscarded: rollbackOf(manifest.key) !== undefined,
     restores: (restores.get(manifest) ?? []).flatMap((each) => {
-      const [time, restored] = [new Date(timeOfRestore(each)), restoredKey(catalogue.backups, each)];
+      const time = new Date(timeOfRestore(each));
+      const restored = restoredKey(catalogue.backups, each);
       return restored === undefined || wasTest(each, manifest) || !endsInTime(time) ? [] : { time, restored };
     }),
   }));

@@ -4,7 +4,8 @@ import { backup } from '../../testing/backups.ts';
 import { FULL, HOUR, sandboxOf } from '../../testing/kv-history.ts';
 import { follow } from './follow.ts';
 
-const [older, newer] = [backup(HOUR), backup(0)];
+const older = backup(HOUR);
+const newer = backup(0);
 
 /** Follows a secret through two backups, of which the older one fails. */
 function followWith(failure: Failure, isGone = false): ReturnType<typeof follow> {

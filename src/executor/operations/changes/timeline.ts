@@ -41,7 +41,8 @@ export function changesIn(backups: readonly Seen[], since?: Date): PathChange[] 
       for (const step of stepsIn({ previous: previous?.sighting, current, span, isOld }))
         timeline.add(step, 'version' in step ? kept.get(idOf(seen, step.version)) : undefined);
       for (const version of current.versions) known.add(idOf(seen, version));
-      [previous, restoredAt] = [seen, -Infinity];
+      previous = seen;
+      restoredAt = -Infinity;
     }
     for (const { time, restored } of seen.restores) {
       timeline.changes.push({ change: 'restore', time: time.toISOString(), restored });
@@ -162,7 +163,8 @@ function rewritten(change: PathChange, number = 0, kept?: Kept): PathChange {
 }
 
 function fieldsBetween(one: Kept | undefined, other: Kept): NonNullable<PathChange['fields']> {
-  const [before, after] = [new Map(Object.entries(one?.values ?? {})), new Map(Object.entries(other.values))];
+  const before = new Map(Object.entries(one?.values ?? {}));
+  const after = new Map(Object.entries(other.values));
   const engine = (one?.source.version ?? other.source.version) === undefined ? 1 : 2;
   const names = [...new Set([...before.keys(), ...after.keys()])].toSorted();
   const isChanged = (name: string): boolean => !isSameValues(engine, [before.get(name)], [after.get(name)]);

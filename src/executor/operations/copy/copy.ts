@@ -48,7 +48,8 @@ export async function copyBackups(input: CopyInput): Promise<CopyResult> {
   const { source, destination, dryRun, signal } = input;
   const listed = await source.list(signal);
   requireBackups(input, listed);
-  const [to, prefix] = [await listDestination(input, listed).catch(inDestination), destination.prefix];
+  const to = await listDestination(input, listed).catch(inDestination);
+  const prefix = destination.prefix;
   const run = { ...input, from: correctBackdatedTimes(listed, to, prefix), to, prefix };
   if (!dryRun) await requireTwoLocations(run);
   const skipped = findUnusable(run);

@@ -38,7 +38,8 @@ export async function spoolSnapshot(
   const path = join(folder, `snapshot-${randomUUID()}`);
   const file = resources.adopt(await open(path, 'wx+', 0o600).catch(unusableFolder), (handle) => handle.close());
   await unlink(path);
-  const [began, waited] = [performance.now(), new Stopwatch()];
+  const began = performance.now();
+  const waited = new Stopwatch();
   let size = 0;
   let expected: ExpectedSize | undefined;
   const onSize = (found: ExpectedSize): void => {

@@ -50,7 +50,8 @@ class Bucket {
 
   /** What `backup` does after its upload. */
   backUp(maxCount = 0, engines?: string): Promise<MaintenanceResult> {
-    const [repository, made] = [repositoryIn(this.store), this.add(engines)];
+    const repository = repositoryIn(this.store);
+    const made = this.add(engines);
     return runMaintenance({ repository, made, policy: { maxCount, abandonedAfter: HOUR }, now: NOW, signal });
   }
 

@@ -30,7 +30,11 @@ test.each([
   ['pre-restore', 'has no snapshot'],
   ['pre-restore', 'has no manifest'],
 ] as const)('a restored backup stays until the next one if the %s backup with the record %s', async (kind, fault) => {
-  const [restored, other, latest, made, next] = [backup(9), backup(8), backup(7), backup(6), backup(5)];
+  const restored = backup(9);
+  const other = backup(8);
+  const latest = backup(7);
+  const made = backup(6);
+  const next = backup(5);
   const clusterId = made.cluster.id;
   const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
   const store = storeWith(restored, other, latest);
@@ -48,7 +52,11 @@ test.each([
 });
 
 test.each(['failedChecks', 'damaged'] as const)('a restored backup stays if the only later one is in %s', (fault) => {
-  const [restored, other, verified, made, next] = [backup(9), backup(8), backup(7), backup(6), backup(5)];
+  const restored = backup(9);
+  const other = backup(8);
+  const verified = backup(7);
+  const made = backup(6);
+  const next = backup(5);
   const replacedBy = recordOf(restored);
   const manifests = [restored, other, verified, { ...made, kind: 'pre-restore' as const, replacedBy }, next];
   const faults = { failedChecks: new Map([[next.key, 'is damaged']]), damaged: new Set([next.key]) };
@@ -72,7 +80,10 @@ test.each([
   ['revised', 'snap'],
   ['replaced', 'truncated'],
 ])('all backups stay until the next one if .%s is unreadable beside "%s"', async (kind, snapshot) => {
-  const [first, second, last, next] = [backup(9), backup(8), backup(7), backup(5)];
+  const first = backup(9);
+  const second = backup(8);
+  const last = backup(7);
+  const next = backup(5);
   const store = storeWith(first, second, last);
   store.bucket.put(last.key, Buffer.from(snapshot), last.finished);
   store.bucket.put(`${last.key}.${kind}`, Buffer.from('{"key":'), last.finished);
@@ -87,8 +98,10 @@ test.each([
   ['backups is ahead', 120_000, 0],
   ['restores is behind', 0, -120_000],
 ])('a restored backup stays if the clock of %s by minutes', (_, ahead, behind) => {
-  const [restored, other] = [backup(900_000), backup(800_000)];
-  const [verified, made] = [backup(300_000 - ahead), backup(240_000 - behind)];
+  const restored = backup(900_000);
+  const other = backup(800_000);
+  const verified = backup(300_000 - ahead);
+  const made = backup(240_000 - behind);
   const replacedBy = { ...recordOf(restored), time: made.finished.toISOString() };
   const manifests = [restored, other, verified, { ...made, kind: 'pre-restore' as const, replacedBy }];
   const deleted = (age: number): string[] => {
@@ -112,9 +125,12 @@ test.each([
   { when: 'before the latest', ahead: 0, received: 25, isAfter: false },
 ])('a restore by a clock that is behind, whose backup is stored $when', async ({ ahead, received, isAfter }) => {
   const MINUTE = 60_000;
-  const [old, latest, made] = [backup(30 * MINUTE), backup(20 * MINUTE), backup(60 * MINUTE)];
+  const old = backup(30 * MINUTE);
+  const latest = backup(20 * MINUTE);
+  const made = backup(60 * MINUTE);
   const restored = { ...old, raft: { ...old.raft, index: old.raft.index - 2 } };
-  const [kind, clusterId] = ['pre-restore' as const, made.cluster.id];
+  const kind = 'pre-restore' as const;
+  const clusterId = made.cluster.id;
   const key = objectKey({ ...LOCATION, time: made.started, kind, clusterId });
   const raft = { ...made.raft, index: made.raft.index + ahead };
   const record = {

@@ -79,7 +79,8 @@ export async function findEarlier(
   const at = older.findIndex(
     ({ manifest }) => manifest.started.getTime() < created || lacksEngine(manifest, secret.mountId, backup.manifest),
   );
-  const [before, after = backup] = [older[at], older[at - 1]];
+  const before = older[at];
+  const after = older[at - 1] ?? backup;
   if (before === undefined) return undefined;
   const unread = secret.created === undefined ? undefined : {};
   if (!showsLoss(before.manifest, after.manifest, secret.mountId, 1)) return unread;

@@ -34,7 +34,8 @@ export function lacksEngine(facts: BackupFacts, mountId: string | undefined, oth
  * @param created secrets that are known to have been created between them
  */
 export function showsLoss(before: BackupFacts, after: BackupFacts, mountId: string | undefined, created = 0): boolean {
-  const [had, has] = [countsOf(before, mountId), countsOf(after, mountId)];
+  const had = countsOf(before, mountId);
+  const has = countsOf(after, mountId);
   if (had !== undefined && has !== undefined)
     return had.secrets > 0 ? has.secrets < had.secrets + created : has.entries < had.entries;
   const left = enginesIn(after);

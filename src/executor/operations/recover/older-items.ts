@@ -44,7 +44,8 @@ export async function findOlderItems(
     new Set([...created].filter(([, time]) => manifest.started.getTime() < time + SECOND).map(([path]) => path));
   const rest = search.after(chosen).filter((backup) => isFolder || madeSince(backup).size > 0);
   const unread = new Set(rest);
-  const [older, recreated]: [OlderBackup[], OlderBackup[]] = [[], []];
+  const older: OlderBackup[] = [];
+  const recreated: OlderBackup[] = [];
   for (const backup of chooseToCheck(search.backups, rest, place.mountId)) {
     const look = (opened: OpenedBackup): Promise<Glance | undefined> => glance(opened, place, madeSince(backup), known);
     const { found } = (await search.readWith(look, backup, 'looking for more in').catch(unlessInterrupted)) ?? {};

@@ -39,15 +39,15 @@ export async function findMore(search: Search, hit: Hit<FolderInBackup>): Promis
     if ('folder' in found) others.add(backup, found.folder);
   }
   const beforeLoss = findBeforeLoss(search.backups, folder.mountId);
-  const keysOf = (isBeforeLoss: boolean): string[] =>
+  const keysOf = ({ isBeforeLoss }: { readonly isBeforeLoss: boolean }): string[] =>
     [...unread].filter((each) => beforeLoss.has(each) === isBeforeLoss).map(({ manifest }) => manifest.key);
   return {
     older: others.older.map((each) =>
       isRestoredRuledOut(each, unread) ? { ...each, isRestoredSearched: true } : each,
     ),
     recreated: others.recreated,
-    unchecked: keysOf(true),
-    unread: keysOf(false),
+    unchecked: keysOf({ isBeforeLoss: true }),
+    unread: keysOf({ isBeforeLoss: false }),
     ...findDeleted(search, hit, [...folder.secrets, ...others.further], deletions),
   };
 }
@@ -96,7 +96,8 @@ class OtherSecrets {
       const isSame = own !== undefined && mountId === this.#mountId && isSameTime(created ?? own.created, own.created);
       return !isSame && !this.#seen.has(name);
     });
-    const [more, replaced]: [string[], string[]] = [[], []];
+    const more: string[] = [];
+    const replaced: string[] = [];
     for (const { name, time, data } of others) {
       const own = this.#own.get(name);
       this.#seen.add(name);

@@ -249,12 +249,14 @@ test('the search goes back however far, with or without --fallback, and stops at
 });
 
 test('the backup that retention keeps for its data is searched last, and a pre-restore one is named', async () => {
-  const [saved, good] = [{ ...backup(0), kind: 'pre-restore' } as const, backup(9)];
+  const saved = { ...backup(0), kind: 'pre-restore' } as const;
+  const good = backup(9);
   const latest = [1, 2, 3, 4].map(backup);
   const store = storeWith(saved, good, ...latest);
   store.bucket.put(`${good.key}.keep`, Buffer.from('kept'));
   const { signal } = new AbortController();
-  const [repository, selector] = [repositoryIn(store), { wanted: LATEST, now: NOW, withoutManifest: false }];
+  const repository = repositoryIn(store);
+  const selector = { wanted: LATEST, now: NOW, withoutManifest: false };
   const search = (path: string) =>
     searchSecret(
       {
@@ -272,7 +274,8 @@ test('the backup that retention keeps for its data is searched last, and a pre-r
 });
 
 test('an unusable backup is named that is older than all usable ones', async () => {
-  const [good, cut] = [backup(1), backup(9)];
+  const good = backup(1);
+  const cut = backup(9);
   const store = storeWith(good, cut);
   store.bucket.put(cut.key, Buffer.from('s'), cut.finished);
   const warningsFor = async (wanted: string): Promise<string[]> => {

@@ -165,7 +165,8 @@ function isShared({ sharedUntil }: Rollback, value: Pick<FolderSecret, 'time'> |
 
 /** Whether a backup has the engine that serves a path in `known`, or one that is gone there. */
 function mayHavePath(backup: BackupFacts, known: BackupFacts, mountId = ''): boolean {
-  const [ids, others] = [enginesIn(backup)?.keys(), enginesIn(known)];
+  const ids = enginesIn(backup)?.keys();
+  const others = enginesIn(known);
   return ids?.some((id) => mountId.startsWith(id) || others?.has(id) !== true) ?? true;
 }
 

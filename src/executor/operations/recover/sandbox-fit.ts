@@ -13,7 +13,8 @@ import { byPlace, flag, words } from '../../../base/words.ts';
 export function requireNoOlderSandbox({ sandbox, maker }: OpenedBackup): void {
   if (sandbox === undefined || maker === undefined) return;
   if (sandbox.product !== (maker.product ?? 'openbao') || !isOlder(sandbox.version, maker.version)) return;
-  const [made, reads] = [programName(maker.product, maker.version), programName(sandbox.product, sandbox.version)];
+  const made = programName(maker.product, maker.version);
+  const reads = programName(sandbox.product, sandbox.version);
   const setting = byPlace({ kubernetes: 'spec.backup.rehearsal.image', machine: flag('server-binary') });
   throw new Failure(
     'config',

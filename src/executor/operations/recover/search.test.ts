@@ -178,10 +178,8 @@ test('RECOVER-5: a recovery fails only if it leaves a secret with an outdated ve
 });
 
 test('RECOVER-5: an upgrade to KV version 2 hides no loss', async () => {
-  const [plain, before] = [
-    { id: 'old', names: ['app/a'], isPlain: true },
-    { ...FULL, isPlain: true },
-  ];
+  const plain = { id: 'old', names: ['app/a'], isPlain: true };
+  const before = { ...FULL, isPlain: true };
   const history = historyOf([
     { id: 'old', names: ['app/a'], created: { 'app/a': ago(HOUR / 2) } },
     plain,
@@ -446,5 +444,5 @@ test.each([
   [{ overwrite: true }, '--overwrite'],
   [{ recursive: true, overwrite: true, file: 'a' }, '--overwrite'],
 ])('the flags %j are refused', (flags, name) => {
-  expect(() => requireRecoverFlags(flags, false)).toThrow(`${name}: works only`);
+  expect(() => requireRecoverFlags(flags, { mayBeItem: false })).toThrow(`${name}: works only`);
 });

@@ -110,12 +110,15 @@ export class BackupSearch<T extends object> {
    * only if a sample has the path.
    */
   async first(): Promise<Hit<T | Exclude<NotInBackup, Missing>> | undefined> {
-    const hit = await this.#firstOf(this.order, true);
+    const hit = await this.#firstOf(this.order, { maySample: true });
     if (hit === undefined && this.#listFailure !== undefined) throw this.#listFailure;
     return hit;
   }
 
-  async #firstOf(backups: readonly Backup[], maySample: boolean): ReturnType<BackupSearch<T>['first']> {
+  async #firstOf(
+    backups: readonly Backup[],
+    { maySample }: { readonly maySample: boolean },
+  ): ReturnType<BackupSearch<T>['first']> {
     let sample: ReadonlySet<Backup> | undefined;
     const leftOut: Backup[] = [];
     for (const backup of backups) {
@@ -126,7 +129,7 @@ export class BackupSearch<T extends object> {
       const hit = await this.read(backup);
       if (hit === undefined) continue;
       const { found } = hit;
-      if (!('miss' in found)) return (await this.#firstOf(leftOut, false)) ?? { ...hit, found };
+      if (!('miss' in found)) return (await this.#firstOf(leftOut, { maySample: false })) ?? { ...hit, found };
       this.misses.set(backup, withOrigin(found, hit));
       if (found.miss.isFinal === true) break;
       if (maySample) sample ??= this.#sampleAfter(backup, found.miss);
@@ -178,7 +181,8 @@ export class BackupSearch<T extends object> {
   ): Promise<Hit<U> | undefined> {
     const { key } = backup.manifest;
     for (const each of backup.skipped) this.#warn(each.key, each.failure);
-    const [number, total] = [this.backups.indexOf(backup) + 1, this.backups.length];
+    const number = this.backups.indexOf(backup) + 1;
+    const total = this.backups.length;
     this.input.log(`${purpose} ${nameOf(key)}${total === 1 ? '' : ` (backup ${number} of ${total})`}`);
     try {
       return await this.input.withBackup(backup.manifest, this.scope, async (opened) => ({

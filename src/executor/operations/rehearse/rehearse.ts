@@ -65,7 +65,8 @@ export async function rehearse(input: RehearsalInput): Promise<RehearsalResult> 
     input.log(describeFailure(failure));
     if (tried.length === TRIES) break;
   }
-  const [first, last] = [tried[0], tried.at(-1)];
+  const first = tried[0];
+  const last = tried.at(-1);
   if (first === undefined || last === undefined)
     throw new Failure('object-missing', `there is no backup in ${input.reader.url}`);
   return resultOf(first, last, unusable);

@@ -11,11 +11,9 @@ import { startRecord } from './records.ts';
 async function bucket() {
   let age = 4 * HOUR;
   const store = emptyStore(() => ago(age));
-  const [a, b, c] = [
-    await addBackup(store, 7 * HOUR, 1),
-    await addBackup(store, 6 * HOUR, 2),
-    await addBackup(store, 5 * HOUR, 3),
-  ];
+  const a = await addBackup(store, 7 * HOUR, 1);
+  const b = await addBackup(store, 6 * HOUR, 2);
+  const c = await addBackup(store, 5 * HOUR, 3);
   /** @param wrong what the restoring machine's clock is ahead */
   const restore = async (restored: string, { applied, wrong = 0 }: { applied?: boolean; wrong?: number } = {}) => {
     age -= 60_000;

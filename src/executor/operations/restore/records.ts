@@ -62,7 +62,8 @@ export async function startRecord(
   const later = (time: Date): Date => new Date(Math.max(time.getTime(), backups.at(-1)?.started.getTime() ?? 0));
   const isStated = started.takesOver === true;
   const shown = isStated ? undefined : backupShowingTakeOver(history, started.origin, target.clusterId, target);
-  const [time, takesOver] = [later(started.time), isStated || shown !== undefined];
+  const time = later(started.time);
+  const takesOver = isStated || shown !== undefined;
   const key = startedKey(repository.prefix, time, randomBytes(4).toString('hex'));
   const text = JSON.stringify({ ...started, time, takesOver, shownBy: shown && posix.basename(shown.key) });
   const accepted = newlyAccepted(history, target.accepted);

@@ -101,7 +101,8 @@ function beginVerifying({
   signal,
 }: RestoreInput): AsyncDisposable & { readonly result: Promise<Pick<RestorePlan, 'archive' | 'readingTook'>> } {
   log(`verifying ${backup.key}`);
-  const [began, stop] = [performance.now(), new AbortController()];
+  const began = performance.now();
+  const stop = new AbortController();
   const result = repository
     .verify(backup.key, {
       progress: (read, total) => progress(read, backup.manifest?.bytes ?? total),

@@ -55,7 +55,8 @@ class Bucket {
 
   /** What `backup` does after its upload. */
   backUp(limits: Limits): Promise<MaintenanceResult> {
-    const [repository, made] = [repositoryIn(this.store), this.add(this.backups[0] as BackupManifest)];
+    const repository = repositoryIn(this.store);
+    const made = this.add(this.backups[0] as BackupManifest);
     return runMaintenance({
       repository,
       made,

@@ -7,7 +7,7 @@ import { passwordAdvice, type SendRequest } from './emergency-advice.ts';
 const cluster = { metadata: { namespace: 'team', name: 'bao' }, spec: {} } as Stored<OpenBaoCluster>;
 const USER = 'auth/userpass/users/admin';
 const INTACT = {
-  'sys/auth': { 'userpass/': { accessor: 'a1' } },
+  'sys/auth': { 'userpass/': { type: 'userpass', accessor: 'a1' } },
   'sys/policies/acl/admin': { policy: 'all\n' },
   'sys/policies/acl/openbao-operator-emergency': { policy: 'all' },
   [USER]: { token_policies: ['admin'], token_bound_cidrs: [] },

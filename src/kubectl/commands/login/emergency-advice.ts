@@ -8,6 +8,7 @@ import type { Stored } from '../../../kube/object.ts';
 import { ADMIN } from '../../../model/administrator.ts';
 import { EMERGENCY_POLICY } from '../../../model/emergency-login.ts';
 import { namesOf } from '../../../model/names.ts';
+import { readAuthMethods } from '../../../openbao/auth-methods.ts';
 import { BAO } from '../../../printed/bao.ts';
 import { type Access } from '../../connection/access.ts';
 
@@ -24,7 +25,6 @@ const USER_PATH = `auth/${mount}/users/${username}`;
 const MFA_PATH = 'identity/mfa/login-enforcement';
 const RESET_POLICY = BAO.copyPolicy({ from: EMERGENCY_POLICY, to: policy });
 
-const mountsSchema = z.object({ data: z.record(z.string(), z.object({ accessor: z.string() })) });
 const policySchema = z.object({ data: z.object({ policy: z.string() }) });
 const names = z.array(z.string()).nullish();
 const entitySchema = z.object({
@@ -58,7 +58,7 @@ export async function passwordAdvice(
       ? `Put it into the Secret ${secret} too: until the first login of ${username}, the operator sets that password.`
       : `Then remove the old one: ${commandOf(action('deleteSecret', { name: secret }), access.typed)}`;
   try {
-    const accessor = mountsSchema.parse(await send('GET', 'sys/auth')).data[`${mount}/`]?.accessor;
+    const accessor = (await readAuthMethods(send)).get(mount)?.accessor;
     const rules = await readPolicy(send, policy);
     const isChanged = rules !== undefined && rules !== (await readPolicy(send, EMERGENCY_POLICY));
     return [

@@ -24,7 +24,8 @@ const TIMEOUT_MS = 30_000;
  * Milliseconds between two looks for a Secret that the operator is about to recreate, and their number. The operator
  * checks once a minute.
  */
-const [POLL_INTERVAL_MS, POLLS] = [2_000, 45];
+const POLL_INTERVAL_MS = 2_000;
+const POLLS = 45;
 
 /** Milliseconds before each further login with a new password. OpenBao locks a user out after five failures. */
 const RETRY_DELAYS_MS = [5_000, 15_000];

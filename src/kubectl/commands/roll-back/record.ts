@@ -24,7 +24,8 @@ export async function listRollBacks(
 ): Promise<RecordedRollBack[]> {
   const records = await listIfAllowed({ client, namespace }, ConfigMap, [], ROLL_BACK_RECORDS);
   return records.flatMap((record) => {
-    const [rollBack, { metadata }] = [rollBackIn(record), record];
+    const rollBack = rollBackIn(record);
+    const { metadata } = record;
     const name = metadata.labels?.[INSTANCE] ?? '';
     const ref = { namespace: metadata.namespace, name };
     return rollBack && rollBackRef(ref).name === metadata.name ? [{ ...rollBack, ref, record: metadata }] : [];

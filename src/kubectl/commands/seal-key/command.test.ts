@@ -18,7 +18,9 @@ import { findKeyOwner, loadSealKeys, untilKeyNoticed } from './load.ts';
 import { type ReadMemberKeys, readSealKeyFile, readSealKeyState } from './read.ts';
 import { saveSealKeys } from './save.ts';
 
-const [right, wrong, newer] = [aSealKey('right'), aSealKey('wrong'), aSealKey('newer')];
+const right = aSealKey('right');
+const wrong = aSealKey('wrong');
+const newer = aSealKey('newer');
 const retired = ({ id, key }: typeof right) => ({ [`retired-${id}`]: key });
 const NAME = 'bao-unseal-key';
 

@@ -15,8 +15,10 @@ import { readRotationState } from './follow.ts';
 import { readSealKeyFile } from './read.ts';
 import { requestRotation } from './rotate.ts';
 
-const [OLD, OTHER] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
-const [CURRENT, NEXT] = ['bao-unseal-key', 'bao-unseal-key-next'];
+const OLD = Buffer.alloc(32, 1);
+const OTHER = Buffer.alloc(32, 2);
+const CURRENT = 'bao-unseal-key';
+const NEXT = 'bao-unseal-key-next';
 
 type Data = Secret['data'];
 
@@ -78,7 +80,8 @@ class Session extends ApiFixture {
 
   #reconcile(): void {
     const { data = {} } = this.get(Secret, NEXT) ?? {};
-    const [to, time] = [digestOf(Buffer.from(data.key ?? '', 'base64')), '2026-12-18T10:00:00Z'];
+    const to = digestOf(Buffer.from(data.key ?? '', 'base64'));
+    const time = '2026-12-18T10:00:00Z';
     const rotation = {
       phase: this.end,
       from: digestOf(OLD),

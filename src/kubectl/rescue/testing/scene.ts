@@ -79,7 +79,8 @@ export class Scene {
 
   /** Stores the pod, claim and disk of a member. */
   putMember(name: string, { unreadyFor, container, ...probe }: MemberState, prefix = ''): void {
-    const [claim, volumeName] = [volumeOf(name), `${prefix}disk-${name}`];
+    const claim = volumeOf(name);
+    const volumeName = `${prefix}disk-${name}`;
     const lastTransitionTime = new Date(START - (unreadyFor ?? 3_600) * 1_000).toISOString();
     const ready = unreadyFor === undefined;
     const status = {

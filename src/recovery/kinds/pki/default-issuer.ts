@@ -61,7 +61,7 @@ export const defaultIssuer: ItemKind<z.output<typeof schema>> = {
     const live = await liveDefault(target);
     if (live.default === '') await importCertificate(target, certificate);
     const id = live.default || requireIssuer(await liveIssuers(target), certificate).issuer_id;
-    await setDefault(target, id, followsLatest || live.default_follows_latest_issuer);
+    await setDefault(target, id, { followsLatest: followsLatest || live.default_follows_latest_issuer });
   },
 };
 
@@ -91,11 +91,11 @@ export async function importIssuer(target: ItemTarget, certificate: string, defa
       hint: `Turn that off in ${target.namespace}${target.mount}config/issuers, run the command again, and turn it on.`,
     });
   }
-  await setDefault(target, live.default, false);
+  await setDefault(target, live.default, { followsLatest: false });
   try {
     await importCertificate(target, certificate);
   } finally {
-    await setDefault(uninterrupted(target), live.default, true);
+    await setDefault(uninterrupted(target), live.default, { followsLatest: true });
   }
 }
 
@@ -120,6 +120,10 @@ async function importCertificate(target: ItemTarget, certificate: string): Promi
   if (wasRevoked) await revokeIssuer(steadfast, certificate);
 }
 
-function setDefault(target: ItemTarget, id: string, followsLatest: boolean): Promise<void> {
+function setDefault(
+  target: ItemTarget,
+  id: string,
+  { followsLatest }: { readonly followsLatest: boolean },
+): Promise<void> {
   return configure(target, 'issuers', { default: id, default_follows_latest_issuer: followsLatest });
 }

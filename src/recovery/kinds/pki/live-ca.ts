@@ -71,7 +71,8 @@ export function requireIssuer(issuers: readonly LiveIssuer[], certificate: strin
 
 /** Changes some fields of an issuer. A write resets each field that it does not have, and refuses an empty name. */
 export async function updateIssuer(target: ItemTarget, live: LiveIssuer, changes: Values): Promise<void> {
-  const [path, wanted] = [`issuer/${live.issuer_id}`, { ...live, ...changes }];
+  const path = `issuer/${live.issuer_id}`;
+  const wanted = { ...live, ...changes };
   const stored = await requestLive(target, 'POST', path, withoutEmpty(wanted));
   // OpenBao 2.6 ignores this field in a POST, and drops it there if the issuer has no other URL.
   if (stored !== undefined && DELTA_URLS in stored && differingFields(stored, wanted).includes(DELTA_URLS))

@@ -44,7 +44,8 @@ export function withLabels(ca: StoredCa, fields: Values): Values {
 
 /** For `ItemKind.read`: adds the certificates by which the issuers are found again. */
 export async function withCertificates(source: ItemSource, fields: Values): Promise<Referring> {
-  const [{ byId }, addresses] = [await storedCa(source.storage), await storedAddresses(source)];
+  const { byId } = await storedCa(source.storage);
+  const addresses = await storedAddresses(source);
   const references = referencesIn(fields);
   const issuers = references.flatMap((id) => byId.get(id) ?? []);
   const renamed = [...byId.values()].filter(

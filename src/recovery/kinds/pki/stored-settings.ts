@@ -58,7 +58,8 @@ const RENAMED = new Map([
 
 /** The fields of a setting that are not defaults. */
 export function changedFields(fields: Values): Values {
-  const [entries, defaults] = [Object.entries(withoutEmpty(fields)), defaultsFor(fields)];
+  const entries = Object.entries(withoutEmpty(fields));
+  const defaults = defaultsFor(fields);
   return Object.fromEntries(entries.filter(([field, value]) => !isDeepStrictEqual(value, defaults[field])));
 }
 

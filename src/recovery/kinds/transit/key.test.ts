@@ -109,7 +109,8 @@ describe('the list of transit keys', () => {
     ['a key without its private part', { ec_d: null }],
     ['a new certificate', { certificate_chain: ['Y2VydA=='] }],
   ])('shows %s', async (_what, change) => {
-    const [one, other] = [policy([3]), policy([3], { keys: { 3: version(3, change) } })];
+    const one = policy([3]);
+    const other = policy([3], { keys: { 3: version(3, change) } });
     expect((await fields(other))?.keys).not.toEqual((await fields(one))?.keys);
   });
 });

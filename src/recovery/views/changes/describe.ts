@@ -68,7 +68,8 @@ export function describePathChanges(result: ShownChanges): Words {
 }
 
 function heading({ path, backups }: PathChanges): string {
-  const [first = '', last = first] = [backups[0]?.time, backups.at(-1)?.time];
+  const first = backups[0]?.time ?? '';
+  const last = backups.at(-1)?.time ?? first;
   if (backups.length === 1) return `${path} in the backup of ${timeOf(last)}`;
   return `${path} in ${backups.length} backups, from ${timeOf(first)} to ${timeOf(last)}`;
 }

@@ -61,7 +61,7 @@ export class RebuiltCluster extends RunningCluster {
   async backUp(): Promise<void> {
     const cronJob = this.get(CronJob, 'bao-backup');
     if (cronJob === undefined) throw new Error('there are no backups');
-    this.api.create(Job, jobFromCronJob(cronJob, `manual-${this.api.version}`, false));
+    this.api.create(Job, jobFromCronJob(cronJob, `manual-${this.api.version}`, { isManual: false }));
     await this.pass(10_000);
     await this.run(1);
   }

@@ -41,7 +41,8 @@ export class RotatingCluster extends RunningCluster {
       const { archive } = observation;
       const { entries, signedBy } = readArchive(archive) ?? {};
       if (entries === undefined || signedBy === undefined) throw new Error('a snapshot is damaged');
-      const [sealKeyId, root] = [signedBy.id, rootKeyIn(entries).id];
+      const sealKeyId = signedBy.id;
+      const root = rootKeyIn(entries).id;
       this.backups.push({ archive, sealKeyId, root, isExposed: leaked.exposes(entries) });
     });
     return this;
@@ -89,7 +90,7 @@ export class RotatingCluster extends RunningCluster {
   async schedule(): Promise<void> {
     const cronJob = this.get(CronJob, 'bao-backup');
     if (cronJob?.spec.jobTemplate.spec?.suspend !== false) return;
-    this.api.create(Job, jobFromCronJob(cronJob, `scheduled-${this.api.version}`, false));
+    this.api.create(Job, jobFromCronJob(cronJob, `scheduled-${this.api.version}`, { isManual: false }));
     await this.pass(10_000);
   }
 }
