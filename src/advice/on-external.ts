@@ -3,6 +3,7 @@ import { isExternal, type OpenBaoCluster } from '../api/cluster/resource.ts';
 import type { ClusterStatus } from '../api/cluster/status.ts';
 import { cliOf } from '../api/product.ts';
 import { type BackupStatus, regularBackups } from '../health/history.ts';
+import { lastOpenedWithKeys } from '../health/opened-with-keys.ts';
 import { type Action, action, commandOf } from './actions.ts';
 import type { Advice } from './advice.ts';
 import type { Subject } from './subject.ts';
@@ -97,9 +98,9 @@ export function adviceOnEmptyServers({ cluster, names, status }: Subject): Advic
 /** A hint for servers with a Shamir seal, until a person has opened one of their backups. */
 export function hintOnUnprovenKeys({ cluster, names, status }: Subject): Advice[] {
   const servers = externalServersOf(cluster);
-  const { lastSuccess, openedWithKeys, predecessor } = status.backup ?? {};
+  const { lastSuccess, predecessor } = status.backup ?? {};
   if (servers === undefined || !hasShamirSeal(servers) || servers.external?.isEmpty === true) return [];
-  if (lastSuccess === undefined || (openedWithKeys ?? predecessor) !== undefined) return [];
+  if (lastSuccess === undefined || (lastOpenedWithKeys(cluster) ?? predecessor) !== undefined) return [];
   const says = 'No backup has been opened yet, since only people have the unseal keys. To prove the keys and the data:';
   return [{ says, actions: [action('rehearse', { cluster: names.cluster })] }];
 }

@@ -5,6 +5,7 @@ import { adviceSubject } from '../../advice/subject.ts';
 import type { ClusterStatus } from '../../api/cluster/status.ts';
 import type { OpenBaoRestore, RestoreStatus } from '../../api/restore.ts';
 import { failedRuns } from '../../health/history.ts';
+import { lastOpenedWithKeys } from '../../health/opened-with-keys.ts';
 import { isTrue } from '../../kube/conditions.ts';
 import type { Stored } from '../../kube/object.ts';
 import type { Member } from '../../model/members.ts';
@@ -118,7 +119,8 @@ export function overviewOf(state: ClusterState): Overview {
     ...servers,
     certificateExpiry: status.certificateExpiry,
     backups: spec.backup && {
-      ...backupsOf(spec.backup, status.backup ?? {}),
+      // Right after a rehearsal, the operator has not copied it into the status yet.
+      ...backupsOf(spec.backup, { ...status.backup, openedWithKeys: lastOpenedWithKeys(cluster) }),
       ...(status.diskCheck?.result === 'BackupAhead' && { isAhead: true }),
     },
     upgrade: status.upgrade,
