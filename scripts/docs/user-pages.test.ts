@@ -76,11 +76,11 @@ test('no output shows a date or a version of OpenBao, since those of the run wer
   ).toEqual([]);
 });
 
-/** Files that a block makes anew each time, and that nobody edits. */
-const MADE_ANEW = /placeholder\.pem|openbao-card\.txt|raft\/peers\.json|openbao-tutorial\/bin/;
+/** Files that a block generates each time, and that users do not edit. */
+const GENERATED = /placeholder\.pem|openbao-card\.txt|raft\/peers\.json|openbao-tutorial\/bin/;
 
 test('no block overwrites a file by a redirection, or a file in /etc by a copy', () => {
-  const redirects = (line: string): boolean => / > \S/.test(line) && !MADE_ANEW.test(line);
+  const redirects = (line: string): boolean => / > \S/.test(line) && !GENERATED.test(line);
   const copies = (line: string): boolean => /^ *(cp|install) (?!--directory).* \/etc\//.test(line);
   const linesOf = ({ script }: Example): string[] => script.replaceAll('||\n', '||').split('\n');
   expect(linesWhere(redirects, (example) => (/set -e?C/.test(example.script) ? [] : linesOf(example)))).toEqual([]);

@@ -1,6 +1,6 @@
 /**
  * Lets Node load a unit test, so that the files of one worker share their modules. Jest would load and compile all of
- * them anew for each file, which takes longer than the tests.
+ * them again for each file, which takes longer than the tests.
  */
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';

@@ -32,7 +32,7 @@ const REPORTER = join(import.meta.dirname, 'journal-reporter.mts');
 /** Tiers without real servers. They give the same result each time, so a failure gets no second try. */
 export const IN_MEMORY: ReadonlySet<string> = new Set(['unit', 'simulation']);
 
-/** A file with its servers takes up to about 1 GB of memory. */
+/** A cautious limit, not a measured one: each file starts its own servers, and they all need memory. */
 const MAX_FILES_WITH_SERVERS = 6;
 
 /**

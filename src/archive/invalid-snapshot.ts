@@ -2,7 +2,7 @@ import { Failure } from '../base/failure.ts';
 import { TOOL_COMMANDS } from '../printed/tools.ts';
 
 /**
- * Is told what a saved file has that a fresh snapshot never has, and that a server takes anyway. Without it, that
+ * Receives what a saved file has that a fresh snapshot never has, and that a server takes anyway. Without it, that
  * is refused. `description` follows the words "the snapshot".
  */
 export type Tolerate = (description: string) => void;

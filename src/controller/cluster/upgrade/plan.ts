@@ -234,7 +234,7 @@ export interface UpgradeSituation {
   readonly cluster: Pick<OpenBaoCluster, 'metadata' | 'spec' | 'status'>;
   /** Image that the spec asks for. */
   readonly wanted: string;
-  /** Image that new pods get. */
+  /** Image that new pods get until this plan takes effect. During a rolling upgrade, that is the new one already. */
   readonly imageBefore: string;
   readonly members: readonly Member[];
   readonly replicas: number;
