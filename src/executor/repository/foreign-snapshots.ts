@@ -4,6 +4,7 @@
  */
 import { isForeignKey, parseObjectKey } from '../../archive/keys.ts';
 import { printable } from '../../base/layout.ts';
+import { folderNames } from '../../base/paths.ts';
 import { type Words, words } from '../../base/words.ts';
 import { EXECUTOR_COMMANDS, withFlagsOfRun } from '../../printed/executor.ts';
 import type { Repository } from './repository.ts';
@@ -88,8 +89,7 @@ export async function findSnapshotAgent(
     }
     return false;
   };
-  const { prefix } = repository;
-  const folders = [...prefix.matchAll(/^|(?<=\/)/g)].map(({ index }) => prefix.slice(0, index)).reverse();
+  const folders = ['', ...folderNames(repository.prefix).map((name) => `${name}/`)].reverse();
   try {
     for (const folder of folders) if (await hasAgentWritten(folder)) return folder;
   } catch {
