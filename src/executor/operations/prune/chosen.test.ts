@@ -62,6 +62,15 @@ test('a pinned backup, latest, and a name that is no backup are refused', async 
   expect(await snapshotsIn(store)).toEqual(keys);
 });
 
+test('a truncated backup is refused with its damage, and the names of its objects', async () => {
+  const { store, keys } = await storeOf({ bytes: 7 }, {});
+  await expect(remove(store, [shortId(keys[0] ?? '')])).rejects.toMatchObject({
+    message: expect.stringContaining('but 7 according to its manifest'),
+    hint: expect.stringContaining(`\n  ${keys[0]}\n  ${keys[0]}.json`),
+  });
+  expect(await snapshotsIn(store)).toEqual(keys);
+});
+
 test('a backup that is restored while the person is asked stays', async () => {
   const { store, keys } = await storeOf({}, {});
   const [restored = ''] = keys;

@@ -1,5 +1,6 @@
 /** Deletes backups that a person has named, with the safeguards and checks of retention. */
 import { about, nameOf } from '../../../archive/backup-names.ts';
+import { manifestKey } from '../../../archive/keys.ts';
 import { Failure } from '../../../base/failure.ts';
 import { words } from '../../../base/words.ts';
 import type { Kept, RetentionPlan } from '../../../history/retention.ts';
@@ -7,6 +8,7 @@ import type { KeepReason } from '../../../history/retention-reasons.ts';
 import { LIST_COMMAND } from '../../../printed/executor.ts';
 import { previewPlan } from '../../maintenance/plan.ts';
 import { planRefusal } from '../../maintenance/refusals.ts';
+import type { Catalogue } from '../../repository/catalogue.ts';
 import { resolveShortId } from '../../repository/find-by-id.ts';
 import { LATEST } from '../../repository/select.ts';
 import { prune, type PruneInput, type PruneResult } from './prune.ts';
@@ -34,12 +36,13 @@ export async function deleteChosen(input: ChosenInput): Promise<ChosenResult> {
   for (const name of names) chosen.add(await resolveShortId(repository, name.replace(/^\/+/, ''), signal));
   // The safeguards of retention apply only with a limit. The choice then takes its place.
   const policy = { ...input.policy, maxCount: 1, ambiguousMaxAge: undefined, chosen };
-  const preview = await previewPlan({ ...input, policy, catalogue: await repository.list(signal) });
-  const refusal = refusalOf(preview, chosen);
+  const catalogue = await repository.list(signal);
+  const preview = await previewPlan({ ...input, policy, catalogue });
+  const refusal = refusalOf(preview, chosen, catalogue);
   if (refusal !== undefined) throw refusal;
   if (!input.dryRun) await input.ask([...chosen].sort());
   const done = await prune({ ...input, policy });
-  return { ...done, failure: refusalOf(done, chosen) };
+  return { ...done, failure: refusalOf(done, chosen, catalogue) };
 }
 
 const NEWER_FIRST = 'Make a newer backup first.';
@@ -59,11 +62,18 @@ const WAYS_ON: Readonly<Partial<Record<KeepReason, Failure['hintWords']>>> = {
 };
 
 /** The failure for the first chosen backup that a plan does not delete. */
-function refusalOf(plan: RetentionPlan, chosen: ReadonlySet<string>): Failure | undefined {
+function refusalOf(plan: RetentionPlan, chosen: ReadonlySet<string>, { unusable }: Catalogue): Failure | undefined {
   const kept = plan.keep.find(({ key }) => chosen.has(key));
   if (kept !== undefined) return planRefusal(plan) ?? mustStay(kept);
   const [other] = chosen.difference(new Set(plan.delete.map(({ key }) => key)));
   if (other === undefined) return undefined;
+  const damaged = unusable.find(({ key, reason }) => key === other && reason === 'damaged');
+  if (damaged !== undefined)
+    return new Failure('object-missing', words`a damaged backup was not deleted: ${damaged.failure.words}`, {
+      hint:
+        "prune deletes only a backup that fits its manifest. Delete these two objects with the store's own tools:\n" +
+        `  ${other}\n  ${manifestKey(other)}`,
+    });
   return new Failure('object-missing', about(other, 'was not deleted: it is no backup with a valid manifest here'), {
     hint: words`To see the backups that are there: ${LIST_COMMAND}`,
   });
