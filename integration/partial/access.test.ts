@@ -44,6 +44,30 @@ describe.each([
     },
   );
 
+  test.concurrent('PARTIAL-8: nor without a deny that its user or its group had', async () => {
+    await using site = await start({ ...options, port: options.port + 20 });
+    await site.shell(`bao auth enable userpass; for name in hr pay; do bao write secret/$name value=confidential
+        echo 'path "secret/'$name'" { capabilities = ["deny"] }' | bao policy write no-$name -; done
+      echo 'path "secret/*" { capabilities = ["read"] }' | bao policy write read -
+      bao write auth/userpass/users/app password=old token_policies=read,no-hr
+      entity=$(bao write -field=id identity/entity name=app)
+      bao write identity/entity-alias name=app canonical_id=$entity \\
+        mount_accessor=$(bao read -field=accessor sys/auth/userpass)
+      bao write identity/group name=contractors policies=no-pay member_entity_ids=$entity`);
+    const backup = await site.backUp();
+    await site.shell('bao auth disable userpass; bao policy delete no-hr; bao delete identity/group/name/contractors');
+
+    const restore = (...paths: string[]) => site.execute('restore', backup, ...paths.map((path) => `--only=${path}`));
+    expect(await restore('auth/userpass')).toEqual(
+      ended(41, /would not hold: identity\/group\/name\/contractors, sys\/policies\/acl\/no-hr/),
+    );
+
+    expect(await restore('auth/userpass', 'identity', 'sys/policies/acl/no-hr')).toEqual(ended(0, /^Restored/m));
+    const token = await site.shell('bao write -field=token auth/userpass/login/app password=old');
+    for (const name of ['hr', 'pay'])
+      await expect(site.servers[0].shell(`bao read secret/${name}`, token)).rejects.toThrow('permission denied');
+  });
+
   test.concurrent(
     'PARTIAL-9: what was removed on purpose can be left out, and logins since the loss give way',
     async () => {

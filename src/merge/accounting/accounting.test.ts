@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import type { PartialSelection } from '../../api/partial-restore.ts';
 import { field } from '../../archive/testing/entries.ts';
@@ -22,8 +23,8 @@ const DENY = 'path "kv/*" { capabilities = ["deny"] }';
 function scene() {
   const root = clusterToMerge();
   const live = root.storage.clone();
-  root.mount('auth', 'people/', 'userpass', { accessor: 'accessor' });
-  return { root, backup: root.storage, live, liveRoot: new Namespace(live) };
+  const { uuid } = root.mount('auth', 'people/', 'userpass', { accessor: 'accessor' });
+  return { folder: `auth/${uuid}/`, root, backup: root.storage, live, liveRoot: new Namespace(live) };
 }
 
 async function account(
@@ -34,7 +35,8 @@ async function account(
   const plan = await mergeOf(backup, live, selection);
   const merged = inventoryAfter(plan);
   const request = { selection: { only: [], except: [], onlyMissing: false }, now: new Date(0) };
-  return { ...findLeftBehind(plan, merged, request), references: findLostReferences(plan, merged) };
+  const references = await findLostReferences(plan, merged, () => Readable.from([backup.snapshot()]));
+  return { ...findLeftBehind(plan, merged, request), references };
 }
 
 describe("an entry of the server's own that the cluster lacks", () => {
@@ -117,13 +119,38 @@ describe('what named a returning ID', () => {
   });
 
   test.each([
-    ['identity/group/name/denied', 'identity/group/name/inner'],
-    ['sys/policies/acl/deny', 'identity/group/name/denied'],
-  ])('is left out, while an identity needs it: %s', async (path, to) => {
+    ['identity/group/name/denied', ['inner']],
+    ['sys/policies/acl/deny', ['inner', 'denied']],
+  ])('is left out, while an identity needs it: %s', async (path, groups) => {
     const { root, backup, live } = scene();
     root.policy('deny', DENY);
     const full = withIdentities(backup, { Group: { [G]: [groupName('inner'), parent(P)], [P]: denying } });
     const { references } = await account(full, live, { onlyMissing: true, except: [path] });
-    expect(references).toEqual([reference(path, true, true, to)]);
+    expect(references).toEqual(groups.map((name) => reference(path, true, true, `identity/group/name/${name}`)));
+  });
+
+  test.each([
+    ['{"token_policies":["read","deny"]}', true],
+    ['{"value":"read, Deny"}', true],
+    ['{"token_policies":["read","deny-all"]}', false],
+  ])('is a lost policy that denies, if a returning user names it: %s', async (user, isNamed) => {
+    const { root, folder, backup, live } = scene();
+    root.policy('deny', DENY);
+    root.policy('read', 'path "kv/*" { capabilities = ["read"] }');
+    backup.put(`${folder}user/anna`, user);
+    expect((await account(backup, live)).references).toEqual(
+      isNamed ? [reference('sys/policies/acl/deny', true, true)] : [],
+    );
+    expect((await account(backup, live, { only: ['auth/people', 'sys/policies/acl/deny'] })).references).toEqual([]);
+  });
+
+  test.each<[string, TestIdentities]>([
+    ['identity/group/name/denied', { Entity: entity() }],
+    ['sys/policies/acl/deny', { Entity: entity(), Group: { [G]: [...denying, member(E)] } }],
+  ])('is above an entity that has stayed, and gets its login back: %s', async (path, left) => {
+    const { root, backup, live, liveRoot } = scene();
+    for (const namespace of path.startsWith('identity') ? [root, liveRoot] : [root]) namespace.policy('deny', DENY);
+    const full = withIdentities(backup, { Entity: entity(), Group: { [G]: [...denying, member(E)] } });
+    expect((await account(full, withIdentities(live, left))).references).toEqual([reference(path, true, true)]);
   });
 });

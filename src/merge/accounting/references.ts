@@ -9,12 +9,23 @@ import type { SnapshotInventory } from '../inventory.ts';
 import { type OwnObject, ownObjectsOf, readOwnObject, uuidsIn } from '../own-objects.ts';
 import type { MergePlan } from '../plan.ts';
 import { MFA_ENFORCEMENTS } from '../single-entries.ts';
+import type { MergeSources } from '../sources.ts';
 import { storedFieldsIn } from '../stored-fields.ts';
 import { type ReadObject, Restrictions } from './restrictions.ts';
+import { findLostPoliciesOfRoles } from './role-policies.ts';
 
-/** The lost references of a plan. @throws {UnknownLayout} */
-export function findLostReferences(plan: MergePlan, merged: SnapshotInventory): LostReference[] {
+/**
+ * The lost references of a plan.
+ * @param backup reads its bytes again, which is needed only if a policy that denies is gone
+ * @throws {UnknownLayout}
+ */
+export async function findLostReferences(
+  plan: MergePlan,
+  merged: SnapshotInventory,
+  backup: MergeSources['backup'],
+): Promise<LostReference[]> {
   if (plan.items.length === 0) return [];
+  const ofRoles = await findLostPoliciesOfRoles(plan, merged, backup);
   const returning = new ReturningIds(plan);
   // Identities name nothing else, and reading them all takes time in which clients must not write.
   const hasIdentities = plan.items.some(({ kind }) => ['auth', 'entity', 'group', 'mfa'].includes(kind));
@@ -30,11 +41,17 @@ export function findLostReferences(plan: MergePlan, merged: SnapshotInventory): 
     const ofObject = lost.map(([id, to]) =>
       reference(object, to, twin, { restricts: restrictions.restrictsBy(object, id) }),
     );
-    const needed = returning.has(object.id) ? restrictions.namedBy(object).filter((each) => !twinOf(each)) : [];
-    return [...ofObject, ...needed.map((each) => reference(each, object.path, undefined, { restricts: true }))];
+    // An identity that has stayed gets its login back with the auth method of its alias.
+    const logins = returning.has(object.id) ? [object.path] : twin ? returning.mountsIn(object.message) : [];
+    const needed = logins.length > 0 ? restrictions.above(object).filter((each) => !twinOf(each)) : [];
+    return [
+      ...ofObject,
+      ...needed.flatMap((each) => logins.map((to) => reference(each, to, undefined, { restricts: true }))),
+    ];
   });
   // What is gone and restricts nothing stands among the missing items.
-  return [...found.filter(({ isGone, restricts }) => restricts || !isGone), ...lostQuotas(plan, merged)];
+  const all = [...found.filter(({ isGone, restricts }) => restricts || !isGone), ...ofRoles];
+  return [...new Map(all.map((each) => [JSON.stringify(each), each])).values(), ...lostQuotas(plan, merged)];
 }
 
 function reference(
@@ -70,7 +87,16 @@ class ReturningIds {
       const path = this.#byUuid.get(uuid);
       return path === undefined ? [] : [[uuid, path] as const];
     });
-    return [...uuids, ...this.#byAccessor.entries().filter(([accessor]) => plaintext.includes(accessor))];
+    return [...uuids, ...this.#accessorsIn(plaintext)];
+  }
+
+  /** The paths of the returning mounts whose accessors a plaintext has. */
+  mountsIn(plaintext: Buffer): string[] {
+    return this.#accessorsIn(plaintext).map(([, path]) => path);
+  }
+
+  #accessorsIn(plaintext: Buffer): (readonly [accessor: string, path: string])[] {
+    return [...this.#byAccessor].filter(([accessor]) => plaintext.includes(accessor));
   }
 }
 

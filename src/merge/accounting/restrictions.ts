@@ -16,7 +16,12 @@ export type ReadObject = (
 /** What takes away a right that another policy of the same token gives. */
 const DENIES = /"deny"|denied_parameters/;
 
-const textOf = ({ message }: ReadObject): string => storedFieldsIn(message).Raw ?? '';
+const textOf = ({ message }: Pick<ReadObject, 'message'>): string => storedFieldsIn(message).Raw ?? '';
+
+/** Whether a policy takes a right away. */
+export function isDenyingPolicy(policy: Pick<ReadObject, 'message'>): boolean {
+  return DENIES.test(textOf(policy));
+}
 
 /** The restrictions of one backup. */
 export class Restrictions {
@@ -27,7 +32,7 @@ export class Restrictions {
 
   constructor(objects: readonly ReadObject[]) {
     const ofKind = (wanted: ReadObject['kind']): ReadObject[] => objects.filter(({ kind }) => kind === wanted);
-    this.#denying = new Map(ofKind('policy').flatMap((each) => (DENIES.test(textOf(each)) ? [[each.path, each]] : [])));
+    this.#denying = new Map(ofKind('policy').flatMap((each) => (isDenyingPolicy(each) ? [[each.path, each]] : [])));
     this.#enforcements = ofKind('enforcement');
     this.#groups = new Map(ofKind('group').map((group) => [group.id, group]));
     for (const group of this.#groups.values()) {
@@ -45,12 +50,12 @@ export class Restrictions {
       .some((rule) => rule.includes(id) && DENIES.test(rule));
   }
 
-  /** The policies and parent groups that restrict an identity, and that it names itself. */
-  namedBy(identity: ReadObject): ReadObject[] {
-    return [
-      ...this.#policiesOf(identity),
-      ...this.#parentsOf(identity).filter((each) => this.#restricts(each, new Set())),
-    ];
+  /** The policies and groups that restrict an identity, also through other groups. */
+  above(identity: ReadObject): ReadObject[] {
+    const all = new Set([identity]);
+    for (const each of all) for (const group of this.#groupsOf(each)) all.add(group);
+    const groups = [...all].slice(1).filter((group) => this.#restricts(group, new Set()));
+    return [...[identity, ...groups].flatMap((each) => this.#policiesOf(each)), ...groups];
   }
 
   #restricts(object: ReadObject, seen: Set<string>): boolean {
@@ -62,7 +67,7 @@ export class Restrictions {
       (kind === 'entity' && isDisabledEntity(message)) ||
       this.#policiesOf(object).length > 0 ||
       this.#enforcements.some((each) => each.message.includes(id)) ||
-      [...this.#parentsOf(object), ...(this.#groupsByMember.get(id) ?? [])].some((each) => this.#restricts(each, seen))
+      this.#groupsOf(object).some((each) => this.#restricts(each, seen))
     );
   }
 
@@ -72,8 +77,9 @@ export class Restrictions {
     return names.flatMap((name) => this.#denying.get(`${namespace}sys/policies/acl/${name.toLowerCase()}`) ?? []);
   }
 
-  #parentsOf(object: ReadObject): ReadObject[] {
+  /** The groups of an entity, or the parents of a group. */
+  #groupsOf(object: ReadObject): ReadObject[] {
     const ids = object.kind === 'group' ? textsIn(object, FIELDS.group.parentIds) : [];
-    return ids.flatMap((id) => this.#groups.get(id) ?? []);
+    return [...ids.flatMap((id) => this.#groups.get(id) ?? []), ...(this.#groupsByMember.get(object.id) ?? [])];
   }
 }

@@ -1,7 +1,7 @@
 /** Takes a snapshot of the live data for a merge. */
 import { LIVE } from '../../../api/preview.ts';
 import { SPACE_FACTOR } from '../../../api/sandbox.ts';
-import { NeedsUnsealKeys } from '../../../api/unseal-keys.ts';
+import { NeedsUnsealKeys, WRONG_KEYS } from '../../../api/unseal-keys.ts';
 import { about, objectProblem } from '../../../archive/backup-names.ts';
 import { UnfitBackup } from '../../../archive/describe-fit.ts';
 import type { SnapshotFacts } from '../../../archive/facts.ts';
@@ -55,6 +55,8 @@ export async function takeFresh(input: PartialInput, session: LeaderSession, kno
   return { ...snapshot, ...unlocked, facts, requestedAt, leaderBlockedMs: stream?.leaderBlockedMs() ?? 0 };
 }
 
+const CURRENT_KEYS = 'A partial restore needs what unseals the servers now: their current unseal keys, or their seal.';
+
 /**
  * For `catch`: rewords a failure for the live data. The failures of keys and checksums are worded for backups, and
  * would lead to an older backup.
@@ -64,6 +66,7 @@ function ofLiveData(error: unknown): never {
   if (failure instanceof NeedsUnsealKeys || failure.code === 'interrupted') throw error;
   throw failure.with({
     message: words`a fresh backup of the live data: ${objectProblem(failure, LIVE)}`,
+    ...(failure.reason === WRONG_KEYS && { hint: CURRENT_KEYS }),
     ...(isDamage(failure) && { code: 'server-failed', hint: 'Check the log of the leader.' }),
   });
 }

@@ -153,7 +153,7 @@ export async function mergeWith(
   // A write to a mount that is put back is lost even if it comes before the last snapshot.
   const agreed = merge.items.map((item) => (input.allowsLostWrites ? { ...item, putBack: 'putBack' in item } : item));
   const merged = inventoryAfter(merge);
-  const lostReferences = findLostReferences(merge, merged);
+  const lostReferences = await findLostReferences(merge, merged, counted);
   return {
     id: digestOf(JSON.stringify([backup.survey.archive.sha256, agreed, lostReferences])),
     merge,
