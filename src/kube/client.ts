@@ -58,6 +58,9 @@ const PAGE = 500;
  */
 const WATCH_SECONDS = 7_200;
 
+/** How often a status is sent while others keep changing its object. */
+const STATUS_TRIES = 5;
+
 /**
  * Client of the Kubernetes API. Every call has a timeout, retries transient errors, and fails with a `KubeFailure` or
  * the reason of its signal.
@@ -149,15 +152,29 @@ export class KubeClient {
     return this.#write('apply', kind, object, { signal });
   }
 
-  /** Applies the status. Pass all fields that we own. Fails if the object is gone. */
+  /**
+   * Applies the status. Pass all fields that we own. Fails if the object is gone, and with Conflict if the metadata has
+   * a UID and another object has taken the name. A server ignores the UID in the status of a custom resource, so the
+   * resourceVersion is the precondition.
+   */
   async applyStatus<T extends KubeObject & { readonly status?: unknown }>(
     kind: Kind<T>,
-    { namespace, name }: Ref,
+    { namespace, name, uid, resourceVersion }: Ref & { readonly uid?: string; readonly resourceVersion?: string },
     status: NonNullable<T['status']>,
     signal?: AbortSignal,
   ): Promise<Stored<T>> {
-    const object = { metadata: { namespace, name }, status };
-    return this.#write('apply', kind, object, { signal, subresource: 'status' });
+    let version = resourceVersion;
+    for (let tries = 1; ; tries += 1) {
+      const object = { metadata: { namespace, name, resourceVersion: version }, status };
+      try {
+        return await this.#write('apply', kind, object, { signal, subresource: 'status' });
+      } catch (error) {
+        if (!isRefusal(error, 'Conflict') || tries === STATUS_TRIES) throw error;
+        const now = await this.get(kind, { namespace, name }, signal);
+        if (now === undefined || now.metadata.uid !== uid) throw error;
+        version = now.metadata.resourceVersion;
+      }
+    }
   }
 
   /** Sets our finalizers, and keeps those of others. Fails with Conflict if the object is gone. */

@@ -131,6 +131,19 @@ export const WRITES: Scenarios = {
     expect((await client.applyStatus(Service, ref, {})).status?.loadBalancer?.ingress).toBeUndefined();
   },
 
+  async 'a status reaches its object after other changes, and never a successor with its name'({ client, ref }) {
+    const status = { loadBalancer: { ingress: [{ hostname: 'a.example.com' }] } };
+    const spec = { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false, ports: [{ port: 80 }] };
+    const { metadata } = await client.create(Service, { metadata: ref, spec });
+    await client.patch(Service, ref, { metadata: { annotations: { changed: 'since' } } });
+    const written = await client.applyStatus(Service, metadata, status);
+    expect(written.status).toMatchObject(status);
+    await client.delete(Service, ref);
+    await client.create(Service, { metadata: ref, spec });
+    expect(await verdictOn(client.applyStatus(Service, written.metadata, status))).toBe('409 Conflict');
+    expect((await client.get(Service, ref))?.status?.loadBalancer?.ingress).toBeUndefined();
+  },
+
   async 'a Secret stores its text as data, and an immutable one takes only new metadata'({ client, ref }) {
     const secret = await client.create(Secret, { metadata: ref, stringData: { a: 'x' }, immutable: true });
     expect([secret.data, secret.stringData, secret.type]).toEqual([{ a: 'eA==' }, undefined, 'Opaque']);
