@@ -143,3 +143,17 @@ test('an origin does not succeed a clone that ran beside it, once its first back
   expect(breaksOf([clone, next])).toEqual(breaksOf([own, clone, next]));
   expect(breaksOf([clone, next])).not.toContain('EntriesLost');
 });
+
+test.each([
+  ['Vault after OpenBao is a break, although members and index fit', [undefined, 'vault'], '2.6.2', 'OtherServers'],
+  ['OpenBao after Vault is none', ['vault', undefined], '2.0.1', undefined],
+  ['Vault after an adopted backup is none', [undefined, 'vault'], undefined, undefined],
+] as const)('%s', (_name, products, version, reason) => {
+  const history = products.map((product, day) => ({
+    ...backup(day, 'A 0'),
+    product,
+    openbao: { version },
+    raft: { index: 100 + day, term: 3, members: ['a@a:8201'], membersIndex: 1 },
+  }));
+  expect(findClusterLoss(history)?.reason).toBe(reason);
+});

@@ -6,6 +6,7 @@ import { nameOf } from '../archive/backup-names.ts';
 import { canBeLatest, type ListedBackup } from './backup.ts';
 import { type Break, type History, startOfBackup } from './history.ts';
 import { type Lineage, sinceTakeOver, type TakeOver } from './lineage.ts';
+import { isBackToVault } from './products.ts';
 import { isOtherLog, sharesNoMember } from './raft-log.ts';
 
 /**
@@ -126,6 +127,14 @@ function otherIdentity(earlier: ListedBackup, later: ListedBackup, own: ListedBa
     );
     return earlier.origin === own.origin ? found : { ...found, isOfPredecessor: true, keepsAll: false, withData: [] };
   }
+  // Old disks can have the same members, and pass the Raft index of the servers that had replaced them.
+  if (isBackToVault(earlier, later))
+    return identityBreak(
+      'OtherServers',
+      earlier.key,
+      later.key,
+      `is of Vault, which cannot have the data of OpenBao's ${nameOf(earlier.key)}`,
+    );
   if (earlier.origin !== later.origin || !isOtherLog(earlier, later)) return undefined;
   const message =
     `is of other servers than ${nameOf(earlier.key)}. ` + 'One of them is of a clone, or the servers were built again';

@@ -12,6 +12,14 @@ function makerOf({ product, openbao: { version } }: ListedBackup): Pick<FitSide,
   return { product: product ?? (version?.startsWith('1.') === true ? 'vault' : 'openbao'), version };
 }
 
+/** Whether Vault has made a backup after OpenBao. No data goes that way, so the later backup is of older disks. */
+export function isBackToVault(earlier: ListedBackup, later: ListedBackup): boolean {
+  const { product, version } = makerOf(earlier);
+  // An adopted backup names no program, and neither does one of the first release, which names no members either.
+  const isKnown = version !== undefined && earlier.raft.members !== undefined;
+  return later.product === 'vault' && product === 'openbao' && isKnown;
+}
+
 /** Returns the backup that `latest` would mean among those that the program of some servers is known to read. */
 export function latestForProgram(
   backups: readonly ListedBackup[],
