@@ -18,7 +18,7 @@ import { confineNetwork } from './no-network.ts';
 import { initialize, initializeWithSeal, sendSnapshot } from './requests.ts';
 import { type BackupSetup, rewriteBackup } from './rewrite-backup.ts';
 import { type Seal, sealStanzas } from './seal-configuration.ts';
-import { type Server, startServer, waitForLeases, waitUntilActive, waitUntilStored } from './server.ts';
+import { poll, type Server, startServer, waitForLeases, waitUntilActive, waitUntilStored } from './server.ts';
 import { staticKeysOf } from './static-keys.ts';
 import { followStoring } from './storing-progress.ts';
 import { unpackBackup, type UnpackedBackup } from './unpack-backup.ts';
@@ -233,8 +233,20 @@ async function loadWithStaticSeal({ empty, backup, restart }: Loading, input: Sa
   return {
     ...sent,
     server,
-    open: { clusterId, keys: [key], token: await makeRootToken(server.node, [key], signal) },
+    open: { clusterId, keys: [key], token: await logInOnceUnsealed(server, key, signal) },
   };
+}
+
+/** How long a server that has called itself unsealed may still refuse requests as sealed. */
+const SEALED_FOR_MS = 30_000;
+
+/** Makes a root token. OpenBao 2.7 reports the restored cluster as active while it still reloads its keys. */
+async function logInOnceUnsealed(server: Server, key: string, signal: AbortSignal): Promise<string> {
+  const logIn = (): Promise<string> => makeRootToken(server.node, [key], signal);
+  const unlessSealed = (error: unknown): undefined => {
+    if (asFailure(error).code !== 'server-sealed' || server.log.cannotLoad) throw error;
+  };
+  return (await poll(server, SEALED_FOR_MS, signal, () => logIn().catch(unlessSealed))) ?? (await logIn());
 }
 
 /**
