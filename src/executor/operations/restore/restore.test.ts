@@ -13,7 +13,7 @@ async function restoreInto(
   version: string,
   leader: object,
   side: BackupSide = { product: 'openbao', version: '2.6.2' },
-  force = false,
+  { force = false, isLatest = false } = {},
 ): Promise<{ readonly failure: Failure; readonly wasRead: boolean }> {
   const responses: Record<string, object> = {
     'sys/health': { initialized: true, version },
@@ -27,7 +27,7 @@ async function restoreInto(
     cluster: { addresses: [server.address], timeout: 5_000 },
     credentials: () => ({ kind: 'token', token: 's.token' }),
     repository: repositoryIn(store),
-    backup: { key: 'backup' },
+    backup: { key: 'backup', ...(isLatest && { doubts: [] }) },
     facts: backup(1),
     side,
     force,
@@ -65,10 +65,23 @@ test('a backup of a Vault goes into an OpenBao only by force', async () => {
 });
 
 test.each([false, true])('a backup of OpenBao never goes into a Vault; forced: %s', async (force) => {
-  const { failure, wasRead } = await restoreInto('1.14.8', RAFT, undefined, force);
+  const { failure, wasRead } = await restoreInto('1.14.8', RAFT, undefined, { force });
   expect(sentence(failure)).toMatch(/made by OpenBao 2\.6\.2, but the cluster runs Vault.*\(restore-refused\)/);
   expect(wasRead).toBe(false);
 });
+
+test.each([
+  ['shamir', true, /made by OpenBao 2\.6\.2, but the cluster runs 2\.4\.0.*name this backup in place of latest/],
+  ['shamir', false, /the store is down/],
+  ['static', true, /the store is down/],
+])(
+  'force that a %s seal may need lets in no latest of a newer version; latest: %s',
+  async (sealType, isLatest, end) => {
+    const side = { product: 'openbao', version: '2.6.2', sealType } as const;
+    const { failure } = await restoreInto('2.4.0', RAFT, side, { force: true, isLatest });
+    expect(sentence(failure)).toMatch(end);
+  },
+);
 
 test('the version of a Vault is not compared with that of an unknown product', async () => {
   const { failure, wasRead } = await restoreInto('1.14.8', RAFT, { version: '2.6.2' });

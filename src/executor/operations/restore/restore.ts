@@ -251,6 +251,8 @@ async function findTarget(
   }
 }
 
+const NAME_NEWER_BACKUP = 'Upgrade the servers first. To restore it anyway, name this backup in place of latest.';
+
 /**
  * Checks that the backup fits the servers.
  * @throws {Failure} `restore-refused`, with the misfit as its `reason`, unless the servers may take the backup
@@ -261,8 +263,12 @@ function requireFit(
 ): { readonly fit: Fit & { readonly fits: true }; readonly subject: FitSubject } {
   const subject = { backup: side, servers, force: '--force' };
   const fit = fitOf(side, servers, { isForced: force });
-  if (fit.fits) return { fit, subject };
-  throw new UnfitBackup(backup.key, fit.reason, subject);
+  if (!fit.fits) throw new UnfitBackup(backup.key, fit.reason, subject);
+  // A roll-back with a Shamir seal needs force for its keys, and `latest` then has the data that it is to leave behind.
+  const isLatest = backup.doubts !== undefined;
+  if (isLatest && fit.waived.includes('NewerVersion') && fit.waived.length > 1)
+    throw new UnfitBackup(backup.key, 'NewerVersion', subject, NAME_NEWER_BACKUP);
+  return { fit, subject };
 }
 
 /** Returns which servers these are, or nothing if they cannot be asked, which the restore itself then reports. */
