@@ -80,6 +80,38 @@ const CASES: Record<string, UpgradeCase> = {
     probe: [READ_OF_TEAM, DENIED, 'succeeded'],
     remedy: 'bao write identity/entity/name/entity-of-u metadata=team=shop',
   },
+  'a template yields a slash and a plus': {
+    ...OF_OPENBAO,
+    setUp: `bao write secret/shop/c++/db value=confidential; person team=shop/c++; policy p '${rule(TEAM, 'read')}'`,
+    printed:
+      /^access lost: .*\n.*allow_slashes_in_identity_templates=true and allow_wildcards_in_identity_templates=true/,
+    probe: ['as_u bao read secret/shop/c++/db', 'succeeded', DENIED],
+    remedy: `bao policy read p | bao write sys/policies/acl/p policy=- \\
+      allow_slashes_in_identity_templates=true allow_wildcards_in_identity_templates=true`,
+  },
+  'a dropped rule had only a limit on parameters': {
+    ...OF_OPENBAO,
+    setUp: `person team=shop/web; policy p '${rule('secret/*', 'update')}
+      path "${TEAM}" { capabilities = ["update"], denied_parameters = { admin = [] } }'`,
+    printed: /^access gained: secret\/\{\{.*: now allows what the limits of this rule forbid; .*\n.*a slash\. BEFORE/,
+    probe: ['as_u bao write secret/shop/web/db admin=1', DENIED, 'succeeded'],
+  },
+  'a dropped rule had lifted a limit on parameters': {
+    ...OF_OPENBAO,
+    setUp: `person team=shop/web; policy p '${rule(TEAM, 'update')}
+      path "secret/*" { capabilities = ["update"], allowed_parameters = { note = [] } }'`,
+    printed: /^access lost: secret\/\{\{.*: now denies what the limits of another rule forbid; .*\n.*a slash\. AFTER/,
+    probe: ['as_u bao write secret/shop/web/db password=1', 'succeeded', DENIED],
+  },
+  'a rule allows endpoints that are gone, among others': {
+    from: 'vault',
+    to: 'openbao26',
+    setUp: `user; policy p '${rule('sys/internal/counters/*', 'read')}'`,
+    printed:
+      /^no answer differs, but some endpoints are gone\n.*no client needs these of sys\/internal\/counters\/\*: /,
+    exitCode: 0,
+    probe: ['as_u bao read sys/internal/counters/config', 'succeeded', 'No value found'],
+  },
   'another rule decides about a list': {
     ...OF_OPENBAO,
     setUp: `user; policy p '${rule('secret/+/web', 'list')}${rule('secret/*', 'read')}'`,
@@ -178,6 +210,18 @@ const CASES: Record<string, UpgradeCase> = {
       bao auth enable ldap; for name in wide narrow; do bao write auth/ldap/groups/$name policies=$name; done`,
     printed: /^access gained: secret\/\+\/private\/: now allows list; .*affects .*narrow with .*wide/,
     // The token that a member of both gets.
+    probe: [
+      'VAULT_TOKEN=$(bao token create -field=token -policy=wide -policy=narrow) bao list secret/shop/private',
+      DENIED,
+      'succeeded',
+    ],
+  },
+  'the policies of an LDAP user meet those of a group': {
+    ...OF_OPENBAO,
+    setUp: `policy wide '${rule('secret/*', 'list')}'; policy narrow '${rule('secret/+/private', 'deny')}'
+      bao auth enable ldap; bao write auth/ldap/groups/staff policies=wide
+      bao write auth/ldap/users/anna groups=staff policies=narrow`,
+    printed: /^access gained: secret\/\+\/private\/: now allows list; .*affects .*staff with .*anna/,
     probe: [
       'VAULT_TOKEN=$(bao token create -field=token -policy=wide -policy=narrow) bao list secret/shop/private',
       DENIED,

@@ -1,8 +1,12 @@
 /** The known causes of answers that differ between two versions, with their remedies. */
 
-const afterwards = (what: string, option: string): string =>
-  `AFTER the upgrade, write the ${what} again with ${option}=true, which the old version ignores. ` +
-  'Until then these requests fail.';
+const afterwards = (what: string, ...options: readonly string[]): string =>
+  `AFTER the upgrade, write the ${what} again with ${options.map((option) => `${option}=true`).join(' and ')}, ` +
+  'which the old version ignores. Until then these requests fail.';
+const REFUSES_TOKEN = 'The new version refuses all requests of a token if a template of its policies yields /, + or *.';
+const WITH_OPTIONS =
+  'write the policy again with allow_slashes_in_identity_templates=true for /, ' +
+  'and allow_wildcards_in_identity_templates=true for + and *';
 const CHANGE_VALUES = 'BEFORE the upgrade, change these values, or give those who have them a rule without a template.';
 
 interface Cause {
@@ -22,6 +26,20 @@ const CAUSES = {
     why: 'The new version drops a rule whose template yields + or *.',
     remedy: afterwards('policy', 'allow_wildcards_in_identity_templates'),
     ifGained: CHANGE_VALUES,
+  },
+  TemplateSlashAndWildcard: {
+    why: 'The new version drops a rule whose template yields a slash, + or *.',
+    remedy: afterwards('policy', 'allow_slashes_in_identity_templates', 'allow_wildcards_in_identity_templates'),
+    ifGained: CHANGE_VALUES,
+  },
+  TemplateRefused: { why: REFUSES_TOKEN, remedy: `BEFORE the upgrade, change these values, or ${WITH_OPTIONS}.` },
+  TemplateRefusedWithoutOption: {
+    why: REFUSES_TOKEN,
+    remedy: `BEFORE the upgrade, change these values. Or AFTER it, ${WITH_OPTIONS}: the old version ignores both.`,
+  },
+  NameCase: {
+    why: 'The new version puts the name in this path into small letters before it looks for a rule.',
+    remedy: 'BEFORE the upgrade, add the same rule with the name in small letters.',
   },
   TemplateValue: { why: 'One of the versions drops a rule whose template yields + or *.', remedy: CHANGE_VALUES },
   CertificateComma: {

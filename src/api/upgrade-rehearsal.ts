@@ -52,7 +52,10 @@ export const upgradeRehearsalSchema = z.object({
   differences: z.array(differenceSchema).readonly(),
   /** How many answers differ. */
   count: z.int().min(0),
-  /** The differences that no real request can show. They are not counted, and stop nothing. */
+  /**
+   * The differences that no real request can show, and the removed endpoints that only a wide rule allows. They are not
+   * counted, and stop nothing.
+   */
   notes: z.array(differenceSchema).readonly().optional(),
   /** Stands for both versions and all differences, with all who are affected. An acceptance names it. */
   digest: z.string().regex(/^[0-9a-f]+$/),
@@ -112,20 +115,28 @@ const MAX_LINES_OF_CAUSE = 4;
  */
 export function describeUpgradeRehearsal(result: UpgradeRehearsal, isWhole = false): Words {
   const { key, from, to, differences, notes = [], asked, leftOut = [], notAsked = [] } = result;
-  const allWell = from === undefined ? 'its mounts and policies work' : 'no answer differs';
   const groups = Map.groupBy(differences, (each) =>
     each.cause === 'ListRule' ? each.cause : `${each.kind} ${each.cause ?? ''}`,
   );
+  const gone = notes.filter(({ cause }) => cause === 'EndpointGone');
+  const idle = notes.filter(({ cause }) => cause !== 'EndpointGone');
   const lines = [
-    ...(differences.length === 0 ? [notes.length === 0 ? allWell : `${allWell} in a real request`] : []),
+    ...(differences.length === 0 ? [describeAllWell(from, { gone, idle })] : []),
     ...[...groups.values()].flatMap((group) => describeGroup(group, isWhole ? Infinity : MAX_LINES_OF_CAUSE)),
-    ...describeNotes(notes, isWhole),
+    ...describeNotes(idle, isWhole),
+    ...describeGoneEndpoints(gone, isWhole ? Infinity : MAX_LINES_OF_CAUSE),
     ...(asked === undefined ? [] : [describeAsked(asked)]),
     ...leftOut.map((what) => `left out: ${what}`),
     ...notAsked.map((what) => `not asked: ${what}`),
   ];
   const heading = from === undefined ? `Rehearsed only ${to}` : `Rehearsed the upgrade from ${from} to ${to}`;
   return joinWords([`${heading}: ${key}`, ...lines], '\n  ');
+}
+
+function describeAllWell(from: string | undefined, notes: Record<'gone' | 'idle', readonly unknown[]>): string {
+  if (from === undefined) return 'its mounts and policies work';
+  const where = notes.idle.length > 0 ? ' in a real request' : '';
+  return `no answer differs${where}${notes.gone.length > 0 ? ', but some endpoints are gone' : ''}`;
 }
 
 const IN_JSON = '--output json lists them';
@@ -147,8 +158,19 @@ function describeGroup(group: readonly AnswerDifference[], most: number): Words[
 
 function describeNotes(notes: readonly AnswerDifference[], isWhole: boolean): string[] {
   if (isWhole) return notes.map((note) => `stops nothing: ${describeAnswerDifference(note)}`);
-  const which = 'where nothing is mounted or stored, or that only a wide rule reaches';
+  const which = 'where nothing is mounted or stored';
   return notes.length === 0 ? [] : [`stops nothing: changes at ${notes.length} paths ${which}: ${IN_JSON}`];
+}
+
+/** The removed endpoints that a rule allows among others. The narrowest rules come first, since they suggest a use. */
+function describeGoneEndpoints(notes: readonly AnswerDifference[], most: number): string[] {
+  const lines = notes
+    .toSorted((one, other) => other.subject.length - one.subject.length)
+    .map(({ subject, after, policies = [] }) => {
+      const named = firstNames(policies, MAX_NAMED_AFFECTED);
+      return `check that no client needs these of ${subject}: ${after}; policy ${named}`;
+    });
+  return [...lines.slice(0, most), ...(lines.length > most ? [`  and ${lines.length - most} more: ${IN_JSON}`] : [])];
 }
 
 function describeAsked({ parts, items, paths, rules, ofRules }: NonNullable<UpgradeRehearsal['asked']>): string {

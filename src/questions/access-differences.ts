@@ -1,8 +1,15 @@
 /** The differences in who may do what, each with its cause if that is a known one. */
 import type { AnswerDifference } from '../api/upgrade-rehearsal.ts';
-import type { AccessAnswer, AccessQuestion, PathQuestion, TrialQuestion } from './access-question.ts';
+import {
+  type AccessAnswer,
+  type AccessQuestion,
+  allowedIn,
+  type PathQuestion,
+  problemIn,
+  type TrialQuestion,
+} from './access-question.ts';
 import { OF_FOLDERS } from './ask-access.ts';
-import { labelsAmong } from './callers.ts';
+import { labelsAmong, type TokenRecipe } from './callers.ts';
 import { hasField } from './endpoints.ts';
 import type { FirstInterview, SecondInterview } from './interview.ts';
 import { patternOfSample } from './path-patterns.ts';
@@ -28,10 +35,39 @@ export function findAccessDifferences(before: FirstInterview, after: SecondInter
       options.set(option, hasField(after.endpoints, option) && !hasField(before.endpoints, option));
     return options.get(option) === true;
   };
-  const all = [...before.paths, ...before.trials].map((question) =>
-    compare(question, [before.access.get(question), after.access.get(question)], after.effects.get(question), isNew),
+  const refused = refusedTemplates(before, after);
+  const refusedTokens = new Set<TokenRecipe>(refused.flatMap(({ who }) => who));
+  const isRefusedToo = (question: AccessQuestion): boolean =>
+    refusedTokens.has(question.asker) && problemIn(after.access.get(question)) !== undefined;
+  const all = [...before.paths, ...before.trials]
+    .filter((question) => !isRefusedToo(question))
+    .map((question) =>
+      compare(question, [before.access.get(question), after.access.get(question)], after.effects.get(question), isNew),
+    );
+  const cause = isNew('allow_slashes_in_identity_templates') ? 'TemplateRefusedWithoutOption' : 'TemplateRefused';
+  return {
+    differences: [
+      ...refused.map(
+        (question) => ({ ...brokenTokens(question, problemIn(after.access.get(question))), cause }) as const,
+      ),
+      ...all.flatMap(({ differences }) => differences),
+    ],
+    notes: all.flatMap(({ notes }) => notes),
+  };
+}
+
+/** The questions about a template that yields `/`, `+` or `*`, for whose token only the new server has an error. */
+function refusedTemplates(before: FirstInterview, after: SecondInterview): PathQuestion[] {
+  return before.paths.filter(
+    (question) =>
+      question.rules.some(({ shape = '' }) => /[/+*]/.test(shape)) &&
+      allowedIn(before.access.get(question)) !== undefined &&
+      problemIn(after.access.get(question)) !== undefined,
   );
-  return { differences: all.flatMap(({ differences }) => differences), notes: all.flatMap(({ notes }) => notes) };
+}
+
+function brokenTokens({ who }: AccessQuestion, problem = ''): OpenDifference {
+  return { kind: 'Broken', subject: 'tokens', after: problem, who: labelsAmong(who) };
 }
 
 function compare(
@@ -41,14 +77,14 @@ function compare(
   isNew: IsNew,
 ): Found {
   if (was === undefined || is === undefined || 'problem' in was) return { differences: [], notes: [] };
-  if ('problem' in is) {
-    const who = labelsAmong(question.who);
-    return { differences: [{ kind: 'Broken', subject: 'tokens', after: is.problem, who }], notes: [] };
-  }
-  const explain = (changes: readonly string[]): Explanation =>
-    'rules' in question ? explainPath(question, changes, effect, isNew) : explainTrial(question, changes, isNew);
-  const gained = without(is.allowed, was.allowed);
-  const lost = without(was.allowed, is.allowed);
+  if ('problem' in is) return { differences: [brokenTokens(question, is.problem)], notes: [] };
+  const explain = (changes: readonly string[]): Explanation => {
+    if (!('rules' in question)) return explainTrial(question, changes, isNew);
+    if (is.isInSmallLetters === true && was.isInSmallLetters !== true)
+      return { subject: question.subject, policies: question.policies, cause: 'NameCase' };
+    return explainPath(question, changes, effect, isNew);
+  };
+  const { gained, lost } = changesOf(question, was.allowed, is.allowed);
   const idle = [...(effect?.idle ?? []), ...(isOwnEntityByName(question) ? lost : [])];
   const describe = (kept: (changes: readonly string[]) => string[]): OpenDifference[] =>
     [
@@ -61,6 +97,18 @@ function compare(
     differences: describe((changes) => without(changes, idle)),
     notes: describe((changes) => changes.filter((change) => idle.includes(change))),
   };
+}
+
+function changesOf(
+  question: PathQuestion | TrialQuestion,
+  was: readonly string[],
+  is: readonly string[],
+): Record<'gained' | 'lost', string[]> {
+  const added = without(is, was);
+  const removed = without(was, is);
+  // Where a rule with limits no longer applies, its callers may do more.
+  const isOfLimits = !('rules' in question) && question.limits?.areOwn === true;
+  return isOfLimits ? { gained: removed, lost: added } : { gained: added, lost: removed };
 }
 
 const without = (all: readonly string[], others: readonly string[]): string[] =>
@@ -94,16 +142,20 @@ function explainPath(
 const folderOf = (pattern: string): string => `${pattern.replace(/\/[*+]?$/, '')}/`;
 
 function causeInTemplate(shape: string, isNew: IsNew): AnswerDifference['cause'] {
-  if (shape.includes('/') && isNew('allow_slashes_in_identity_templates')) return 'TemplateSlash';
-  if (!/[+*]/.test(shape)) return undefined;
-  return isNew('allow_wildcards_in_identity_templates') ? 'TemplateWildcard' : 'TemplateValue';
+  const isOfSlash = shape.includes('/') && isNew('allow_slashes_in_identity_templates');
+  const hasWildcard = /[+*]/.test(shape);
+  if (hasWildcard && isNew('allow_wildcards_in_identity_templates'))
+    return isOfSlash ? 'TemplateSlashAndWildcard' : 'TemplateWildcard';
+  if (isOfSlash) return 'TemplateSlash';
+  return hasWildcard ? 'TemplateValue' : undefined;
 }
 
 function explainTrial(
-  { subject, policies, template, parameter }: TrialQuestion,
+  { subject, policies, template, parameter, limits }: TrialQuestion,
   changes: readonly string[],
   isNew: IsNew,
 ): Explanation {
+  if (limits !== undefined) return { subject, policies, cause: causeInTemplate(limits.shape, isNew) };
   const { shape = '' } = template ?? {};
   const causes = [
     ['ParameterList', parameter !== undefined && without(changes, AS_LIST).length === 0],

@@ -29,12 +29,20 @@ export interface CoveringRule {
   readonly isAtEdge: boolean;
 }
 
+/** A folder at which no mount is, so that a write there shows only what the policies allow. */
+export const WITHOUT_MOUNT = 'no-mount-of-a-rehearsal/';
+
 /** A question that only real requests answer. */
 export interface TrialQuestion extends AccessQuestion {
   /** Where the requests write, within the namespace of the asker. The token gets a policy for that path. */
   readonly path: string;
   /** For a rule about a parameter: that rule, and its copy for the policy of the token. */
   readonly parameter?: { readonly pattern: string; readonly name: string; readonly restriction: string };
+  /**
+   * For a rule with a template that hides another rule with other limits. The trial shows whether it still applies.
+   * `pattern` is the path of its copy, and `areOwn` tells whether it has limits itself.
+   */
+  readonly limits?: { readonly pattern: string; readonly shape: string; readonly areOwn: boolean };
   /** For a template of a certificate role: the kinds of characters in its values. */
   readonly template?: { readonly shape: string };
   /** The bodies, by the words for what they ask for. That is allowed if one of them is. */
@@ -42,9 +50,20 @@ export interface TrialQuestion extends AccessQuestion {
 }
 
 /** What a server allows, or why it gave no answer. */
-export type AccessAnswer = { readonly allowed: readonly string[] } | { readonly problem: string };
+export type AccessAnswer =
+  | {
+      readonly allowed: readonly string[];
+      /** Whether the server has put the names of the path into small letters first. */
+      readonly isInSmallLetters?: boolean;
+    }
+  | { readonly problem: string };
 
 /** What an answer allows; undefined without one. */
 export function allowedIn(answer: AccessAnswer | undefined): readonly string[] | undefined {
   return answer !== undefined && 'allowed' in answer ? answer.allowed : undefined;
+}
+
+/** Why a server gave no answer; undefined if it gave one, or was not asked. */
+export function problemIn(answer: AccessAnswer | undefined): string | undefined {
+  return answer !== undefined && 'problem' in answer ? answer.problem : undefined;
 }

@@ -4,18 +4,24 @@ import { asFailure } from '../base/failure.ts';
 import { Refused } from '../openbao/refusal.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
 import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
-import type { AccessAnswer, AccessQuestion, PathQuestion, TrialQuestion } from './access-question.ts';
+import {
+  type AccessAnswer,
+  type AccessQuestion,
+  type PathQuestion,
+  type TrialQuestion,
+  WITHOUT_MOUNT,
+} from './access-question.ts';
 import { askSandbox, reasonGiven, stringsIn } from './ask.ts';
 import type { TokenRecipe } from './callers.ts';
+import { findPathsInSmallLetters, SHORT_RESPONSE } from './name-case.ts';
 
 /** Begins the names of all that is written here. */
 const OWN = 'backup-executor-rehearsal';
+const NOBODY: TokenRecipe = { namespace: '', tokenPolicies: [] };
 /** The most questions in one request. A server takes 1,000 strings in a request, and each question has two. */
 const QUESTIONS_PER_REQUEST = 200;
 /** The capabilities for folders. A server adds a slash to the path of these requests, and to no other. */
 export const OF_FOLDERS: readonly string[] = ['list', 'scan'];
-/** For a request of which only the refusal matters. */
-const SHORT_LIST = { maxBytes: 4_096 };
 
 /** The answers of one sandbox. */
 export async function askAccess(
@@ -30,25 +36,34 @@ export async function askAccess(
       if (!(error instanceof Refused)) throw error;
       for (const question of questions) answers.set(question, { problem: reasonGiven(error) });
     });
+  let policies = 0;
+  const tokenWith = async (policy: string, asker: TokenRecipe = NOBODY): Promise<string> => {
+    policies += 1;
+    const name = `${OWN}-${policies}`;
+    await requestSandbox(sandbox, 'PUT', `${asker.namespace}sys/policies/acl/${name}`, { body: { policy } });
+    return await tokenFor({ ...asker, tokenPolicies: [name] });
+  };
+  const all = paths.map(({ path }) => path);
+  const inSmallLetters = await findPathsInSmallLetters(sandbox, mounts, all, tokenWith);
+  const asked = ({ path }: PathQuestion): string => inSmallLetters.get(path) ?? path;
   await forEachConcurrently(byToken(paths), ([asker, own]) =>
     orProblem(own, async () => {
       const token = await tokenFor(asker);
       for (let at = 0; at < own.length; at += QUESTIONS_PER_REQUEST) {
         const some = own.slice(at, at + QUESTIONS_PER_REQUEST);
-        const allowedAt = await readCapabilities(sandbox, token, some);
+        const allowedAt = await readCapabilities(sandbox, token, some.map(asked));
         for (const question of some) {
-          const allowed = await withRealRequests({ ...sandbox, token }, question, allowedAt(question.path));
-          answers.set(question, { allowed });
+          const allowed = await withRealScan({ ...sandbox, token }, question, allowedAt(asked(question)));
+          answers.set(question, { allowed, isInSmallLetters: inSmallLetters.has(question.path) });
         }
       }
     }),
   );
-  await forEachConcurrently(trials.entries(), ([at, trial]) =>
+  await forEachConcurrently(trials, (trial) =>
     orProblem([trial], async () => {
-      const { asker, path, parameter: { restriction = '' } = {} } = trial;
-      const policy = `path ${JSON.stringify(path)} {\ncapabilities = ["create", "update"]\n${restriction}\n}`;
-      await requestSandbox(sandbox, 'PUT', `${asker.namespace}sys/policies/acl/${OWN}-${at}`, { body: { policy } });
-      const token = await tokenFor({ ...asker, tokenPolicies: [`${OWN}-${at}`] });
+      const { asker, path, limits: { pattern = path } = {}, parameter: { restriction = '' } = {} } = trial;
+      const policy = `path ${JSON.stringify(pattern)} {\ncapabilities = ["create", "update"]\n${restriction}\n}`;
+      const token = await tokenWith(policy, asker);
       answers.set(trial, { allowed: await sendTrial({ ...sandbox, token }, trial) });
     }),
   );
@@ -66,35 +81,19 @@ function byToken(paths: readonly PathQuestion[]): (readonly [TokenRecipe, PathQu
   });
 }
 
-/** Matches the paths at which newer servers compare a rule with the name in small letters. */
-const WITH_CAPITALS = /(^|\/)(auth\/.+\/(roles?|users|groups|certs)|sys\/(policy|policies\/acl))\/[^/]*[A-Z][^/]*$/;
-
-/** Replaces the capabilities in which `sys/capabilities` can be wrong by the results of real requests. */
-async function withRealRequests(
-  caller: SandboxLogin,
-  { path, rules }: PathQuestion,
-  said: string[],
-): Promise<string[]> {
-  const requests = [
-    // It takes `scan` for `list`.
-    ...(rules.some(({ rule }) => rule.capabilities.includes('scan')) ? [['scan', 'SCAN', `${path}/`] as const] : []),
-    ...(WITH_CAPITALS.test(path) ? [['read', 'GET', path] as const] : []),
-  ];
-  const allowed = new Set(said);
-  for (const [capability, method, target] of requests) {
-    const failure = await requestSandbox(caller, method, target, SHORT_LIST).then(() => undefined, asFailure);
-    if (failure?.httpStatus === 403) allowed.delete(capability);
-    else allowed.add(capability);
-  }
-  return [...allowed];
+/** Takes `scan` from a real request, because `sys/capabilities` takes it for `list`. */
+async function withRealScan(caller: SandboxLogin, { path, rules }: PathQuestion, said: string[]): Promise<string[]> {
+  if (!rules.some(({ rule }) => rule.capabilities.includes('scan'))) return said;
+  const failure = await requestSandbox(caller, 'SCAN', `${path}/`, SHORT_RESPONSE).then(() => undefined, asFailure);
+  return [...said.filter((capability) => capability !== 'scan'), ...(failure?.httpStatus === 403 ? [] : ['scan'])];
 }
 
 async function readCapabilities(
   sandbox: SandboxLogin,
   token: string,
-  questions: readonly PathQuestion[],
+  paths: readonly string[],
 ): Promise<(path: string) => string[]> {
-  const body = { token, paths: questions.flatMap(({ path }) => [path, `${path}/`]) };
+  const body = { token, paths: paths.flatMap((path) => [path, `${path}/`]) };
   const { data, refused } = await askSandbox(sandbox, 'POST', 'sys/capabilities', { body });
   if (refused !== undefined) throw refused;
   return (path) => [
@@ -107,15 +106,12 @@ async function readCapabilities(
  * Sends the requests of a trial, and returns the names of those that are allowed. A request to a path without a mount
  * gets 404 only after the policy has allowed it.
  */
-async function sendTrial(
-  sandbox: SandboxLogin,
-  { asker, path, requests, parameter }: TrialQuestion,
-): Promise<string[]> {
+async function sendTrial(sandbox: SandboxLogin, { asker, path, requests }: TrialQuestion): Promise<string[]> {
   const allowed: string[] = [];
   for (const [what, bodies] of Object.entries(requests)) {
     for (const body of bodies) {
       const { refused } = await askSandbox(sandbox, 'PUT', asker.namespace + path, { body });
-      if (refused !== undefined && (parameter === undefined || refused.httpStatus !== 404)) continue;
+      if (refused !== undefined && (!path.startsWith(WITHOUT_MOUNT) || refused.httpStatus !== 404)) continue;
       allowed.push(what);
       break;
     }

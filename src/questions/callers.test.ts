@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { type Caller, findCallers } from './callers.ts';
+import { type Caller, callerOf, findCallers } from './callers.ts';
 import { findAnswerDifferences } from './differences.ts';
 import { activeEntitiesAmong, fillTemplate } from './entities.ts';
 import type { FirstInterview } from './interview.ts';
@@ -99,6 +99,44 @@ test('groups of one mount, and the policies that a token role allows, are asked 
     'role any: a-private,a-wide,default',
   ]);
   expect(meetingsOf([...groups, tokenRole], paths, 1).leftOut).toEqual([expect.stringMatching(/^1 of 2 logins/)]);
+});
+
+test('a user of LDAP is asked with each group whose policies meet its own, and with no other user', () => {
+  const paths = { wide: 'kv/*', private: 'kv/+/private', other: 'kv/other' };
+  const own = [
+    entity('anna', 'ldap', {}),
+    item('user', 'login', { policies: ['private'] }, 'ldap'),
+    item('user', 'bert', { policies: ['other'] }, 'ldap'),
+    item('role', 'staff', { policies: ['wide'] }, 'ldap'),
+  ];
+  expect(inWords(meetingsOf(own, paths).callers)).toEqual([
+    'role staff with user login: default,private,wide',
+    'role staff with user bert: default,other,wide',
+  ]);
+});
+
+test.each([
+  [[], 'TemplateRefusedWithoutOption'],
+  [['allow_slashes_in_identity_templates'], 'TemplateRefused'],
+])('a token that is refused for a template is one difference, of those with that value: %j', (known, cause) => {
+  const rules = rulesOf({ staff: 'kv/{{identity.groups.ids.g.metadata.a.b}}', shared: 'other' });
+  const callers = [
+    callerOf(['anna'], { namespace: '', tokenPolicies: ['shared'], entity: entities[0] }),
+    callerOf(['bert'], { namespace: '', tokenPolicies: ['shared'] }),
+  ];
+  const { questions: paths } = choosePathQuestions(callers, rules);
+  const answers = (answer: object, fields: string[]) => ({
+    parts: [],
+    items: [],
+    access: new Map(paths.map((each) => [each, answer])),
+    endpoints: new Map([['sys', [{ pattern: '', fields: new Map(fields.map((name) => [name, 'boolean'])) }]]]),
+  });
+  const before = { ...answers({ allowed: ['read'] }, known), paths, trials: [], rules };
+  const option = ['allow_slashes_in_identity_templates'];
+  const after = { ...answers({ problem: 'forbidden value' }, option), effects: new Map(), removed: new Map() };
+  expect(findAnswerDifferences([], { before, after } as never).differences).toMatchObject([
+    { kind: 'Broken', cause, who: ['anna'] },
+  ]);
 });
 
 test('each rule that no answered question covers is counted, and so is each field that is never asked', () => {

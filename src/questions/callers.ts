@@ -23,6 +23,8 @@ export interface Caller extends TokenRecipe {
   readonly entities?: () => readonly ActiveEntity[];
   /** Of a role: roles with the same value here can be in one token together. */
   readonly combinesIn?: string | undefined;
+  /** Of a role: whether it is a user, of which a token has only one. */
+  readonly isUser?: boolean;
 }
 
 /** What callers are made from. */
@@ -50,13 +52,14 @@ export function findCallers({ entities, items, policies, rules }: CallerSources)
     );
   });
   const ofRoles = roles
-    .filter((role) => role.item.kind.noun === 'role' || !used.has(role))
+    .filter((role) => role.item.kind.noun === 'role' || role.combinesIn !== undefined || !used.has(role))
     .map((role): Caller => {
       const { item, label, namespace, tokenPolicies, combinesIn } = role;
       const entitiesOfRole = (): ActiveEntity[] => [
         ...new Set([...entitiesOf(role), ...(isOfTokenStore(item) ? creatorsOf(item, ofEntities, rules) : [])]),
       ];
-      return { ...callerOf([label], { namespace, tokenPolicies }), combinesIn, entities: entitiesOfRole };
+      const isUser = item.kind.noun === 'user';
+      return { ...callerOf([label], { namespace, tokenPolicies }), combinesIn, isUser, entities: entitiesOfRole };
     });
   const held = new Set([...ofEntities, ...ofRoles].flatMap((caller) => caller.policies));
   const ofPolicies = policies

@@ -3,6 +3,7 @@ import type { PartFault } from '../api/faults.ts';
 import { type AnswerDifference, harmRank } from '../api/upgrade-rehearsal.ts';
 import { printable } from '../base/layout.ts';
 import { findAccessDifferences, type OpenDifference } from './access-differences.ts';
+import { problemIn } from './access-question.ts';
 import { stringsIn } from './ask.ts';
 import { holdersOf, labelsAmong } from './callers.ts';
 import { type CheckedPart, isWorking } from './check-parts.ts';
@@ -41,7 +42,7 @@ export function findAnswerDifferences(
 
 /** The questions that the old server has not answered, in words. */
 export function unansweredBy({ access }: ServerAnswers): string[] {
-  const problems = [...access.values()].flatMap((answer) => ('problem' in answer ? answer.problem : []));
+  const problems = [...access.values()].flatMap((answer) => problemIn(answer) ?? []);
   return [...Map.groupBy(problems, String)].map(([problem, { length }]) => `${length} questions of access: ${problem}`);
 }
 

@@ -4,14 +4,15 @@ import { firstNames } from '../base/first-names.ts';
 import { holdersOf, labelsAmong } from './callers.ts';
 import { type EndpointsByType, type MountEndpoint, typeOfMount } from './endpoints.ts';
 import type { FirstInterview } from './interview.ts';
-import { patternsMeet, widestPatternOf } from './path-patterns.ts';
+import { fixedPartOf, patternsMeet, widestPatternOf } from './path-patterns.ts';
 import { isDefaultPolicy, policiesAmong, type PolicyRule } from './policy-rules.ts';
 
 const MAX_NAMED_ENDPOINTS = 3;
 
 /**
- * A rule that reaches only removed endpoints of a mount was written for them, and is a difference. A wider one, such as
- * `sys/*`, says nothing about their use, and gives a note. So does `default`, which has the rules of its version.
+ * A rule that reaches only removed endpoints of a mount was written for them, and is a difference. A wider one says
+ * nothing about their use, and gives a note. Those for the whole mount share one. `default` is passed over, since it
+ * has the rules of its version.
  */
 export function findGoneEndpoints(
   { rules, callers, endpoints, parts }: FirstInterview,
@@ -44,7 +45,9 @@ export function findGoneEndpoints(
     found.differences.push(
       ...touched.filter((rule) => !wide.includes(rule)).map((rule) => describe(rule.pattern, [rule])),
     );
-    if (wide.length > 0) found.notes.push(describe(mount.path, wide));
+    const subjectOf = ({ pattern }: PolicyRule): string =>
+      fixedPartOf(widestPatternOf(pattern)).startsWith(mount.path) ? pattern : mount.path;
+    found.notes.push(...Array.from(Map.groupBy(wide, subjectOf), ([subject, own]) => describe(subject, own)));
   }
   return found;
 }

@@ -50,6 +50,7 @@ export interface FirstInterview extends ServerAnswers {
 export const NEVER_ASKED: readonly string[] = [
   'logins, tokens that exist, and entities that have not logged in yet',
   'the values of secrets, and what needs a network, such as a database',
+  'which requests an engine accepts, such as the names for a PKI role without a template',
   'what the old version loses at a restart too, such as members of a group from another namespace',
   "the servers' configuration, and several servers together",
 ];
@@ -74,7 +75,7 @@ export async function interviewOld(sandbox: SandboxLogin, parts: readonly Checke
   const meetings = findMeetings(named, rules);
   const callers = [...named, ...meetings.callers];
   const paths = choosePathQuestions(callers, rules);
-  const trials = chooseTrialQuestions(named, rules, items);
+  const trials = chooseTrialQuestions(named, rules, items, paths.questions);
   const questions = { paths: paths.questions, trials: trials.questions };
   const endpoints = await readEndpointsByType(sandbox, mounts);
   const broken = await removeBrokenPolicies(sandbox, parts);

@@ -1,6 +1,7 @@
 /**
- * The tokens that no backup names, but a login can make: a role with an entity of its mount, and two groups of one
- * mount. They matter where their rules meet, or a template gets an entity. Tokens that agree in that share a caller.
+ * The tokens that no backup names, but a login can make: a role with an entity of its mount, and a group with another
+ * group or a user of its mount. They matter where their rules meet, or a template gets an entity. Tokens that agree in
+ * that share a caller.
  */
 import { type Caller, callerOf } from './callers.ts';
 import { type ActiveEntity, fillTemplate, isTemplate } from './entities.ts';
@@ -30,11 +31,13 @@ export function findMeetings(
   };
 }
 
-function pairsAmong(roles: readonly Caller[], policies: PolicyGraph): Caller[] {
+function pairsAmong(combinable: readonly Caller[], policies: PolicyGraph): Caller[] {
+  const groups = combinable.filter(({ isUser }) => isUser !== true);
+  const roles = [...groups, ...combinable.filter(({ isUser }) => isUser)];
   const near = roles.map((role) => policies.near(role.policies.filter((policy) => !isDefaultPolicy(policy))));
   const pairs = new Map<string, Caller & { readonly labels: string[] }>();
   for (const [at, one] of roles.entries()) {
-    for (const [next, other] of roles.slice(0, at).entries()) {
+    for (const [next, other] of groups.slice(0, at).entries()) {
       const metBy = (role: Caller, index: number): string[] =>
         role.policies.filter((policy) => near[index]?.has(policy) === true && !isDefaultPolicy(policy));
       const met = new Set([...metBy(one, next), ...metBy(other, at)]);

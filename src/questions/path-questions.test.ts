@@ -89,3 +89,8 @@ test.each([
     },
   ]);
 });
+
+test('a rule for a folder, as the remedy for a list has it, leads to no path with an empty segment', () => {
+  const paths = Object.keys(whoByPath([member('a')], { p: ['kv/*', 'kv/+/private', 'kv/+/private/'] }));
+  expect(paths.sort()).toEqual(['kv', 'kv/x0x', 'kv/x0x/private']);
+});

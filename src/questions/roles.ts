@@ -15,7 +15,7 @@ export interface LoginRole {
   readonly combinesIn?: string | undefined;
 }
 
-/** The types of auth methods whose tokens have the policies of several groups. */
+/** The types of auth methods whose tokens have the policies of a user and of several groups. */
 const WITH_GROUPS = /^(ldap|kerberos|okta)$/;
 
 /** Whether an item belongs to the token store. */
@@ -31,15 +31,14 @@ export function loginRolesAmong(
   return items
     .filter(({ kind }) => kind.noun === 'role' || kind.noun === 'user')
     .flatMap((item): LoginRole[] => {
-      const { mount, fields, kind, path } = item;
+      const { mount, fields, path } = item;
       const role = (names: readonly string[], combinesIn?: string): LoginRole => {
         const all = [...names, ...(fields.token_no_default_policy === true ? [] : ['default'])];
         const tokenPolicies = all.map((name) => name.toLowerCase()).filter((name) => name !== 'root');
         return { item, label: labelOfItem(item), namespace: mount.namespace, tokenPolicies, combinesIn };
       };
       const named = [fields.token_policies, fields.policies, fields.allowed_policies].flatMap(stringsIn);
-      if (!isOfTokenStore(item))
-        return [role(named, kind.noun === 'role' && WITH_GROUPS.test(mount.type) ? mount.accessor : undefined)];
+      if (!isOfTokenStore(item)) return [role(named, WITH_GROUPS.test(mount.type) ? mount.accessor : undefined)];
       const isAllowed = globMatcher(stringsIn(fields.allowed_policies_glob));
       const matching = policies.filter(({ namespace, name }) => namespace === mount.namespace && isAllowed(name));
       return [...new Set([...named, ...matching.map(({ name }) => name)])].map((name) => role([name], path));

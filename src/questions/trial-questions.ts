@@ -1,5 +1,5 @@
 /** The questions that `sys/capabilities` does not answer: rules for parameters, and the names in certificates. */
-import type { TrialQuestion } from './access-question.ts';
+import { type CoveringRule, type PathQuestion, type TrialQuestion, WITHOUT_MOUNT } from './access-question.ts';
 import { type Caller, holdersOf } from './callers.ts';
 import { certificateQuestions } from './certificate-trials.ts';
 import type { PolicyRule, RulesByPolicy } from './policy-rules.ts';
@@ -16,6 +16,7 @@ export function chooseTrialQuestions(
   callers: readonly Caller[],
   rulesByPolicy: RulesByPolicy,
   items: readonly StoredItem[],
+  paths: readonly PathQuestion[],
 ): { readonly questions: TrialQuestion[]; readonly leftOut: string[] } {
   const rules = [...rulesByPolicy.values()].flat().filter(({ isDeny }) => !isDeny);
   const ofRoles = items
@@ -23,6 +24,7 @@ export function chooseTrialQuestions(
     .map((role) => certificateQuestions(role, rulesByPolicy, callers));
   const all = [
     ...ofRoles.flatMap(({ questions }) => questions),
+    ...limitQuestions(paths),
     ...rules.flatMap((rule) => parameterQuestions(rule, callers)),
   ];
   const rest = all.length - MAX_TRIALS;
@@ -48,7 +50,7 @@ function parameterQuestions({ policy, pattern, parameters }: PolicyRule, callers
       policies: [policy],
       who: holdersOf(callers, [policy]),
       asker: { namespace: '', tokenPolicies: [] },
-      path: 'no-mount-of-a-rehearsal/trial',
+      path: `${WITHOUT_MOUNT}trial`,
       parameter: { pattern, name, restriction: `${list} = { ${JSON.stringify(name)} = ${JSON.stringify(values)} }` },
       requests: {
         'a value that it names': [{ [name]: value }],
@@ -58,4 +60,39 @@ function parameterQuestions({ policy, pattern, parameters }: PolicyRule, callers
       },
     };
   });
+}
+
+const hasLimits = ({ parameters, otherFields }: PolicyRule): boolean => parameters.length + otherFields.length > 0;
+
+/**
+ * The trials for rules with a template that differ from another rule at their path in limits, such as on parameters.
+ * If a server drops such a rule, the capabilities stay the same. So a copy of it is tried alone.
+ */
+function limitQuestions(paths: readonly PathQuestion[]): TrialQuestion[] {
+  const hidesLimits = ({ rule, shape, isAtEdge }: CoveringRule, { rules }: PathQuestion): boolean =>
+    Boolean(shape) &&
+    !isAtEdge &&
+    rules.some(
+      ({ rule: other }) =>
+        other !== rule &&
+        [rule, other].some(hasLimits) &&
+        other.capabilities.some((capability) => capability !== 'deny' && rule.capabilities.includes(capability)),
+    );
+  const found = paths.flatMap((question) =>
+    question.rules.filter((each) => hidesLimits(each, question)).map((each) => ({ ...each, question })),
+  );
+  const alike = Map.groupBy(found, ({ rule, shape }) => JSON.stringify([rule.policy, rule.pattern, shape]));
+  return [...alike.values()].flatMap((all) =>
+    all.slice(0, 1).map(({ rule, shape = '', question: { asker, path } }) => ({
+      subject: rule.pattern,
+      policies: [rule.policy],
+      who: all.flatMap(({ question }) => question.who),
+      asker,
+      path: WITHOUT_MOUNT + path,
+      limits: { pattern: WITHOUT_MOUNT + rule.pattern, shape, areOwn: hasLimits(rule) },
+      requests: {
+        [hasLimits(rule) ? 'what the limits of this rule forbid' : 'what the limits of another rule forbid']: [{}],
+      },
+    })),
+  );
 }

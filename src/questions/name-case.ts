@@ -1,0 +1,73 @@
+/**
+ * Finds the paths whose names a server puts into small letters before it looks for a rule, as OpenBao 2.7 does with
+ * those of roles. `sys/capabilities` does not do that, so it has to be asked for the path in small letters.
+ */
+import { asFailure } from '../base/failure.ts';
+import type { MountInSandbox } from '../sandbox/engines.ts';
+import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
+import { WITHOUT_MOUNT } from './access-question.ts';
+import { ANY_SEGMENT, standsFor } from './path-patterns.ts';
+
+/** The types of mounts whose names are the user's data, in which case always matters. */
+const CASE_SENSITIVE = /^(ns_)?(kv|generic|cubbyhole)$/;
+const RULES_PER_POLICY = 200;
+/** For a request of which only the refusal matters. */
+export const SHORT_RESPONSE = { maxBytes: 4_096 };
+
+/** A request that shows whether a server puts the names of a path into small letters. */
+interface Probe {
+  readonly path: string;
+  readonly inSmallLetters: string;
+  /** The same two in a real mount, and without the open segments at their end, where no endpoint is. */
+  readonly request: string;
+  readonly rule: string;
+}
+
+/**
+ * Returns the paths that the server puts into small letters, each with the result. It does so if a rule in small
+ * letters lets a request with capitals through, which is denied without that rule.
+ * @param tokenWith makes a token that has only a policy with this text
+ */
+export async function findPathsInSmallLetters(
+  sandbox: SandboxLogin,
+  mounts: readonly MountInSandbox[],
+  paths: readonly string[],
+  tokenWith: (policy: string) => Promise<string>,
+): Promise<Map<string, string>> {
+  // In a rule, these characters would cover other paths too.
+  const withCapitals = [...new Set(paths)].filter((path) => /[A-Z]/.test(path) && !/[+*{]/.test(path));
+  const probes = mounts
+    .filter(({ type }) => !CASE_SENSITIVE.test(type))
+    .flatMap((mount) => withCapitals.flatMap((path) => probeIn(mount, path) ?? []));
+  const found = new Map<string, string>();
+  if (probes.length === 0) return found;
+  const isDenied = async (token: string, path: string): Promise<boolean> =>
+    (await requestSandbox({ ...sandbox, token }, 'GET', path, SHORT_RESPONSE).then(() => undefined, asFailure))
+      ?.httpStatus === 403;
+  const without = await tokenWith(policyFor([WITHOUT_MOUNT]));
+  for (let at = 0; at < probes.length; at += RULES_PER_POLICY) {
+    const some = probes.slice(at, at + RULES_PER_POLICY);
+    const token = await tokenWith(policyFor(some.map(({ rule }) => rule)));
+    for (const { path, inSmallLetters, request } of some)
+      if (!(await isDenied(token, request)) && (await isDenied(without, request))) found.set(path, inSmallLetters);
+  }
+  return found;
+}
+
+function probeIn(mount: MountInSandbox, path: string): Probe | undefined {
+  const own = mount.path.split('/').slice(0, -1);
+  const segments = path.split('/');
+  const inside = segments.slice(own.length);
+  if (!own.every((name, at) => standsFor(segments[at] ?? '', name)) || !/[A-Z]/.test(inside.join())) return undefined;
+  const named = inside.slice(0, inside.findLastIndex((segment) => segment !== ANY_SEGMENT) + 1).join('/');
+  return {
+    path,
+    inSmallLetters: [...segments.slice(0, own.length), inside.join('/').toLowerCase()].join('/'),
+    request: mount.path + named,
+    rule: mount.path + named.toLowerCase(),
+  };
+}
+
+function policyFor(paths: readonly string[]): string {
+  return paths.map((path) => `path ${JSON.stringify(path)} { capabilities = ["read", "sudo"] }`).join('\n');
+}
