@@ -30,7 +30,7 @@ export function endOfMarked(
     if (restore.engines === undefined) return has(restore.restored ?? next, REGAINED) && has(next, REGAINED);
     return !restoresBefore(restore, lastGood) && has(next);
   };
-  return later.find(({ backup, takeOver, restores = [] }) =>
+  return withoutUndone(later, (next) => good === undefined || has(next)).find(({ backup, takeOver, restores = [] }) =>
     takeOver !== undefined && restoresBefore(takeOver, firstBad)
       ? good === undefined || has(takeOver.restored ?? backup, REGAINED)
       : restores.some((restore) => ends(restore, backup)),
@@ -52,7 +52,7 @@ export function endOfShown({ found, good, at }: ContentLoss, compared: readonly 
   const isEarlier = (restore: TakeOver): boolean => restoresBefore(restore, found.firstBad ?? '');
   const ids = found.engine ? [found.engine.id] : [...(listedEngines(good)?.keys() ?? [])];
   const vanished = ids.filter((id) => hasVanished({ id, older: good, newer: bad.backup }));
-  return later.find(({ backup, takeOver, restores = [] }) => {
+  return withoutUndone(later, has).find(({ backup, takeOver, restores = [] }) => {
     if (takeOver !== undefined && isEarlier(takeOver)) return has(takeOver.restored);
     const isRestored = restores.some((each) => isEarlier(each) && mayBringBack(each, found) && has(each.restored));
     const isReturned = vanished.some((id) => listedEngines(backup)?.has(id));
@@ -60,6 +60,18 @@ export function endOfShown({ found, good, at }: ContentLoss, compared: readonly 
     const wasEnded = found.engine === undefined && !listsIds(backup) && restores.some(({ engines }) => engines?.length);
     return (isRestored || isReturned) && (wasEnded || has(backup));
   })?.backup.key;
+}
+
+/**
+ * Leaves out the pre-restore backups whose data the next eligible backup lacks again. Such a backup shows that a
+ * restore had brought the data back, but its own restore has undone that.
+ */
+function withoutUndone(later: readonly BackupInLineage[], has: (backup: ListedBackup) => boolean): BackupInLineage[] {
+  return later.filter(({ backup }, at) => {
+    if (canBeLatest(backup) || !has(backup)) return true;
+    const next = later.slice(at).find((step) => canBeLatest(step.backup));
+    return next === undefined || has(next.backup);
+  });
 }
 
 /**

@@ -1,15 +1,15 @@
 import { describe, expect, test } from '@jest/globals';
 import { aManifest } from '../archive/testing/manifest.ts';
 import { EMPTY_PAST, type PartialRestore } from './history.ts';
-import { attempt, contentsWith, type Day, DAY_MS, dayKey, from, repeatDay, run } from './testing/days.ts';
+import { attempt, contentsWith, type Day, DAY_MS, dayKey, from, repeatDay, restore, run } from './testing/days.ts';
 import { evaluateLatest } from './verdict.ts';
 
 /** The engines are lost on day 1, and have entries again from day 3 on. */
 function heldAfter(changes: Partial<PartialRestore>, engines = 'a:90', later = engines) {
   const time = changes.time ?? new Date(2.5 * DAY_MS);
-  const restore = { record: '', restored: dayKey(0), time, received: time, servers: ['here'], engines: ['a'] };
+  const record = { record: '', restored: dayKey(0), time, received: time, servers: ['here'], engines: ['a'] };
   const days = [engines, '', '', later, later, later].map((each) => from('here', each));
-  const { held } = run(days, undefined, { partialRestores: [{ ...restore, ...changes }] });
+  const { held } = run(days, undefined, { partialRestores: [{ ...record, ...changes }] });
   return held?.losses.flatMap(({ engine }) => engine ?? []);
 }
 
@@ -36,9 +36,9 @@ test('one that was planned, and never applied, ends no break', () => {
 /** Restores engine `a` from the backup of a day, in the night before the backups of `after`. */
 function restored(day: number, before: Day[], after: Day[], { engines = ['a'], pinned = [] as string[] } = {}) {
   const time = new Date((before.length - 0.5) * DAY_MS);
-  const restore = { record: '', restored: dayKey(day), time, received: time, servers: ['here'], engines };
+  const record = { record: '', restored: dayKey(day), time, received: time, servers: ['here'], engines };
   const days = [...before, ...after].map((each) => (typeof each === 'string' ? from('here', each) : each));
-  return run(days, undefined, { pinned, addresses: ['here'], partialRestores: [restore] });
+  return run(days, undefined, { pinned, addresses: ['here'], partialRestores: [record] });
 }
 
 const WHOLE = 'a:20 b:90';
@@ -138,4 +138,20 @@ test.each([
   const partialRestores = [{ record: '', restored: dayKey(0), time, received: time, servers: [], engines: ['a'] }];
   const { doubts } = evaluateLatest({ ...EMPTY_PAST, backups, partialRestores }, { now: new Date(3 * DAY_MS) });
   expect(doubts.map(({ reason }) => reason)).toEqual(reasons);
+});
+
+test.each([
+  ['stays open if the restore is undone', restore(WHOLE, 2), LOST, ['a']],
+  ['ends if a second restore has the data too', restore(WHOLE, 0), WHOLE, undefined],
+])('an alarm that a whole restore has answered %s', (_what, second, after, lost) => {
+  const days = [
+    from('here', WHOLE),
+    from('here', LOST),
+    restore(LOST, 0),
+    second,
+    ...repeatDay(3, from('here', after)),
+  ];
+  expect(run(days, undefined, { addresses: ['here'] }).held?.losses.flatMap(({ engine }) => engine ?? [])).toEqual(
+    lost,
+  );
 });
