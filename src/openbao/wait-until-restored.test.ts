@@ -68,3 +68,21 @@ test.each([
     hint: expect.stringMatching(hint),
   });
 });
+
+test('the cluster ID is that of the restored data, also if the request for the marker waits out the restore', async () => {
+  let clusterId = 'empty';
+  await using replay = await ReplayServer.start((_method, path) => {
+    if (path.startsWith('sys/')) {
+      const leader = { ha_enabled: true, is_self: true, raft_applied_index: 7 };
+      return { body: { initialized: true, sealed: false, version: '2.7.3', cluster_id: clusterId, ...leader } };
+    }
+    clusterId = 'restored';
+    return { status: 403, body: { errors: ['permission denied'] } };
+  });
+  const cluster = { addresses: [replay.address], timeout: 5_000 };
+  const marker = { token: 's.token', mark: 'mark' };
+  expect(await waitUntilRestored(cluster, { marker }, { signal: AbortSignal.timeout(60_000) })).toMatchObject({
+    clusterId: 'restored',
+    verified: true,
+  });
+});

@@ -144,13 +144,16 @@ function observe(
   { steps, notMembers, keepsKeys, signal }: RestoreWait,
 ): Promise<{ states: ServerState[]; markerState: MarkerState | undefined }> {
   return withNodes(cluster, async (nodes) => {
-    const all = await Promise.all(nodes.map((node) => readState(node, signal)));
+    const readStates = (): Promise<ServerState[]> => Promise.all(nodes.map((node) => readState(node, signal)));
+    const first = await readStates();
+    const leader = nodes[first.findIndex(({ role }) => role === 'active')];
+    const markerState = marker && (leader ? await readMarker(marker, leader, signal) : 'silent');
+    // The request for the marker can wait out the whole restore, so the first states may be those of the old data.
+    const all = markerState === 'gone' ? await readStates() : first;
     const states = oncePerLeader(membersAmong(all, notMembers)).map((state) =>
       withCommand(state, steps !== undefined, keepsKeys === true ? 'its current keys' : 'the keys of the backup'),
     );
-    const leader = nodes[all.findIndex(({ role }) => role === 'active')];
-    if (marker === undefined) return { states, markerState: undefined };
-    return { states, markerState: leader ? await readMarker(marker, leader, signal) : 'silent' };
+    return { states, markerState };
   });
 }
 
