@@ -103,4 +103,16 @@ test('with the quorum lost, a backup by hand saves the survivor and deletes noth
       notes: [expect.stringContaining('may lack the last writes')],
     },
   });
+
+  // What a standby responds once it has restarted without a leader.
+  const errors = ['raft error when taking snapshot: nothing new to snapshot'];
+  await using restarted = await FaultProxy.start(survivor?.address ?? '');
+  restarted.inject({
+    when: ({ path }) => path === `/v1/${SNAPSHOT}`,
+    respondWith: { status: 500, body: JSON.stringify({ errors }) },
+  });
+  const refused = await harness.run(['backup'], { token, addresses: [restarted.address] });
+  expect(refused.exitCode).toBe(12);
+  expect(refused.stderr).not.toContain('snapshot save');
+  expect(refused.stderr.includes('copy vault.db and raft')).toBe(status === 200);
 });

@@ -110,6 +110,9 @@ export function makeBackup(input: BackupInput): Promise<BackupResult> {
   }).catch((error: unknown) => saveSurvivor(nextAttempt(), error));
 }
 
+const COPY_FILES =
+  'which may be newer than any backup: stop it, copy vault.db and raft from its data folder, and start it again.';
+
 /**
  * Backs up a standby if no leader responds and the run may do so, and otherwise fails with the error. After a lost
  * quorum, this gets the last data off the machine before any repair.
@@ -133,8 +136,10 @@ async function saveSurvivor(input: Attempt, error: unknown): Promise<BackupResul
     input.signal.throwIfAborted();
     if (!hasStandbyReads(state)) throw error;
     if (other !== error) input.log(warning(words`the standby gave no backup: ${asFailure(other).words}`));
-    const save = BAO.saveSnapshot(node);
-    const advice = `If the quorum is lost, first save what the standby has, with a token from before: ${save}`;
+    // A standby that was restarted without a leader gives no snapshot to anybody.
+    const isOfServer = other !== error && asFailure(other).httpStatus === 500;
+    const how = isOfServer ? COPY_FILES : `with a token from before: ${BAO.saveSnapshot(node)}`;
+    const advice = `If the quorum is lost, first save what the standby has, ${how}`;
     throw failure.with({ cause: error, hint: sentences(failure.hintWords, advice) });
   } finally {
     node.close();
