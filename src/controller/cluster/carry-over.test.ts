@@ -9,6 +9,7 @@ import { OpenBaoClusters } from '../../model/clusters.ts';
 import { rollBackRecord } from '../../model/roll-back.ts';
 import { OperatorFixture } from '../testing/operator-fixture.ts';
 import { RunningCluster } from '../testing/running-cluster.ts';
+import { carriedOver } from './carry-over.ts';
 
 const SINCE = '2026-12-01T00:00:00.000Z';
 const TYPES = Object.keys(CLUSTER_CONDITIONS) as ConditionType[];
@@ -98,6 +99,16 @@ test('a cluster that cannot be observed keeps its alarms with their times, and n
     expect(conditionOf(green, type)).toBeUndefined();
   }
   expect(statusOf(green).backup?.summary).toBeUndefined();
+});
+
+test.each([
+  ['LoginRefused', []],
+  ['RightsMissing', []],
+  ['NoLeader', ['Available']],
+] as const)('what is left of an available emergency login if the access is %s: %j', (reason, left) => {
+  const findings = [{ type: 'OperatorAccess', status: 'False', reason, message: '' }] as const;
+  const carried = carriedOver([stored('EmergencyLoginReady', 'True')], { generation: 1, findings, isBlind: false });
+  expect(carried.map((each) => each.reason)).toEqual(left);
 });
 
 test('Initialized follows a change of the spec', async () => {

@@ -55,6 +55,13 @@ const ofLogin: Rule = (stored, occasion) => {
   return untilChecked(isFalse)(stored, occasion) ?? loginNotAsked();
 };
 
+/** The emergency login needs the operator's own, so it is not available while OpenBao refuses that. */
+const ofEmergencyLogin: Rule = (stored, occasion) => {
+  const access = findCondition(occasion.findings, 'OperatorAccess')?.reason;
+  if (stored.reason === 'Available' && (access === 'LoginRefused' || access === 'RightsMissing')) return undefined;
+  return untilChecked(({ reason }) => reason === 'NotPrepared' || reason === 'NotSwitchedOff')(stored, occasion);
+};
+
 /** The compiler demands a rule for each new type. */
 const RULES: Readonly<Record<ConditionType, Rule>> = {
   Ready: never,
@@ -68,7 +75,7 @@ const RULES: Readonly<Record<ConditionType, Rule>> = {
   ProductionReady: forThisSpec,
   OperatorAccess: untilChecked(isFalse),
   MembersJoined: untilChecked(({ status }) => status !== 'True'),
-  EmergencyLoginReady: untilChecked(({ reason }) => reason === 'NotPrepared' || reason === 'NotSwitchedOff'),
+  EmergencyLoginReady: ofEmergencyLogin,
   CertificatesValid: untilChecked(isFalse),
   BackupLogin: ofLogin,
   BackupReady: ofBackups,
