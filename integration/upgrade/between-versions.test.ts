@@ -57,6 +57,28 @@ const CASES: Record<string, UpgradeCase> = {
     printed: /^access lost: secret\/\{\{.*: now denies read; policy p; affects .*\bu\b.*\n.*yields \+ or \*\. BEFORE/,
     probe: ['as_u bao read secret/al+ci/db', 'succeeded', DENIED],
   },
+  'an audit file is executable': {
+    ...OF_VAULT,
+    setUp: 'bao audit enable file file_path=/var/tmp/executable.log mode=0755',
+    printed: /^does not work: audit device file\/: .*executable/,
+    probe: ['VAULT_MAX_RETRIES=0 bao read secret/a', 'succeeded', 'Code: 50'],
+  },
+  'the template of an SSH role for hosts yields a *': {
+    ...OF_VAULT,
+    setUp: `${SSH}; ${sshKey('key_type=ed25519')}; person 'hosts=*.web.test'
+      bao write ssh/roles/r key_type=ca allow_host_certificates=true allow_bare_domains=true \\
+        allowed_domains='{{identity.entity.metadata.hosts}}' allowed_domains_template=true`,
+    printed: /^access lost: certificate role ssh\/roles\/r: now denies a certificate for its own name/,
+    probe: [`${SIGN} cert_type=host 'valid_principals=*.web.test'`, 'succeeded', 'wildcards are not allowed'],
+  },
+  'a role has a setting that the new version lacks': {
+    from: 'vault',
+    to: 'openbao26',
+    setUp: `${PKI}; bao write pki/roles/plain allow_any_name=true
+      bao write pki/roles/r allow_any_name=true serial_number_source=json`,
+    printed: /^changed: serial_number_source of pki\/roles\/r: the new version ignores it\n.*BEFORE the upgrade/,
+    probe: ['bao read -field=serial_number_source pki/roles/r', 'succeeded', 'not present'],
+  },
   'a parameter that takes no list changes nothing': {
     ...OF_VAULT,
     setUp: `user; bao secrets enable ssh

@@ -50,6 +50,18 @@ const CAUSES = {
     why: 'The new version refuses a template that yields a *.',
     remedy: afterwards('role', 'allow_globs_in_identity_templates'),
   },
+  CertificateWildcard: {
+    why: 'The new version refuses a template that yields a *.',
+    remedy: afterwards('role', 'allow_wildcards_in_identity_templates'),
+  },
+  SettingGone: {
+    why: 'The new version does not have this setting.',
+    remedy: 'BEFORE the upgrade, do without it, or replace it by one that both versions have.',
+  },
+  ScheduleGone: {
+    why: 'Without a period, the new version changes the password of a static role every few seconds.',
+    remedy: 'BEFORE the upgrade, write the role again with rotation_period.',
+  },
   ListRule: {
     why: 'The versions choose different rules for listing a folder.',
     remedy:

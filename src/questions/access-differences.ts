@@ -24,16 +24,17 @@ export interface OpenDifference extends AnswerDifference {
 
 type Found = Record<'differences' | 'notes', OpenDifference[]>;
 type Explanation = Pick<AnswerDifference, 'subject' | 'policies' | 'cause' | 'request'>;
-/** Whether only the new server has an option with this name. */
-type IsNew = (option: string) => boolean;
+/** Whether only the new server has an option with this name, in any mount or in those of one type. */
+type IsNew = (option: string, type?: string) => boolean;
 
 /** Compares the answers about access. A change that no real request can show is a note. */
 export function findAccessDifferences(before: FirstInterview, after: SecondInterview): Found {
   const options = new Map<string, boolean>();
-  const isNew: IsNew = (option) => {
-    if (!options.has(option))
-      options.set(option, hasField(after.endpoints, option) && !hasField(before.endpoints, option));
-    return options.get(option) === true;
+  const isNew: IsNew = (option, type) => {
+    const key = `${option} ${type ?? ''}`;
+    if (!options.has(key))
+      options.set(key, hasField(after.endpoints, option, type) && !hasField(before.endpoints, option, type));
+    return options.get(key) === true;
   };
   const refused = refusedTemplates(before, after);
   const refusedTokens = new Set<TokenRecipe>(refused.flatMap(({ who }) => who));
@@ -156,11 +157,12 @@ function explainTrial(
   isNew: IsNew,
 ): Explanation {
   if (limits !== undefined) return { subject, policies, cause: causeInTemplate(limits.shape, isNew) };
-  const { shape = '' } = template ?? {};
+  const { shape = '', type } = template ?? {};
   const causes = [
     ['ParameterList', parameter !== undefined && without(changes, AS_LIST).length === 0],
-    ['CertificateComma', shape.includes(',') && isNew('allow_commas_in_identity_templates')],
-    ['CertificateGlob', shape.includes('*') && isNew('allow_globs_in_identity_templates')],
+    ['CertificateComma', shape.includes(',') && isNew('allow_commas_in_identity_templates', type)],
+    ['CertificateGlob', shape.includes('*') && isNew('allow_globs_in_identity_templates', type)],
+    ['CertificateWildcard', shape.includes('*') && isNew('allow_wildcards_in_identity_templates', type)],
   ] as const;
   return { subject, policies, cause: causes.find(([, applies]) => applies)?.[0] };
 }

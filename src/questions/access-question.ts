@@ -43,8 +43,8 @@ export interface TrialQuestion extends AccessQuestion {
    * `pattern` is the path of its copy, and `areOwn` tells whether it has limits itself.
    */
   readonly limits?: { readonly pattern: string; readonly shape: string; readonly areOwn: boolean };
-  /** For a template of a certificate role: the kinds of characters in its values. */
-  readonly template?: { readonly shape: string };
+  /** For a template of a certificate role: the kinds of characters in its values, and the type of its mount. */
+  readonly template?: { readonly shape: string; readonly type: string };
   /** The bodies, by the words for what they ask for. That is allowed if one of them is. */
   readonly requests: Readonly<Record<string, readonly object[]>>;
 }

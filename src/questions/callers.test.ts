@@ -133,7 +133,12 @@ test.each([
   });
   const before = { ...answers({ allowed: ['read'] }, known), paths, trials: [], rules };
   const option = ['allow_slashes_in_identity_templates'];
-  const after = { ...answers({ problem: 'forbidden value' }, option), effects: new Map(), removed: new Map() };
+  const after = {
+    ...answers({ problem: 'forbidden value' }, option),
+    effects: new Map(),
+    removed: new Map(),
+    goneSettings: [],
+  };
   expect(findAnswerDifferences([], { before, after } as never).differences).toMatchObject([
     { kind: 'Broken', cause, who: ['anna'] },
   ]);
@@ -169,7 +174,7 @@ test.each([
 
 test('the members that a group gains come before those that it loses, both by name', () => {
   const none = new Map<never, never>();
-  const answers = { parts: [], access: none, endpoints: none, effects: none, removed: none };
+  const answers = { parts: [], access: none, endpoints: none, effects: none, removed: none, goneSettings: [] };
   const before = { ...answers, items, paths: [], trials: [], rules: none } as unknown as FirstInterview;
   expect(
     findAnswerDifferences([], { before, after: { ...answers, items: [staff('gone')] } }).differences,

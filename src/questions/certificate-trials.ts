@@ -3,6 +3,7 @@ import { isRecord } from '../base/json.ts';
 import type { TrialQuestion } from './access-question.ts';
 import { stringsIn } from './ask.ts';
 import { type Caller, callerOf, holdersOf, policiesGranting } from './callers.ts';
+import { typeOfMount } from './endpoints.ts';
 import { type ActiveEntity, fillTemplate, isTemplate } from './entities.ts';
 import type { RulesByPolicy } from './policy-rules.ts';
 import { labelOfItem, type StoredItem } from './stored-items.ts';
@@ -55,7 +56,7 @@ export function certificateQuestions(
           if (filled === undefined) return [];
           return questionFor(who, {
             requests: nameRequests(role, field, filled.text, entity),
-            template: { shape: filled.shape },
+            template: { shape: filled.shape, type: typeOfMount(mount) },
           });
         }),
       );
@@ -93,17 +94,23 @@ function nameRequests(role: StoredItem, field: string, allowed: string, entity: 
     ? { public_key: sshKeyFor(role) }
     : { ttl: '1m', ...(role.fields.key_type === 'any' && { csr: EMPTY_CSR }) };
   if (field === 'default_user') return { 'a certificate for its default user': [base] };
-  if (field === 'allowed_users') return { 'a certificate for its own name': [{ ...base, valid_principals: own }] };
+  // SSH takes a `*` within a name as it stands.
+  const names = isSsh ? [...new Set([own, allowed.replace(/,.*/s, '').trim()])] : [own];
+  if (field === 'allowed_users')
+    return { 'a certificate for its own name': names.map((name) => ({ ...base, valid_principals: name })) };
   if (field === 'allowed_uri_sans') {
     // A server would sign a request with a key, and leave the URI out.
     if (role.fields.key_type === 'any') return {};
     const domains = valuesOf(role, 'allowed_domains').map((each) => nameFor(fillTemplate(each, entity)?.text ?? ''));
-    const names = [undefined, 'localhost', ...domains.slice(0, 3).flatMap((domain) => [domain, `a.${domain}`])];
-    return { 'a certificate for its own URI': names.map((name) => ({ ...base, common_name: name, uri_sans: own })) };
+    const subjects = [undefined, 'localhost', ...domains.slice(0, 3).flatMap((domain) => [domain, `a.${domain}`])];
+    return { 'a certificate for its own URI': subjects.map((name) => ({ ...base, common_name: name, uri_sans: own })) };
   }
   const bodyFor = (name: string): object =>
     isSsh ? { ...base, valid_principals: name, cert_type: 'host' } : { ...base, common_name: name };
-  return { 'a certificate for its own name': [bodyFor(own)], 'a certificate for a subdomain': [bodyFor(`a.${own}`)] };
+  return {
+    'a certificate for its own name': names.map(bodyFor),
+    'a certificate for a subdomain': [bodyFor(`a.${own}`)],
+  };
 }
 
 /** A public key for a role to sign, of RSA if it takes no Ed25519. Nobody has its private key. */

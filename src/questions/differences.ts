@@ -9,6 +9,7 @@ import { holdersOf, labelsAmong } from './callers.ts';
 import { type CheckedPart, isWorking } from './check-parts.ts';
 import { labelOfIdentity } from './entities.ts';
 import { findGoneEndpoints } from './gone-endpoints.ts';
+import type { StoredSettings } from './gone-settings.ts';
 import { type FirstInterview, POLICIES_OF_THE_SERVER, type SecondInterview, type ServerAnswers } from './interview.ts';
 import { labelOfItem, type StoredItem } from './stored-items.ts';
 
@@ -33,6 +34,7 @@ export function findAnswerDifferences(
     ...broken,
     ...before.parts.filter(isWorking).flatMap((part) => ofPart(part, parts.get(subjectOf(part)), before)),
     ...before.items.flatMap((item) => ofItem(item, items.get(item.path) ?? item, byName)),
+    ...after.goneSettings.flatMap(ofGoneSettings),
     ...found.flatMap((each) => each.differences),
   ]);
   const counted = new Set(differences.map(({ kind, subject }) => kind + subject));
@@ -103,6 +105,15 @@ function ofItem(item: StoredItem, now: StoredItem, byName: ReadonlyMap<string, S
       { kind: 'AccessLost' as const, after: 'it has lost members', who: named(members.difference(membersNow)) },
     ].flatMap((change) => (change.who.length === 0 ? [] : { ...change, subject, policies }));
   });
+}
+
+function ofGoneSettings({ path, fields }: StoredSettings): AnswerDifference[] {
+  return fields.map((field) => ({
+    kind: 'Changed',
+    cause: field === 'rotation_schedule' ? 'ScheduleGone' : 'SettingGone',
+    subject: `${field} of ${path}`,
+    after: 'the new version ignores it',
+  }));
 }
 
 function shown(value: unknown): string {

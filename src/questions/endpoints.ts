@@ -13,6 +13,8 @@ export interface MountEndpoint {
   readonly pattern: string;
   /** The types of the fields of its requests, by their names: `string`, `array`. */
   readonly fields: ReadonlyMap<string, string | undefined>;
+  /** The documented defaults of those fields. Absent unless it can be both read and written, as settings can. */
+  readonly defaults?: ReadonlyMap<string, unknown>;
 }
 
 /** The endpoints of one mount of each type, by {@link typeOfMount}. */
@@ -26,7 +28,9 @@ const operationSchema = z.object({
 });
 const operation = operationSchema.optional().catch(undefined);
 const fieldsSchema = z.object({
-  properties: z.record(z.string(), z.object({ type: z.string().optional() })).optional(),
+  properties: z
+    .record(z.string(), z.object({ type: z.string().optional(), default: z.unknown().optional() }))
+    .optional(),
 });
 const helpSchema = z.object({
   openapi: z.object({
@@ -54,14 +58,19 @@ export async function readEndpoints(
     Object.entries(paths)
       // Vault Community documents the endpoints of Vault Enterprise, and refuses them.
       .filter(([, { get, post }]) => (get ?? post)?.operationId?.startsWith('enterprise-stub') !== true)
-      .map(([path, { post }]) => {
+      .map(([path, { get, post }]) => {
         const reference = Object.values(post?.requestBody?.content ?? {})[0]?.schema.$ref ?? '';
         const { properties = {} } = schemas[reference.replace(/.*\//, '')] ?? {};
         const pattern = path
           .replace(/^\/|\/$/g, '')
           .replace(/[^/]*\{[^/]*/g, '+')
           .replace(/\+$/, '*');
-        return { pattern, fields: new Map(Object.entries(properties).map(([name, { type }]) => [name, type])) };
+        const all = Object.entries(properties);
+        return {
+          pattern,
+          fields: new Map(all.map(([name, { type }]) => [name, type])),
+          ...(get && post && { defaults: new Map(all.map(([name, field]) => [name, field.default])) }),
+        };
       })
   );
 }
@@ -102,7 +111,11 @@ export async function findRemovedEndpoints(
   return removed;
 }
 
-/** Whether any request of a server has a field with this name. */
-export function hasField(endpoints: EndpointsByType, name: string): boolean {
-  return [...endpoints.values()].flat().some(({ fields }) => fields.has(name));
+/**
+ * Whether any request of a server has a field with this name.
+ * @param type limits that to the mounts of one {@link typeOfMount}
+ */
+export function hasField(endpoints: EndpointsByType, name: string, type?: string): boolean {
+  const all = type === undefined ? [...endpoints.values()].flat() : (endpoints.get(type) ?? []);
+  return all.some(({ fields }) => fields.has(name));
 }

@@ -14,6 +14,7 @@ import { type Caller, findCallers } from './callers.ts';
 import { type CheckedPart, isWorking } from './check-parts.ts';
 import { type EndpointsByType, findRemovedEndpoints, readEndpointsByType, typeOfMount } from './endpoints.ts';
 import { activeEntitiesAmong } from './entities.ts';
+import { findGoneSettings, readStoredSettings, type StoredSettings } from './gone-settings.ts';
 import { findMeetings } from './meetings.ts';
 import { choosePathQuestions } from './path-questions.ts';
 import { type RulesByPolicy, rulesOfPolicy } from './policy-rules.ts';
@@ -34,6 +35,7 @@ export interface SecondInterview extends ServerAnswers {
   /** Of the answers that differ. */
   readonly effects: ReadonlyMap<AccessQuestion, RealEffect>;
   readonly removed: EndpointsByType;
+  readonly goneSettings: readonly StoredSettings[];
 }
 
 /** The answers of the old server, with the questions. */
@@ -42,6 +44,7 @@ export interface FirstInterview extends ServerAnswers {
   readonly rules: RulesByPolicy;
   readonly paths: readonly PathQuestion[];
   readonly trials: readonly TrialQuestion[];
+  readonly settings: readonly StoredSettings[];
   /** What could not be asked about this backup, in words. */
   readonly leftOut: readonly string[];
 }
@@ -50,7 +53,7 @@ export interface FirstInterview extends ServerAnswers {
 export const NEVER_ASKED: readonly string[] = [
   'logins, tokens that exist, and entities that have not logged in yet',
   'the values of secrets, and what needs a network, such as a database',
-  'which requests an engine accepts, such as the names for a PKI role without a template',
+  'what an engine does with a request, such as which names PKI accepts, or how many versions KV keeps',
   'what the old version loses at a restart too, such as members of a group from another namespace',
   "the servers' configuration, and several servers together",
 ];
@@ -86,6 +89,7 @@ export async function interviewOld(sandbox: SandboxLogin, parts: readonly Checke
     rules,
     items,
     endpoints,
+    settings: await readStoredSettings(sandbox, mounts, endpoints),
     parts: [...parts, ...(await readKeyBackups(sandbox)).filter(isWorking)],
     access: await askAccess(sandbox, mounts, questions),
     leftOut: [
@@ -117,11 +121,13 @@ export async function interviewNew(
   const questions = { paths: first.paths.filter(canAsk), trials: first.trials.filter(canAsk) };
   const access = await askAccess(sandbox, mounts, questions);
   const endpoints = await readEndpointsByType(sandbox, mounts);
+  const settings = first.settings.filter(({ mount }) => working.has(mount.uuid));
   return {
     items,
     access,
     endpoints,
     parts: [...parts, ...(await readKeyBackups(sandbox))],
+    goneSettings: await findGoneSettings(sandbox, settings, endpoints),
     effects: await findEffects(sandbox, first, access),
     removed: await findRemovedEndpoints(sandbox, mounts, { before: first.endpoints, after: endpoints }),
   };

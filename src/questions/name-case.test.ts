@@ -25,6 +25,7 @@ function sandboxThat({ folds }: { folds: boolean }) {
 const PATHS = [
   'auth/Apps/role/MyApp/secret-id',
   'auth/x0x/role/Prod/x0x',
+  'auth/Apps/role/Prod/secretx0x',
   'auth/Apps/role/small',
   'pki/issuer/Root/pem',
   'pki/roles/Web',
@@ -37,6 +38,7 @@ test.each([
     true,
     {
       'auth/Apps/role/MyApp/secret-id': 'auth/Apps/role/myapp/secret-id',
+      'auth/Apps/role/Prod/secretx0x': 'auth/Apps/role/prod/secretx0x',
       'auth/x0x/role/Prod/x0x': 'auth/x0x/role/prod/x0x',
     },
   ],

@@ -18,7 +18,7 @@ export const SHORT_RESPONSE = { maxBytes: 4_096 };
 interface Probe {
   readonly path: string;
   readonly inSmallLetters: string;
-  /** The same two in a real mount, and without the open segments at their end, where no endpoint is. */
+  /** The same two in a real mount, and only up to the first open segment after the name, where no endpoint is. */
   readonly request: string;
   readonly rule: string;
 }
@@ -59,7 +59,9 @@ function probeIn(mount: MountInSandbox, path: string): Probe | undefined {
   const segments = path.split('/');
   const inside = segments.slice(own.length);
   if (!own.every((name, at) => standsFor(segments[at] ?? '', name)) || !/[A-Z]/.test(inside.join())) return undefined;
-  const named = inside.slice(0, inside.findLastIndex((segment) => segment !== ANY_SEGMENT) + 1).join('/');
+  const name = inside.findLastIndex((segment) => /[A-Z]/.test(segment));
+  const open = inside.findIndex((segment, at) => at > name && segment.endsWith(ANY_SEGMENT));
+  const named = inside.slice(0, open < 0 ? undefined : open).join('/');
   return {
     path,
     inSmallLetters: [...segments.slice(0, own.length), inside.join('/').toLowerCase()].join('/'),

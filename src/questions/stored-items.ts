@@ -93,7 +93,7 @@ export interface StoredItem extends ItemToRead {
 }
 
 /** Items of one folder that are read at most. */
-const MAX_ITEMS = 25_000;
+export const MAX_ITEMS = 25_000;
 
 /**
  * Lists the items of mounts that work.
