@@ -38,8 +38,8 @@ const CAUSES = {
     remedy: `BEFORE the upgrade, change these values. Or AFTER it, ${WITH_OPTIONS}: the old version ignores both.`,
   },
   NameCase: {
-    why: 'The new version puts the name in this path into small letters before it looks for a rule.',
-    remedy: 'BEFORE the upgrade, add the same rule with the name in small letters.',
+    why: 'The new version converts the name in this path to lowercase before it matches a rule.',
+    remedy: 'BEFORE the upgrade, add the same rule with the name in lowercase.',
   },
   TemplateValue: { why: 'One of the versions drops a rule whose template yields + or *.', remedy: CHANGE_VALUES },
   CertificateComma: {

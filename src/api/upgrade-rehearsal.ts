@@ -148,10 +148,9 @@ function describeGroup(group: readonly AnswerDifference[], most: number): Words[
   const cause = first && describeCause(first);
   return [
     ...(first?.cause === 'ListRule' && group.length > 1 ? [heading] : []),
-    ...group
-      .slice(0, most)
-      .map((each) => toned(each.kind === 'AccessGained' ? 'bad' : 'warning', describeAnswerDifference(each))),
-    ...(group.length > most ? [`  and ${group.length - most} more: ${IN_JSON}`] : []),
+    ...firstLines(group, most, (each) =>
+      toned(each.kind === 'AccessGained' ? 'bad' : 'warning', describeAnswerDifference(each)),
+    ),
     ...(cause === undefined ? [] : [`  ${cause}`]),
   ];
 }
@@ -163,14 +162,20 @@ function describeNotes(notes: readonly AnswerDifference[], isWhole: boolean): st
 }
 
 /** The removed endpoints that a rule allows among others. The narrowest rules come first, since they suggest a use. */
-function describeGoneEndpoints(notes: readonly AnswerDifference[], most: number): string[] {
-  const lines = notes
-    .toSorted((one, other) => other.subject.length - one.subject.length)
-    .map(({ subject, after, policies = [] }) => {
-      const named = firstNames(policies, MAX_NAMED_AFFECTED);
-      return `check that no client needs these of ${subject}: ${after}; policy ${named}`;
-    });
-  return [...lines.slice(0, most), ...(lines.length > most ? [`  and ${lines.length - most} more: ${IN_JSON}`] : [])];
+function describeGoneEndpoints(notes: readonly AnswerDifference[], most: number): Words[] {
+  const sorted = notes.toSorted((one, other) => other.subject.length - one.subject.length);
+  return firstLines(sorted, most, ({ subject, after, policies = [] }) => {
+    const named = firstNames(policies, MAX_NAMED_AFFECTED);
+    return `check that no client needs these of ${subject}: ${after}; policy ${named}`;
+  });
+}
+
+/** A line for each of the first differences, and one that counts the others. */
+function firstLines(all: readonly AnswerDifference[], most: number, line: (each: AnswerDifference) => Words): Words[] {
+  return [
+    ...all.slice(0, most).map(line),
+    ...(all.length > most ? [`  and ${all.length - most} more: ${IN_JSON}`] : []),
+  ];
 }
 
 function describeAsked({ parts, items, paths, rules, ofRules }: NonNullable<UpgradeRehearsal['asked']>): string {

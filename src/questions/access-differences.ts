@@ -81,7 +81,7 @@ function compare(
   if ('problem' in is) return { differences: [brokenTokens(question, is.problem)], notes: [] };
   const explain = (changes: readonly string[]): Explanation => {
     if (!('rules' in question)) return explainTrial(question, changes, isNew);
-    if (is.isInSmallLetters === true && was.isInSmallLetters !== true)
+    if (is.isLowercased === true && was.isLowercased !== true)
       return { subject: question.subject, policies: question.policies, cause: 'NameCase' };
     return explainPath(question, changes, effect, isNew);
   };

@@ -40,7 +40,7 @@ export interface TrialQuestion extends AccessQuestion {
   readonly parameter?: { readonly pattern: string; readonly name: string; readonly restriction: string };
   /**
    * For a rule with a template that hides another rule with other limits. The trial shows whether it still applies.
-   * `pattern` is the path of its copy, and `areOwn` tells whether it has limits itself.
+   * `pattern` is the path of its copy, and `areOwn` is true if it has limits itself.
    */
   readonly limits?: { readonly pattern: string; readonly shape: string; readonly areOwn: boolean };
   /** For a template of a certificate role: the kinds of characters in its values, and the type of its mount. */
@@ -53,8 +53,8 @@ export interface TrialQuestion extends AccessQuestion {
 export type AccessAnswer =
   | {
       readonly allowed: readonly string[];
-      /** Whether the server has put the names of the path into small letters first. */
-      readonly isInSmallLetters?: boolean;
+      /** Whether the server has lowercased the names of the path first. */
+      readonly isLowercased?: boolean;
     }
   | { readonly problem: string };
 

@@ -1,6 +1,5 @@
 /** Asks a sandbox who may do what. This writes aliases, roles and policies, so whatever only reads comes before it. */
 import { forEachConcurrently } from '../base/concurrently.ts';
-import { asFailure } from '../base/failure.ts';
 import { Refused } from '../openbao/refusal.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
 import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
@@ -11,13 +10,13 @@ import {
   type TrialQuestion,
   WITHOUT_MOUNT,
 } from './access-question.ts';
-import { askSandbox, reasonGiven, stringsIn } from './ask.ts';
+import { askSandbox, isDeniedTo, reasonGiven, stringsIn } from './ask.ts';
 import type { TokenRecipe } from './callers.ts';
-import { findPathsInSmallLetters, SHORT_RESPONSE } from './name-case.ts';
+import { findLowercasedPaths } from './name-case.ts';
 
 /** Begins the names of all that is written here. */
 const OWN = 'backup-executor-rehearsal';
-const NOBODY: TokenRecipe = { namespace: '', tokenPolicies: [] };
+const WITHOUT_POLICIES: TokenRecipe = { namespace: '', tokenPolicies: [] };
 /** The most questions in one request. A server takes 1,000 strings in a request, and each question has two. */
 const QUESTIONS_PER_REQUEST = 200;
 /** The capabilities for folders. A server adds a slash to the path of these requests, and to no other. */
@@ -37,15 +36,15 @@ export async function askAccess(
       for (const question of questions) answers.set(question, { problem: reasonGiven(error) });
     });
   let policies = 0;
-  const tokenWith = async (policy: string, asker: TokenRecipe = NOBODY): Promise<string> => {
+  const tokenWith = async (policy: string, asker: TokenRecipe = WITHOUT_POLICIES): Promise<string> => {
     policies += 1;
     const name = `${OWN}-${policies}`;
     await requestSandbox(sandbox, 'PUT', `${asker.namespace}sys/policies/acl/${name}`, { body: { policy } });
     return await tokenFor({ ...asker, tokenPolicies: [name] });
   };
   const all = paths.map(({ path }) => path);
-  const inSmallLetters = await findPathsInSmallLetters(sandbox, mounts, all, tokenWith);
-  const asked = ({ path }: PathQuestion): string => inSmallLetters.get(path) ?? path;
+  const lowercased = await findLowercasedPaths(sandbox, mounts, all, tokenWith);
+  const asked = ({ path }: PathQuestion): string => lowercased.get(path) ?? path;
   await forEachConcurrently(byToken(paths), ([asker, own]) =>
     orProblem(own, async () => {
       const token = await tokenFor(asker);
@@ -54,7 +53,7 @@ export async function askAccess(
         const allowedAt = await readCapabilities(sandbox, token, some.map(asked));
         for (const question of some) {
           const allowed = await withRealScan({ ...sandbox, token }, question, allowedAt(asked(question)));
-          answers.set(question, { allowed, isInSmallLetters: inSmallLetters.has(question.path) });
+          answers.set(question, { allowed, isLowercased: lowercased.has(question.path) });
         }
       }
     }),
@@ -84,8 +83,8 @@ function byToken(paths: readonly PathQuestion[]): (readonly [TokenRecipe, PathQu
 /** Takes `scan` from a real request, because `sys/capabilities` takes it for `list`. */
 async function withRealScan(caller: SandboxLogin, { path, rules }: PathQuestion, said: string[]): Promise<string[]> {
   if (!rules.some(({ rule }) => rule.capabilities.includes('scan'))) return said;
-  const failure = await requestSandbox(caller, 'SCAN', `${path}/`, SHORT_RESPONSE).then(() => undefined, asFailure);
-  return [...said.filter((capability) => capability !== 'scan'), ...(failure?.httpStatus === 403 ? [] : ['scan'])];
+  const isDenied = await isDeniedTo(caller, 'SCAN', `${path}/`);
+  return [...said.filter((capability) => capability !== 'scan'), ...(isDenied ? [] : ['scan'])];
 }
 
 async function readCapabilities(

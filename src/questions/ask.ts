@@ -1,5 +1,6 @@
 /** Requests whose refusal is an answer too. */
 import * as z from 'zod';
+import { asFailure } from '../base/failure.ts';
 import { isRecord } from '../base/json.ts';
 import type { RequestOptions } from '../openbao/node.ts';
 import { Refused } from '../openbao/refusal.ts';
@@ -30,6 +31,15 @@ export async function askSandbox(
     if (!(error instanceof Refused) || error.code === 'server-sealed') throw error;
     return { refused: error };
   }
+}
+
+/** For a request of which only the refusal matters. */
+const SHORT_RESPONSE = { maxBytes: 4_096 };
+
+/** Whether the policies of a token deny a request. Any other failure comes after they have allowed it. */
+export async function isDeniedTo(caller: SandboxLogin, method: string, path: string): Promise<boolean> {
+  const failure = await requestSandbox(caller, method, path, SHORT_RESPONSE).then(() => undefined, asFailure);
+  return failure?.httpStatus === 403;
 }
 
 const namesSchema = z.array(z.string()).catch([]);

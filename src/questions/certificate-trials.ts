@@ -83,8 +83,10 @@ function valuesOf({ fields }: StoredItem, field: string): string[] {
   return stringsIn([fields[field]].flat()).flatMap((list) => list.split(','));
 }
 
+const firstInList = (list: string): string => list.replace(/,.*/s, '').trim();
+
 /** A name that a glob, or a list of them, allows. */
-const nameFor = (allowed: string): string => allowed.replace(/,.*/s, '').replaceAll('*', 'a').trim();
+const nameFor = (allowed: string): string => firstInList(allowed).replaceAll('*', 'a');
 
 /** @param allowed what the template in the role's `field` yields for the entity */
 function nameRequests(role: StoredItem, field: string, allowed: string, entity: ActiveEntity | undefined): Requests {
@@ -95,7 +97,7 @@ function nameRequests(role: StoredItem, field: string, allowed: string, entity: 
     : { ttl: '1m', ...(role.fields.key_type === 'any' && { csr: EMPTY_CSR }) };
   if (field === 'default_user') return { 'a certificate for its default user': [base] };
   // SSH takes a `*` within a name as it stands.
-  const names = isSsh ? [...new Set([own, allowed.replace(/,.*/s, '').trim()])] : [own];
+  const names = isSsh ? [...new Set([own, firstInList(allowed)])] : [own];
   if (field === 'allowed_users')
     return { 'a certificate for its own name': names.map((name) => ({ ...base, valid_principals: name })) };
   if (field === 'allowed_uri_sans') {

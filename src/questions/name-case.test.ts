@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../base/failure.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
-import { findPathsInSmallLetters } from './name-case.ts';
+import { findLowercasedPaths } from './name-case.ts';
 
 const mounts = [
   { path: 'auth/Apps/', type: 'approle' },
@@ -9,7 +9,7 @@ const mounts = [
   { path: 'kv/', type: 'kv' },
 ] as MountInSandbox[];
 
-/** Like OpenBao 2.7.3, it puts the name of a role into small letters only where it has an endpoint. */
+/** Like OpenBao 2.7.3, it lowercases the name of a role only where it has an endpoint. */
 const ENDPOINT = /(?<=^auth\/Apps\/role\/)[^/]+(?=(\/secret-id)?$)/;
 
 /** A server whose tokens are the texts of their policies. Certificates of issuers need no token. */
@@ -42,7 +42,7 @@ test.each([
       'auth/x0x/role/Prod/x0x': 'auth/x0x/role/prod/x0x',
     },
   ],
-])('finds the paths that a server puts into small letters, at any depth: %s', async (folds, expected) => {
-  const found = await findPathsInSmallLetters(sandboxThat({ folds }), mounts, PATHS, (text) => Promise.resolve(text));
+])('finds the paths that a server lowercases, at any depth: %s', async (folds, expected) => {
+  const found = await findLowercasedPaths(sandboxThat({ folds }), mounts, PATHS, (text) => Promise.resolve(text));
   expect(Object.fromEntries(found)).toEqual(expected);
 });

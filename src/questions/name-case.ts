@@ -1,34 +1,32 @@
 /**
- * Finds the paths whose names a server puts into small letters before it looks for a rule, as OpenBao 2.7 does with
- * those of roles. `sys/capabilities` does not do that, so it has to be asked for the path in small letters.
+ * Finds the paths whose names a server lowercases before it looks for a rule, as OpenBao 2.7 does with those of roles.
+ * `sys/capabilities` does not do that, so it has to be asked for the lowercase path.
  */
-import { asFailure } from '../base/failure.ts';
 import type { MountInSandbox } from '../sandbox/engines.ts';
-import { requestSandbox, type SandboxLogin } from '../sandbox/login.ts';
+import type { SandboxLogin } from '../sandbox/login.ts';
 import { WITHOUT_MOUNT } from './access-question.ts';
-import { ANY_SEGMENT, standsFor } from './path-patterns.ts';
+import { isDeniedTo } from './ask.ts';
+import { ANY_SEGMENT, segmentsWithin } from './path-patterns.ts';
 
 /** The types of mounts whose names are the user's data, in which case always matters. */
 const CASE_SENSITIVE = /^(ns_)?(kv|generic|cubbyhole)$/;
 const RULES_PER_POLICY = 200;
-/** For a request of which only the refusal matters. */
-export const SHORT_RESPONSE = { maxBytes: 4_096 };
 
-/** A request that shows whether a server puts the names of a path into small letters. */
+/** A request that shows whether a server lowercases the names of a path. */
 interface Probe {
   readonly path: string;
-  readonly inSmallLetters: string;
+  readonly lowercased: string;
   /** The same two in a real mount, and only up to the first open segment after the name, where no endpoint is. */
   readonly request: string;
   readonly rule: string;
 }
 
 /**
- * Returns the paths that the server puts into small letters, each with the result. It does so if a rule in small
- * letters lets a request with capitals through, which is denied without that rule.
+ * Returns the paths that the server lowercases, each with the result. It does so if a lowercase rule allows a request
+ * with uppercase letters that is denied without that rule.
  * @param tokenWith makes a token that has only a policy with this text
  */
-export async function findPathsInSmallLetters(
+export async function findLowercasedPaths(
   sandbox: SandboxLogin,
   mounts: readonly MountInSandbox[],
   paths: readonly string[],
@@ -41,30 +39,26 @@ export async function findPathsInSmallLetters(
     .flatMap((mount) => withCapitals.flatMap((path) => probeIn(mount, path) ?? []));
   const found = new Map<string, string>();
   if (probes.length === 0) return found;
-  const isDenied = async (token: string, path: string): Promise<boolean> =>
-    (await requestSandbox({ ...sandbox, token }, 'GET', path, SHORT_RESPONSE).then(() => undefined, asFailure))
-      ?.httpStatus === 403;
+  const isDenied = (token: string, path: string): Promise<boolean> => isDeniedTo({ ...sandbox, token }, 'GET', path);
   const without = await tokenWith(policyFor([WITHOUT_MOUNT]));
   for (let at = 0; at < probes.length; at += RULES_PER_POLICY) {
     const some = probes.slice(at, at + RULES_PER_POLICY);
     const token = await tokenWith(policyFor(some.map(({ rule }) => rule)));
-    for (const { path, inSmallLetters, request } of some)
-      if (!(await isDenied(token, request)) && (await isDenied(without, request))) found.set(path, inSmallLetters);
+    for (const { path, lowercased, request } of some)
+      if (!(await isDenied(token, request)) && (await isDenied(without, request))) found.set(path, lowercased);
   }
   return found;
 }
 
 function probeIn(mount: MountInSandbox, path: string): Probe | undefined {
-  const own = mount.path.split('/').slice(0, -1);
-  const segments = path.split('/');
-  const inside = segments.slice(own.length);
-  if (!own.every((name, at) => standsFor(segments[at] ?? '', name)) || !/[A-Z]/.test(inside.join())) return undefined;
+  const inside = segmentsWithin(mount.path, path) ?? [];
   const name = inside.findLastIndex((segment) => /[A-Z]/.test(segment));
+  if (name < 0) return undefined;
   const open = inside.findIndex((segment, at) => at > name && segment.endsWith(ANY_SEGMENT));
   const named = inside.slice(0, open < 0 ? undefined : open).join('/');
   return {
     path,
-    inSmallLetters: [...segments.slice(0, own.length), inside.join('/').toLowerCase()].join('/'),
+    lowercased: [...path.split('/').slice(0, -inside.length), inside.join('/').toLowerCase()].join('/'),
     request: mount.path + named,
     rule: mount.path + named.toLowerCase(),
   };

@@ -66,6 +66,14 @@ export function standsFor(segment: string, name: string): boolean {
   return segment.endsWith(ANY_SEGMENT) ? name.startsWith(segment.slice(0, -ANY_SEGMENT.length)) : segment === name;
 }
 
+/** The segments of a sample path below a mount; undefined if the path cannot lead into that mount. */
+export function segmentsWithin(mount: string, path: string): string[] | undefined {
+  const segments = path.split('/');
+  const own = mount.split('/').slice(0, -1);
+  const mayLeadThere = own.slice(0, segments.length).every((name, at) => standsFor(segments[at] ?? '', name));
+  return mayLeadThere ? segments.slice(own.length) : undefined;
+}
+
 /** The pattern of a sample path, with `+` for each segment that is open. */
 export function patternOfSample(path: string): string {
   return path

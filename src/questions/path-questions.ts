@@ -129,7 +129,7 @@ function questionOf(family: readonly FilledRule[], path: string, asker: Caller):
   };
 }
 
-const asFolder = (pattern: string): string => pattern.replace(/\/?$/, '/');
+const withFinalSlash = (pattern: string): string => pattern.replace(/\/?$/, '/');
 
 function pathsOf(family: readonly FilledRule[]): Set<string> {
   // Without a `+`, two patterns meet only at the paths of the narrower one.
@@ -143,8 +143,8 @@ function pathsOf(family: readonly FilledRule[]): Set<string> {
           (other) =>
             [
               [one.pattern, other.pattern],
-              [asFolder(one.pattern), other.pattern],
-              [one.pattern, asFolder(other.pattern)],
+              [withFinalSlash(one.pattern), other.pattern],
+              [one.pattern, withFinalSlash(other.pattern)],
             ] as const,
         )
         .flatMap(([first, second]) => sharedPathOf(first, second) ?? []),

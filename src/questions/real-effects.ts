@@ -11,7 +11,14 @@ import type { PathQuestion, TrialQuestion } from './access-question.ts';
 import { stringsIn } from './ask.ts';
 import { OF_FOLDERS } from './ask-access.ts';
 import { type MountEndpoint, readEndpoints, typeOfMount } from './endpoints.ts';
-import { ANY_SEGMENT, patternOfSample, patternsMeet, standsFor, widestPatternOf } from './path-patterns.ts';
+import {
+  ANY_SEGMENT,
+  patternOfSample,
+  patternsMeet,
+  segmentsWithin,
+  standsFor,
+  widestPatternOf,
+} from './path-patterns.ts';
 import { AS_LIST } from './trial-questions.ts';
 
 /** What real requests make of the changes in one answer. */
@@ -129,10 +136,9 @@ export class RealEffects {
 
 /** The path of a question within a mount, if the same rules cover it there. */
 function placeIn(mount: MountInSandbox, { path, holdsAt }: PathQuestion): Place[] {
-  const segments = path.split('/');
-  const own = mount.path.split('/').slice(0, -1);
-  if (!own.slice(0, segments.length).every((name, at) => standsFor(segments[at] ?? '', name))) return [];
-  const inMount = [...own, ...segments.slice(own.length)].join('/');
+  const inside = segmentsWithin(mount.path, path);
+  if (inside === undefined) return [];
+  const inMount = [mount.path.slice(0, -1), ...inside].join('/');
   return [inMount, `${inMount}/${ANY_SEGMENT}`]
     .filter(holdsAt)
     .slice(0, 1)

@@ -25,7 +25,6 @@ export async function findLostReferences(
   backup: MergeSources['backup'],
 ): Promise<LostReference[]> {
   if (plan.items.length === 0) return [];
-  const ofRoles = await findLostPoliciesOfRoles(plan, merged, backup);
   const returning = new ReturningIds(plan);
   // Identities name nothing else, and reading them all takes time in which clients must not write.
   const hasIdentities = plan.items.some(({ kind }) => ['auth', 'entity', 'group', 'mfa'].includes(kind));
@@ -33,6 +32,8 @@ export async function findLostReferences(
   const after = objectsOf(merged, hasIdentities);
   const restrictions = new Restrictions(before);
   const twinOf = twinsIn(after);
+  const lostPolicies = restrictions.denyingPolicies.filter((each) => !twinOf(each));
+  const ofRoles = await findLostPoliciesOfRoles(plan, lostPolicies, backup);
   const found = before.flatMap((object) => {
     const twin = twinOf(object);
     const named = returning.namedIn(object.message).filter(([id]) => !object.id.includes(id));
@@ -42,7 +43,8 @@ export async function findLostReferences(
       reference(object, to, twin, { restricts: restrictions.restrictsBy(object, id) }),
     );
     // An identity that has stayed gets its login back with the auth method of its alias.
-    const logins = returning.has(object.id) ? [object.path] : twin ? returning.mountsIn(object.message) : [];
+    const methods = twin ? named.flatMap(([id, path]) => (returning.isAccessor(id) ? path : [])) : [];
+    const logins = returning.has(object.id) ? [object.path] : methods;
     const needed = logins.length > 0 ? restrictions.above(object).filter((each) => !twinOf(each)) : [];
     return [
       ...ofObject,
@@ -87,16 +89,11 @@ class ReturningIds {
       const path = this.#byUuid.get(uuid);
       return path === undefined ? [] : [[uuid, path] as const];
     });
-    return [...uuids, ...this.#accessorsIn(plaintext)];
+    return [...uuids, ...this.#byAccessor.entries().filter(([accessor]) => plaintext.includes(accessor))];
   }
 
-  /** The paths of the returning mounts whose accessors a plaintext has. */
-  mountsIn(plaintext: Buffer): string[] {
-    return this.#accessorsIn(plaintext).map(([, path]) => path);
-  }
-
-  #accessorsIn(plaintext: Buffer): (readonly [accessor: string, path: string])[] {
-    return [...this.#byAccessor].filter(([accessor]) => plaintext.includes(accessor));
+  isAccessor(id: string): boolean {
+    return this.#byAccessor.has(id);
   }
 }
 

@@ -16,12 +16,7 @@ export type ReadObject = (
 /** What takes away a right that another policy of the same token gives. */
 const DENIES = /"deny"|denied_parameters/;
 
-const textOf = ({ message }: Pick<ReadObject, 'message'>): string => storedFieldsIn(message).Raw ?? '';
-
-/** Whether a policy takes a right away. */
-export function isDenyingPolicy(policy: Pick<ReadObject, 'message'>): boolean {
-  return DENIES.test(textOf(policy));
-}
+const textOf = ({ message }: ReadObject): string => storedFieldsIn(message).Raw ?? '';
 
 /** The restrictions of one backup. */
 export class Restrictions {
@@ -32,13 +27,18 @@ export class Restrictions {
 
   constructor(objects: readonly ReadObject[]) {
     const ofKind = (wanted: ReadObject['kind']): ReadObject[] => objects.filter(({ kind }) => kind === wanted);
-    this.#denying = new Map(ofKind('policy').flatMap((each) => (isDenyingPolicy(each) ? [[each.path, each]] : [])));
+    this.#denying = new Map(ofKind('policy').flatMap((each) => (DENIES.test(textOf(each)) ? [[each.path, each]] : [])));
     this.#enforcements = ofKind('enforcement');
     this.#groups = new Map(ofKind('group').map((group) => [group.id, group]));
     for (const group of this.#groups.values()) {
       for (const id of textsIn(group, FIELDS.group.memberIds))
         this.#groupsByMember.set(id, [...(this.#groupsByMember.get(id) ?? []), group]);
     }
+  }
+
+  /** The policies that take a right away. */
+  get denyingPolicies(): ReadObject[] {
+    return [...this.#denying.values()];
   }
 
   /** Whether an object restricts what has an ID that it names. */

@@ -5,12 +5,11 @@
 import type { LostReference } from '../../api/partial-restore.ts';
 import { STORED } from '../../archive/engine-storage.ts';
 import { EntryStream } from '../../reader/entry-stream.ts';
-import type { PlacedMount, SnapshotInventory } from '../inventory.ts';
-import { ownObjectsOf, readOwnObject } from '../own-objects.ts';
+import type { PlacedMount } from '../inventory.ts';
 import { MOUNT_PARTS, partOf } from '../parts.ts';
 import type { MergePlan } from '../plan.ts';
 import type { MergeSources } from '../sources.ts';
-import { isDenyingPolicy } from './restrictions.ts';
+import type { ReadObject } from './restrictions.ts';
 
 /** An auth method that comes back, with the paths of the lost policies of its namespace by their names. */
 interface Searched {
@@ -18,16 +17,19 @@ interface Searched {
   readonly policies: ReadonlyMap<string, string>;
 }
 
-/** The lost policies of returning roles and users. The backup is read only if its auth methods can have any. */
+/**
+ * The lost policies of returning roles and users. The backup is read only if its auth methods can have any.
+ * @param lost the policies that deny, and that the merged data lacks
+ */
 export async function findLostPoliciesOfRoles(
   plan: MergePlan,
-  merged: SnapshotInventory,
+  lost: readonly ReadObject[],
   chunks: MergeSources['backup'],
 ): Promise<LostReference[]> {
   // Secret IDs name no policy, and can be millions.
   const parts = MOUNT_PARTS.filter((part) => part !== STORED.approle.secretIds);
   const byPart = new Map(
-    searchedIn(plan, merged).flatMap((each) => parts.map((part) => [each.mount.folder + part, each] as const)),
+    searchedIn(plan, lost).flatMap((each) => parts.map((part) => [each.mount.folder + part, each] as const)),
   );
   if (byPart.size === 0) return [];
   const found = new Map<string, LostReference>();
@@ -43,15 +45,13 @@ export async function findLostPoliciesOfRoles(
   return [...found.values()];
 }
 
-function searchedIn({ sides: { backup }, items }: MergePlan, merged: SnapshotInventory): Searched[] {
+function searchedIn({ sides: { backup }, items }: MergePlan, lost: readonly ReadObject[]): Searched[] {
   const returning = new Set(items.flatMap(({ kind, path }) => (kind === 'auth' ? path : [])));
   return backup.namespaces.flatMap((namespace) => {
-    const mounts = namespace.mounts.filter(({ path }) => returning.has(path));
     const folder = `${namespace.path}sys/policies/acl/`;
-    const lost = (mounts.length > 0 ? ownObjectsOf(backup, namespace) : [])
-      .filter(({ key, path }) => path.startsWith(folder) && !merged.survey.held.has(key))
-      .filter((policy) => isDenyingPolicy({ message: readOwnObject(backup, policy) }));
-    const policies = new Map(lost.map(({ path }) => [path.slice(folder.length), path]));
-    return lost.length > 0 ? mounts.map((mount) => ({ mount, policies })) : [];
+    const own = lost.filter(({ path }) => path.startsWith(folder));
+    const policies = new Map(own.map(({ path }) => [path.slice(folder.length), path]));
+    const mounts = namespace.mounts.filter(({ path }) => returning.has(path));
+    return own.length > 0 ? mounts.map((mount) => ({ mount, policies })) : [];
   });
 }

@@ -75,7 +75,7 @@ test.each([
   ['shamir', false, /the store is down/],
   ['static', true, /the store is down/],
 ])(
-  'force that a %s seal may need lets in no latest of a newer version; latest: %s',
+  'with a %s seal, force restores latest of a newer version only if it waives nothing else; latest: %s',
   async (sealType, isLatest, end) => {
     const side = { product: 'openbao', version: '2.6.2', sealType } as const;
     const { failure } = await restoreInto('2.4.0', RAFT, side, { force: true, isLatest });
