@@ -429,7 +429,7 @@ docs/start/installation.md:
         it would replace the operator that all tests share. chart/api-servers.test.ts has API servers validate these
         manifests
   Verify a release:
-    notTyped: it needs a release that GitHub's workflow has signed
+    notTyped: it needs a release that GitHub's workflow has signed. release/release.test.ts verifies one with a key
   Argo CD: e2e/manual/administration.test.ts
   Uninstall:
     - e2e/manual/administration.test.ts

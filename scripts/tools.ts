@@ -16,6 +16,7 @@ interface Tool {
 export const TOOLS = {
   actionlint: { conda: 'actionlint=1.7.12', go: 'github.com/rhysd/actionlint/cmd/actionlint@v1.7.12' },
   age: { conda: 'age=1.3.1', go: 'filippo.io/age/cmd/age@v1.3.1' },
+  cosign: { conda: 'cosign=3.0.4', go: 'github.com/sigstore/cosign/v3/cmd/cosign@v3.0.4' },
   crane: { conda: 'crane=0.21.6', go: 'github.com/google/go-containerregistry/cmd/crane@v0.21.6' },
   helm: { conda: 'kubernetes-helm=3.19.0', go: 'helm.sh/helm/v3/cmd/helm@v3.19.0' },
   kind: { go: 'sigs.k8s.io/kind@v0.33.0' },

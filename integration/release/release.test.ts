@@ -1,6 +1,6 @@
 import { appendFile, cp, mkdir, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import http from 'node:http';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { IMAGES, NATIVE_ARCHITECTURE } from '../../emulators/images.ts';
@@ -23,6 +23,7 @@ import type { Checkout } from '../../scripts/release/checkout.ts';
 import { requireVerdict, type Tested, VERDICT_FILE } from '../../scripts/release/gate.ts';
 import { KREW_FILE } from '../../scripts/release/krew.ts';
 import { JOURNAL_FILE } from '../../scripts/release/resume.ts';
+import { signRelease } from '../../scripts/release/sign.ts';
 import { isPublished } from '../../scripts/release/stand-ins.ts';
 import { run } from '../../scripts/run.ts';
 import { addTry, readTries } from '../../scripts/testing/journal.ts';
@@ -85,8 +86,8 @@ const published = shared(async () => {
   await giveVerdict(candidate);
   await cp(candidate, folder, { recursive: true });
   const registry = `${host}/example`;
-  await publish(folder, registry, CHECKOUT);
-  return Object.assign(resources.move(), { host, registry, candidate, folder });
+  const pushed = await publish(folder, registry, CHECKOUT);
+  return Object.assign(resources.move(), { host, registry, candidate, folder, pushed });
 });
 
 const read = (file: string): Promise<string> => readFile(join(published().folder, file), 'utf8');
@@ -231,6 +232,56 @@ test('Flux finds the chart by its version, and the package by its media type', a
     config: { mediaType: 'application/vnd.cncf.helm.config.v1+json' },
     layers: [{ mediaType: spec.layerSelector.mediaType }],
   });
+});
+
+test('cosign verifies the signature and the provenance of the images, the chart and each file', async () => {
+  const { folder, pushed } = published();
+  await using home = await Folder.start();
+  await using signed = await Folder.start();
+  await cp(folder, signed.address, { recursive: true });
+  const env = {
+    PATH: [dirname(await ensureTool('cosign')), process.env.PATH].join(delimiter),
+    HOME: home.address,
+    COSIGN_PASSWORD: '',
+    COSIGN_KEY: join(home.address, 'cosign.key'),
+    COSIGN_USE_SIGNING_CONFIG: 'false',
+    COSIGN_TLOG_UPLOAD: 'false',
+    // Whatever cosign might ask of the public Sigstore ends on this machine.
+    HTTPS_PROXY: 'http://127.0.0.1:1',
+    NO_PROXY: '',
+  };
+  await run('cosign', ['generate-key-pair'], { cwd: home.address, env });
+  expect(await signRelease(signed.address, pushed, env)).toBeUndefined();
+
+  const signer = [`--key=${join(home.address, 'cosign.pub')}`, '--insecure-ignore-tlog'];
+  const cosign = (command: string, ...args: string[]) =>
+    run('cosign', [command, ...signer, ...args], { cwd: signed.address, env });
+  for (const name of pushed) {
+    await cosign('verify', name);
+    await cosign('verify-attestation', '--type=spdxjson', name);
+    const { payload } = JSON.parse(await cosign('verify-attestation', '--type=slsaprovenance1', name)) as {
+      readonly payload: string;
+    };
+    expect(JSON.parse(Buffer.from(payload, 'base64').toString())).toMatchObject({
+      subject: [{ digest: { sha256: name.split('@sha256:')[1] } }],
+      predicate: { buildDefinition: { resolvedDependencies: { 0: { digest: { gitCommit: CHECKOUT.commit } } } } },
+    });
+  }
+  await cosign('verify-blob', '--bundle=SHA256SUMS.sigstore.json', 'SHA256SUMS');
+  const verifyFile = (file: string) =>
+    cosign('verify-blob-attestation', '--type=slsaprovenance1', '--bundle=provenance.sigstore.json', file);
+  const files = (await readdir(folder)).filter((file) => !['SHA256SUMS', 'provenance.intoto.json'].includes(file));
+  expect(files).toContain(`${archiveName('linux-arm64')}.tar.gz`);
+  for (const file of files) await verifyFile(file);
+  await appendFile(join(signed.address, 'install.yaml'), ' ');
+  await expect(verifyFile('install.yaml')).rejects.toThrow('does not match any digest');
+});
+
+test('without cosign, the commands that sign a release are printed', async () => {
+  const { folder, pushed } = published();
+  const left = await signRelease(folder, pushed, { PATH: '/nonexistent' });
+  expect(left).toMatch(/^Nothing is signed, because cosign is not installed/);
+  expect(left?.match(/^cosign .*slsaprovenance1/gm)).toHaveLength(pushed.length + 1);
 });
 
 test('the bill of materials lists what is in the bundles, whether or not it is needed for development only', async () => {

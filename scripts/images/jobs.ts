@@ -20,7 +20,7 @@ export const JOBS = {
   quick: { images: [NATIVE_BASE, 'openbao', 'vault', 'minio', 'fakeGcsServer', 'azurite'], tools: [] },
   test: {
     images: ['debian', 'debianAmd64', 'debianArm64', 'openbao', 'vault', ...STORES, 'postgres', ...CONTROL_PLANE],
-    tools: ['crane', 'helm'],
+    tools: ['cosign', 'crane', 'helm'],
   },
   e2e: {
     images: ['debian', 'kindNode', NATIVE_BASE, 'openbao', 'nextOpenbao', ...STORES],

@@ -1,5 +1,8 @@
 import type { BundledPackage } from '../bundle.ts';
 
+/** The bill of materials, in the folder of a release. */
+export const MATERIALS_FILE = 'sbom.spdx.json';
+
 /** A package of npm in a release. */
 type Part = Omit<BundledPackage, 'folder'>;
 

@@ -1,59 +1,71 @@
 import { join } from 'node:path';
 import { ProgramFailure, run } from '../run.ts';
+import { MATERIALS_FILE } from './materials.ts';
+import { PROVENANCE_FILE, STATEMENT_FILE } from './provenance.ts';
 
-/** The option that gives cosign its key. Without a key cosign asks the person, or uses the identity of the CI job. */
-const KEY = process.env.COSIGN_KEY ? [`--key=${process.env.COSIGN_KEY}`] : [];
+/** The checksums of all other files of a release. */
+export const SUMS_FILE = 'SHA256SUMS';
 
-const signBlob = (path: string): string[] => ['sign-blob', '--yes', ...KEY, `--bundle=${path}.sigstore.json`, path];
+type Variables = Readonly<Record<string, string>>;
 
 /**
- * Signs what is in a registry and attaches the bill of materials to it. Everything is named by its digest, since a tag
- * may move.
+ * Signs a published release with cosign, and attests what it is made of and how it was built. Without cosign, the first
+ * key of GnuPG signs the checksums.
+ * @param pushed images and chart by their digests, since a tag may move
+ * @param env variables in addition to those of this process
  * @returns what is left to do; undefined when all is signed
  */
-export async function signPushed(names: readonly string[], materials: string): Promise<string | undefined> {
-  const commands = names.flatMap((name) => [
-    // An index and the image for each processor in it.
-    ['sign', '--yes', '--recursive', ...KEY, name],
-    ['attest', '--yes', ...KEY, '--type=spdxjson', `--predicate=${materials}`, name],
-  ]);
+export async function signRelease(
+  folder: string,
+  pushed: readonly string[],
+  env: Variables = {},
+): Promise<string | undefined> {
+  const commands = cosignCommands(folder, pushed, env.COSIGN_KEY ?? process.env.COSIGN_KEY);
   const lines = commands.map((command) => `cosign ${command.join(' ')}`);
-  if (await works('cosign', 'version')) {
+  if (await printsSomething('cosign', ['version'], env)) {
     for (const [index, command] of commands.entries()) {
-      await run('cosign', command).catch((cause: unknown) => {
-        const left = [...lines.slice(index), `cosign ${signBlob(join(materials, '../SHA256SUMS')).join(' ')}`];
-        throw new Error(`The release is published, but not completely signed. Finish it with:\n${left.join('\n')}`, {
-          cause,
-        });
+      await run('cosign', command, { env }).catch((cause: unknown) => {
+        const left = lines.slice(index).join('\n');
+        throw new Error(`The release is published, but not completely signed. Finish it with:\n${left}`, { cause });
       });
     }
     return undefined;
   }
+  const hasGpgKey = await printsSomething('gpg', ['--list-secret-keys', '--with-colons'], env);
+  if (hasGpgKey) await run('gpg', ['--batch', '--yes', '--armor', '--detach-sign', join(folder, SUMS_FILE)], { env });
+  const signed = hasGpgKey ? `Only ${SUMS_FILE} is signed, with GnuPG` : 'Nothing is signed';
   return (
-    'Images and chart are not signed, because cosign is not installed. ' +
+    `${signed}, because cosign is not installed. ` +
     `Install it from https://docs.sigstore.dev, then run:\n${lines.join('\n')}`
   );
 }
 
-/** Signs a file with cosign, else with the first key of GnuPG; returns as {@link signPushed}. */
-export async function signFile(path: string): Promise<string | undefined> {
-  if (await works('cosign', 'version')) {
-    await run('cosign', signBlob(path));
-  } else if (await works('gpg', '--list-secret-keys', '--with-colons')) {
-    await run('gpg', ['--batch', '--yes', '--armor', '--detach-sign', path]);
-  } else {
-    return (
-      `${path} is not signed: there is neither cosign nor a secret key of GnuPG. ` +
-      'Create one with gpg --quick-generate-key.'
-    );
-  }
-  return undefined;
+/** @param key without one, cosign asks the person, or uses the identity of the CI job */
+function cosignCommands(folder: string, pushed: readonly string[], key: string | undefined): string[][] {
+  const options = ['--yes', ...(key ? [`--key=${key}`] : [])];
+  const sums = join(folder, SUMS_FILE);
+  return [
+    ...pushed.flatMap((name) => [
+      // An index and the image for each processor in it.
+      ['sign', ...options, '--recursive', name],
+      ['attest', ...options, '--type=spdxjson', `--predicate=${join(folder, MATERIALS_FILE)}`, name],
+      ['attest', ...options, '--type=slsaprovenance1', `--predicate=${join(folder, PROVENANCE_FILE)}`, name],
+    ]),
+    ['sign-blob', ...options, `--bundle=${sums}.sigstore.json`, sums],
+    [
+      'attest-blob',
+      ...options,
+      '--type=slsaprovenance1',
+      `--statement=${join(folder, STATEMENT_FILE)}`,
+      `--bundle=${join(folder, 'provenance.sigstore.json')}`,
+    ],
+  ];
 }
 
 /** Whether a program is installed and prints something. */
-async function works(program: string, ...args: readonly string[]): Promise<boolean> {
+async function printsSomething(program: string, args: readonly string[], env: Variables): Promise<boolean> {
   try {
-    return (await run(program, args)) !== '';
+    return (await run(program, args, { env })) !== '';
   } catch (error) {
     if (error instanceof ProgramFailure) return false;
     throw error;
