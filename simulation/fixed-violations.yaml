@@ -2981,3 +2981,21 @@
       - { do: setRetention, retention: { maxCount: 2, monthly: 3 } }
       - { do: recover }
       - { do: nights, count: 1 }
+
+- id: last-before-loss/with-id
+  says: The last backup with a lost auth method is damaged, and the sound one before it is deleted.
+  history:
+    site: servers
+    seed: 1
+    setup:
+      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
+    steps:
+      - { do: addAuthMethod }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: disableAuthMethod }
+      - { do: backUp }
+      - { do: damageSnapshot, row: 1 }
+      - { do: backUp }
+      - { do: backUp }
+      - { do: backUp }

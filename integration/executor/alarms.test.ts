@@ -181,6 +181,18 @@ test.each([
   expect(Date.parse(keptLosses?.losses?.[0]?.until ?? '') - Date.now()).toBeGreaterThan(29.9 * 24 * 3_600_000);
 });
 
+test('RET-9: if the last backup with a lost auth method is damaged, the one before it stays', async () => {
+  await server.shell('bao auth enable -path=rotten userpass; bao write auth/rotten/users/ann password=p');
+  const sound = await backUp(server, 'rotten');
+  const last = await backUp(server, 'rotten');
+  await server.shell('bao auth disable rotten');
+  await backUp(server, 'rotten');
+  await server.shell(`printf rot | dd of=${folder().address}/${last.key} bs=1 seek=500 conv=notrunc`);
+  await backUp(server, 'rotten', '--max-count=1');
+  expect((await backUp(server, 'rotten', '--max-count=1')).inventory?.oldest).toBe(sound.key);
+  expect((await server.execute('verify', sound.id, ...storeOf('rotten'))).exitCode).toBe(0);
+});
+
 test.each([
   ['destroyed', 'bao kv destroy -versions=1,2,3,4 destroyed/s'],
   ['limited', 'bao write limited/config max_versions=2; bao kv put limited/s v=7'],

@@ -16,8 +16,8 @@ interface Memory {
 }
 
 /**
- * A backup that is the last to have an ID, or that an alarm has named, is not deleted within its period, unless a
- * person has accepted that.
+ * A backup that is the last sound one with an ID, or that an alarm has named, is not deleted within its period, unless
+ * a person has accepted that.
  */
 export const lastBeforeLoss: Checker = {
   name: 'last-before-loss',
@@ -60,7 +60,9 @@ function checkDeletion({ world, model }: Scene, { key, snapshot }: Backup, memor
   if (Math.max(model.acceptedAt, memory.earlierRanAt) >= snapshot.taken || model.damaged.has(key)) return;
   const isRunning = (start: number | undefined): boolean =>
     start !== undefined && !model.keptLosses.isPeriodOver(start, world.clock.now());
-  const later = model.backups().filter((other) => other.snapshot.taken > snapshot.taken);
+  const later = model
+    .backups()
+    .filter((other) => other.snapshot.taken > snapshot.taken && !model.damaged.has(other.key));
   const last = [...snapshot.ids].filter(
     (id) => isRunning(memory.goneAt.get(id)) && !later.some((other) => other.snapshot.ids.has(id)),
   );

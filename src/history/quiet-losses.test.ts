@@ -160,6 +160,11 @@ describe.each([
     expect(run([before, ...repeatDay(32, after)])).toEqual({ kept: [31, 32] });
   });
 
+  test('keeps the backup before that too, if the last one is damaged', () => {
+    const days = [before, before, before, ...repeatDay(9, after)];
+    expect(run(days, undefined, { damaged: [dayKey(2)] }).kept).toEqual(expect.arrayContaining([1, 2]));
+  });
+
   test('is not lost in the manifest of an earlier release, which does not hide its loss either', () => {
     expect(run([before, withoutIds(before), before])).toEqual({ kept: [1, 2] });
     expect(run([before, withoutIds(after), after]).keptLosses?.losses).toMatchObject([{ backup: dayKey(0) }]);

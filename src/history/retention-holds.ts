@@ -13,7 +13,7 @@ import { isFromElsewhere, sourceUrl } from './addresses.ts';
 import { canBeLatest, hasOperatorOrigin, type ListedBackup } from './backup.ts';
 import { findBreaks } from './breaks.ts';
 import { MAX_OTHER_SERVERS } from './clones.ts';
-import { listedEngines } from './counts.ts';
+import { hasId } from './counts.ts';
 import { type Break, byScope, type History, openRestores, restoredKey } from './history.ts';
 import { isAlarm } from './kept-losses.ts';
 import { byFinish } from './latest.ts';
@@ -80,7 +80,7 @@ function withSoundBackup(
   const standIn = sound
     .filter((backup) => canBeLatest(backup) && backup.origin === origin && backup.cluster.id === cluster.id)
     .filter(({ key }) => withData.some((damaged) => key < damaged))
-    .findLast((backup) => engine === undefined || listedEngines(backup)?.has(engine.id) === true);
+    .findLast((backup) => engine === undefined || hasId(backup, engine.id));
   return standIn === undefined ? found : { ...found, withData: [standIn.key, ...withData] };
 }
 

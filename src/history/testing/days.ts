@@ -32,13 +32,14 @@ interface Circumstances extends Pick<Past, 'partialRestores'> {
   readonly maxAge?: number;
   readonly addresses?: string[];
   readonly pinned?: string[];
+  readonly damaged?: string[];
 }
 
 /** Makes one backup a day, and applies `maxCount: 2` after each. Returns the days that are left, and the last hold. */
 export function run(
   days: readonly Day[],
   accepted?: number,
-  { maxAge = 0, addresses = [], pinned = [], partialRestores }: Circumstances = {},
+  { maxAge = 0, addresses = [], pinned = [], damaged, partialRestores }: Circumstances = {},
 ): { kept: number[]; held: RetentionPlan['held']; keptLosses?: RetentionPlan['keptLosses'] } {
   let manifests: BackupManifest[] = [];
   let marks: BreakMark[] = [];
@@ -61,6 +62,7 @@ export function run(
       addresses,
       marks,
       partialRestores,
+      damaged: new Set(damaged),
       accepted: accepted === undefined ? '' : dayKey(accepted),
     };
     const plan = planWithMarks(stored, { maxCount: 2, maxAge, pinned, abandonedAfter: DAY_MS }, started);
