@@ -202,7 +202,7 @@ PARTIAL-3: A partial restore changes a mount that exists only if it is named, an
 PARTIAL-4: The plugin and an OpenBaoRestore restore only what was lost, also into external servers.
 PARTIAL-5: An older CRD, operator or executor never runs a partial restore as a whole one.
 PARTIAL-6: A partial restore into the cluster's own servers ends with a backup that is latest, deletes nothing and raises no alarm.
-PARTIAL-7: A partial restore that is repeated leaves the mounts that it has brought back alone, unless they are named for a reset; each reset says what it discards, and which backup has it.
+PARTIAL-7: A partial restore that is repeated leaves the mounts that it has brought back alone, also if latest is another backup by then, unless they are named for a reset; each reset says what it discards, and which backup has it.
 PARTIAL-8: A partial restore names each entry of the server's own that it does not bring back, and each object that no longer has a returning ID; if that restricted access, it needs consent.
 PARTIAL-9: The plan of a partial restore has a line for each policy, identity and alias, which --except takes; an entity that only a login has made gives way to the original.
 PARTIAL-10: Each end of a restore at which a snapshot may have been applied prints the steps that follow it, and a restored mount whose plugin does not run is no success.

@@ -60,6 +60,8 @@ test.concurrent('PARTIAL-7: a repeated restore changes nothing, and only --reset
   const values = () => site.shell('for name in app secret; do bao read -field=value $name/db; done');
   await site.shell('for name in app secret; do bao write $name/db value=later; done');
   expect(await site.execute(...only)).toEqual(ended(0, /Nothing to restore[^]*app\/ is back already/));
+  // By now latest is the backup that ended the first run.
+  expect(await site.execute('restore', 'latest', '--only=app')).toEqual(ended(41, /another backup was[^]*--reset/));
   expect(await values()).toBe('laterlater');
 
   const { output } = await site.execute('restore', backup, '--reset=app');
@@ -70,7 +72,7 @@ test.concurrent('PARTIAL-7: a repeated restore changes nothing, and only --reset
     'kill -KILL $EXECUTOR_PID',
     'restore',
     holder,
-    '--only=app',
+    '--reset=app',
   );
   expect(killed.exitCode).toBe(137);
   await until('it serves', () => site.shell('bao write app/newest value=1'));

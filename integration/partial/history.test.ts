@@ -55,7 +55,8 @@ test.concurrent('HISTORY-7: a restore from an older backup names the newer one, 
   await night(site);
   expect((await night(site)).held?.lastGood).toBe(tuesday);
 
-  expect(await site.execute('restore', tuesday, '--only=transit')).toEqual(ended(0, /now latest/));
+  expect(await site.execute('restore', tuesday, '--only=transit')).toEqual(ended(41, /--reset/));
+  expect(await site.execute('restore', tuesday, '--reset=transit')).toEqual(ended(0, /now latest/));
   expect(await site.shell(`bao write -field=plaintext transit/decrypt/cards ciphertext=${encrypted}`)).toBe('aGVsbG8=');
   expect(await night(site)).not.toHaveProperty('held');
 });

@@ -20,7 +20,7 @@ export type MergeObstacle = { readonly path: string } & (
   | { readonly reason: 'Declared' | 'SettingDiffers' | 'NotCompared' | 'Cycle' }
   | { readonly reason: 'UnknownEntries'; readonly count: number }
   | { readonly reason: 'NeedsDeclared'; readonly plugin: string }
-  | { readonly reason: 'MayBeReset'; readonly time: Date }
+  | { readonly reason: 'MayBeReset' | 'RestoredBefore'; readonly time: Date }
   | { readonly reason: 'InsideOf'; readonly outer: string }
   | { readonly reason: 'Taken'; readonly by: Newcomer }
   | { readonly reason: 'Moved'; readonly mounts: MergeSides<PlacedMount> }
@@ -38,9 +38,11 @@ export interface MergeChanges {
   readonly written: Map<string, Buffer>;
 }
 
-/** An earlier partial restore of the same backup into one mount. */
+/** An earlier partial restore into one mount. */
 export interface EarlierRun {
   readonly time: Date;
+  /** The same command gets another backup once `latest` has moved, so such a run counts too. */
+  readonly isOfOtherBackup?: boolean;
   /** Set if it began a reset whose end is not known: the digest of the data that it would have discarded. */
   readonly unconfirmedFrom?: string;
 }

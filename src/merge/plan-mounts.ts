@@ -35,7 +35,9 @@ export function planMount(draft: Draft, mount: PlacedMount, around: PlacedNamesp
 
 /** Plans a named mount that still exists. Repeating a restore must not discard what was written since. */
 function planExisting(draft: Draft, mount: PlacedMount): void {
-  const restored = draft.runsBefore(mount).findLast(({ unconfirmedFrom }) => unconfirmedFrom === undefined);
+  const restored = draft
+    .runsBefore(mount)
+    .findLast(({ unconfirmedFrom, isOfOtherBackup }) => unconfirmedFrom === undefined && !isOfOtherBackup);
   if (restored === undefined) draft.existing.push(mount);
   else draft.backAlready.push({ path: mount.path, time: restored.time.toISOString() });
 }

@@ -182,6 +182,17 @@ describe('a mount that still exists', () => {
     expect(obstacles).toMatchObject([{ reason: 'NotInBackup' }, { reason: 'NoMountToReset' }]);
   });
 
+  test('is not reset unasked once another backup was restored into it', async () => {
+    const sides = changed('kv', { a: 1 }, { a: 1, later: 1 });
+    const earlierRuns = () => [{ time: new Date(0), isOfOtherBackup: true }];
+    expect(await mergeOf(...sides, { only: ['it'], earlierRuns })).toMatchObject({
+      obstacles: [{ path: 'it/', reason: 'RestoredBefore' }],
+      backAlready: [],
+    });
+    expect((await mergeOf(...sides, { reset: ['it'], earlierRuns })).obstacles).toEqual([]);
+    expect((await mergeOf(sides[0], sides[0], { only: ['it'], earlierRuns })).obstacles).toEqual([]);
+  });
+
   test('is reset after a run without a result only if it still has the data from before that run', async () => {
     const sides = changed('kv', { a: 1 }, { a: 2 });
     const { digest = '' } = (await mergeOf(...sides, { only: ['it'] })).items[0]?.putBack ?? {};

@@ -72,8 +72,11 @@ class MountComparison {
     takeMount(draft, mount);
     const digest = this.#digest.update(JSON.stringify(twin?.row)).digest('hex').slice(0, 16);
     // If the data is still what such a run would have discarded, that run has not been applied.
-    const doubtful = draft.runsBefore(mount).findLast(({ unconfirmedFrom }) => unconfirmedFrom !== digest);
-    if (doubtful) draft.obstacles.push({ path: mount.path, reason: 'MayBeReset', time: doubtful.time });
+    const earlier = draft.runsBefore(mount).findLast(({ unconfirmedFrom }) => unconfirmedFrom !== digest);
+    if (earlier) {
+      const reason = earlier.unconfirmedFrom === undefined ? 'RestoredBefore' : 'MayBeReset';
+      draft.obstacles.push({ path: mount.path, reason, time: earlier.time });
+    }
     const putBack = {
       ...this.#counts,
       hasOtherTuning,

@@ -1,4 +1,4 @@
-/** Reads from the store what earlier partial restores of the same backup have done to these servers. */
+/** Reads from the store what earlier partial restores have done to these servers. */
 import { shortEngineId } from '../../../archive/engine-list.ts';
 import { asFailure } from '../../../base/failure.ts';
 import { shareAddress } from '../../../history/addresses.ts';
@@ -26,14 +26,13 @@ export async function readEarlierRuns(input: PartialInput, { backup, live }: Mer
     catalogue = await destination.list(signal);
     const records = await readRecords(destination, catalogue, signal);
     // A clone may share the store.
-    const isOwn = ({ sha256, servers, raftAddress }: PartialRecord): boolean =>
-      sha256 === backup.survey.archive.sha256 &&
-      (shareAddress(servers, cluster.addresses) ||
-        live.survey.archive.members.some(({ address }) => address === raftAddress));
+    const isOwn = ({ servers, raftAddress }: PartialRecord): boolean =>
+      shareAddress(servers, cluster.addresses) ||
+      live.survey.archive.members.some(({ address }) => address === raftAddress);
     const own = records.filter((record) => record !== undefined).filter(isOwn);
     return {
       catalogue,
-      earlierRuns: (uuid) => own.flatMap((record) => runsIn(record, shortEngineId(uuid))),
+      earlierRuns: (uuid) => own.flatMap((record) => runsIn(record, shortEngineId(uuid), backup.survey.archive.sha256)),
       whyUnknown: records.includes(undefined) ? 'the record of a partial restore cannot be read' : undefined,
     };
   } catch (error) {
@@ -53,8 +52,13 @@ async function readRecords(
   return found;
 }
 
-function runsIn({ time, engines = [], resets = {} }: PartialRecord, id: string): EarlierRun[] {
-  if (engines.includes(id)) return [{ time }];
+function runsIn(
+  { time, sha256, engines = [], resets = {} }: PartialRecord,
+  id: string,
+  restored: string,
+): EarlierRun[] {
+  const run = { time, isOfOtherBackup: sha256 !== restored };
+  if (engines.includes(id)) return [run];
   const unconfirmedFrom = resets[id];
-  return unconfirmedFrom === undefined ? [] : [{ time, unconfirmedFrom }];
+  return unconfirmedFrom === undefined ? [] : [{ ...run, unconfirmedFrom }];
 }

@@ -13,7 +13,7 @@ import type { FollowUp, StaticRole } from '../restore/follow-up.ts';
 import type { LeaderSession } from '../restore/leader-session.ts';
 import type { EarlierRuns } from './earlier-runs.ts';
 
-/** What follows a plan or, if it has no items, what has followed the earlier runs. */
+/** What follows a plan or, if it has no items, what has followed the earlier runs of this backup. */
 export function findPartialFollowUp(
   { sides, items }: MergePlan,
   { earlierRuns }: EarlierRuns,
@@ -21,7 +21,9 @@ export function findPartialFollowUp(
 ): FollowUp {
   const { backup, live } = sides;
   const isRestored = (uuid: string): boolean =>
-    items.length > 0 ? items.some(({ id }) => id === uuid) : (earlierRuns?.(uuid).length ?? 0) > 0;
+    items.length > 0
+      ? items.some(({ id }) => id === uuid)
+      : earlierRuns?.(uuid).some((run) => !run.isOfOtherBackup) === true;
   const children = live.namespaces.flatMap((namespace) => namespace.children);
   return {
     program: cliOf(servers.product),

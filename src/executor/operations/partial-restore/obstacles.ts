@@ -68,6 +68,8 @@ function problemOf(obstacle: MergeObstacle): string {
       return `it is not lost, but was moved to ${obstacle.mounts.live.path}`;
     case 'MayBeReset':
       return `a run at ${formatTime(obstacle.time)} has no result, and may have reset it. It has changed since`;
+    case 'RestoredBefore':
+      return `another backup was restored into it at ${formatTime(obstacle.time)}, and --only restores a mount once`;
     case 'Irreplaceable':
       return `it has ${LOST[obstacle.what]} that the backup lacks, stored as ${firstNames(obstacle.entries, 5)}`;
     case 'UnknownEntries':
@@ -128,14 +130,21 @@ type Fix = readonly [sentence: string, command?: string];
 function fixOf(obstacle: MergeObstacle, sides: MergeSides, program: Program): Fix {
   if (obstacle.reason === 'Taken') return moveAside(obstacle.by, sides, program);
   if (obstacle.reason === 'Moved') return moveBack(obstacle.mounts, program);
-  if (obstacle.reason === 'MayBeReset')
+  if (obstacle.reason === 'MayBeReset' || obstacle.reason === 'RestoredBefore')
     return ['Check its data. To discard all its changes since the backup in any case, name it with --reset.'];
   if (obstacle.reason === 'InsideOf') return [''];
-  if (obstacle.reason === 'Irreplaceable') return ['A reset never gives these up. A later backup may have them.'];
+  if (obstacle.reason === 'Irreplaceable') return [KEEPS_IRREPLACEABLE[obstacle.what]];
   if (obstacle.reason === 'NeedsDeclared')
     return [`Add a stanza plugin with that type, name and version to each server, and reload them. ${LEAVE_OUT}`];
   return obstacle.reason === 'UnknownEntries' ? [LEAVE_OUT] : [PLAIN[obstacle.reason][1]];
 }
+
+const KEEPS_IRREPLACEABLE = {
+  key:
+    'A reset never gives up a key. Name a later backup that has it. ' +
+    'If nothing needs that key, make a backup, delete the key, and repeat this command.',
+  revocation: 'A reset never undoes a revocation. Name a later backup that has it.',
+} as const;
 
 const MOVE_MOUNT = 'Move it, and repeat this restore. A mount that is moved keeps its data, and loses its leases:';
 

@@ -45,11 +45,12 @@ function describeReferences(
 }
 
 /** Warns that a newer backup has what comes back. The older state may lack a key's version, or a changed password. */
-function laterStates({ newer = [] }: PartialPlan): string[] {
+function laterStates({ items, newer = [] }: PartialPlan): string[] {
   return newer.map(
     ({ backup, paths }) =>
       `The newer backup ${backup} has ${listPaths(paths)} too, with any later changes. ` +
-      'Restore that one, unless you want the older data: this restore ends no alarm that names it.',
+      'Restore that from it, unless you want the older data: this restore ends no alarm that names it.' +
+      (items.length > paths.length ? ' It may lack the rest of this plan, so compare the two plans.' : ''),
   );
 }
 
