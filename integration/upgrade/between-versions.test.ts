@@ -18,6 +18,10 @@ const JWT = `
     echo '{"role_type": "jwt", "user_claim": "sub", "bound_audiences": "bao", "claim_mappings": {"project": "project"},
       "token_policies": "'$2'"}' | bao write auth/jwt/role/$1 -
   }`;
+const CEL_ROLE = {
+  bound_audiences: ['bao'],
+  cel_program: { expression: 'pb.Auth{policies: ["p", "q"], alias: logical.Alias{name: "job"}}' },
+};
 const OF_PROJECT = rule("secret/'$project'/*", 'read');
 
 const SSH = `bao secrets enable ssh; bao write ssh/config/ca generate_signing_key=true key_type=ed25519
@@ -78,6 +82,26 @@ const CASES: Record<string, UpgradeCase> = {
       bao write pki/roles/r allow_any_name=true serial_number_source=json`,
     printed: /^changed: serial_number_source of pki\/roles\/r: the new version ignores it\n.*BEFORE the upgrade/,
     probe: ['bao read -field=serial_number_source pki/roles/r', 'succeeded', 'not present'],
+  },
+  'a mount has a tuning that the new version lacks': {
+    from: 'vault',
+    to: 'openbao26',
+    setUp: `bao secrets enable -path=app kv; bao write sys/mounts/app/tune trim_request_trailing_slashes=true`,
+    printed: /^changed: trim_request_trailing_slashes of sys\/mounts\/app\/tune: the new version ignores it/,
+    probe: ['bao read -field=trim_request_trailing_slashes sys/mounts/app/tune', 'succeeded', 'not present'],
+  },
+  'the policies of a role in CEL are named as left out': {
+    ...OF_OPENBAO,
+    setUp: `${JWT}; role plain default; bao write secret/shop/x/y/db value=confidential
+      policy p '${rule('secret/shop/+/y', 'list')}'; policy q '${rule('secret/shop/*', 'read')}'
+      echo '${JSON.stringify(CEL_ROLE)}' | bao write auth/jwt/cel/role/c -`,
+    printed: /left out: the policies that auth\/jwt\/cel\/role\/c gives to a login\n/,
+    exitCode: 0,
+    probe: [
+      `VAULT_TOKEN=$(bao write -field=token auth/jwt/cel/login role=c jwt=${JOB}) bao list secret/shop/x/y/`,
+      'succeeded',
+      DENIED,
+    ],
   },
   'a parameter that takes no list changes nothing': {
     ...OF_VAULT,
@@ -213,7 +237,10 @@ const CASES: Record<string, UpgradeCase> = {
     from: 'openbao26',
     to: 'openbao26',
     config: ACROSS_NAMESPACES,
-    setUp: `bao namespace create t
+    // A server loads namespaces in random order, and drops a member that it has not loaded, as of a sealed one.
+    setUp: `key=$(bao write -field=key_shares sys/namespaces/t seal='seal "shamir" { shares = 1, threshold = 1 }')
+      bao write sys/namespaces/t/unseal key=$(echo $key | tr -d '[]')
+      until bao read t/sys/mounts; do sleep 0.2; done
       bao write identity/group name=readers member_entity_ids=$(bao write -field=id t/identity/entity name=u)`,
     printed: /^no answer differs.*not asked: [^\n]*members of a group from another namespace/s,
     exitCode: 0,

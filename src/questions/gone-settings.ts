@@ -1,6 +1,6 @@
 /**
- * Finds the settings that the data has and the new server does not know. It walks all that a mount documents as both
- * readable and writable, so it needs to know no type of mount.
+ * Finds the settings that the data has and the new server does not know. It walks the tuning of each mount, and all
+ * that a mount documents as both readable and writable, so it needs to know no type of mount.
  */
 import { forEachConcurrently } from '../base/concurrently.ts';
 import { isRecord } from '../base/json.ts';
@@ -20,6 +20,9 @@ export interface StoredSettings {
 /** The types of mounts that hold the user's own values, or whose items are compared one by one. */
 const WITHOUT_SETTINGS = /^(ns_)?(kv|generic|cubbyhole|system|identity)$/;
 
+/** The types of mounts that each version tunes in its own way. */
+const TUNED_BY_THE_SERVER = /^(ns_)?(cubbyhole|system|identity)$/;
+
 /** Reads which settings the mounts of the old server have. No value is kept. */
 export async function readStoredSettings(
   sandbox: SandboxLogin,
@@ -27,18 +30,31 @@ export async function readStoredSettings(
   endpoints: EndpointsByType,
 ): Promise<StoredSettings[]> {
   const found: StoredSettings[] = [];
+  const read = async (mount: MountInSandbox, path: string, defaults: MountEndpoint['defaults']): Promise<void> => {
+    const { data = {} } = await askSandbox(sandbox, 'GET', path);
+    const fields = [...(defaults?.keys() ?? Object.keys(data))].filter((name) =>
+      isSet(data[name], defaults?.get(name)),
+    );
+    if (fields.length > 0) found.push({ mount, path, fields });
+  };
+  const tunable = mounts.filter(({ type }) => !TUNED_BY_THE_SERVER.test(type));
+  await forEachConcurrently(tunable, (mount) => read(mount, tuningOf(mount), undefined));
   for (const mount of mounts.filter(({ type }) => !WITHOUT_SETTINGS.test(type))) {
-    for (const endpoint of endpoints.get(typeOfMount(mount)) ?? []) {
-      await forEachConcurrently(await pathsOf(sandbox, mount, endpoint), async (path) => {
-        const { data = {} } = await askSandbox(sandbox, 'GET', path);
-        const fields = [...(endpoint.defaults ?? [])].flatMap(([name, usual]) =>
-          isSet(data[name], usual) ? name : [],
-        );
-        if (fields.length > 0) found.push({ mount, path, fields });
-      });
-    }
+    for (const endpoint of endpoints.get(typeOfMount(mount)) ?? [])
+      await forEachConcurrently(await pathsOf(sandbox, mount, endpoint), (path) =>
+        read(mount, path, endpoint.defaults),
+      );
   }
   return found;
+}
+
+function tuningOf({ namespace, path }: MountInSandbox): string {
+  return `${namespace}sys/mounts/${path.slice(namespace.length)}tune`;
+}
+
+/** Whether settings can give policies to a login. A program in CEL computes them. */
+export function givesPolicies({ mount, fields }: StoredSettings): boolean {
+  return mount.table === 'auth' && fields.some((name) => /policies$|^cel_program$/.test(name));
 }
 
 /** The stored paths of an endpoint for settings: its own, or those that its folder lists. */

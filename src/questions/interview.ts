@@ -14,12 +14,12 @@ import { type Caller, findCallers } from './callers.ts';
 import { type CheckedPart, isWorking } from './check-parts.ts';
 import { type EndpointsByType, findRemovedEndpoints, readEndpointsByType, typeOfMount } from './endpoints.ts';
 import { activeEntitiesAmong } from './entities.ts';
-import { findGoneSettings, readStoredSettings, type StoredSettings } from './gone-settings.ts';
+import { findGoneSettings, givesPolicies, readStoredSettings, type StoredSettings } from './gone-settings.ts';
 import { findMeetings } from './meetings.ts';
 import { choosePathQuestions } from './path-questions.ts';
 import { type RulesByPolicy, rulesOfPolicy } from './policy-rules.ts';
 import { type RealEffect, RealEffects } from './real-effects.ts';
-import { listStoredItems, readStoredItems, type StoredItem } from './stored-items.ts';
+import { hasItemFolders, type ItemToRead, listStoredItems, readStoredItems, type StoredItem } from './stored-items.ts';
 import { chooseTrialQuestions } from './trial-questions.ts';
 
 /** What one server has answered. */
@@ -81,6 +81,7 @@ export async function interviewOld(sandbox: SandboxLogin, parts: readonly Checke
   const trials = chooseTrialQuestions(named, rules, items, paths.questions);
   const questions = { paths: paths.questions, trials: trials.questions };
   const endpoints = await readEndpointsByType(sandbox, mounts);
+  const settings = await readStoredSettings(sandbox, mounts, endpoints);
   const broken = await removeBrokenPolicies(sandbox, parts);
   const undocumented = new Set(mounts.filter((mount) => !endpoints.has(typeOfMount(mount))).map(({ type }) => type));
   return {
@@ -89,11 +90,12 @@ export async function interviewOld(sandbox: SandboxLogin, parts: readonly Checke
     rules,
     items,
     endpoints,
-    settings: await readStoredSettings(sandbox, mounts, endpoints),
+    settings,
     parts: [...parts, ...(await readKeyBackups(sandbox)).filter(isWorking)],
     access: await askAccess(sandbox, mounts, questions),
     leftOut: [
       ...[listed, meetings, paths, trials].flatMap(({ leftOut }) => leftOut),
+      ...unaskedSourcesOfPolicies(settings, listed.items),
       ...read.flatMap(({ path, problem }) => (problem === undefined ? [] : `${path}: ${problem}`)),
       ...parsed.flatMap(([name, own]) =>
         own === undefined ? `the rules of ${name}: its text was not understood` : [],
@@ -102,6 +104,15 @@ export async function interviewOld(sandbox: SandboxLogin, parts: readonly Checke
       ...[...undocumented].map((type) => `the endpoints of ${type}: the old server does not list them`),
     ],
   };
+}
+
+/** Names what gives policies to a login and is no item, in the mounts whose roles are asked. */
+function unaskedSourcesOfPolicies(settings: readonly StoredSettings[], items: readonly ItemToRead[]): string[] {
+  const asked = new Set(items.map(({ path }) => path));
+  return settings
+    .filter((each) => givesPolicies(each) && hasItemFolders(each.mount) && !asked.has(each.path))
+    .map(({ path }) => `the policies that ${path} gives to a login`)
+    .sort();
 }
 
 /** Asks the new server. A mount or a policy that does not work is one difference, so nothing within it is asked. */

@@ -95,6 +95,15 @@ export interface StoredItem extends ItemToRead {
 /** Items of one folder that are read at most. */
 export const MAX_ITEMS = 25_000;
 
+function itemFoldersOf({ table, type }: MountInSandbox): ItemFolder[] {
+  return ITEM_FOLDERS.filter(({ of }) => of.test(`${table}/${type}`));
+}
+
+/** Whether the items of a mount are read. */
+export function hasItemFolders(mount: MountInSandbox): boolean {
+  return itemFoldersOf(mount).length > 0;
+}
+
 /**
  * Lists the items of mounts that work.
  * @returns also what is left out, in words
@@ -106,7 +115,7 @@ export async function listStoredItems(
   const items: ItemToRead[] = [];
   const leftOut: string[] = [];
   for (const mount of mounts) {
-    const kinds = ITEM_FOLDERS.filter(({ of }) => of.test(`${mount.table}/${mount.type}`));
+    const kinds = itemFoldersOf(mount);
     if (kinds.length === 0 && mount.table === 'auth') leftOut.push(`the policies that ${mount.path} gives to a login`);
     for (const kind of kinds) {
       const listed = await listFolder(sandbox, mount, kind);
