@@ -41,6 +41,15 @@ test('no member is added while no leader serves, and all are once the spec is re
   expect(kube.cluster.status).toMatchObject({ members: '3/3' });
 });
 
+test.each([0, 1])('members that a person has scaled down to %i come back without a leader', async (replicas) => {
+  const kube = await new RunningCluster().start({ replicas: 3 });
+  await kube.run(5);
+  kube.api.patch(StatefulSet, { namespace: kube.namespace, name: 'bao' }, { spec: { replicas } });
+  await kube.pass(60_000);
+  await kube.run(10);
+  expect(kube.cluster.status).toMatchObject({ members: '3/3' });
+});
+
 test('a member that has never joined is no lost voter, and does not keep a repair from the only voter', async () => {
   const kube = await new RunningCluster().start();
   blockJoins(kube);

@@ -42,12 +42,18 @@ export function planScale(ctx: ReadContext, members: readonly Member[], leader: 
   const isSplit = members.filter(({ active }) => active).length > 1;
   const ready = isSplit ? [] : well.map(({ pod }) => pod);
   if (size < spec.replicas && lacksLeaderToJoin(ctx, leader))
-    return { size, ready, removes: false, waitsFor: 'waiting for a leader that serves before adding members' };
+    return { size, ready, removes: false, ...planWithoutLeader(ctx, size) };
   if (size <= spec.replicas) return { size, ready, removes: false, ...planGrowth(ctx, members, size) };
   const event = awaitedBeforeRemoval(ctx, members, ready);
   return event === undefined
     ? { size, ready, removes: true }
     : { size, ready, removes: false, waitsFor: beforeRemoval(event) };
+}
+
+/** Only members with data may start, as after a person has scaled the StatefulSet down. They elect the leader. */
+function planWithoutLeader({ operator, names }: ReadContext, size: number): Partial<ScalePlan> {
+  const next = keptMembers(operator, names);
+  return next > size ? { next } : { waitsFor: 'waiting for a leader that serves before adding members' };
 }
 
 function planGrowth(ctx: ReadContext, members: readonly Member[], size: number): Partial<ScalePlan> {
@@ -58,7 +64,7 @@ function planGrowth(ctx: ReadContext, members: readonly Member[], size: number):
 
 /**
  * Whether new members could only stay empty, and look like lost ones. Once a leader has served on these volumes, all
- * its peers are in the StatefulSet. Before that, kept disks may need further members for their quorum.
+ * its peers have one. Before that, kept disks may need further members for their quorum.
  */
 function lacksLeaderToJoin({ operator, cluster, names, sets }: ReadContext, leader: LeaderCheck | undefined): boolean {
   const hasServed = cluster.status?.served !== undefined && volumesOf(operator, names).some(isConfirmed);
