@@ -157,7 +157,6 @@ function commandsWith(flags: readonly string[]) {
     deletePodsIfSecretExists: ({ pods, secret }: OfPods & { secret: string }) =>
       `${kubectl`get secret ${secret}`} && ${kubectl`delete pod ${pods}`}`,
     deleteVolume: ({ pod }: { pod: string }) => kubectl`delete pvc ${volumeOf(pod)} --wait=false`,
-    deleteMembers,
     /** Gives members empty volumes. One command, so that no claim is deleted unless its disk is retained. */
     replaceVolumes: ({ pods, disks }: OfPods & { disks?: readonly string[] }) => {
       const names = disks ? sh`${disks}` : disksOf(pods.map(volumeOf));

@@ -83,8 +83,7 @@ export const CLUSTER_CONDITIONS = {
         '[Save it](../outage/disasters.md#a-volume-is-being-deleted-and-holds-the-only-copy).',
       SeveralClusters:
         'Members were initialized separately and have different data. ' +
-        'Decide which data to keep, then delete the volumes and pods ' +
-        'of the other members.',
+        'Decide which data is to serve, then replace the volumes of the other members, as the message says.',
       OldVolume:
         'A member has a volume that may be from before a rescue, and is kept stopped. ' +
         '[Give it an empty one](../outage/quorum.md#an-old-disk-returns).',
@@ -170,7 +169,7 @@ export const CLUSTER_CONDITIONS = {
         'A member is ready, and lacks the data of the leader (`Unknown`). ' +
         'It is catching up, or [cut off](../run/nodes.md). The cluster is not `Ready`.',
       NotJoined:
-        'A member was removed from the Raft cluster and is running again with stale data. Delete its volume and pod.',
+        'A member runs, but is not in the Raft cluster of the leader. Replace its volume, as the message says.',
     },
   },
   CertificatesValid: {

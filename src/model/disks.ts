@@ -135,6 +135,16 @@ export function laterDisks(disks: Disks, alternative: Alternative): Disk[] {
   );
 }
 
+/**
+ * Whether an unused disk cannot be the one that its member has lost: a person has gone on without it, or the cluster
+ * was created after its release, and started from other data.
+ */
+export function isOfEarlierData(disk: Disk, disks: Disks): boolean {
+  const { isSetAside, state, since } = disk;
+  const wasLeft = state === 'released' && since !== undefined && since < disks.clusterCreated;
+  return isSetAside === true || (wasLeft && keptDisks(disks).length === 0);
+}
+
 /** The used disks that have come with data from an earlier cluster. */
 export function keptDisks({ used, clusterCreated }: Disks, { usedData }: Alternative = {}): Disk[] {
   return usedData === 'lacking' ? [] : used.filter(({ created }) => created < clusterCreated);

@@ -14,7 +14,6 @@ import type { Terminal, Typing } from '../harness/terminal.ts';
 export type DiskAction =
   | 'replaceAuditVolume'
   | 'deleteVolume'
-  | 'deleteMembers'
   | 'replaceVolumes'
   | 'rescue'
   | 'removeRescueCopy'

@@ -94,7 +94,6 @@ testCommands(runnerOn<DiskAction>(terminal), {
     await expectNewDisk(() => run({ pod }));
     expect(made.retained).not.toContain(await diskOf(auditVolumeOf(pod)));
   },
-  deleteMembers: (run) => expectNewDisk(() => run({ pods: [pod] })),
   async rescue(run) {
     await type(
       'kubectl delete pvc data-bao-0 data-bao-2 --wait=false; kubectl delete pod bao-0 bao-2 --ignore-not-found',
@@ -111,7 +110,6 @@ testCommands(runnerOn<DiskAction>(terminal), {
     expect(await listData()).not.toContain(COPY_PREFIX);
     await expectValue('first');
   },
-  // After the rescue, which would refuse because of the disk that this retains.
   async replaceVolumes(run) {
     await untilAllVote();
     await expectRetained('data-bao-2', () => expectNewDisk(() => run({ pods: [pod] })));

@@ -9,9 +9,12 @@ import { reloadsCertificate } from '../../../src/controller/manifests/configurat
 import { CronJob, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
+import { setReclaimPolicy } from '../drills/disks.ts';
 import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
+import { Terminal } from '../harness/terminal.ts';
+import { typeAsReader } from '../kubectl/action-cases.ts';
 
 const space = shared(() => TestNamespace.create('lifecycle'));
 const bao = shared(() => ManagedCluster.start(space(), 'bao', { replicas: 3 }));
@@ -138,8 +141,12 @@ test('a member that was taken out of the Raft cluster is reported, and rejoins b
   await bao().change({ upgrade: { blueGreen: { deadline: '16m' } } });
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'False', reason: 'NotJoined' });
   const { message } = await untilCondition(space(), 'bao', { type: 'MembersJoined', status: 'False' });
-  await space().kubectl(...message.replace(/.*: kubectl /, '').split(' '));
+  const disk = await space().kubectl('get', `pvc/data-${member}`, '--output=jsonpath={.spec.volumeName}');
+  await using terminal = await Terminal.open(space().name);
+  await typeAsReader(terminal, message.slice(message.indexOf('kubectl ')));
   await untilCondition(space(), 'bao', { type: 'MembersJoined', status: 'True' });
+  expect(await space().kubectl('get', `pv/${disk}`, '--output=jsonpath={.status.phase}')).toBe('Released');
+  await setReclaimPolicy(space(), 'Delete', [disk]);
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
 });
 

@@ -86,7 +86,9 @@ test('a member that was taken out and came back is reported with the command to 
   expect(joinedFinding('team', ['other-0'], peers)).toMatchObject({ status: 'True' });
   expect(joinedFinding('team', ['bao-0', 'bao-2'], peers)).toMatchObject({
     status: 'False',
-    message: expect.stringMatching(/^bao-2: .*: kubectl delete pvc\/data-bao-2 pod\/bao-2 --namespace=team$/),
+    message: expect.stringMatching(
+      /^bao-2: .*: kubectl patch pv .*Retain.* && kubectl delete pvc\/data-bao-2 pod\/bao-2 --namespace=team$/,
+    ),
   });
 });
 
@@ -169,7 +171,7 @@ const state = (pod: string, role: ServerState['role'], clusterId: string): Serve
 test('members that lead clusters of their own are named, with the fix', () => {
   const states = [state('bao-0', 'active', 'a'), state('bao-1', 'active', 'b'), state('bao-2', 'standby', 'a')];
   const message = expect.stringMatching(
-    /^bao-0 and bao-1 are leaders of .* kubectl delete pvc\/data-bao-1 pod\/bao-1 --namespace=team$/,
+    /^bao-0 and bao-1 are leaders of .*Retain.* && kubectl delete pvc\/data-bao-1 pod\/bao-1 --namespace=team$/,
   );
   expect(splitFindings('team', states)).toEqual([
     { type: 'Stalled', status: 'True', reason: 'SeveralClusters', message },

@@ -75,9 +75,9 @@ export function joinedFinding(
     };
   }
   const message =
-    `${outsiders.join(' and ')}: removed from the Raft cluster, and running again with stale data. ` +
-    'Delete their volumes, so that ' +
-    `they rejoin: ${command('deleteMembers', { pods: outsiders }, namespace)}`;
+    `${outsiders.join(' and ')}: running, but not in the leader's Raft cluster, as after a removal. ` +
+    'With empty volumes they rejoin. This keeps their disks, which may have data that the leader lacks: ' +
+    command('replaceVolumes', { pods: outsiders }, namespace);
   return { type, status: 'False', reason: 'NotJoined', message };
 }
 
@@ -234,9 +234,8 @@ export function splitFindings(namespace: string, states: readonly ServerState[])
   const last = pods.at(-1) ?? '';
   const message =
     `${pods.join(' and ')} are leaders of separate Raft clusters with different data. ` +
-    'Decide which data to keep, then delete the ' +
-    'volume and pod of the other members, so that they rejoin. ' +
-    `For ${last}: ${command('deleteMembers', { pods: [last] }, namespace)}`;
+    'Decide which data is to serve, then give the other members empty volumes, so that they rejoin. ' +
+    `For ${last}, which keeps its disk: ${command('replaceVolumes', { pods: [last] }, namespace)}`;
   const finding = { reason: 'SeveralClusters', message } as const;
   return [
     { type: 'Stalled', status: 'True', ...finding },

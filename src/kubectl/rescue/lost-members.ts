@@ -86,6 +86,7 @@ export function requireGone(survey: Survey, lost: readonly string[]): SurveyedMe
       hint:
         adviceOnPeersFiles(unnamed) +
         'Bring it back if you can: the cluster then recovers by itself. ' +
+        (unnamed.every(mayHaveData) ? '' : 'Take no volume that the member gave up before this outage. ') +
         'If it is permanently lost, make sure that failed nodes are ' +
         `off, and add --lost=${doubtful.map(({ name }) => name).join(',')}. The disks are kept.`,
     });

@@ -183,6 +183,26 @@ describe('RESCUE-1: it changes nothing', () => {
     expect(scene.writes).toEqual(['copy bao-1 before-rescue-100', 'patch data-bao-1', 'restart bao-1']);
   });
 
+  test.each([
+    [
+      'that a roll-back has set aside',
+      { status: { phase: 'Released' } },
+      { annotations: { 'openbao.org/set-aside': 'true' } },
+    ],
+    ['of an earlier cluster', { status: { phase: 'Released', lastPhaseTransitionTime: '2000-01-01T00:00:00Z' } }, {}],
+  ])('but not for a volume %s, which must not come back', async (_name, earlier, metadata) => {
+    const scene = new Scene([EMPTY, {}, EMPTY]);
+    const claimRef = { namespace: 'team', name: 'data-bao-0', uid: 'earlier' };
+    scene.put(
+      PersistentVolume,
+      'old',
+      { spec: { claimRef, persistentVolumeReclaimPolicy: 'Retain' }, ...earlier },
+      metadata,
+    );
+    await scene.rescue();
+    expect(scene.writes).toEqual(['copy bao-1 before-rescue-100', 'patch data-bao-1', 'restart bao-1']);
+  });
+
   test('while a member beyond the replicas has a volume', async () => {
     const scene = new Scene([EMPTY, {}, EMPTY]);
     scene.putMember('bao-3', DEAD);

@@ -5,7 +5,7 @@ import { PersistentVolume, PersistentVolumeClaim, Pod, Secret, StatefulSet } fro
 import type { Stored } from '../../kube/object.ts';
 import { auditVolumeOf } from '../../model/audit-volume.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { type Disk, type Disks, disksOfCluster } from '../../model/disks.ts';
+import { type Disk, type Disks, disksOfCluster, isOfEarlierData } from '../../model/disks.ts';
 import { type Member, observeMembers, serverContainerStatus } from '../../model/members.ts';
 import { memberNames, memberSets, namesOf, volumeOf } from '../../model/names.ts';
 import { rescueRecordOf } from '../../model/old-volumes.ts';
@@ -28,7 +28,7 @@ export interface SurveyedMember {
   readonly runsUnready: boolean;
   readonly claim: Stored<PersistentVolumeClaim> | undefined;
   readonly auditClaim: Stored<PersistentVolumeClaim> | undefined;
-  /** Names of retained PersistentVolumes that were bound to an earlier claim of this member, since the last rescue. */
+  /** Names of retained PersistentVolumes of earlier claims of this member, which may have its latest data. */
   readonly earlierVolumes: readonly string[];
   readonly probe: MemberProbe;
 }
@@ -116,7 +116,16 @@ async function surveyMembers(
       .filter(({ pod, claim }, ordinal) => ordinal < replicas || pod !== undefined || claim !== undefined);
   });
   const outdated = rescueRecordOf(claims)?.volumes ?? [];
-  const candidates = volumes.filter(({ metadata }) => !outdated.includes(metadata.name));
+  const disks = disksOfCluster(
+    cluster,
+    volumes,
+    pods.map(({ metadata }) => metadata.name),
+  );
+  const unused = disks.unused.map((disk): Disk =>
+    outdated.includes(disk.volume) ? { ...disk, isSetAside: true } : disk,
+  );
+  const leftBehind = unused.filter((disk) => isOfEarlierData(disk, disks)).map(({ volume }) => volume);
+  const candidates = volumes.filter(({ metadata }) => ![...outdated, ...leftBehind].includes(metadata.name));
   const surveyed = await Promise.all(
     members.map(async (member) => {
       const pod = pods.find(({ metadata }) => metadata.name === member.name);
@@ -130,14 +139,6 @@ async function surveyMembers(
         probe: server?.state?.running ? await servers.probe(member.name) : unreachable(whyDown(member.pod)),
       };
     }),
-  );
-  const disks = disksOfCluster(
-    cluster,
-    volumes,
-    pods.map(({ metadata }) => metadata.name),
-  );
-  const unused = disks.unused.map((disk): Disk =>
-    outdated.includes(disk.volume) ? { ...disk, isSetAside: true } : disk,
   );
   return { members: surveyed, disks: { ...disks, unused } };
 }
