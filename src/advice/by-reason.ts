@@ -59,6 +59,12 @@ const replaceOldVolumes: Fix = (subject) => {
   return pods.length === 0 ? describe(subject) : action('replaceVolumes', { pods, disks });
 };
 
+/** Older operators do not list these members. */
+const replaceOutsiders: Fix = (subject) => {
+  const { outsiders: pods } = subject.status;
+  return pods === undefined ? describe(subject) : action('replaceVolumes', { pods });
+};
+
 /** What to do, in this order, by the reason of a condition. */
 type Fixes<Type extends ConditionType> = Readonly<Partial<Record<Reason<Type>, readonly Fix[]>>>;
 
@@ -92,6 +98,7 @@ const FIXES: Fixes<ConditionType> = {
   DataMissing: [({ names: { cluster } }) => action('createClusterAgain', { cluster })],
   OldVolume: [replaceOldVolumes],
   OtherData: [replaceOldVolumes],
+  NotJoined: [replaceOutsiders],
   NoBackupYet: [backUp],
   PodStuck: [describeAll('jobs,pods', 'backup')],
   LoginRefused: [() => action('showOperatorLog', {})],

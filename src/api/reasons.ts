@@ -169,7 +169,7 @@ export const CLUSTER_CONDITIONS = {
         'A member is ready, and lacks the data of the leader (`Unknown`). ' +
         'It is catching up, or [cut off](../run/nodes.md). The cluster is not `Ready`.',
       NotJoined:
-        'A member runs, but is not in the Raft cluster of the leader. Replace its volume, as the message says.',
+        'A member runs, but is not in the Raft cluster of the leader. `status` prints how to replace its volume.',
     },
   },
   CertificatesValid: {

@@ -7,6 +7,7 @@ import { earlierVersion, missingImage, VERSIONS } from '../../../emulators/versi
 import { authority } from '../../../src/base/testing/certificates.ts';
 import { reloadsCertificate } from '../../../src/controller/manifests/configuration.ts';
 import { CronJob, PersistentVolumeClaim, Pod, Secret, StatefulSet } from '../../../src/kube/kinds.ts';
+import { OpenBaoClusters } from '../../../src/model/clusters.ts';
 import { shared } from '../../servers/shared.ts';
 import { until } from '../../servers/until.ts';
 import { setReclaimPolicy } from '../drills/disks.ts';
@@ -14,7 +15,6 @@ import { applyCluster, ManagedCluster, untilCondition } from '../harness/managed
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 import { Terminal } from '../harness/terminal.ts';
-import { typeAsReader } from '../kubectl/action-cases.ts';
 
 const space = shared(() => TestNamespace.create('lifecycle'));
 const bao = shared(() => ManagedCluster.start(space(), 'bao', { replicas: 3 }));
@@ -140,12 +140,14 @@ test('a member that was taken out of the Raft cluster is reported, and rejoins b
   // The operator looks into OpenBao only now and then, and after each change.
   await bao().change({ upgrade: { blueGreen: { deadline: '16m' } } });
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'False', reason: 'NotJoined' });
-  const { message } = await untilCondition(space(), 'bao', { type: 'MembersJoined', status: 'False' });
   const disk = await space().kubectl('get', `pvc/data-${member}`, '--output=jsonpath={.spec.volumeName}');
   await using terminal = await Terminal.open(space().name);
-  await typeAsReader(terminal, message.slice(message.indexOf('kubectl ')));
+  const { output } = await terminal.type('kubectl openbao status bao');
+  const [wayOut = 'false'] = /kubectl patch pv .*/.exec(output.replaceAll('\\\n', '')) ?? [];
+  expect(await terminal.type(wayOut)).toMatchObject({ code: 0 });
   await untilCondition(space(), 'bao', { type: 'MembersJoined', status: 'True' });
   expect(await space().kubectl('get', `pv/${disk}`, '--output=jsonpath={.status.phase}')).toBe('Released');
+  expect((await space().until(OpenBaoClusters, 'bao', 'exists', () => true)).status?.outsiders).toBeUndefined();
   await setReclaimPolicy(space(), 'Delete', [disk]);
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'True' });
 });

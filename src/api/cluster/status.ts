@@ -125,6 +125,10 @@ export const clusterStatusSchema = z.object({
     .optional()
     .describe('Images that the spec names in place of a default, and that a node has tried to pull.'),
   oldVolumes: z.array(oldVolume).optional().describe('Members that are stopped for the data on their volumes.'),
+  outsiders: z
+    .array(z.string())
+    .optional()
+    .describe('Members that run, but are not in the Raft cluster of the leader.'),
   backup: backupStatusSchema.optional().describe('State of the backups.'),
   sealKeyRotation: rotationStatusSchema.optional().describe('Current or last rotation of the static seal key.'),
   upgrade: upgrade.optional().describe('Current or last upgrade.'),

@@ -135,10 +135,11 @@ function describeMembers(members: readonly Member[], { spec }: OpenBaoCluster): 
 
 function maintenanceFields({ observed, done }: Reconciled): ClusterStatus {
   if (done.members === undefined) return {};
-  const { tokenKeys, clusterId, awaitsFirstLogin } = done.members.maintenance;
+  const { tokenKeys, outsiders, clusterId, awaitsFirstLogin } = done.members.maintenance;
   return {
     initialized: observed.isSetUp,
     ...(tokenKeys && { tokenKeys: [...tokenKeys] }),
+    ...(outsiders && { outsiders: outsiders.length > 0 ? [...outsiders] : undefined }),
     ...(clusterId !== undefined && { clusterId }),
     ...(awaitsFirstLogin !== undefined && { awaitsFirstLogin: awaitsFirstLogin || undefined }),
   };

@@ -10,7 +10,7 @@ import type { CheckedLogin } from './backup-login.ts';
 import { hasRefusedRun, isJobRefused, maintainLogins, repairWantedSince } from './maintain-logins.ts';
 import { accessFinding, leaderlessFinding } from './operator-access.ts';
 import { REFUSALS } from './privileged-sessions.ts';
-import { behindFinding, giveVotes, joinedFinding, readPeers, removePeers } from './raft.ts';
+import { behindFinding, giveVotes, joinedFinding, outsidersAmong, readPeers, removePeers } from './raft.ts';
 import { askToStepDown } from './step-down.ts';
 
 /**
@@ -32,6 +32,8 @@ export interface Maintenance {
   readonly backupLogin?: CheckedLogin | undefined;
   /** Fingerprints of all keys of Kubernetes that logins may have. */
   readonly tokenKeys?: readonly string[];
+  /** Ready members that are not in the Raft cluster; undefined if that was not checked. */
+  readonly outsiders?: readonly string[];
   /** OpenBao's own id of the cluster. */
   readonly clusterId?: string | undefined;
   /** Whether the first administrator has never logged in; undefined if that was not checked. */
@@ -128,7 +130,7 @@ async function maintain(
   // New members have no votes on purpose.
   const voters = ctx.sets.other === undefined ? memberNames(names.members, spec.replicas) : [];
   await giveVotes(send, voters, peers);
-  const membership = joinedFinding(names.namespace, ready, peers, voters);
+  const membership = joinedFinding(ready, peers, voters);
   const behind = membership.status === 'True' ? await openbao.findBehind(send, ready) : [];
   const joined = behindFinding(names.namespace, behind) ?? membership;
   const { logins, backupLogin, tokenKeys } = await maintainLogins(ctx, send);
@@ -139,6 +141,7 @@ async function maintain(
     mayShrink: false,
     backupLogin,
     tokenKeys,
+    outsiders: outsidersAmong(ready, peers),
     awaitsFirstLogin,
     clusterId: await readClusterId(send),
   };

@@ -80,15 +80,13 @@ test.each([0, 4])('no member leaves or steps down while one that stays has no vo
   expect(await shrink({ leader, silent: 1 })).toEqual({ waits: 'bao-1 to become a voter', asked: [] });
 });
 
-test('a member that was taken out and came back is reported with the command to make it join', () => {
+test('a member that was taken out and came back is reported with the way to make it join', () => {
   const peers = [{ node_id: 'bao-0', leader: true, voter: true }];
-  expect(joinedFinding('team', ['bao-0'], peers)).toMatchObject({ status: 'True' });
-  expect(joinedFinding('team', ['other-0'], peers)).toMatchObject({ status: 'True' });
-  expect(joinedFinding('team', ['bao-0', 'bao-2'], peers)).toMatchObject({
+  expect(joinedFinding(['bao-0'], peers)).toMatchObject({ status: 'True' });
+  expect(joinedFinding(['other-0'], peers)).toMatchObject({ status: 'True' });
+  expect(joinedFinding(['bao-0', 'bao-2'], peers)).toMatchObject({
     status: 'False',
-    message: expect.stringMatching(
-      /^bao-2: .*: kubectl patch pv .*Retain.* && kubectl delete pvc\/data-bao-2 pod\/bao-2 --namespace=team$/,
-    ),
+    message: expect.stringMatching(/^bao-2: .*Keep its disk/),
   });
 });
 

@@ -47,26 +47,30 @@ export async function giveVotes(send: SendToLeader, members: readonly string[], 
 /** Condition for whether all running members belong to one Raft cluster. */
 export const MEMBERS_JOINED = 'MembersJoined';
 
+/** The ready members that are not in the Raft cluster. Peers with none of their names do not show which. */
+export function outsidersAmong(ready: readonly string[], peers: readonly Peer[]): string[] {
+  const outsiders = ready.filter((member) => !peers.some(({ node_id: id }) => id === member));
+  return outsiders.length === ready.length ? [] : outsiders;
+}
+
 /**
  * Whether members that are ready belong to the Raft cluster. One that was taken out looks ready, and never joins again.
  * @param voters the members that are to have a vote
  */
 export function joinedFinding(
-  namespace: string,
   ready: readonly string[],
   peers: readonly Peer[],
   voters: readonly string[] = [],
 ): Finding {
   const type = MEMBERS_JOINED;
-  const outsiders = ready.filter((member) => !peers.some(({ node_id: id }) => id === member));
+  const outsiders = outsidersAmong(ready, peers);
   const voteless = voters.filter((member) => peers.some(({ node_id: id, voter }) => id === member && !voter));
   if (outsiders.length === 0 && voteless.length > 0) {
     const message =
       `${voteless.join(' and ')}: no vote yet. ` + 'OpenBao gives it to a new member that has kept up for ten seconds';
     return { type, status: 'Unknown', reason: 'AwaitingVote', message };
   }
-  // Peers that have none of these names do not show which member is missing.
-  if (outsiders.length === 0 || outsiders.length === ready.length) {
+  if (outsiders.length === 0) {
     return {
       type,
       status: 'True',
@@ -76,8 +80,8 @@ export function joinedFinding(
   }
   const message =
     `${outsiders.join(' and ')}: running, but not in the leader's Raft cluster, as after a removal. ` +
-    'With empty volumes they rejoin. This keeps their disks, which may have data that the leader lacks: ' +
-    command('replaceVolumes', { pods: outsiders }, namespace);
+    'With an empty volume a member rejoins. Keep its disk, which may have data that the leader lacks: ' +
+    'set the reclaim policy of the PersistentVolume to Retain, then delete claim and pod';
   return { type, status: 'False', reason: 'NotJoined', message };
 }
 

@@ -53,6 +53,13 @@ test('RESCUE-6: status keeps an old disk before it deletes the claim, and delete
   ]);
 });
 
+test('a member outside the Raft cluster keeps its disk, which may have the later writes', () => {
+  const { attention } = day({ conditions: [condition('Stalled', 'True', 'NotJoined')], outsiders: ['prod-2'] });
+  expect(attention.flatMap(({ commands }) => commands)).toEqual([
+    expect.stringMatching(/^kubectl patch pv .*data-prod-2 .*Retain.* && kubectl delete pvc\/data-prod-2 pod\/prod-2/),
+  ]);
+});
+
 test('a disk with other data leaves the choice to a person, and both commands keep all disks', () => {
   const oldVolumes = [{ member: 'prod-1', volume: 'old' }];
   const { attention } = day({ conditions: [condition('Stalled', 'True', 'OtherData')], oldVolumes });
