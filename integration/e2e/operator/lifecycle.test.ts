@@ -140,6 +140,7 @@ test('a member that was taken out of the Raft cluster is reported, and rejoins b
   // The operator looks into OpenBao only now and then, and after each change.
   await bao().change({ upgrade: { blueGreen: { deadline: '16m' } } });
   await untilCondition(space(), 'bao', { type: 'Ready', status: 'False', reason: 'NotJoined' });
+  await untilCondition(space(), 'bao', { type: 'MembersJoined', status: 'False' });
   const disk = await space().kubectl('get', `pvc/data-${member}`, '--output=jsonpath={.spec.volumeName}');
   await using terminal = await Terminal.open(space().name);
   const { output } = await terminal.type('kubectl openbao status bao');
