@@ -35,7 +35,7 @@ AZ-6: endpoint may name an emulator, over http and https.
 AZ-7: caCert of the credentials Secret makes a private CA trusted.
 RET-1: retention.maxCount keeps that many of the newest backups.
 RET-2: retention.maxAge deletes older ones.
-RET-3: Retention deletes nothing while the newest backups seem to have lost data, until a person accepts them.
+RET-3: After a break, retention keeps the last good backup, or all backups if it concerns the whole cluster, until the data is back or a person accepts the loss.
 RET-4: retention.keep keeps the first backup of each period, also after gaps, restores and a wrong clock.
 RET-5: Retention deletes no pinned backup and none that is younger than minAge, and nothing while a pin names no backup.
 RET-6: An earlier executor deletes nothing that keep, minAge or pinned keep, and a condition reports that it is too old.
@@ -43,10 +43,11 @@ RET-7: With keepLostFor, a loss within an engine needs no acceptance and does no
 RET-8: The age 60m is minutes, with a warning, and as maxAge deletes nothing beside a backup of ten times that age.
 RET-9: The last backup with an auth method or a namespace that is gone stays for 30 days, without an alarm.
 RET-10: prune deletes a named backup after a question, never the newest or a pinned one, and monitoring reports no loss for it.
+RET-11: A secrets engine or private key that is gone raises an alarm, even if another was created, and its last backup stays for at least 30 days unless the loss is accepted.
 HISTORY-1: What the server removes by itself opens no break, and neither does an engine or namespace that never had user data.
-HISTORY-2: An offer to accept lists each loss, and after a recovery or restore the break ends or the command that ends it is printed.
+HISTORY-2: An offer to accept lists each loss that was noticed, and after a recovery or restore the break ends or the command that ends it is printed.
 HISTORY-3: Where a person has to choose a backup, each candidate has a command that works as it is printed. A dry run prints dry runs.
-HISTORY-4: A clone that has grown is never latest for production and deletes none of its backups, and a drill with --test opens no break.
+HISTORY-4: A clone with other servers is not latest for production and deletes none of its backups, even if it has grown, and a drill with --test opens no break.
 HISTORY-5: A take-over holds although the key holders unseal only after the restore has given up.
 HISTORY-6: The records, acceptances and open breaks that an earlier release has stored keep their meaning.
 HISTORY-7: A partial restore ends an alarm only if it is of the backup that the alarm names, and that backup then stays for 30 days.
@@ -58,7 +59,7 @@ TUNE-2: target.concurrency is how many parts are uploaded at once (s3, azure; Go
 UPG-1: With upgrade.preUpgradeSnapshot a backup comes before a rolling update, and nothing is changed when it fails.
 UPG-2: The same applies before a blue/green update.
 UPG-3: upgrade.preUpgradeSnapshot without spec.backup is refused.
-UPG-4: With upgrade.rehearse no member is replaced until both versions answer the same on the pre-upgrade backup, or exactly their differences are accepted.
+UPG-4: With upgrade.rehearse no member is replaced until both versions give the same answers to its questions about the pre-upgrade backup, or exactly their differences are accepted.
 UPG-5: A refused version names its newest backup, and one printed command goes back to it with the same name, address and CA, and with a backup of the upgraded data.
 UPG-6: A roll-back that is cut off at any step is finished by the same command, also beside a sync from Git, and each field of the manifest keeps its owner.
 OPS-1: .status.backup of an OpenBaoCluster reports the state of its backups.
@@ -83,6 +84,7 @@ IMG-2: A pinned executor image that cannot be pulled shows within two minutes, w
 HELM-1: helm install brings the controller, the provisioner, and the name of the backup executor's image.
 HELM-2: An upgrade from an earlier release restarts no member, keeps the state of backups, and lets a running backup finish.
 HELM-3: The tables of SECURITY.md have exactly the permissions that the chart grants.
+RELEASE-1: cosign verifies the signature and the provenance of the published images, the chart and each file.
 CLONE-1: make quickstart gets a deleted secret back without a cluster, never uses the user's server or token, and leaves nothing running.
 CLONE-2: make push pushes our two images for amd64 or arm64, and prints the helm command that redirects only those.
 KIT-1: Tests get a cluster of kind with OpenBao, MinIO, fake-gcs-server and Azurite from a TypeScript harness.
@@ -191,7 +193,7 @@ OUTSIDE-1: The plans of both restores say what they do to users and passwords of
 NAMED-1: A role whose policies are gone names them with their commands, does not exit with 0, and needs consent if one denied something.
 NAMED-2: A recovered manual chain is the chain that its issuer hands out.
 NAMED-3: recover does not exit with 0 for a named policy that has expired.
-WAYS-1: For each kind of loss, the first command that is printed brings the data back, on OpenBao and on Vault.
+WAYS-1: For each kind of loss, the first way back that is printed brings the data back, on OpenBao and on Vault, and an alarm leads to it through compare.
 EXTERNAL-1: External servers that are empty or have other data than the backups need attention, and the commands of status lead to their data and a new backup.
 EXTERNAL-2: Unseal keys that are typed into the plugin are enough to rehearse, to recover and to restore a part, and no object of Kubernetes gets them.
 EXTERNAL-3: The status says when unseal keys last opened a backup, and a rehearsal without them leaves that as it is.
@@ -247,7 +249,7 @@ ACCESS-6: The token of kubectl openbao login is revoked when its shell ends, and
 LOAD-1: A backup that a sandbox cannot load fails at once with the sandbox's error and the backup to try, and is not marked as damaged.
 ASK-1: A rehearsal fails for a namespace, a mount, a policy, a database connection, the plugin catalog or an audit option that does not work in the sandbox, and names it.
 ASK-2: rehearse --upgrade-to lists what a new version answers differently, ordered by harm, with the policy, who is affected and the remedy of a known cause, and without a value.
-ASK-3: rehearse --upgrade-to asks each rule or names it as left out, and a difference that no real request can show stops nothing.
+ASK-3: rehearse --upgrade-to asks each rule or names it as left out, says what it never asks, and a difference that no real request can show stops nothing.
 MEMBER-1: A restore names a server that was removed from its cluster before it sends anything, and waits only for members.
 FILE-1: A file that is no snapshot is named for what it is, and none of it reaches a server.
 CHECK-1: check passes a login without the policy default that backups succeed with, and fails one that may not read a snapshot.

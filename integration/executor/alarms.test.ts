@@ -54,7 +54,7 @@ beforeAll(async () => {
   await server.shell(repeat(20, 'bao write secret/s$n v=$n'));
 });
 
-describe('HISTORY-1, RET-7: between two backups', () => {
+describe('HISTORY-1, RET-7, RET-11: between two backups', () => {
   const otpRole = 'bao write ssh/roles/otp key_type=otp default_user=u cidr_list=127.0.0.0/8';
   test.each([
     ['an engine with three secrets is removed', kv2With('three', 3), 'bao secrets disable three', true],

@@ -19,7 +19,7 @@ async function reportOf(site: Site, ...args: string[]): Promise<ExecutorReport> 
 const night = (site: Site) => reportOf(site, 'backup', '--max-count=1');
 const listed = async (site: Site) => (await site.execute('list')).output;
 
-test.concurrent('HISTORY-7: an alarm outlasts the return of a small engine, and its backup the alarm', async () => {
+test.concurrent('HISTORY-7, RET-11: an alarm outlasts a partial return, and its backup the alarm', async () => {
   await using site = await start({ port: 8200, seal: SEAL });
   await site.shell(`${ROLES}; bao secrets enable -path=app kv; ${repeat(3, 'bao write app/s$n v=$n')}`);
   const good = await site.backUp();

@@ -234,7 +234,7 @@ test('Flux finds the chart by its version, and the package by its media type', a
   });
 });
 
-test('cosign verifies the signature and the provenance of the images, the chart and each file', async () => {
+test('RELEASE-1: cosign verifies the signature and the provenance of the images, the chart and each file', async () => {
   const { folder, pushed } = published();
   await using home = await Folder.start();
   await using signed = await Folder.start();
