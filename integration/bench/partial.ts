@@ -16,7 +16,7 @@ import type { OpenBaoServer } from '../servers/openbao.ts';
 import { startSlowProvider } from '../servers/slow-provider.ts';
 import { sandboxEnv, serverOf } from './commands.ts';
 import { ownPeakOf } from './measure.ts';
-import { type Bench, createSetup } from './setup.ts';
+import { type Bench, createSetup, type Executor } from './setup.ts';
 import { CANARY, realSource, secretsOfSize, sourceWith } from './sources.ts';
 import { printHeader, printRow } from './table.ts';
 
@@ -39,13 +39,15 @@ const SLOW_SECONDS = 5;
 
 /** Runs the rows that are selected. */
 export async function benchPartial(bench: Bench): Promise<void> {
-  if (bench.isSelected('partial 400 MB')) await benchSize(bench);
-  if (bench.isSelected('partial writer')) await benchWriter(bench);
+  for (const executor of bench.executors) {
+    if (bench.isSelected('partial 400 MB')) await benchSize(bench, executor);
+    if (bench.isSelected('partial writer')) await benchWriter(bench, executor);
+  }
 }
 
-async function timed({ executors }: Bench, env: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<TimedRun> {
+async function timed({ path }: Executor, env: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<TimedRun> {
   const times = { start: performance.now(), fresh: 0, serving: 0 };
-  const child = spawn(process.execPath, [executors.at(-1)?.path ?? '', ...args, '--output=json'], {
+  const child = spawn(process.execPath, [path, ...args, '--output=json'], {
     env: { PATH: process.env.PATH, ...env },
   });
   createInterface({ input: child.stderr }).on('line', (line) => {
@@ -65,7 +67,7 @@ async function timed({ executors }: Bench, env: NodeJS.ProcessEnv, ...args: read
 const windowOf = ({ report: { partial } }: TimedRun): number =>
   Date.parse(partial?.window?.until ?? '') - Date.parse(partial?.window?.from ?? '');
 
-async function benchSize(bench: Bench): Promise<void> {
+async function benchSize(bench: Bench, executor: Executor): Promise<void> {
   const secrets = { ...secretsOfSize(400e6), mount: 'large/' };
   const empty = join(bench.folder, 'empty.snap');
   const saveEmpty = async (server: OpenBaoServer): Promise<void> =>
@@ -75,41 +77,49 @@ async function benchSize(bench: Bench): Promise<void> {
   const setup = await createSetup(bench, source, minio);
   const server = serverOf(setup);
   const env = await sandboxEnv(bench.folder, setup);
-  const backup = await timed(bench, env, 'backup');
+  const backup = await timed(executor, env, 'backup');
   const key = backup.report.backup?.key ?? '';
-  const whole = await timed(bench, env, 'restore', key);
+  const whole = await timed(executor, env, 'restore', key);
   await server.request('DELETE', 'sys/mounts/secret');
-  const small = await timed(bench, env, 'restore', key, '--only=secret');
+  const small = await timed(executor, env, 'restore', key, '--only=secret');
   strictEqual(await server.secret(CANARY.name), CANARY.value);
   // Disabling that engine would take an hour.
-  await timed(bench, env, 'restore', empty);
-  const large = await timed(bench, env, 'restore', key, '--only=large');
+  await timed(executor, env, 'restore', empty);
+  const large = await timed(executor, env, 'restore', key, '--only=large');
   await server.read(secrets.mount + nameOf(secrets.count - 1));
   printHeader('command', 's', 'peak MiB', 's from the last snapshot', '× (backup + restore)', 'window ms');
   for (const [name, run] of Object.entries({ backup, restore: whole, 'only small': small, 'only large': large })) {
     const ratio = run.finalSeconds / (backup.seconds + whole.seconds);
     const own = run.report.partial ? [run.finalSeconds.toFixed(1), ratio.toFixed(2), `${windowOf(run)}`] : [];
-    printRow(name, run.seconds.toFixed(1), (run.peakBytes / 2 ** 20).toFixed(0), ...own);
+    printRow(name + executor.suffix, run.seconds.toFixed(1), (run.peakBytes / 2 ** 20).toFixed(0), ...own);
   }
 }
 
-async function benchWriter(bench: Bench): Promise<void> {
+async function benchWriter(bench: Bench, executor: Executor): Promise<void> {
   const each = Math.ceil((bench.rounds ?? 100) / SERVERS);
   const all = await step('Restore beside writers', () =>
-    Promise.all(Array.from({ length: SERVERS }, () => restoreBesideWriter(bench, each))),
+    Promise.all(Array.from({ length: SERVERS }, () => restoreBesideWriter(bench, executor, each))),
   );
   const runs = all.flatMap((one) => one.runs);
   const restored = runs.filter(({ report }) => report.partial?.state === 'Restored');
   const windows = restored.map(windowOf).sort((a, b) => a - b);
   const sum = (name: 'acknowledged' | 'lost' | 'unannounced'): number =>
     all.reduce((total, one) => total + one[name], 0);
-  printHeader('runs', 'refused', 'writes', 'lost', 'lost outside a stated window', 'median window ms', 'longest');
+  printHeader(
+    `runs${executor.suffix}`,
+    'refused',
+    'writes',
+    'lost',
+    'lost outside a stated window',
+    'median window ms',
+    'longest',
+  );
   const writes = [sum('acknowledged'), sum('lost'), sum('unannounced')];
   const cells = [runs.length, runs.length - restored.length, ...writes, windows[windows.length >> 1], windows.at(-1)];
   printRow(...cells.map(String));
 }
 
-async function restoreBesideWriter(bench: Bench, count: number) {
+async function restoreBesideWriter(bench: Bench, executor: Executor, count: number) {
   await using source = await realSource(0, false);
   await using store = await Folder.start();
   await using provider = await startSlowProvider();
@@ -120,7 +130,7 @@ async function restoreBesideWriter(bench: Bench, count: number) {
   // Each slow write goes to a method of its own, so that none hides the loss of another.
   for (let slow = 1; slow <= 6 * count; slow += 1)
     await server.write(`sys/auth/slow-${slow * SLOW_EVERY - 1}`, { type: 'jwt' });
-  const key = (await timed(bench, env, 'backup')).report.backup?.key ?? '';
+  const key = (await timed(executor, env, 'backup')).report.backup?.key ?? '';
   const runs: TimedRun[] = [];
   const writes: { readonly name: string; readonly isSlow: boolean; readonly ended: string }[] = [];
   const write = async (): Promise<void> => {
@@ -137,7 +147,7 @@ async function restoreBesideWriter(bench: Bench, count: number) {
   const restore = async (): Promise<void> => {
     while (runs.length < count) {
       await server.request('DELETE', 'sys/mounts/lost');
-      runs.push(await timed(bench, env, 'restore', key, '--only=lost'));
+      runs.push(await timed(executor, env, 'restore', key, '--only=lost'));
     }
   };
   await Promise.all([write(), restore()]);

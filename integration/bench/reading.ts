@@ -53,10 +53,10 @@ interface Pair {
 /** Measures `recover` and `compare` beside `verify`, a sandbox, and a restore with `bao`. */
 export async function benchReading(bench: Bench): Promise<void> {
   const { executors } = bench;
-  const ours = ['recover', 'compare'].flatMap((name) => executors.map(({ suffix }) => name + suffix));
+  const ours = [VERIFY, 'recover', 'compare', SANDBOX].flatMap((name) => executors.map(({ suffix }) => name + suffix));
   const isSelected = (content: string, command: string): boolean => bench.isSelected(`read ${content} ${command}`);
   const plan = Object.entries(CONTENTS).filter(([content]) =>
-    [VERIFY, ...ours, SANDBOX, PLAIN_RESTORE].some((command) => isSelected(content, command)),
+    [...ours, PLAIN_RESTORE].some((command) => isSelected(content, command)),
   );
   const current = executors.at(-1);
   if (plan.length === 0 || current === undefined) return;
@@ -68,7 +68,7 @@ export async function benchReading(bench: Bench): Promise<void> {
     const backups = await step(`Back up ${content}`, () => backUpTwice(current, secrets, setup, minio));
     const pair: Pair = { ...backups, env: await sandboxEnv(bench.folder, setup) };
     if (bench.keep !== undefined) await keep(pair, minio, join(bench.keep, content.replaceAll(' ', '-')));
-    const { fast, slow } = commandsFor(bench, current, pair);
+    const { fast, slow } = commandsFor(bench, pair);
     const selected = (commands: readonly Command[]): Command[] =>
       commands.filter(({ name }) => name === VERIFY || isSelected(content, name));
     const results = await step(`Read ${content}`, async () => {
@@ -85,30 +85,22 @@ export async function benchReading(bench: Bench): Promise<void> {
   }
 }
 
-function commandsFor(
-  { executors, folder }: Bench,
-  current: Executor,
-  pair: Pair,
-): Record<keyof typeof ROUNDS, Command[]> {
+function commandsFor({ executors, folder }: Bench, pair: Pair): Record<keyof typeof ROUNDS, Command[]> {
   const { older, newer, env } = pair;
+  const ofEachExecutor = (name: string, measure: (executor: Executor) => Promise<Usage>): Command[] =>
+    executors.map((executor) => ({ name: name + executor.suffix, run: () => measure(executor) }));
   const restore = async (setup: Setup): Promise<Usage> => {
     await plainSave(folder, setup);
     return plainRestore(folder, setup);
   };
   return {
     fast: [
-      { name: VERIFY, run: () => measureExecutor(current, 'verify', env) },
-      ...executors.map((executor) => ({
-        name: `recover${executor.suffix}`,
-        run: () => recoverOne(executor, 'recover', pair),
-      })),
-      ...executors.map((executor) => ({
-        name: `compare${executor.suffix}`,
-        run: () => measureExecutor(executor, `compare ${older} ${newer}`, env),
-      })),
+      ...ofEachExecutor(VERIFY, (executor) => measureExecutor(executor, 'verify', env)),
+      ...ofEachExecutor('recover', (executor) => recoverOne(executor, 'recover', pair)),
+      ...ofEachExecutor('compare', (executor) => measureExecutor(executor, `compare ${older} ${newer}`, env)),
     ],
     slow: [
-      { name: SANDBOX, run: () => recoverOne(current, 'recover --sandbox', pair) },
+      ...ofEachExecutor(SANDBOX, (executor) => recoverOne(executor, 'recover --sandbox', pair)),
       { name: PLAIN_RESTORE, run: restore },
     ],
   };
