@@ -16,6 +16,12 @@ export interface Product {
   readonly bases: readonly string[];
 }
 
+/** The package URL of a version of Node. */
+export const nodeUrl = (version: string): string => `pkg:github/nodejs/node@v${version}`;
+
+/** The package URL of an image such as `debian:trixie-slim`. */
+export const imageUrl = (image: string): string => `pkg:docker/${image.replace(':', '@')}`;
+
 /**
  * What images and archives are made of, in the format SPDX 2.3: the packages that are in the bundles, Node, and the
  * bases.
@@ -24,10 +30,10 @@ export function billOfMaterials(product: Product, packages: readonly Part[], cre
   const { name, version, node, bases } = product;
   const parts = [
     part({ name, version, license: 'Apache-2.0' }, `pkg:generic/${name}@${version}`),
-    part({ name: 'node', version: node, license: 'MIT' }, `pkg:github/nodejs/node@v${node}`),
+    part({ name: 'node', version: node, license: 'MIT' }, nodeUrl(node)),
     ...bases.map((base) => {
       const [image = '', tag = ''] = base.split(':');
-      return part({ name: image, version: tag }, `pkg:docker/${image}@${tag}`);
+      return part({ name: image, version: tag }, imageUrl(base));
     }),
     ...packages.map((each) => part(each, `pkg:npm/${each.name.replace('@', '%40')}@${each.version}`)),
   ];

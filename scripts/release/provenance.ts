@@ -1,5 +1,5 @@
 /** Says how a release was built, in the format of SLSA Provenance 1: https://slsa.dev/spec/v1.0/provenance. */
-import type { Product } from './materials.ts';
+import { imageUrl, nodeUrl, type Product } from './materials.ts';
 
 /** How the candidate was built. It is attested for the images and the chart. */
 export const PROVENANCE_FILE = 'provenance.json';
@@ -30,8 +30,8 @@ export function describeBuild({ name, version, node, bases }: Product, build: Bu
       externalParameters: { command: 'make release', version },
       resolvedDependencies: [
         { name, uri: repository && `git+${repository}`, digest: { gitCommit: commit } },
-        { uri: `pkg:github/nodejs/node@v${node}` },
-        ...bases.map((base) => ({ uri: `pkg:docker/${base.replace(':', '@')}` })),
+        { uri: nodeUrl(node) },
+        ...bases.map((base) => ({ uri: imageUrl(base) })),
       ],
     },
     runDetails: {

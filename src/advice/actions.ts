@@ -81,8 +81,6 @@ function commandsWith(flags: readonly string[]) {
   const inAnyNamespace = flags.filter((flag) => !flag.startsWith('--namespace='));
   const patchSpec = ({ cluster, spec }: OfCluster & { spec: object }) =>
     kubectl`patch openbaocluster ${cluster} --type=merge --patch=${JSON.stringify({ spec })}`;
-  const deleteMembers = ({ pods }: OfPods) =>
-    kubectl`delete ${pods.flatMap((pod) => [`pvc/${volumeOf(pod)}`, `pod/${pod}`])}`;
   const disksOf = (claims: readonly string[] | { readonly selector: string }) =>
     `$(${kubectl`get pvc ${claims} --output=jsonpath={..volumeName}`})`;
   const patchDisks = (names: string, patch: object) =>
@@ -160,7 +158,8 @@ function commandsWith(flags: readonly string[]) {
     /** Gives members empty volumes. One command, so that no claim is deleted unless its disk is retained. */
     replaceVolumes: ({ pods, disks }: OfPods & { disks?: readonly string[] }) => {
       const names = disks ? sh`${disks}` : disksOf(pods.map(volumeOf));
-      return `${patchDisks(names, SET_DISK_ASIDE)} && ${deleteMembers({ pods })}`;
+      const members = pods.flatMap((pod) => [`pvc/${volumeOf(pod)}`, `pod/${pod}`]);
+      return `${patchDisks(names, SET_DISK_ASIDE)} && ${kubectl`delete ${members}`}`;
     },
     /**
      * Deletes the claim of a member's audit volume, which goes with its pod. It is one command, so that the claim is
