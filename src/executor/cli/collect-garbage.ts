@@ -1,22 +1,31 @@
+import process from 'node:process';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import type { OnBytes } from '../../base/long-step.ts';
 
-/** Bytes of a download between two collections. */
+/** Bytes of a stream between two collections. */
 const INTERVAL_BYTES = 4 * 2 ** 20;
+/** Bytes of buffers that may pile up in V8's old generation. V8 itself would wait for 64 MiB. */
+const MAX_PILE_BYTES = 24 * 2 ** 20;
 
 /**
- * Returns a function for the progress of downloads, which frees their used buffers. Node allocates one for each read
- * from a socket, and V8 lets about 30 MB of them pile up. A collection of the young generation takes about a
- * millisecond.
+ * Makes the progress of streams also free their used buffers. Node allocates one for each read from a socket, and V8
+ * lets about 30 MB of them pile up. A collection of the young generation takes about a millisecond. Buffers that have
+ * waited for a slower reader, such as a sandbox, are freed only by a full collection.
  */
-export function garbageCollector(): (bytes: number) => void {
+export function withGarbageCollection(progress: OnBytes): OnBytes {
   let collect: NodeJS.GCFunction | undefined;
   let last = 0;
-  return (bytes) => {
-    // The count starts again with each download.
+  let leastHeld = Infinity;
+  return (bytes, total, step) => {
+    progress(bytes, total, step);
+    // The count starts again with each stream.
     if (Math.abs(bytes - last) < INTERVAL_BYTES) return;
     last = bytes;
-    (collect ??= exposeGc())({ type: 'minor' });
+    const held = process.memoryUsage().arrayBuffers;
+    const hasPiledUp = held - leastHeld > MAX_PILE_BYTES;
+    leastHeld = hasPiledUp ? Infinity : Math.min(leastHeld, held);
+    (collect ??= exposeGc())({ type: hasPiledUp ? 'major' : 'minor' });
   };
 }
 

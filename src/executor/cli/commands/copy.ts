@@ -14,7 +14,7 @@ import { copyBackups, type CopyResult } from '../../operations/copy/copy.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { type BackupLine, backupLines } from '../backup-lines.ts';
-import { garbageCollector, limitYoungGeneration } from '../collect-garbage.ts';
+import { limitYoungGeneration, withGarbageCollection } from '../collect-garbage.ts';
 import { type Command, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { COPY_METRICS } from '../copy-metrics.ts';
 import { explainHold } from '../explain-hold.ts';
@@ -66,11 +66,7 @@ export const copyCommand: Command = {
     // The listings come before the timer that does this for all commands.
     limitYoungGeneration();
     const plan = { policy, origin, accepted, addresses, now: now() };
-    const collectGarbage = garbageCollector();
-    const onBytes = (bytes: number, total: number): void => {
-      collectGarbage(bytes);
-      progress(bytes, total);
-    };
+    const onBytes = withGarbageCollection(progress);
     const done = await copyBackups({ source, destination, ...plan, dryRun, log, progress: onBytes, signal });
     const failure = skippedFailure(done) ?? done.failure;
     const copy = summarize(done, plan);

@@ -21,6 +21,7 @@ import type { RestoreInput } from '../../operations/restore/restore.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { repeatWith } from '../choice.ts';
+import { withGarbageCollection } from '../collect-garbage.ts';
 import type { Command, CommandInput, CommandResult } from '../command.ts';
 import { sandboxSettingsFor } from '../sandbox-settings.ts';
 import { wayReaderOf } from '../way-reader.ts';
@@ -48,6 +49,7 @@ export async function restorePartly(
   const unsealKeys = options.typedKeys === undefined ? undefined : typedKeySource(options.typedKeys, input);
   const restore = {
     ...given,
+    progress: withGarbageCollection(given.progress),
     wayReader: wayReaderOf(input, given.facts),
     allowsLostWrites: options.allowLostWrites === true,
     destination: settings.test === true ? undefined : destination,
