@@ -1,14 +1,14 @@
 # The images of both programs. scripts/app-images.ts makes a dist/ first, with Node and its CAs in it, and then these.
-# They contain no shell and no package manager: from the base come the C library, what it needs, and setpriv, which takes the network
-# from sandboxes.
-ARG BASE=debian:trixie-slim
+# They contain no shell and no package manager: from the base come the libraries that Node needs, and setpriv, which takes the network
+# from sandboxes. The base is Node's image because Debian's own lacks libatomic. Node itself is the one that package-lock.json pins.
+ARG BASE=node:26-trixie-slim
 FROM ${BASE} AS debian
 
 FROM scratch AS base
 COPY --from=debian /usr/lib/*-linux-gnu/ld-linux-*.so.* /lib64/
 COPY --from=debian /usr/lib/*-linux-gnu/ld-linux-*.so.* /usr/lib/*-linux-gnu/libc.so.6 /usr/lib/*-linux-gnu/libm.so.6 \
   /usr/lib/*-linux-gnu/libdl.so.2 /usr/lib/*-linux-gnu/libpthread.so.0 /usr/lib/*-linux-gnu/libgcc_s.so.1 \
-  /usr/lib/*-linux-gnu/libstdc++.so.6 /lib/
+  /usr/lib/*-linux-gnu/libstdc++.so.6 /usr/lib/*-linux-gnu/libatomic.so.1 /lib/
 COPY --from=debian /usr/lib/*-linux-gnu/libcap-ng.so.0 /lib/
 COPY LICENSE /
 COPY dist/ /app/

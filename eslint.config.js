@@ -218,6 +218,8 @@ export default tseslint.config(
       '@typescript-eslint/switch-exhaustiveness-check': 'error',
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
       '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
+      // An annotation is for the reader, also where TypeScript could infer it.
+      '@typescript-eslint/no-unnecessary-type-annotations': 'off',
     },
   },
   {
@@ -262,6 +264,11 @@ export default tseslint.config(
   {
     files: ['**/*.test.ts', 'integration/**/*.ts'],
     rules: { 'max-lines': ['error', { max: 500, skipBlankLines: true, skipComments: true }] },
+  },
+  {
+    // A fixture has only the fields that its test needs, and says so with `as never`.
+    files: ['**/*.test.ts', '**/testing/*.ts', 'integration/**/*.ts'],
+    rules: { '@typescript-eslint/no-unsafe-never': 'off' },
   },
   { files: ['**/*.js'], extends: [tseslint.configs.disableTypeChecked] },
 );

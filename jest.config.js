@@ -8,7 +8,7 @@ const base = {
       '@swc/jest',
       {
         jsc: {
-          target: 'es2024',
+          target: 'esnext',
           parser: { syntax: 'typescript' },
           experimental: { keepImportAttributes: true },
         },

@@ -7,9 +7,11 @@ import { BUILDABLE_OPENBAO, OPENBAO_VARIABLES } from './openbao.ts';
  */
 export const IMAGES = {
   debian: 'debian:bookworm-slim',
-  // Bases of our own images, for one processor each.
-  debianAmd64: 'amd64/debian:trixie-slim',
-  debianArm64: 'arm64v8/debian:trixie-slim',
+  // That Debian, prepared for the executor as the manual says.
+  debianServer: 'localhost/openbao-operator/debian-server:test',
+  // Bases of our own images, for one processor each. Node's image is Debian with the libraries that Node needs.
+  debianAmd64: 'amd64/node:26-trixie-slim',
+  debianArm64: 'arm64v8/node:26-trixie-slim',
   // The base of stand-ins for images that are published on Alpine.
   busybox: 'localhost/openbao-operator/busybox:test',
   openbao: process.env[OPENBAO_VARIABLES.openbao] || BUILDABLE_OPENBAO.openbao,
@@ -20,7 +22,7 @@ export const IMAGES = {
   minio: 'localhost/openbao-operator/minio:test',
   seaweedfs: 'chrislusf/seaweedfs:4.18',
   fakeGcsServer: 'fsouza/fake-gcs-server:1.56.1',
-  azurite: 'mcr.microsoft.com/azure-storage/azurite:3.37.0',
+  azurite: 'mcr.microsoft.com/azure-storage/azurite:3.38.0',
   postgres: 'postgres:15.15-bookworm',
   // The oldest Kubernetes that the chart supports, and the newest one that conda-forge has.
   oldestApiServer: 'registry.k8s.io/kube-apiserver:v1.30.3',

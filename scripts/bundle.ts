@@ -17,7 +17,7 @@ const FOR_NODE = {
   absWorkingDir: ROOT,
   bundle: true,
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   format: 'esm',
   logLevel: 'warning',
 } as const satisfies BuildOptions;
@@ -96,8 +96,12 @@ async function asFunction(source: string, isProgram: boolean): Promise<string> {
     swcrc: false,
     // Node's own modules are loaded on first use.
     module: { type: 'commonjs', lazy: true },
-    // One character beyond Latin-1 would double the memory of the source.
-    jsc: { target: 'esnext', output: { charset: 'ascii' } },
+    jsc: {
+      target: 'esnext',
+      parser: { syntax: 'ecmascript', explicitResourceManagement: true },
+      // One character beyond Latin-1 would double the memory of the source.
+      output: { charset: 'ascii' },
+    },
   });
   return `(${isProgram ? 'async ' : ''}function (exports, require, __filename) {${code}\n})`;
 }

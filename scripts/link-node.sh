@@ -12,6 +12,6 @@ for node in node-*/bin/node; do
 done
 cat >&2 <<END
 The Node that this project pins does not run here: $problem
-It needs Linux with glibc 2.28, or macOS, on amd64 or arm64. On such a machine, delete node_modules and run make again.
+It needs Linux with glibc 2.28 and libatomic, or macOS, on amd64 or arm64. On such a machine, delete node_modules and run make again.
 END
 exit 1

@@ -4,7 +4,6 @@
  * It responds to the requests of a backup, and streams a generated snapshot as fast as it is read. It sends its address
  * to the process that forked it, and ends with that process.
  */
-import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -42,4 +41,4 @@ const respond: RequestListener = (request, response) => {
 
 await using server = await LocalServer.start(respond, { tls: true });
 process.send?.({ address: server.address, ca: (await authority()).pem } satisfies LeaderAddress);
-await once(process, 'disconnect');
+await new Promise((resolve) => process.once('disconnect', resolve));

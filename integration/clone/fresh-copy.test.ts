@@ -8,7 +8,7 @@ import { pinnedNode } from '../../scripts/pinned-node.ts';
 import { run } from '../../scripts/run.ts';
 import { Folder } from '../servers/folder.ts';
 import { shared } from '../servers/shared.ts';
-import { OLDEST, withOldNode } from './old-node.ts';
+import { OLDEST, TOO_OLD, withOldNode } from './old-node.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const NODE_PACKAGE = `node_modules/node-linux-${process.arch}`;
@@ -21,13 +21,13 @@ const copy = shared(async () => {
   for (const file of await gitFiles(ROOT, 'ls-files', '--cached', '--others', '--exclude-standard')) {
     if (existsSync(join(ROOT, file))) await cp(join(ROOT, file), join(path, file), { verbatimSymlinks: true });
   }
-  return Object.assign(folder, { path, env: await withOldNode() });
+  return Object.assign(folder, { path, env: await withOldNode(OLDEST) });
 });
 
 const type = (command: string) => run('sh', ['-c', command], { cwd: copy().path, env: copy().env });
 const MAKE = `make release-version TAG=v${version}`;
 
-test('the machine has the oldest Node that the README names, and npm 10', async () => {
+test('the machine has the oldest Node that the README names, and its npm', async () => {
   expect(await type('node --version; npm --version')).toBe(`v${OLDEST.node}\n${OLDEST.npm}`);
   expect(await readFile(join(ROOT, 'README.md'), 'utf8')).toContain(`Node.js ${parseInt(OLDEST.node)} or newer`);
 });
@@ -61,8 +61,9 @@ test("as a project's dependency, the package finds its Node beside itself, or na
   await cp(join(ROOT, 'scripts/package'), join(installed, 'scripts/package'), { recursive: true });
   await symlink(join(ROOT, 'src'), join(installed, 'src'));
   await symlink(join(installed, 'scripts/package/launch.sh'), join(project, 'backup-executor'));
-  const command = '../project/backup-executor --version';
-  await expect(type(command)).rejects.toThrow(`needs Node.js 24 or newer, and found v${OLDEST.node}`);
+  const env = await withOldNode(TOO_OLD);
+  const askVersion = () => run(join(project, 'backup-executor'), ['--version'], { env });
+  await expect(askVersion()).rejects.toThrow(`needs Node.js 26 or newer, and found v${TOO_OLD.node}`);
   await symlink(join(pinnedNode(), '../..'), join(project, NODE_PACKAGE));
-  expect(await type(command)).toBe(version);
+  expect(await askVersion()).toBe(version);
 });

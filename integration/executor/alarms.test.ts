@@ -12,7 +12,7 @@ import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao'], [folder().address]));
 
 const seal = `seal "static" { current_key_id = "k1", current_key = "${'1'.repeat(64)}" }`;
 const start = (options: OwnServerOptions) => OwnServer.start(machine(), folder().address, options);

@@ -6,7 +6,7 @@ import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 
 test.concurrent.each([
   ['bao', 8200],

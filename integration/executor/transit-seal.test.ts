@@ -6,7 +6,7 @@ import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao'], [folder().address]));
 
 test('backup and check say what they know of a transit seal, and recover opens a backup of its earlier key', async () => {
   await using keeper = await OwnServer.start(machine(), folder().address, { port: 8200 });

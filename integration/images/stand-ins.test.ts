@@ -15,10 +15,11 @@ const inImage = (image: string, program: string, ...args: string[]): Promise<str
   run('docker', ['run', '--rm', '--network=none', `--entrypoint=${program}`, image, ...args]);
 
 test.each([
-  ['debian', 'bookworm'],
-  [NATIVE_BASE, 'trixie'],
-] as const)('%s has no package that the published %s-slim lacks', async (key, release) => {
-  const published = (await readFile(join(import.meta.dirname, `${release}-slim.txt`), 'utf8')).split('\n');
+  ['debian', 'bookworm', []],
+  [NATIVE_BASE, 'trixie', ['libatomic1']],
+] as const)('%s has only packages of the published %s-slim, and %j', async (key, release, added) => {
+  const slim = await readFile(join(import.meta.dirname, `${release}-slim.txt`), 'utf8');
+  const published = [...slim.split('\n'), ...added];
   const packages = await inImage(IMAGES[key], 'dpkg-query', '--show', '--showformat=${Package}\\n');
   expect(packages.split('\n')).toContain('libc6');
   expect(packages.split('\n').filter((name) => !published.includes(name))).toEqual([]);

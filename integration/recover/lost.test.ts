@@ -12,7 +12,7 @@ import { until } from '../servers/until.ts';
 const sealKey = '60'.repeat(32);
 const folder = shared(() => Folder.start());
 const live = shared(() => OpenBaoServer.start({ nodes: 3, sealKey }));
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao'], [folder().address]));
 const at = (name: string): string => join(folder().address, name);
 const staticSeal = (id: string, key: string, more = ''): string =>
   `seal "static" { current_key_id = "${id}", current_key = "${key}" ${more} }\n`;

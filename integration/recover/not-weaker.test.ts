@@ -14,7 +14,7 @@ import { backUp, ends, helpersFor } from './programs.ts';
 import { backUpFor } from './sandboxed.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 const servers = {
   bao: shared(() => OracleServer.start({ program: 'bao', seal: 'shamir' })),
   vault: shared(() => OracleServer.start({ program: 'vault', seal: 'shamir' })),

@@ -14,7 +14,7 @@ import { type Filled, PkiEngine } from './pki-engine.ts';
 import { backUp, ends, helpersFor } from './programs.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 
 /** The frame of a key, or a line of one, which is no checksum. */
 const KEY_MATERIAL = /PRIVATE KEY|(?=[a-z0-9+/]*[A-Z])[A-Za-z0-9+/]{64}/;

@@ -7,7 +7,7 @@ import { Folder } from '../servers/folder.ts';
 import { shared } from '../servers/shared.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 const at = (name: string): string => join(folder().address, name);
 
 const APP = '# Reads its own secrets.\npath "secret/app/*" {\n\tcapabilities = ["read"]\n}\n';

@@ -17,7 +17,7 @@ import { ends, helpersFor } from './programs.ts';
 import { backUpFor } from './sandboxed.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 const kubernetes = shared(serveTokenReviews);
 
 const TOKEN = {

@@ -23,7 +23,7 @@ export interface SealedServers {
 /** Starts the {@link SealedServers} for all tests of a file. */
 export function sealedServers(): SealedServers {
   const folder = shared(() => Folder.start());
-  const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+  const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
   const bao = shared(() => OpenBaoServer.start());
   let vaultSeal: object;
   const vault = shared(async () => {

@@ -21,7 +21,7 @@ const ROUNDS = Number(process.env['RECOVER_ROUNDS'] ?? 1);
 const NAMES = Array.from({ length: 8 }, (_, index) => `n${index}`);
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao'], [folder().address]));
 const cluster = shared(() => OpenBaoServer.start({ nodes: 3 }));
 const pair = shared(startPair);
 /** The cluster that the running tests use, and the settings for its backup. */

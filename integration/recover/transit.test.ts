@@ -18,7 +18,7 @@ const servers = {
   bao: shared(() => OracleServer.start({ program: 'bao', seal: 'shamir' })),
   vault: shared(() => OracleServer.start({ program: 'vault', seal: 'shamir' })),
 };
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 
 /** A stored key, a number of an asymmetric key, or a run of base64 as long as the shortest key. */
 const KEY_MATERIAL = /hmac_key|\d{30}|[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}/;

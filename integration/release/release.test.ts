@@ -28,7 +28,7 @@ import { isPublished } from '../../scripts/release/stand-ins.ts';
 import { run } from '../../scripts/run.ts';
 import { addTry, readTries } from '../../scripts/testing/journal.ts';
 import { ensureTool } from '../../scripts/tools.ts';
-import { withOldNode } from '../clone/old-node.ts';
+import { TOO_OLD, withOldNode } from '../clone/old-node.ts';
 import { ExecutorHarness } from '../executor/harness.ts';
 import { Folder } from '../servers/folder.ts';
 import { LocalServer } from '../servers/local-server.ts';
@@ -295,7 +295,7 @@ test('the bill of materials lists what is in the bundles, whether or not it is n
   const names = packages.map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(['node', '@peculiar/x509', 'asn1js', 'tsyringe', 'zod']));
   expect(names).not.toContain('jest');
-  const bases = packages.filter(({ name }) => name.endsWith('debian'));
+  const bases = packages.filter(({ name }) => name.endsWith('/node'));
   expect(bases.map(({ name, versionInfo }) => `${name}:${versionInfo}`)).toEqual([
     IMAGES.debianAmd64,
     IMAGES.debianArm64,
@@ -307,9 +307,9 @@ test.each([
   ['the archive of the release', () => join(published().folder, `openbao-operator-programs-${version}.tgz`)],
   // It has the last commit, and not what has changed since.
   ['a Git URL', () => `git+file://${join(import.meta.dirname, '../..')}`],
-])('npm 10 installs programs from %s that back up, list and restore', async (_name, source) => {
+])('npm installs programs from %s that back up, list and restore', async (_name, source) => {
   await using prefix = await Folder.start();
-  const env = await withOldNode();
+  const env = await withOldNode(TOO_OLD);
   await run('npm', ['install', '--global', `--prefix=${prefix.address}`, source()], {
     cwd: prefix.address,
     env,
@@ -354,6 +354,17 @@ test('the programs of an archive need no Node, and work through links into a pat
     exitCode: 0,
     report: { backup: { key: expect.stringMatching(/\.snap$/) } },
   });
+});
+
+test('an archive names the package that a minimal Debian lacks, and works with it', async () => {
+  await using unpacked = await Folder.start();
+  const top = archiveName(`linux-${NATIVE_ARCHITECTURE}`);
+  await run('tar', ['-xf', join(published().folder, `${top}.tar.gz`), `--directory=${unpacked.address}`]);
+  const options = ['--rm', '--pull=never', '--network=none', `--volume=${join(unpacked.address, top)}:/opt:ro`];
+  const versionOn = (image: string) =>
+    run('docker', ['run', ...options, image, '/opt/bin/backup-executor', '--version']);
+  await expect(versionOn(IMAGES.debian)).rejects.toThrow('Install the package libatomic1');
+  expect(await versionOn(IMAGES.debianServer)).toBe(version);
 });
 
 test.each([

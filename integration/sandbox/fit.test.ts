@@ -6,7 +6,7 @@ import { ExecutorContainer } from './executor-container.ts';
 import { OwnServer, type OwnServerOptions } from './own-servers.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 
 const staticSeal = (digit: string): string =>
   `seal "static" { current_key_id = "k${digit}", current_key = "${digit.repeat(64)}" }`;

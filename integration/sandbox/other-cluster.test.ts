@@ -5,7 +5,7 @@ import { ExecutorContainer } from './executor-container.ts';
 import { OwnServer } from './own-servers.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao'], [folder().address]));
 
 const SEAL = `seal "static" { current_key_id = "k", current_key = "${'1'.repeat(64)}" }`;
 const fileOf = (name: string): string => `${folder().address}/${name}.snap`;

@@ -15,7 +15,7 @@ import { ExecutorContainer } from './executor-container.ts';
 // Both servers run as on a machine of their users: on Debian 12, from their own HCL files. The OpenBao is also Vault's
 // transit seal.
 const folder = shared(() => Folder.start());
-const debian = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const debian = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 const at = (...names: string[]): string => join(folder().address, ...names);
 
 const PATH = '/openbao:/usr/bin';

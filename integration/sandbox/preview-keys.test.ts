@@ -7,7 +7,7 @@ import { ExecutorContainer } from './executor-container.ts';
 import { OwnServer } from './own-servers.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 const at = (name: string): string => join(folder().address, name);
 
 const PREVIEW = { exitCode: 0, output: expect.stringMatching(/^ {2}changes +secret\/db$/m) };

@@ -10,7 +10,7 @@ import { ExecutorContainer } from './executor-container.ts';
 import { OwnServer } from './own-servers.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao'], [folder().address]));
 const at = (name: string): string => join(folder().address, name);
 
 const KEY = Buffer.alloc(32, 0x11);

@@ -13,7 +13,7 @@ import { ExecutorContainer } from './executor-container.ts';
 import { OwnServer, type OwnServerOptions } from './own-servers.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 
 const start = (options: OwnServerOptions) => OwnServer.start(machine(), folder().address, options);
 const storeOf = ({ address }: OwnServer) => [

@@ -12,7 +12,7 @@ import { ExecutorContainer } from './executor-container.ts';
 import { OwnServer } from './own-servers.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 const at = (name: string): string => join(folder().address, name);
 const store = () => ['--provider=file', `--bucket=${folder().address}`, '--cluster=bao'];
 /** The reader and the sandbox each try the keys themselves. */

@@ -10,7 +10,7 @@ import { ExecutorContainer } from './executor-container.ts';
 import { OwnServer } from './own-servers.ts';
 
 const folder = shared(() => Folder.start());
-const machine = shared(() => ExecutorContainer.startOn('debian', ['bao', 'vault'], [folder().address]));
+const machine = shared(() => ExecutorContainer.startOn('debianServer', ['bao', 'vault'], [folder().address]));
 const at = (name: string): string => join(folder().address, name);
 
 /** Far below the five minutes for which a sandbox may load large data. */

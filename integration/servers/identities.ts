@@ -1,4 +1,4 @@
-import { createPublicKey, generateKeyPairSync, type JsonWebKey, type KeyObject, randomUUID } from 'node:crypto';
+import { createPublicKey, generateKeyPairSync, type KeyObject, randomUUID, type webcrypto } from 'node:crypto';
 import { type JWTPayload, SignJWT } from 'jose';
 
 /** Signs tokens as the API server of a Kubernetes cluster does for its ServiceAccounts. */
@@ -6,13 +6,13 @@ export class TokenIssuer {
   /** The public key as PEM, for servers that are given the key itself. */
   readonly publicKey: string;
   /** The public key as a JWK, for servers that fetch it. */
-  readonly jwk: JsonWebKey & { readonly kid: string };
+  readonly jwk: webcrypto.JsonWebKey & { readonly kid: string };
   readonly #key: KeyObject;
 
   constructor() {
     const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     this.#key = privateKey;
-    this.publicKey = publicKey.export({ type: 'spki', format: 'pem' }).toString();
+    this.publicKey = publicKey.export({ type: 'spki', format: 'pem' });
     this.jwk = {
       ...createPublicKey(privateKey).export({ format: 'jwk' }),
       kid: randomUUID(),

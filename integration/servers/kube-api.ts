@@ -126,7 +126,7 @@ async function startApiServer(
   const files = {
     '/tls.crt': cert,
     '/tls.key': key,
-    '/accounts.key': privateKey.export({ type: 'sec1', format: 'pem' }).toString(),
+    '/accounts.key': privateKey.export({ type: 'sec1', format: 'pem' }),
     '/tokens.csv': `${token},admin,admin,system:masters\n`,
   };
   const started = await container(image, PORT, { path: '/readyz', tls: true })

@@ -71,7 +71,7 @@ export function casePlayer(
       await mkdir(join(folder().address, version));
       await copyProgramFrom(IMAGES[version], basename(programOf(version)), dirname(programOf(version)));
     }
-    return ExecutorContainer.startOn('debian', ['bao'], [folder().address]);
+    return ExecutorContainer.startOn('debianServer', ['bao'], [folder().address]);
   });
 
   return async (name, each) => {

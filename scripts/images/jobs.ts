@@ -8,6 +8,7 @@ export interface Job {
   readonly tools: readonly ToolName[];
 }
 
+const DEBIANS = ['debian', 'debianServer', 'debianAmd64', 'debianArm64'] as const;
 const STORES = ['minio', 'seaweedfs', 'fakeGcsServer', 'azurite'] as const;
 const CONTROL_PLANE = ['oldestApiServer', 'newestApiServer', 'etcd'] as const;
 
@@ -19,7 +20,7 @@ export const JOBS = {
   demo: { images: ['kindNode', NATIVE_BASE, 'openbao', 'seaweedfs'], tools: CLUSTER_TOOLS },
   quick: { images: [NATIVE_BASE, 'openbao', 'vault', 'minio', 'fakeGcsServer', 'azurite'], tools: [] },
   test: {
-    images: ['debian', 'debianAmd64', 'debianArm64', 'openbao', 'vault', ...STORES, 'postgres', ...CONTROL_PLANE],
+    images: [...DEBIANS, 'openbao', 'vault', ...STORES, 'postgres', ...CONTROL_PLANE],
     tools: ['cosign', 'crane', 'helm'],
   },
   e2e: {

@@ -42,15 +42,13 @@ function unavailable({ key, name, because }: Planned): string {
   );
 }
 
-/**
- * Reports a Go that is missing or older than 1.21. From 1.21 on, Go fetches the newer version that a module asks for.
- */
+/** Reports a Go that is missing or older than 1.27. */
 async function missingGo(): Promise<string[]> {
   const version = await run('go', ['version']).catch(() => '');
   const minor = /go1\.(\d+)/.exec(version)?.[1];
-  if (Number(minor) >= 21) return [];
+  if (Number(minor) >= 27) return [];
   const found = minor === undefined ? 'is not installed' : `is 1.${minor}`;
-  return [`Go ${found}, and 1.21 or newer is needed to compile kind and other tools: https://go.dev/dl`];
+  return [`Go ${found}, and 1.27 or newer is needed to compile kind and other tools: https://go.dev/dl`];
 }
 
 /**

@@ -17,8 +17,8 @@ for own in "$package"/../node-*/bin/node "$package"/node_modules/node-*/bin/node
 done
 if [ "$node" = node ]; then
   found=$(node --version 2>/dev/null)
-  case $found in v2[4-9].* | v[3-9][0-9].*) ;; *)
-    echo "$name needs Node.js 24 or newer, and found ${found:-none}. With npm install --include=optional, it brings its own." >&2
+  case $found in v2[6-9].* | v[3-9][0-9].*) ;; *)
+    echo "$name needs Node.js 26 or newer, and found ${found:-none}. With npm install --include=optional, it brings its own." >&2
     exit 1 ;;
   esac
 fi

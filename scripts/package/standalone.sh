@@ -10,4 +10,9 @@ if [ "${0##*/}" = kubectl_complete-openbao ]; then
 fi
 # Stores read the proxy variables themselves. With this one, the AWS SDK would ask the proxy for the identity of the machine.
 if [ "$name" = backup-executor ]; then unset NODE_USE_ENV_PROXY; fi
+if ! "$lib/node" --version >/dev/null; then
+  echo "$name cannot start its Node.js. On Linux, that needs glibc 2.28, libstdc++ and libatomic." >&2
+  echo 'Install the package libatomic1 on Debian, Ubuntu or SUSE, or libatomic on RHEL.' >&2
+  exit 1
+fi
 exec "$lib/node" "$lib/$name.mjs" "$@"

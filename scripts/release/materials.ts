@@ -19,7 +19,7 @@ export interface Product {
 /** The package URL of a version of Node. */
 export const nodeUrl = (version: string): string => `pkg:github/nodejs/node@v${version}`;
 
-/** The package URL of an image such as `debian:trixie-slim`. */
+/** The package URL of an image such as `node:26-trixie-slim`. */
 export const imageUrl = (image: string): string => `pkg:docker/${image.replace(':', '@')}`;
 
 /**

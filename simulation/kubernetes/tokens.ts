@@ -18,7 +18,7 @@ const PUBLIC_KEY = createPublicKey(KEY);
 /** Signs and reviews the tokens of ServiceAccounts. */
 export class TokenSigner {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #pem = PUBLIC_KEY.export({ type: 'spki', format: 'pem' }).toString();
+  readonly #pem = PUBLIC_KEY.export({ type: 'spki', format: 'pem' });
   /** Tokens by their claims: signing is slow. */
   readonly #signed = new Map<string, string>();
   /** The public key, as `/openid/v1/jwks` has it. */

@@ -11,5 +11,5 @@ export function filesWith(contents: Readonly<Record<string, string | Buffer>> = 
 
 /** The content of a file; undefined if there is none. */
 export function contentOf(files: Files, path: string): Buffer | undefined {
-  return files.existsSync(path) ? (files.readFileSync(path) as Buffer) : undefined;
+  return files.existsSync(path) ? files.readFileSync(path) : undefined;
 }

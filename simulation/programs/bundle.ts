@@ -51,7 +51,7 @@ export async function bundleProgram(name: ProgramName, root = CHECKOUT, plant?: 
     nodePaths: [join(CHECKOUT, 'node_modules')],
     bundle: true,
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     format: 'cjs',
     supported: { 'dynamic-import': false },
     external: SHARED,

@@ -25,6 +25,7 @@ function parseAge(text: string, name: string, asMinutes?: string[]): string {
   return text;
 }
 
+/** Parses a list of keys and IDs of backups. */
 function parsePins(text: string, name: string): string[] {
   const pins = list(text);
   // An empty value is usually a shell variable that is not set.

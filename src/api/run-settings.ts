@@ -3,6 +3,7 @@ import { parseDuration } from '../base/units.ts';
 import type { Setting } from './setting.ts';
 import { text, trueOrFalse } from './setting-parsers.ts';
 
+/** Parses the format of the output. */
 function parseFormat(value: string, name: string): string {
   if (value === 'text' || value === 'json') return value;
   throw new Failure('config', `${name}: "${value}" is neither text nor json`);

@@ -2,6 +2,7 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { stringify } from 'yaml';
 import { asFailure, sentence } from '../base/failure.ts';
@@ -231,7 +232,7 @@ test('a terminal is asked once, takes pasted lines, and shows none', async () =>
   const asked = source(3);
   tty.stdin.write(`${BASE64.join('\r')}\r`);
   expect([await asked, await source(3)]).toEqual(Array(2).fill({ keys: HEX, threshold: 3 }));
-  expect(String(tty.stderr.read())).toMatch(/^(Unseal key \d of 3 \(hidden\): \n){3}$/);
+  expect(await text(tty.stderr.end())).toMatch(/^(Unseal key \d of 3 \(hidden\): \n){3}$/);
 });
 
 test('an empty line, or no terminal, leaves the backup sealed, and Ctrl-C stops', async () => {

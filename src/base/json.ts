@@ -7,7 +7,7 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** `JSON.rawJSON`, which is part of Node 24, but not yet of TypeScript's library. */
+/** `JSON.rawJSON`, which the library of the linter's TypeScript lacks. */
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
 
 /**

@@ -7,6 +7,6 @@ const COLOURS = { good: 'green', warning: 'yellow', bad: ['red', 'bold'], headin
 /** Words a text for a stream. A terminal gets colours and wrapped paragraphs; Node obeys `NO_COLOR` and `TERM=dumb`. */
 export function renderFor(stream: NodeJS.WriteStream, text: Words, reader = KUBERNETES): string {
   if (!stream.isTTY) return render(text, reader);
-  const style = (tone: Tone, part: string): string => styleText(COLOURS[tone] as never, part, { stream });
+  const style = (tone: Tone, part: string): string => styleText(COLOURS[tone], part, { stream });
   return render(text, { ...reader, style, fit: fitParagraph });
 }

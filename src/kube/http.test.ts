@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createSecureServer, type Http2SecureServer } from 'node:http2';
+import { createSecureServer, type Http2SecureServer, type ServerHttp2Stream } from 'node:http2';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { type Duplex, duplexPair } from 'node:stream';
@@ -48,7 +48,7 @@ test('requests share connections up to the stream limit of the server', async ()
   const server = createSecureServer({ ...certificate, settings: { maxConcurrentStreams: 10 } });
   server.on('secureConnection', () => (connections += 1));
   // Responses stay open, like those of watches.
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => undefined);
     stream.respond({ ':status': 200 });
     stream.write(`${String(headers[':path'])} ${String(headers.authorization)}`);
@@ -91,7 +91,7 @@ test('a request ends on abort, and times out without a response', async () => {
 
 test('the end of a connection ends its requests, and the next one gets a new connection', async () => {
   const server = createSecureServer(certificate);
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => undefined);
     if (headers[':path'] === '/broken') stream.session?.destroy();
     else {
@@ -108,7 +108,7 @@ test('the end of a connection ends its requests, and the next one gets a new con
 /** A server with endless responses. `freeze` silences its present connections; new ones work. */
 function freezable(): { server: Http2SecureServer; freeze: () => void } {
   const server = createSecureServer({ ...certificate, settings: { maxConcurrentStreams: 2 } });
-  server.on('stream', (stream) => stream.on('error', () => undefined).respond({ ':status': 200 }));
+  server.on('stream', (stream: ServerHttp2Stream) => stream.on('error', () => undefined).respond({ ':status': 200 }));
   const links: Duplex[] = [];
   const [accept] = server.listeners('connection') as ((socket: Duplex) => void)[];
   server.removeAllListeners('connection').on('connection', (socket: Duplex) => {

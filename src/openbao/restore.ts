@@ -164,7 +164,7 @@ const MAY_BE_APPLIED = {
 };
 
 /** Whether {@link postSnapshot} failed without knowing if the server has applied the snapshot. */
-export function mayBeApplied(error: unknown): error is Failure {
+export function mayBeApplied(error: unknown): boolean {
   return error instanceof Failure && error.reason === MAY_BE_APPLIED.reason;
 }
 

@@ -81,6 +81,7 @@ const pathOf = ({ mount, name }: OfSecret): readonly string[] => operands(mount 
 const keyPath = ({ mount, name }: OfSecret, end: string): readonly string[] => operands(`${mount}keys/${name}/${end}`);
 const userPath = ({ mount, username }: OfUser): string => `auth/${mount}/users/${username}`;
 
+/** The start of a command that replaces the unseal or recovery keys, which the two programs name differently. */
 function rekeyOf({ program = 'bao', isRecovery }: Rekey): string {
   const verb = program === 'vault' ? 'rekey' : 'rotate-keys';
   return sh`${program} operator ${verb} ${flags({ target: isRecovery && 'recovery' })}`;

@@ -1,4 +1,4 @@
-import { type CipherKey, createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, type KeyLike, randomBytes } from 'node:crypto';
 
 /** The cipher of the seals that the reader opens, of the barrier, and of the names in KV version 2. */
 export const CIPHER = 'aes-256-gcm';
@@ -12,7 +12,7 @@ const TAG_BYTES = 16;
  * Decrypts a nonce, a ciphertext and a tag that follow each other.
  * @returns undefined if the key is wrong, or a byte was changed
  */
-export function decrypt(key: CipherKey, sealed: Buffer, associatedData?: Buffer): Buffer | undefined {
+export function decrypt(key: KeyLike, sealed: Buffer, associatedData?: Buffer): Buffer | undefined {
   if (sealed.length < NONCE_BYTES + TAG_BYTES) return undefined;
   try {
     const decipher = createDecipheriv(CIPHER, key, sealed.subarray(0, NONCE_BYTES));
@@ -27,7 +27,7 @@ export function decrypt(key: CipherKey, sealed: Buffer, associatedData?: Buffer)
 }
 
 /** The reverse of {@link decrypt}, with a random nonce. */
-export function encryptGcm(key: CipherKey, plaintext: Buffer, associatedData?: Buffer): Buffer {
+export function encryptGcm(key: KeyLike, plaintext: Buffer, associatedData?: Buffer): Buffer {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, key, nonce);
   if (associatedData !== undefined) cipher.setAAD(associatedData);

@@ -62,11 +62,10 @@ export async function bundleNpm(recipe: NonNullable<Recipe['npm']>, workplace: W
   await cp(pinnedNode(), join(context, 'node'));
 }
 
-/** Unpacks the one library we need that debootstrap leaves to its second stage, which cannot run here. */
-async function unpackRest(root: string): Promise<void> {
-  const unpack =
-    'dpkg-deb --fsys-tarfile var/cache/apt/archives/libstdc++6_*.deb | tar --extract --keep-directory-symlink';
-  await run('bash', ['-o', 'pipefail', '-c', unpack], { cwd: root });
+/** Unpacks packages that debootstrap leaves to its second stage, which cannot run here. */
+async function unpackRest(root: string, packages: readonly string[]): Promise<void> {
+  const unpack = 'dpkg-deb --fsys-tarfile var/cache/apt/archives/"$0"_*.deb | tar --extract --keep-directory-symlink';
+  for (const name of packages) await run('bash', ['-o', 'pipefail', '-c', unpack, name], { cwd: root });
 }
 
 /** What a container has no use for, as in Debian's own slim images. */
@@ -87,15 +86,16 @@ export async function installDebian(recipe: NonNullable<Recipe['debian']>, workp
   await run('debootstrap', ['--version']).catch(() => aptInstall(['debootstrap', 'debian-archive-keyring'], at));
   const root = join(scratch, 'root');
   await mkdir(root);
-  const { architecture = NATIVE_ARCHITECTURE, release } = recipe;
+  const { architecture = NATIVE_ARCHITECTURE, release, packages = [] } = recipe;
   const options = [
     '--variant=minbase',
     `--arch=${architecture}`,
+    ...(packages.length === 0 ? [] : [`--include=${packages.join()}`]),
     ...(architecture === NATIVE_ARCHITECTURE ? [] : ['--foreign']),
   ];
   // In a namespace of its own, so that no mount is left when it is interrupted.
   await run('unshare', ['--mount', 'debootstrap', ...options, release, root], { onLine: at });
-  if (architecture !== NATIVE_ARCHITECTURE) await unpackRest(root);
+  if (architecture !== NATIVE_ARCHITECTURE) await unpackRest(root, ['libstdc++6', ...packages]);
   at('tar');
   const leftOut = LEFT_OUT.map((pattern) => `--exclude=${pattern}`);
   await run('tar', ['--create', `--file=${join(context, 'root.tar')}`, `--directory=${root}`, ...leftOut, '.']);

@@ -28,7 +28,12 @@ export interface Recipe {
   /** `source` is the script that is bundled into the file `program`. Node comes with it. */
   readonly npm?: { readonly program: string; readonly source: string };
   /** A minimal system, as `root.tar`. For another processor than this machine's, packages are only unpacked. */
-  readonly debian?: { readonly release: string; readonly architecture?: 'amd64' | 'arm64' };
+  readonly debian?: {
+    readonly release: string;
+    readonly architecture?: 'amd64' | 'arm64';
+    /** Packages beyond the minimum. */
+    readonly packages?: readonly string[];
+  };
   /** The module of kind, whose files for a node become `kind/`. */
   readonly kindFiles?: string;
 }
@@ -80,8 +85,9 @@ function apiServer(key: 'oldestApiServer' | 'newestApiServer'): Recipe {
 /** Images without a recipe are never built. */
 export const RECIPES: Readonly<Record<ImageKey, Recipe | undefined>> = {
   debian: { folder: 'debian', debian: { release: 'bookworm' } },
-  debianAmd64: { folder: 'debian', debian: { release: 'trixie', architecture: 'amd64' } },
-  debianArm64: { folder: 'debian', debian: { release: 'trixie', architecture: 'arm64' } },
+  debianServer: { folder: 'debian-server', bases: ['debian'] },
+  debianAmd64: { folder: 'debian', debian: { release: 'trixie', architecture: 'amd64', packages: ['libatomic1'] } },
+  debianArm64: { folder: 'debian', debian: { release: 'trixie', architecture: 'arm64', packages: ['libatomic1'] } },
   busybox: { folder: 'busybox', bases: ['debian'] },
   openbao: openbao('openbao'),
   // The same source, since the Go proxy has no later one: only the last step of the build is done again.
@@ -99,7 +105,7 @@ export const RECIPES: Readonly<Record<ImageKey, Recipe | undefined>> = {
   },
   azurite: {
     folder: 'azurite',
-    bases: ['debian', 'busybox'],
+    bases: ['debianServer', 'busybox'],
     npm: { program: 'azurite-blob', source: 'azurite/dist/src/blob/main.js' },
   },
   postgres: { folder: 'postgres', bases: ['debian'] },

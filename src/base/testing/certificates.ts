@@ -58,7 +58,7 @@ export class Authority {
         new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
       ],
     });
-    const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
+    const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
     return { cert: certificate.toString('pem'), key };
   }
 }

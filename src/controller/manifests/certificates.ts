@@ -151,7 +151,7 @@ function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
 }
 
 function pemOf(key: webcrypto.CryptoKey): string {
-  return KeyObject.from(key).export({ type: 'pkcs8', format: 'pem' }).toString();
+  return KeyObject.from(key).export({ type: 'pkcs8', format: 'pem' });
 }
 
 function importKey(pem: string): Promise<webcrypto.CryptoKey> {

@@ -1,4 +1,4 @@
-import { createPublicKey, type JsonWebKey } from 'node:crypto';
+import { createPublicKey, type webcrypto } from 'node:crypto';
 import type { KubeClient } from '../../kube/client.ts';
 import { isRefusal } from '../../kube/failure.ts';
 import { ConfigMap } from '../../kube/kinds.ts';
@@ -65,11 +65,11 @@ export async function readTokenIssuer(
     client.read('/.well-known/openid-configuration', signal).catch(unlessHidden) as Promise<{
       issuer?: string;
     }>,
-    client.read('/openid/v1/jwks', signal).catch(unlessHidden) as Promise<{ keys?: JsonWebKey[] }>,
+    client.read('/openid/v1/jwks', signal).catch(unlessHidden) as Promise<{ keys?: webcrypto.JsonWebKey[] }>,
     client.get(ConfigMap, { namespace, name: 'kube-root-ca.crt' }, signal),
   ]);
-  const pemOf = (key: JsonWebKey): string =>
-    createPublicKey({ key, format: 'jwk' }).export({ type: 'spki', format: 'pem' }).toString();
+  const pemOf = (key: webcrypto.JsonWebKey): string =>
+    createPublicKey({ key, format: 'jwk' }).export({ type: 'spki', format: 'pem' });
   const { issuer = '' } = discovery;
   const { keys = [] } = jwks;
   return { issuer, keys: keys.map(pemOf), kubernetesCa: root?.data?.['ca.crt'] ?? '' };

@@ -240,7 +240,7 @@ export function recoveryToken(key: KeyObject, now: Date): string {
 
 /** The request that makes the recovery login accept this key, and no other. */
 export function recoveryConfig(key: KeyObject): SelfInitRequest {
-  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
+  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' });
   return {
     name: 'recovery_config',
     operation: 'update',

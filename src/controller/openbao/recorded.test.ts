@@ -54,7 +54,7 @@ describe.each(recordings())('OpenBao %s', (_version, recording) => {
 
   test('the JWT method gets a new key of Kubernetes beside the one that it has', async () => {
     const { publicKey } = generateKeyPairSync('ed25519');
-    const key = publicKey.export({ type: 'spki', format: 'pem' }).toString();
+    const key = publicKey.export({ type: 'spki', format: 'pem' });
     const issuer = { issuer: 'https://kubernetes.default.svc', keys: [key] };
     const written: unknown[] = [];
     const changed = await at(['active'], (send) => {

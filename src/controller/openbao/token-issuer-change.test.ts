@@ -3,8 +3,7 @@ import { expect, test } from '@jest/globals';
 import type { SendToLeader } from '../model/openbao.ts';
 import { trustThisKubernetes } from './token-issuer-change.ts';
 
-const newKey = (): string =>
-  generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' }).toString();
+const newKey = (): string => generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' });
 const OLD = newKey();
 const NEW = newKey();
 const FOREIGN = newKey();

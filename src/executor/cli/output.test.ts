@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import { shortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
@@ -33,7 +34,7 @@ async function run(command: Partial<Command>, flags: GivenFlags = {}, env = {}, 
   const stderr = new PassThrough();
   const process = Object.assign(new EventEmitter(), { stdout, stderr, env }) as never;
   const code = await runCommand({ ...chatty, ...command }, { argument: '', flags, options, version: '1', process });
-  return { code, stdout: String(stdout.read() ?? ''), stderr: String(stderr.read() ?? '') };
+  return { code, stdout: await text(stdout.end()), stderr: await text(stderr.end()) };
 }
 
 test('--quiet leaves only warnings, and JSON', async () => {

@@ -64,6 +64,6 @@ export function adviceOnStaleness(state: ClusterState): Advice[] {
 function lastChange({ metadata }: Stored<OpenBaoCluster>): number {
   const { creationTimestamp } = metadata;
   const { managedFields = [] } = metadata as Wire<V1ObjectMeta>;
-  const writes = managedFields.filter(({ fieldsV1 = {} }) => 'f:spec' in fieldsV1);
+  const writes = managedFields.filter(({ fieldsV1 = {} }) => 'f:spec' in (fieldsV1 as object));
   return Math.max(Date.parse(creationTimestamp), ...writes.map(({ time = creationTimestamp }) => Date.parse(time)));
 }

@@ -1,7 +1,7 @@
 /**
  * OpenBao's encryption, written from its source. None of it is shared with the reader, so that one checks the other.
  */
-import { type CipherKey, createCipheriv, createDecipheriv, createHash, type KeyObject } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, type KeyLike, type KeyObject } from 'node:crypto';
 import { bytesField } from '../../archive/protobuf.ts';
 import { field } from '../../archive/testing/entries.ts';
 
@@ -26,12 +26,12 @@ export function uuidFrom(bytes: ByteSource): string {
 }
 
 /** AES-256-GCM as Go does it: the ciphertext, then the tag. */
-export function encrypt(key: CipherKey, nonce: Buffer, plain: Buffer, associated = ''): Buffer {
+export function encrypt(key: KeyLike, nonce: Buffer, plain: Buffer, associated = ''): Buffer {
   const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(Buffer.from(associated));
   return Buffer.concat([cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
 }
 
-function decrypt(key: CipherKey, nonce: Buffer, sealed: Buffer, associated = ''): Buffer {
+function decrypt(key: KeyLike, nonce: Buffer, sealed: Buffer, associated = ''): Buffer {
   const cipher = createDecipheriv('aes-256-gcm', key, nonce).setAAD(Buffer.from(associated));
   cipher.setAuthTag(sealed.subarray(-TAG_BYTES));
   return Buffer.concat([cipher.update(sealed.subarray(0, -TAG_BYTES)), cipher.final()]);

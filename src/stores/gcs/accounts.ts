@@ -4,6 +4,7 @@ import {
   DEFAULT_UNIVERSE,
   ExternalAccountAuthorizedUserClient,
   ExternalAccountClient,
+  type ExternalAccountClientOptions,
   Impersonated,
   JWT,
   UserRefreshClient,
@@ -168,7 +169,7 @@ function commonOptions(fields: Fields): Billing & { readonly universeDomain: str
 
 function federated(json: Json): AuthClient {
   try {
-    const options = { ...json, scopes: [...SCOPES] } as never;
+    const options = { ...json, scopes: [...SCOPES] } as ExternalAccountClientOptions;
     const client = quietly(() => ExternalAccountClient.fromJSON(options));
     if (client) return client;
   } catch (error) {

@@ -1,6 +1,9 @@
 module fake-gcs-server
 
-go 1.26
+go 1.27
+
+// The program is to behave as its release does.
+godebug default=go1.26
 
 tool github.com/fsouza/fake-gcs-server
 

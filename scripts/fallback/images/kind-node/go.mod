@@ -2,7 +2,7 @@
 // One module, so that what they share is compiled once.
 module kind-node
 
-go 1.24.0
+go 1.27
 
 tool go.etcd.io/etcd/server/v3
 

@@ -1,6 +1,9 @@
 module openbao
 
-go 1.25
+go 1.27
+
+// The program is to behave as its release does.
+godebug default=go1.25
 
 tool github.com/openbao/openbao
 

@@ -186,7 +186,7 @@ function lastWritten({ names }: ReadContext, { immutable, metadata }: Stored<Sec
   // make it immutable.
   if (immutable && matches(labels, selectorOf(names.cluster, 'server'))) return created;
   const written = managedFields
-    .filter(({ fieldsV1 = {} }) => 'f:data' in fieldsV1 || 'f:stringData' in fieldsV1)
+    .filter(({ fieldsV1 = {} }) => ['f:data', 'f:stringData'].some((field) => field in (fieldsV1 as object)))
     .map(({ time }) => time)
     .filter((time) => time !== undefined)
     .toSorted()

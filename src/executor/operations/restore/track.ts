@@ -62,7 +62,7 @@ export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, t
     return { cluster, hasTakenOver: recording?.takesOver === true && cluster.verified };
   } catch (error) {
     outcome.applied ||= mayBeApplied(error) || input.signal.aborted;
-    throw mayBeApplied(error) ? ifApplied(addPossibleUndoHint(error, undo, plan)) : error;
+    throw mayBeApplied(error) ? ifApplied(addPossibleUndoHint(asFailure(error), undo, plan)) : error;
   } finally {
     await recording?.end({ ...outcome, time: now() }, AbortSignal.timeout(RECORD_TIMEOUT_MS));
   }

@@ -94,6 +94,7 @@ function whyUnusable(issuer: LiveIssuer | undefined): string | undefined {
   return issuer.usage.includes(ISSUING) ? undefined : `lacks the usage ${ISSUING}`;
 }
 
+/** What keeps live roles from issuing certificates. */
 async function defectsOf(target: ItemTarget, items: readonly Item<Role>[]): Promise<Defect[]> {
   const references = new Map<string, string | undefined>();
   await forEachConcurrently(items, async ({ name, content }) => {

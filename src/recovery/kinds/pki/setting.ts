@@ -42,6 +42,7 @@ async function keepsCrls(target: ItemTarget, { name, content }: Item<Referring>,
   return (await serialsOnCrls(target)).size > 0;
 }
 
+/** Compares a setting of the backup with the live engine's. */
 async function compareSetting(target: ItemTarget, item: Item<Referring>): Promise<ItemComparison> {
   const { name, content } = item;
   const live = await liveSetting(target, name);

@@ -6,7 +6,8 @@ import * as z from 'zod';
 export const certificateSchema = z.string().transform((text, context) => {
   const pem = parseCertificate(text)?.toString();
   if (pem === undefined) context.addIssue('is no certificate');
-  return pem ?? z.NEVER;
+  // After an issue, the result is not used.
+  return pem ?? '';
 });
 
 /** A certificate from PEM or DER; undefined for anything else. */
