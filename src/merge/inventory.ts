@@ -78,9 +78,10 @@ export class SnapshotInventory {
   }
 
   #storage(prefix: string): NamespaceStorage {
-    const storage = this.#storages.get(prefix) ?? new NamespaceStorage(prefix, () => this.keyring, this.#unpacker);
-    this.#storages.set(prefix, storage);
-    return storage;
+    return this.#storages.getOrInsertComputed(
+      prefix,
+      () => new NamespaceStorage(prefix, () => this.keyring, this.#unpacker),
+    );
   }
 
   #place({ path, uuid, tainted, unlock_key: unlockKey }: ChildNamespace): PlacedNamespace {

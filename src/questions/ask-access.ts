@@ -129,9 +129,7 @@ function tokenMaker(
   const written = new Map<string, Promise<unknown>>();
   const writeOnce = (path: string, body: object): Promise<unknown> => {
     const key = path + JSON.stringify(body);
-    const writing = written.get(key) ?? requestSandbox(sandbox, 'PUT', path, { body });
-    written.set(key, writing);
-    return writing;
+    return written.getOrInsertComputed(key, () => requestSandbox(sandbox, 'PUT', path, { body }));
   };
   const aliasOf = async ({ namespace, entity }: TokenRecipe): Promise<string | undefined> => {
     if (entity === undefined) return undefined;

@@ -95,8 +95,7 @@ function questionsOf(family: readonly FilledRule[], asker: Caller, known: Map<st
   const found = new Set<OpenQuestion>();
   for (const path of pathsOf(family)) {
     const key = keyOf(coveringOf(family, path));
-    const question = known.get(key) ?? questionOf(family, path, asker);
-    known.set(key, question);
+    const question = known.getOrInsertComputed(key, () => questionOf(family, path, asker));
     found.add(question);
   }
   return [...found];

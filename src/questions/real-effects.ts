@@ -119,18 +119,15 @@ export class RealEffects {
   #list(folder: string): Promise<string[] | Failure> {
     const keysOf = (response: unknown): string[] =>
       isRecord(response) && isRecord(response.data) ? stringsIn(response.data.keys) : [];
-    const listing =
-      this.#lists.get(folder) ?? requestSandbox(this.#sandbox, 'LIST', `${folder}/`).then(keysOf, asFailure);
-    this.#lists.set(folder, listing);
-    return listing;
+    return this.#lists.getOrInsertComputed(folder, () =>
+      requestSandbox(this.#sandbox, 'LIST', `${folder}/`).then(keysOf, asFailure),
+    );
   }
 
   #endpointsOf(mount: MountInSandbox): Promise<MountEndpoint[] | undefined> {
     // The two versions of KV have one type.
     const key = mount.type === 'kv' ? mount.uuid : typeOfMount(mount);
-    const reading = this.#endpoints.get(key) ?? readEndpoints(this.#sandbox, mount);
-    this.#endpoints.set(key, reading);
-    return reading;
+    return this.#endpoints.getOrInsertComputed(key, () => readEndpoints(this.#sandbox, mount));
   }
 }
 

@@ -96,8 +96,7 @@ export class CollectedBackup implements OpenedBackup {
   list(folder: SecretLocation): Promise<ListedName[]> {
     return Promise.try(() => {
       const engine = this.#engineWith(folder, 'a folder');
-      const folders = this.#folders.get(engine) ?? foldersOf(engine.secrets.keys());
-      this.#folders.set(engine, folders);
+      const folders = this.#folders.getOrInsertComputed(engine, () => foldersOf(engine.secrets.keys()));
       return [...(folders.get(folder.name) ?? [])].sort(compareNames).map((name) => ({ name }));
     });
   }

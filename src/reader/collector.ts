@@ -101,17 +101,15 @@ export class Collector {
     // Only a comparison reads identities.
     if (isBuiltIn(mount) && (mount.path !== 'identity/' || 'path' in this.#scope)) return undefined;
     const prefix = `${storage.prefix}logical/${mount.uuid}/`;
-    const engine = this.#engines.get(prefix) ?? this.#newEngine(prefix, mount, storage.prefix !== '');
-    this.#engines.set(prefix, engine);
-    return engine;
+    return this.#engines.getOrInsertComputed(prefix, () => this.#newEngine(prefix, mount, storage.prefix !== ''));
   }
 
   /** The tables of the namespace whose keys have a beginning. */
   storage(prefix: string): NamespaceStorage {
-    const storage =
-      this.namespaces.get(prefix) ?? new NamespaceStorage(prefix, () => this.#requireKeyring(), this.#unpacker);
-    this.namespaces.set(prefix, storage);
-    return storage;
+    return this.namespaces.getOrInsertComputed(
+      prefix,
+      () => new NamespaceStorage(prefix, () => this.#requireKeyring(), this.#unpacker),
+    );
   }
 
   /**

@@ -160,8 +160,9 @@ async function groupsOf({ read, groups: known }: Identities, owner: Owner): Prom
   const groups = new Map<string, Owner>();
   const ids = new Set([...owner.group_ids, ...owner.parent_group_ids]);
   for (const id of ids) {
-    const reading = known.get(id) ?? read(`group/id/${id}`).then((data) => ownerSchema.optional().parse(data));
-    known.set(id, reading);
+    const reading = known.getOrInsertComputed(id, () =>
+      read(`group/id/${id}`).then((data) => ownerSchema.optional().parse(data)),
+    );
     const group = await reading;
     if (group === undefined) continue;
     groups.set(id, group);

@@ -30,8 +30,7 @@ export async function compareKnown(
 ): Promise<ItemComparison> {
   if (target.mayLackFields !== true) return compare(fields);
   const fieldsByPath = fieldsByPathOf(target);
-  const reading = fieldsByPath.get(path) ?? askForFields(target, path);
-  fieldsByPath.set(path, reading);
+  const reading = fieldsByPath.getOrInsertComputed(path, () => askForFields(target, path));
   const known = await reading;
   const dropped = known.size === 0 ? [] : Object.keys(withoutEmpty(fields)).filter((field) => !known.has(field));
   const comparison = await compare(withoutFields(fields, dropped));

@@ -79,9 +79,7 @@ export class StoreTransport {
 
   #agent(protocol: string, proxy: string | undefined): http.Agent {
     const name = `${protocol} ${proxy ?? ''}`;
-    const agent = this.#agents.get(name) ?? this.#createAgent(protocol === 'https:', proxy);
-    this.#agents.set(name, agent);
-    return agent;
+    return this.#agents.getOrInsertComputed(name, () => this.#createAgent(protocol === 'https:', proxy));
   }
 
   #createAgent(isSecure: boolean, proxy: string | undefined): http.Agent {
