@@ -7,7 +7,7 @@
  */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { cpus, loadavg, tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { IMAGES } from '../../emulators/images.ts';
 import { bundlePrograms } from '../../scripts/bundle.ts';
@@ -21,7 +21,7 @@ import { benchHistory } from './history.ts';
 import type { Usage } from './measure.ts';
 import { benchPartial } from './partial.ts';
 import { benchReading } from './reading.ts';
-import { type Bench, measureExecutor } from './setup.ts';
+import { type Bench, type Executor, measureExecutor } from './setup.ts';
 import { printHeader, printRow, USAGE_COLUMNS, usageCells } from './table.ts';
 import { benchTransfers } from './transfers.ts';
 
@@ -33,6 +33,11 @@ async function benchStart({ executors, isSelected, rounds = 9 }: Bench): Promise
     while (usages.length < rounds) usages.push(await measureExecutor(executor, '--version'));
     printRow(`--version${executor.suffix}`, ...usageCells(usages));
   }
+}
+
+/** Another bundle, with the Node that `make bundle` has put beside it. */
+function baselineAt(path: string): Executor {
+  return { suffix: ' (baseline)', path, node: join(dirname(path), 'node') };
 }
 
 async function main(): Promise<void> {
@@ -54,8 +59,8 @@ async function main(): Promise<void> {
   const bench: Bench = {
     folder: folder.path,
     executors: [
-      ...(values.baseline === undefined ? [] : [{ suffix: ' (baseline)', path: resolve(values.baseline) }]),
-      { suffix: '', path: join(folder.path, 'programs/backup-executor.mjs') },
+      ...(values.baseline === undefined ? [] : [baselineAt(resolve(values.baseline))]),
+      { suffix: '', path: join(folder.path, 'programs/backup-executor.mjs'), node: process.execPath },
     ],
     isSelected: (name) => words.every((word) => word.split(',').some((one) => name.split(' ').includes(one))),
     hasLargeSecrets: values['large-secrets'] === true,

@@ -58,8 +58,12 @@ async function backUp(executor: Executor, secrets: ManySecrets, setup: Setup): P
 }
 
 /** Runs `changes` once more and checks its result, since a measured run discards its output. */
-async function checkChanges({ path: program }: Executor, path: string, env: Record<string, string>): Promise<void> {
-  const output = await run(process.execPath, [program, 'changes', path, '--output=json', '--quiet'], {
+async function checkChanges(
+  { node, path: program }: Executor,
+  path: string,
+  env: Record<string, string>,
+): Promise<void> {
+  const output = await run(node, [program, 'changes', path, '--output=json', '--quiet'], {
     env,
     clearEnv: true,
   });

@@ -45,9 +45,9 @@ export async function benchPartial(bench: Bench): Promise<void> {
   }
 }
 
-async function timed({ path }: Executor, env: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<TimedRun> {
+async function timed({ node, path }: Executor, env: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<TimedRun> {
   const times = { start: performance.now(), fresh: 0, serving: 0 };
-  const child = spawn(process.execPath, [path, ...args, '--output=json'], {
+  const child = spawn(node, [path, ...args, '--output=json'], {
     env: { PATH: process.env.PATH, ...env },
   });
   createInterface({ input: child.stderr }).on('line', (line) => {

@@ -132,8 +132,8 @@ async function recoverOne(executor: Executor, command: string, { secrets, setup,
 }
 
 /** Runs `compare` once more and checks its result, since a measured run discards its output. */
-async function checkComparison({ path }: Executor, { secrets, older, newer, env }: Pair): Promise<void> {
-  const output = await run(process.execPath, [path, 'compare', older, newer, '--output=json'], {
+async function checkComparison({ node, path }: Executor, { secrets, older, newer, env }: Pair): Promise<void> {
+  const output = await run(node, [path, 'compare', older, newer, '--output=json'], {
     env,
     clearEnv: true,
   });

@@ -10,6 +10,8 @@ export interface Executor {
   /** Added to the names of its rows. */
   readonly suffix: string;
   readonly path: string;
+  /** The Node that it is bundled for. */
+  readonly node: string;
 }
 
 /** What all benchmarks share. */
@@ -63,9 +65,9 @@ export async function createSetup(bench: Bench, source: Source, store: StoreServ
 
 /** Runs a command of an executor, such as `prune --max-count=9`. */
 export function measureExecutor(
-  { path }: Executor,
+  { node, path }: Executor,
   command: string,
   env: Readonly<Record<string, string>> = {},
 ): Promise<Usage> {
-  return measure([process.execPath, path, ...command.split(' ')], env);
+  return measure([node, path, ...command.split(' ')], env);
 }
