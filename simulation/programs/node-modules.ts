@@ -47,6 +47,11 @@ export function outsideModules(current: Current): Record<string, unknown> {
     // The executor tunes the garbage collector of its process, which here is that of the whole world.
     v8: { setFlagsFromString: () => undefined },
     vm: { runInNewContext: () => () => undefined },
+    perf_hooks: {
+      PerformanceObserver: class {
+        observe = (): void => undefined;
+      },
+    },
     pino: Object.assign(
       (options: pino.LoggerOptions) => {
         const { process } = current();

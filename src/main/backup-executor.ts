@@ -9,8 +9,7 @@ import { addCommand, describeProgram } from '../executor/cli/command-line.ts';
 import { COMMANDS } from '../executor/cli/commands.ts';
 import { ignoreClosedPipe, runCommand } from '../executor/cli/run.ts';
 
-// After a second, the code is loaded.
-setTimeout(limitYoungGeneration, 1_000).unref();
+limitYoungGeneration();
 
 // For the help, which is printed without a run.
 process.stdout.on('error', ignoreClosedPipe);

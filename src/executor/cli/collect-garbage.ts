@@ -1,5 +1,6 @@
+import { PerformanceObserver } from 'node:perf_hooks';
 import process from 'node:process';
-import { setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { OnBytes } from '../../base/long-step.ts';
 
@@ -7,6 +8,8 @@ import type { OnBytes } from '../../base/long-step.ts';
 const INTERVAL_BYTES = 4 * 2 ** 20;
 /** Bytes of buffers that may pile up in V8's old generation. V8 itself would wait for 64 MiB. */
 const MAX_PILE_BYTES = 24 * 2 ** 20;
+/** The size from which the young generation grows no further. It doubles, so it ends near 16 MiB. */
+const ENOUGH_YOUNG_BYTES = 10 * 2 ** 20;
 
 /**
  * Makes the progress of streams also free their used buffers. Node allocates one for each read from a socket, and V8
@@ -30,11 +33,17 @@ export function withGarbageCollection(progress: OnBytes): OnBytes {
 }
 
 /**
- * Stops the growth of V8's young generation, which would take 25 MB during a backup of 5 GB, and 50 MiB for two long
- * listings. Call it after the code is loaded: once a flag has changed, V8 rejects all cached bytecode.
+ * Stops the growth of V8's young generation, which would take over 100 MiB while two backups are compared. That waits
+ * until it is large enough, and so until most code is loaded: once a flag has changed, V8 rejects all cached bytecode.
  */
 export function limitYoungGeneration(): void {
-  setFlagsFromString('--semi-space-growth-factor=1');
+  const observer = new PerformanceObserver(() => {
+    const young = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space');
+    if (young !== undefined && young.space_size < ENOUGH_YOUNG_BYTES) return;
+    setFlagsFromString('--semi-space-growth-factor=1');
+    observer.disconnect();
+  });
+  observer.observe({ type: 'gc' });
 }
 
 /** Returns V8's `gc` function. Do not call this at startup: once a flag has changed, V8 rejects all cached bytecode. */

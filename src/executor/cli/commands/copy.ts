@@ -14,7 +14,7 @@ import { copyBackups, type CopyResult } from '../../operations/copy/copy.ts';
 import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { type BackupLine, backupLines } from '../backup-lines.ts';
-import { limitYoungGeneration, withGarbageCollection } from '../collect-garbage.ts';
+import { withGarbageCollection } from '../collect-garbage.ts';
 import { type Command, LOCATION_SETTINGS, STORE_SETTINGS } from '../command.ts';
 import { COPY_METRICS } from '../copy-metrics.ts';
 import { explainHold } from '../explain-hold.ts';
@@ -63,8 +63,6 @@ export const copyCommand: Command = {
     await using destination = await openRepository(to).catch((error: unknown) => {
       throw withDestinationSettings(asFailure(error));
     });
-    // The listings come before the timer that does this for all commands.
-    limitYoungGeneration();
     const plan = { policy, origin, accepted, addresses, now: now() };
     const onBytes = withGarbageCollection(progress);
     const done = await copyBackups({ source, destination, ...plan, dryRun, log, progress: onBytes, signal });
