@@ -101,11 +101,12 @@ async function record(work: () => Promise<unknown>): Promise<{ received: object[
   return { received, redirected };
 }
 
-function readWithLibrary(): Promise<unknown> {
+function readWithLibrary(universeDomain = 'googleapis.com'): Promise<unknown> {
   const storage = new Storage({
     apiEndpoint: google().address,
     useAuthWithCustomEndpoint: true,
     projectId: 'p',
+    universeDomain,
   });
   return storage.bucket('backups').file('one').getMetadata();
 }
@@ -167,10 +168,11 @@ test.each<[string, () => object | Promise<object>]>([
   ['a user who impersonates', () => ({ ...impersonating(user), delegates: ['between'], quota_project_id: 'mine' })],
   ['a key that impersonates', () => impersonating(key)],
 ])("GCS-1: %s logs in as with Google's client, from the Secret and from the environment", async (_kind, make) => {
-  const file = JSON.stringify(await make());
+  const credentials: { type?: string; universe_domain?: string } = await make();
+  const file = JSON.stringify(credentials);
   const fromSecret = await record(() => readWithOurs({ 'credentials.json': file }));
   process.env['GOOGLE_APPLICATION_CREDENTIALS'] = await temporaryFile('adc.json', file);
-  const expected = await record(readWithLibrary);
+  const expected = await record(() => readWithLibrary(credentials.universe_domain));
   expect(expected.received.at(-1)).toMatchObject({
     to: 'store',
     authorization: expect.stringMatching(/^Bearer ./),

@@ -111,7 +111,9 @@ export class AzureUpload implements UploadSteps<string | undefined> {
     const list = await this.#options.requests.runUnlessMissing(purpose, () =>
       this.#blob.getBlockList('committed', { abortSignal: signal }),
     );
-    return first !== undefined && list?.committedBlocks?.[0]?.name === first ? list.etag : undefined;
+    if (first === undefined || list?.committedBlocks?.[0]?.name !== first) return undefined;
+    // The client declares `etag` for this result, but does not set it.
+    return list._response.headers.get('etag');
   }
 
   #run<T>(signal: AbortSignal, send: (attempt: number) => Promise<T>): Promise<T> {
