@@ -6,7 +6,7 @@ export const OPENBAO_VARIABLES = { openbao: 'OPENBAO_IMAGE', nextOpenbao: 'OPENB
 /** What `make` runs where a registry responds: the chart's default, and the minor version after it. */
 export const CURRENT_OPENBAO = {
   openbao: `openbao/openbao:${DEFAULT_OPENBAO_VERSION}`,
-  nextOpenbao: 'openbao/openbao:2.7.3',
+  nextOpenbao: 'openbao/openbao:2.7.4',
 } as const;
 
 /** What runs elsewhere: the only version that can be built from the Go proxy. */

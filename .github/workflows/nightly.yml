@@ -33,7 +33,7 @@ jobs:
     uses: ./.github/workflows/servers.yml
     with:
       name: nightly
-      image: openbao/openbao:2.7.3
+      image: openbao/openbao:2.7.4
       integration-image: ${{ needs.find.outputs.image }}
       next-image: ${{ needs.find.outputs.image }}
 

@@ -24,9 +24,9 @@ jobs:
           - { version: 2.4.4, next: 2.5.5 }
           # Members of 2.5 and of 2.6.0 to 2.6.2 lose each other's heartbeats.
           - { version: 2.5.5, next: 2.6.6 }
-          - { version: 2.6.6, next: 2.7.3 }
+          - { version: 2.6.6, next: 2.7.4 }
           # The newest minor version has no successor, so it is upgraded by a patch.
-          - { version: 2.7.2, next: 2.7.3 }
+          - { version: 2.7.3, next: 2.7.4 }
     uses: ./.github/workflows/servers.yml
     with:
       name: ${{ matrix.version }}
