@@ -12,6 +12,7 @@ import { LATEST } from '../../repository/select.ts';
 import { backupOpener, withNotesOf } from '../backup-opener.ts';
 import { LATEST_SETTINGS, WITHOUT_MANIFEST } from '../backup-selector.ts';
 import { type BackupSource, isFile, openSource, readBackupFacts, selectFrom } from '../backup-source.ts';
+import { withGarbageCollection } from '../collect-garbage.ts';
 import {
   type Command,
   type CommandInput,
@@ -24,6 +25,9 @@ import {
 import { compareWithLive, liveSourceOf } from '../compare-live.ts';
 import { wayReaderOf } from '../way-reader.ts';
 import { ifUnloadable } from '../with-backup.ts';
+
+/** Bytes between two garbage collections. It is small, since two backups are read while only one is counted. */
+const COLLECTION_BYTES = 2 ** 20;
 
 /** `compare`: shows how the contents of two backups differ, or those of a backup and the live data. */
 export const compareCommand: Command = {
@@ -72,7 +76,7 @@ export const compareCommand: Command = {
     }
     const backup = backupAgainstLive(keys, input.settings);
     if (backup !== undefined) return await againstLive({ ...input, argument: backup });
-    const opener = backupOpener(input);
+    const opener = backupOpener({ ...input, progress: withGarbageCollection(input.progress, COLLECTION_BYTES) });
     const [firstKey = '', secondKey = ''] = keys;
     await using firstSource = await openSource({ ...input, argument: firstKey });
     await using secondSource = await openSource({ ...input, argument: secondKey });
