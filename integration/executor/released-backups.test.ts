@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { cp, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
@@ -93,6 +93,30 @@ async function copyStore(commit: string, name = 'store'): Promise<Folder> {
 function runIn(folder: Folder, args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Run> {
   const target = targetEnv(folder.target(folder.address, { pathPrefix: 'clusters/one' }));
   return runExecutor({ args, env: { ...target, BACKUP_NAMESPACE: 'vault', BACKUP_CLUSTER: 'bao', ...env } });
+}
+
+/**
+ * Checks a sample that has lost the transit key `cards` on a fresh server: the key from the backup `withKey` decrypts
+ * `ciphertext`, `latest` is refused, and that backup is restored by its name.
+ */
+async function expectKeyBack(commit: string, withKey: string, ciphertext: string): Promise<void> {
+  await using untouched = await copyStore(commit);
+  await using fresh = await serverFor(commit);
+  const access = { BAO_ADDR: fresh.addresses.join(), BAO_TOKEN: await fresh.adminToken() };
+  // The sample has no login that works after a restore, so the key is tried in the fresh server.
+  await fresh.write('sys/mounts/transit', { type: 'transit' });
+  const recover = ['recover', 'transit/keys/cards', `--backup=${withKey}`, '--other-cluster', '--yes'];
+  const seal = await sealIn(untouched, commit);
+  expect(await runIn(untouched, recover, { ...access, ...seal })).toMatchObject({ exitCode: 0 });
+  const { body } = await fresh.request('POST', 'transit/decrypt/cards', { ciphertext });
+  expect(JSON.parse(body.toString())).toMatchObject({ data: { plaintext: btoa('hello') } });
+
+  expect(await runIn(untouched, ['restore', 'latest'], access)).toMatchObject({
+    exitCode: 2,
+    report: { verdict: { doubt: { reason: 'EntriesLost', alternative: withKey } } },
+  });
+  // The server may be older than the one that made the backup.
+  expect(await runIn(untouched, ['restore', withKey, '--force'], access)).toMatchObject({ exitCode: 0 });
 }
 
 describe.each(STORES)('release $commit', ({ commit, openbao, password, kinds, pruned }) => {
@@ -294,24 +318,59 @@ describe('HISTORY-6: the store of release 9e7e7688, with a partial restore and a
   });
 
   test('on a server, the recovered key decrypts, latest is refused, and a named backup is restored', async () => {
-    await using untouched = await copyStore(commit);
-    await using fresh = await serverFor(commit);
-    const access = { BAO_ADDR: fresh.addresses.join(), BAO_TOKEN: await fresh.adminToken() };
-    // The sample has no login that works after a restore, so the key is tried in the fresh server.
-    await fresh.write('sys/mounts/transit', { type: 'transit' });
-    const recover = ['recover', 'transit/keys/cards', `--backup=${withKey}`, '--other-cluster', '--yes'];
-    const seal = await sealIn(untouched, commit);
-    expect(await runIn(untouched, recover, { ...access, ...seal })).toMatchObject({ exitCode: 0 });
-    const ciphertext = 'vault:v1:NazRhST7tn+y+ry4SZ2puf9mmNmgspATrfHWPc7KA9Uy';
-    const { body } = await fresh.request('POST', 'transit/decrypt/cards', { ciphertext });
-    expect(JSON.parse(body.toString())).toMatchObject({ data: { plaintext: btoa('hello') } });
+    await expectKeyBack(commit, withKey, 'vault:v1:NazRhST7tn+y+ry4SZ2puf9mmNmgspATrfHWPc7KA9Uy');
+  });
+});
 
-    expect(await runIn(untouched, ['restore', 'latest'], access)).toMatchObject({
-      exitCode: 2,
-      report: { verdict: { doubt: { reason: 'EntriesLost', alternative: withKey } } },
+describe('HISTORY-6: the store of release 14096868, with a lost auth method and a transit key that another replaced', () => {
+  const commit = '14096868';
+  const keys = keysOf(commit);
+  const [withMethod = '', withKey = '', withoutKey = '', last = ''] = keys;
+  /** The starts of the UUIDs of `transit/` and `auth/userpass/`. */
+  const transit = 'a55e3284';
+  const userpass = '59a20cd2';
+
+  // The period of a loss starts no earlier than its backup was stored, and Git does not keep the times of files. With
+  // the times that they had, no verdict depends on today's date, since ages end at the last write to a store.
+  const store = shared(async () => {
+    const folder = await copyStore(commit);
+    const stored = new Date('2027-01-09T01:45:58Z');
+    for (const name of readdirSync(join(folder.address, FOLDER)))
+      await utimes(join(folder.address, FOLDER, name), stored, stored);
+    return folder;
+  });
+
+  async function jsonOf(...args: string[]): Promise<unknown> {
+    return JSON.parse((await runIn(store(), [...args, '--output=json'], await sealIn(store(), commit))).stdout);
+  }
+
+  test('the four backups are listed and verified', async () => {
+    const backups = [withMethod, withKey, withoutKey, last].map((key) => ({ key, kind: 'scheduled' }));
+    expect(await jsonOf('list')).toMatchObject({ backups });
+    const { exitCode, stdout } = await runIn(store(), ['verify', '--all', '--output=json']);
+    expect([exitCode, keys.filter((key) => stdout.includes(key))]).toEqual([0, keys]);
+  });
+
+  test('the alarm names the key cards, although the number of keys is the same', async () => {
+    const key = { engine: transit, what: expect.stringContaining('1 of the 2 keys of the transit engine') };
+    expect(await jsonOf('prune', '--dry-run', '--max-count=1')).toMatchObject({
+      held: { reason: 'EntriesLost', lastGood: withKey, losses: [key, { engine: userpass }] },
     });
-    // The server may be older than the one that made the backup.
-    expect(await runIn(untouched, ['restore', withKey, '--force'], access)).toMatchObject({ exitCode: 0 });
+    expect(await jsonOf('compare', withKey, withoutKey)).toMatchObject({
+      compared: { items: { 'transit keys': { added: ['transit/keys/other'], removed: ['transit/keys/cards'] } } },
+    });
+  });
+
+  test('retention keeps the last backup with the key, and the last with the auth method for 30 days', async () => {
+    expect(await jsonOf('prune', '--dry-run', '--max-count=1')).toMatchObject({
+      keptLosses: { losses: [{ engine: userpass, until: '2027-02-08T01:45:58.486Z' }] },
+      keep: [withMethod, withKey, last].map((key) => ({ key })),
+      delete: [{ key: withoutKey }],
+    });
+  });
+
+  test('on a server, the recovered key decrypts, latest is refused, and a named backup is restored', async () => {
+    await expectKeyBack(commit, withKey, 'vault:v1:TJjaBqKClXRHtQk9poJgJqN0nDpGHET5L7KHB+Mupd6D');
   });
 });
 

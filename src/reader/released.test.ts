@@ -15,21 +15,30 @@ interface Contents {
   readonly field: string;
   /** The type of an auth method. */
   readonly method: string;
+  /** The number of the last backup that has it. */
+  readonly methodUpTo: number;
   /** The name of a policy, and a path in it. */
   readonly policy: readonly [name: string, path: string];
 }
 
-const USUAL: Contents = { greetings: [], field: 'value', method: 'userpass', policy: ['reader', 'secret/'] };
+const USUAL: Contents = {
+  greetings: [],
+  field: 'value',
+  method: 'userpass',
+  methodUpTo: Infinity,
+  policy: ['reader', 'secret/'],
+};
 const DIFFERENCES: Readonly<Record<string, Partial<Contents>>> = {
   f4e0ad1: { greetings: [1, 2, 3, 4, 5, 7, 8, 9] },
   '79596cbd': { method: 'approle' },
   '9e7e7688': { greetings: [1, 2, 2, 3, 4], field: 'text', policy: ['default', 'cubbyhole/'] },
+  '14096868': { methodUpTo: 1, policy: ['default', 'cubbyhole/'] },
 };
 
 test.each(releases.sort())('every secret in every backup of release %s is read', async (release) => {
   const text = readFileSync(join(RELEASED, release, 'seal-key.txt'), 'utf8');
   const sealKey = Buffer.from(text, text.includes('=') ? 'base64' : 'hex');
-  const { greetings, field, method, policy } = { ...USUAL, ...DIFFERENCES[release] };
+  const { greetings, field, method, methodUpTo, policy } = { ...USUAL, ...DIFFERENCES[release] };
   const [policyName, policyPath] = policy;
   for (const folder of globSync(join(RELEASED, release, '{store,copy}'))) {
     const files = globSync(join(folder, '**/*.snap')).sort();
@@ -53,7 +62,8 @@ test.each(releases.sort())('every secret in every backup of release %s is read',
       });
       expect(readFileSync(`${key}.json`, 'utf8')).toContain(`"${backup.clusterId}"`);
       expect((await backup.policies('', 'acl')).get(policyName)).toContain(policyPath);
-      expect(new Map(await backup.mounts('', 'auth')).get(`${method}/`)?.type).toBe(method);
+      const methods = new Map(await backup.mounts('', 'auth'));
+      expect(methods.get(`${method}/`)?.type).toBe(index < methodUpTo ? method : undefined);
     }
   }
 });
