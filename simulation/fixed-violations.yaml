@@ -856,22 +856,6 @@
       - { do: backUp }
       - { do: moveBucket }
 
-- id: green-backup/lost-engine
-  says: An engine that is lost right after the last backup of 862b518, whose manifest has no counts, is not reported.
-  history:
-    site: servers
-    seed: 544308882
-    setup:
-      { members: 1, retention: { maxCount: 3 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: true }
-    steps:
-      - { do: nights, count: 1 }
-      - { do: pinExecutor, release: 0 }
-      - { do: nights, count: 1 }
-      - { do: write, engine: apps, count: 1 }
-      - { do: nights, count: 1 }
-      - { do: write, engine: apps, count: 1 }
-      - { do: disableEngine, engine: apps }
-
 - id: latest/clone-data-of-other-origin
   says: A clone whose index is behind becomes the latest once production has only backups with a replaced server.
   history:
@@ -920,7 +904,6 @@
     setup: { members: 1, retention: {}, hasCopy: true, isVersioned: true, isPrepared: false, isLarge: true }
     steps:
       - { do: write, engine: secret, count: 12 }
-      - { do: pinExecutor, release: 1 }
       - { do: write, engine: secret, count: 1 }
       - { do: write, engine: apps, count: 12 }
       - { do: backUp }
@@ -936,7 +919,6 @@
       - { do: recover }
       - { do: write, engine: apps, count: 12 }
       - { do: listingEndsEarly }
-      - { do: pinExecutor, release: -1 }
       - { do: weeks, count: 5 }
       - { do: backUp }
       - { do: copy, diesAfter: 2 }
@@ -1057,7 +1039,6 @@
       - { do: timersTogether, latencies: [37, 11, 10] }
       - { do: accept }
       - { do: cloneBacksUp }
-      - { do: pinExecutor, release: 2 }
       - { do: cloneBacksUp }
       - { do: backUpAndDie, writes: 5 }
 
@@ -1252,37 +1233,6 @@
       - { do: backUp }
       - { do: nights, count: 1 }
       - { do: nights, count: 3 }
-
-- id: latest/older-data
-  says: The backup of an earlier executor makes the status forget a predecessor.
-  history:
-    site: kubernetes
-    seed: 562445506
-    setup:
-      {
-        members: 1,
-        retention: { maxCount: 2, monthly: 3 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
-    steps:
-      - { do: recover }
-      - { do: loseNamespace, keepsVolumes: false, loadsKey: before, losesDisk: 0 }
-      - { do: write, engine: apps, count: 3 }
-      - { do: pinBackup, row: -1 }
-      - { do: verifyAll, asRoutine: false }
-      - { do: followStatus, line: 0 }
-      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1 }
-      - { do: backUp }
-      - { do: backUp }
-      - { do: write, engine: secret, count: 3 }
-      - { do: pinExecutor, release: 2 }
-      - { do: backUp }
-      - { do: pinExecutor, release: 1 }
-      - { do: write, engine: secret, count: 1 }
-      - { do: backUp }
 
 - id: reaches-health/kept-disks
   says: With initFrom and no usable backup, nothing leads to the kept disks.
@@ -1757,34 +1707,6 @@
       - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1 }
       - { do: restore, row: 4, fromCopy: false, patienceSeconds: 120 }
       - { do: followStatus, line: 0 }
-
-- id: no-crash/rehearse
-  says: The simulation has no sandbox for the executor of 0.1.0.
-  history:
-    site: kubernetes
-    seed: 562445588
-    setup:
-      { members: 1, retention: { maxCount: 1 }, hasCopy: false, isVersioned: true, isPrepared: false, isLarge: false }
-    steps:
-      - { do: lifecycleRule, days: 1, onlyLarge: true }
-      - { do: setRetention, retention: { maxCount: 1, minAgeDays: 2 } }
-      - { do: repairStore }
-      - { do: backUpWithWrongClock, hours: 8760 }
-      - { do: pinExecutor, release: 1 }
-      - { do: setRetention, retention: { maxCount: 3 } }
-      - { do: findKeyFile }
-      - { do: createAgain }
-      - { do: write, engine: apps, count: 3 }
-      - { do: backUp }
-      - { do: wait, minutes: 180 }
-      - { do: write, engine: secret, count: 1 }
-      - { do: restore, row: 2, fromCopy: false, patienceSeconds: 120 }
-      - { do: chooseFirstData }
-      - { do: restore, row: 4, fromCopy: true, patienceSeconds: 2 }
-      - { do: findKeyFile }
-      - { do: wait, minutes: 75 }
-      - { do: backUp }
-      - { do: rotateKey, mislaysFile: false }
 
 - id: retention/age
   says: With only maxAge, a fourth upgrade deletes the backup of the first within that age.
@@ -2288,80 +2210,6 @@
       - { do: lifecycleRule, days: 0, onlyLarge: false }
       - { do: cloneBacksUp }
 
-- id: same-verdict/plugin-takes-refused
-  says: After an earlier executor has listed the bucket, the plugin names a latest backup that no verdict names.
-  history:
-    site: kubernetes
-    seed: 810037
-    setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
-    steps:
-      - { do: wait, minutes: 75 }
-      - { do: recover }
-      - { do: loseVolume, member: 1 }
-      - { do: backUp }
-      - { do: backUp }
-      - { do: backUp }
-      - { do: restoreByExecutor, row: 2, onTerminal: true }
-      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1 }
-      - { do: chooseFirstData }
-      - { do: wait, minutes: 6 }
-      - { do: loseNamespace, keepsVolumes: true, loadsKey: before, losesDisk: 1 }
-      - { do: backUpAndDie, writes: 4 }
-      - { do: followStatus, line: 2 }
-      - { do: repairStore }
-      - { do: pinExecutor, release: 1 }
-      - { do: followStatus, line: 1 }
-      - { do: restoreByExecutor, row: 2, onTerminal: true }
-      - { do: loseNamespace, keepsVolumes: false, loadsKey: before, losesDisk: -1 }
-      - { do: chooseFirstData }
-      - { do: backUp }
-      - { do: followStatus, line: 0 }
-      - { do: write, engine: secret, count: 1 }
-      - { do: createAgain }
-      - { do: followStatus, line: 0 }
-      - { do: loseVolume, member: 2 }
-      - { do: wait, minutes: 6 }
-      - { do: verifyAll, asRoutine: true }
-      - { do: followStatus, line: 0 }
-      - { do: chooseFirstData }
-      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: 0 }
-      - { do: backUpAndDie, writes: 3 }
-      - { do: followStatus, line: 0 }
-      - { do: moveBucket }
-      - { do: backUp }
-      - { do: verifyAll, asRoutine: false }
-      - { do: backUp }
-      - { do: followStatus, line: 0 }
-      - { do: recover }
-      - { do: backUp }
-      - { do: write, engine: secret, count: 12 }
-      - { do: backUp }
-      - { do: followStatus, line: 0 }
-      - { do: write, engine: secret, count: 1 }
-      - { do: setRetention, retention: {} }
-      - { do: wait, minutes: 180 }
-      - { do: storeOutage }
-      - { do: loseVolume, member: 1 }
-      - { do: wait, minutes: 6 }
-      - { do: loseNamespace, keepsVolumes: false, loadsKey: later, losesDisk: -1 }
-      - { do: chooseFirstData }
-      - { do: loseNamespace, keepsVolumes: true, loadsKey: after, losesDisk: -1 }
-      - { do: verifyAll, asRoutine: false }
-      - { do: followStatus, line: 2 }
-      - { do: recover }
-      - { do: write, engine: secret, count: 3 }
-      - { do: storeOutage }
-      - { do: write, engine: apps, count: 1 }
-      - { do: setRetention, retention: { maxCount: 3 } }
-
 - id: ends/busy-operator
   says: Three days of hourly retries, while the store is down, are taken for a busy operator.
   history:
@@ -2658,22 +2506,6 @@
       - { do: backUp }
       - { do: backUpWithWrongClock, hours: 3 }
       - { do: restore, row: 4, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }
-- id: latest/older-data
-  says: recover writes the secret of a clone whose manifest, of the first release, names no members
-  history:
-    site: servers
-    seed: 992063
-    setup: { members: 1, retention: {}, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
-    steps:
-      - { do: backUpWithWrongClock, hours: 3 }
-      - { do: storeFull }
-      - { do: pinExecutor, release: 0 }
-      - { do: storeFull }
-      - { do: write, engine: secret, count: 1 }
-      - { do: disableEngine, engine: secret }
-      - { do: clone, ownOrigin: false, retention: {}, asTest: false }
-      - { do: cloneBacksUp }
-      - { do: recover }
 - id: full-offer/unnamed-in-offer
   says: after a rebuild and a restore, the offer to accept a backup dated behind does not name a lost engine
   history:
@@ -2697,7 +2529,6 @@
     steps:
       - { do: followStatus, line: 1 }
       - { do: write, engine: secret, count: 12 }
-      - { do: pinExecutor, release: 1 }
       - { do: retireDisks }
       - { do: retireDisks }
       - { do: retireDisks }
@@ -2785,29 +2616,6 @@
       - { do: restoreByExecutor, row: 2, onTerminal: false }
       - { do: backUpWithWrongClock, hours: 3 }
       - { do: loseVolume, member: 2 }
-- id: comes-to-rest/writes
-  says: after backups of a pinned earlier executor and a removed engine, a later run still writes the record of a kept loss
-  history:
-    site: servers
-    seed: 20400
-    setup:
-      {
-        members: 1,
-        retention: { maxCount: 3, keepLostForDays: 30 },
-        hasCopy: true,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
-    steps:
-      - { do: write, engine: secret, count: 12 }
-      - { do: pinExecutor, release: 3 }
-      - { do: write, engine: apps, count: 1 }
-      - { do: backUp }
-      - { do: removeEngine, engine: apps }
-      - { do: nights, count: 1 }
-      - { do: backUp }
-      - { do: nights, count: 3 }
 - id: full-offer/unnamed-in-offer
   says: after a restore of the backup of servers that were since rebuilt, the offer does not name a lost engine
   history:
@@ -2825,25 +2633,6 @@
       - { do: backUp }
       - { do: restore, row: 2, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }
       - { do: disableEngines }
-- id: green-backup/lost-engine
-  says: a backup reports success without an engine that only a backup of the first release, dated ahead, has
-  history:
-    site: servers
-    seed: 20670
-    setup:
-      {
-        members: 1,
-        retention: { maxCount: 2, monthly: 3 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
-    steps:
-      - { do: write, engine: secret, count: 1 }
-      - { do: pinExecutor, release: 0 }
-      - { do: backUpWithWrongClock, hours: 3 }
-      - { do: disableEngine, engine: secret }
 - id: reaches-health/failure-url
   says: after two rebuilds and two backups dated ahead, no printed command ends the alarm
   history:
@@ -2873,19 +2662,6 @@
       - { do: restore, row: 1, onTerminal: false, fromCopy: false, takesOver: true, diesAfter: 0 }
       - { do: rebuildServers, sameAddresses: true }
       - { do: restore, row: 0, onTerminal: false, fromCopy: false, takesOver: false, diesAfter: 0 }
-      - { do: disableEngine, engine: secret }
-- id: green-backup/lost-engine
-  says: a backup with a new origin reports success without an engine that only a backup of the first release has
-  history:
-    site: servers
-    seed: 2
-    setup:
-      { members: 1, retention: { maxCount: 30 }, hasCopy: false, isVersioned: false, isPrepared: false, isLarge: false }
-    steps:
-      - { do: write, engine: secret, count: 1 }
-      - { do: pinExecutor, release: 0 }
-      - { do: backUp }
-      - { do: changeOrigin, onWorkstation: new }
       - { do: disableEngine, engine: secret }
 - id: reaches-health/MemberStuck
   says: a kept disk with the cluster's ID and another Raft log stays behind, and no printed command helps
@@ -2934,31 +2710,6 @@
       - { do: retireDisks }
       - { do: backUp }
       - { do: nights, count: 3 }
-- id: green-status/lost-engine-in-new-cluster
-  says: an engine that was lost between two backups of the first release raises no alarm after the upgrade
-  history:
-    site: kubernetes
-    seed: 123376
-    setup:
-      {
-        members: 1,
-        retention: { maxAgeDays: 2 },
-        hasCopy: false,
-        isVersioned: false,
-        isPrepared: false,
-        isLarge: false,
-      }
-    steps:
-      - { do: write, engine: secret, count: 1 }
-      - { do: write, engine: apps, count: 12 }
-      - { do: pinExecutor, release: 0 }
-      - { do: backUp }
-      - { do: loseAllVolumes }
-      - { do: createAgain }
-      - { do: disableEngine, engine: secret }
-      - { do: backUp }
-      - { do: pinExecutor, release: -1 }
-      - { do: backUp }
 - id: retention/month
   says: a retention that was set while the operator is down counts before it has reached the CronJob
   history:

@@ -96,8 +96,7 @@ function enginesGivenUp({ model }: Scene, offered: Snapshot, staying: ReadonlySe
     .filter(({ key }) => !staying.has(key))
     .map(({ snapshot }) => snapshot)
     .filter(({ isOfProduction, clusterId }) => isOfProduction && clusterId === offered.clusterId)
-    // The manifests of earlier releases may list no engines.
-    .filter(({ taken, release }) => taken < offered.taken && release === undefined)
+    .filter(({ taken }) => taken < offered.taken)
     // A secret that was recovered into a new engine is lost with that one.
     .toSorted((one, other) => other.taken - one.taken);
   const found = new Map<string, string>();

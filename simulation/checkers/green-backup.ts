@@ -24,7 +24,7 @@ export const greenBackup: Checker = {
         const { run } = observation;
         checkExitCode(run, violated);
         if (!isGreen(run)) return;
-        if (scene.site.settings.release === undefined) checkOwnBackup(scene, run, violated);
+        checkOwnBackup(scene, run, violated);
         checkEngines(scene, run, violated);
         const unaccepted = [...vanished].filter(
           ([key, { taken, time }]) =>
@@ -110,12 +110,9 @@ function checkEngines(scene: Scene, { report }: Run, violated: Violated): void {
   violated(kind, `a backup reports success, although it lacks the engine of ${some(missed)}`);
 }
 
-/**
- * Whether a run could compare its backup with earlier ones. Only the present executor is judged, and only if it can
- * read and list the whole bucket.
- */
+/** Whether a run could compare its backup with earlier ones: it can read and list the whole bucket. */
 export function couldCompare({ world, site }: Scene): boolean {
-  return site.settings.release === undefined && listsAll(site.bucket) && world.mayBackups('list', 'read');
+  return listsAll(site.bucket) && world.mayBackups('list', 'read');
 }
 
 /** Reports backups that vanished from production's folder while no limit is set, since then every one is to be kept. */

@@ -1,7 +1,6 @@
 import type { Scene } from '../model/scene.ts';
 import { rootKeyIn } from '../openbao/seal.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
-import { isFirstRelease } from '../world/site.ts';
 import { MINUTE } from '../world/world.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
@@ -52,7 +51,7 @@ function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): 
   const backups = model.backups().map(({ snapshot }) => snapshot);
   const isBackedUp = (secret: string): boolean => backups.some(({ secrets }) => secrets.has(secret));
   const missed = model.alarmingLosses().filter((secret) => isBackedUp(secret) && showsLoss(model, secret));
-  if (missed.length === 0 || site.settings.release !== undefined) return;
+  if (missed.length === 0) return;
   const isNew =
     model.lastRestore !== undefined &&
     model.lastRestore.time > (backups.findLast(({ secrets }) => secrets.has(missed[0] ?? ''))?.taken ?? 0);
@@ -63,15 +62,12 @@ function checkData({ site, model }: Scene<KubernetesSite>, violated: Violated): 
 
 /**
  * Whether the newest backups lack a secret. A pre-restore backup alone raises no alarm, and a backup from
- * before the restore that brought the secret cannot show that it was lost since. The manifests of the first release
- * list no engines: only a backup of the present executor reads their snapshots.
+ * before the restore that brought the secret cannot show that it was lost since.
  */
 function showsLoss(model: Scene['model'], secret: string): boolean {
   const backups = model.backups().sort((a, b) => a.snapshot.taken - b.snapshot.taken);
   const last = backups.findLastIndex((each) => each.snapshot.secrets.has(secret));
-  const isUnlisted = isFirstRelease(backups[last]?.snapshot.release);
-  const lacking = backups.slice(last + 1).filter((each) => !isUnlisted || each.snapshot.release === undefined);
-  const { snapshot } = lacking.findLast(({ key }) => !key.includes('-pre-restore-')) ?? {};
+  const { snapshot } = backups.slice(last + 1).findLast(({ key }) => !key.includes('-pre-restore-')) ?? {};
   if (snapshot === undefined) return false;
   const { time = 0, secrets } = model.lastRestore ?? {};
   return !(snapshot.taken < time && secrets?.has(secret) === true);

@@ -11,8 +11,6 @@ interface Memory {
   readonly goneAt: Map<string, number | undefined>;
   /** When an alarm last named each backup, by the backup's short ID. */
   readonly namedAt: Map<string, number>;
-  /** When an earlier executor last ran. It may have released any backup from before that. */
-  earlierRanAt: number;
 }
 
 /**
@@ -23,10 +21,9 @@ export const lastBeforeLoss: Checker = {
   name: 'last-before-loss',
   isFinal: true,
   start(scene, violated) {
-    const memory: Memory = { goneAt: new Map(), namedAt: new Map(), earlierRanAt: 0 };
+    const memory: Memory = { goneAt: new Map(), namedAt: new Map() };
     return {
       observe(observation) {
-        if (scene.site.settings.release !== undefined) memory.earlierRanAt = scene.world.clock.now();
         if (observation.type === 'run') noteAlarm(scene, observation.run, memory);
         if (observation.type !== 'object' || !isOwn(scene, observation)) return;
         const { key, before, now } = observation.change;
@@ -57,7 +54,7 @@ function noteAlarm({ world }: Scene, { args, process, report }: Run, { namedAt }
 }
 
 function checkDeletion({ world, model }: Scene, { key, snapshot }: Backup, memory: Memory, violated: Violated): void {
-  if (Math.max(model.acceptedAt, memory.earlierRanAt) >= snapshot.taken || model.damaged.has(key)) return;
+  if (model.acceptedAt >= snapshot.taken || model.damaged.has(key)) return;
   const isRunning = (start: number | undefined): boolean =>
     start !== undefined && !model.keptLosses.isPeriodOver(start, world.clock.now());
   const later = model

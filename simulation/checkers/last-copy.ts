@@ -1,7 +1,6 @@
 import type { Scene } from '../model/scene.ts';
 import { secretsIn } from '../openbao/kv.ts';
 import type { Observed } from '../world/observations.ts';
-import { isFirstRelease } from '../world/site.ts';
 import { type Checker, some, type Violated } from './checker.ts';
 
 /** The last copy of an acknowledged write is never deleted or replaced, unless a person has confirmed that. */
@@ -33,10 +32,9 @@ function checkDeletion({ model, site }: Scene, { change, by }: Observed<'object'
     ...site.disks().map(({ replica }) => secretsIn(replica?.entries ?? new Map())),
   ];
   const gone = [...snapshot.secrets].filter((secret) => !copies.some((secrets) => secrets.has(secret)));
-  const hasEngines = ![snapshot.release, site.settings.release].some(isFirstRelease);
   const live = gone.filter((secret) => model.live.has(secret));
-  const lost = gone.filter((secret) => hasEngines && model.protectedLosses().includes(secret));
-  const cause = by?.launch.owner === 'clone' ? '-by-clone' : site.settings.release === undefined ? '' : '-by-release';
+  const lost = gone.filter((secret) => model.protectedLosses().includes(secret));
+  const cause = by?.launch.owner === 'clone' ? '-by-clone' : '';
   if (live.length > 0) violated(`of-live-data${cause}`, `${change.key} is deleted, the last copy of ${some(live)}`);
   else if (lost.length > 0)
     violated(`of-lost-engine${cause}`, `${change.key} is deleted, the last copy of ${some(lost)}`);

@@ -124,13 +124,12 @@ function isRestoreUnlisted({ bucket, settings }: Scene['site'], restored: Backup
 
 /**
  * No program can know of a restore that could not be recorded or is not listed, of an unlisted backup that no run has
- * noticed, or of a clone without its members.
+ * noticed, or of a clone while a take-over is under way.
  */
 function isUnknowable({ model, site }: Scene, chosen: Backup, { kind, better }: WrongChoice): boolean {
   if (site.bucket.listingLag > 0) return true;
   if (isUnlisted(site, better)) return !model.backups().some(({ key }) => key > chosen.key && model.unlisted.has(key));
-  if (kind === 'clone-data')
-    return (chosen.snapshot.release ?? better.snapshot.release) !== undefined || awaitsTakeOver(model);
+  if (kind === 'clone-data') return awaitsTakeOver(model);
   return kind === 'discarded-data' && (model.lastRestore?.isRecordable === false || isRestoreUnlisted(site, better));
 }
 

@@ -18,7 +18,7 @@ export const oldDisk: Checker = {
         const { result, hasServed } = site.resource?.status?.diskCheck ?? {};
         if (result === 'BackupAhead') scene.reached('a backup is ahead of kept disks');
         // Disks that began to serve without the bucket are not stopped again.
-        if (hasServed === true || !listsAll(site.bucket) || site.settings.release !== undefined) return;
+        if (hasServed === true || !listsAll(site.bucket)) return;
         checkServed({ ...scene, site }, violated);
         if (result !== 'NotCompared') checkRescue({ ...scene, site }, violated);
       },

@@ -47,8 +47,8 @@ export const ready: Checker = {
 };
 
 /**
- * Whether a restore has left production unable to set up its audit devices, without a warning. An earlier executor
- * cannot read audit devices. The restore then says so, and continues.
+ * Whether a restore has left production unable to set up its audit devices, without a warning. A restore that
+ * cannot read the audit devices of its backup says so, and continues.
  */
 function isUnwarnedOutage(site: KubernetesSite, { leader, now }: AppliedRestore): boolean {
   if (!site.isProduction(leader) || setsUpAudit(now, leader.settings.audit)) return false;

@@ -4,15 +4,7 @@ import { isBetter } from '../model/better-backup.ts';
 import type { Scene } from '../model/scene.ts';
 import { KubernetesSite } from '../world/kubernetes-site.ts';
 import type { Observed } from '../world/observations.ts';
-import { ServerSite } from '../world/server-site.ts';
-import {
-  type BackupSettings,
-  COPY_BUCKET,
-  COPY_RETENTION,
-  folderOf,
-  isFirstRelease,
-  type Retention,
-} from '../world/site.ts';
+import { type BackupSettings, COPY_BUCKET, COPY_RETENTION, folderOf, type Retention } from '../world/site.ts';
 import { DAY } from '../world/world.ts';
 import type { Checker, Violated } from './checker.ts';
 
@@ -56,8 +48,6 @@ function checkDeletion(
   const snapshot = scene.model.snapshots.in(change.before?.body);
   if (by === undefined || !snapshot?.isOfProduction || !change.key.startsWith(folderOf(scene.site.settings))) return;
   scene.reached('a backup is deleted by retention');
-  // A manifest without members gives no clone away.
-  if (by.launch.owner === 'clone' && (snapshot.release ?? scene.site.settings.release) !== undefined) return;
   const rule = ruleThatKeeps(scene, rules, { key: change.key, snapshot }, bucket);
   if (rule !== undefined)
     violated(kindOf(rule, by.launch), `${change.key} is deleted, which production's retention keeps (${rule})`);
@@ -69,15 +59,7 @@ function ruleThatKeeps(scene: Scene, rules: Rules, deleted: Backup, bucket: stri
   if (isLastOfLiveData(scene, deleted, left)) return 'live-data';
   if (isLastOfLostEngine(scene, deleted, left)) return 'lost-engine';
   if (bucket === COPY_BUCKET) return brokenRule(scene, COPY_RETENTION, deleted, left);
-  const { maxCount = 0, maxAgeDays = 0 } = own;
-  if (knowsOnlyLimits(scene))
-    return brokenRule(scene, { ...(maxCount + maxAgeDays > 0 && { maxCount, maxAgeDays }) }, deleted, left);
   return pinned.includes(deleted.key) ? 'pin' : brokenRule(scene, own, deleted, left);
-}
-
-/** Whether retention knows only count and age: 0.1.0 does, and on servers no operator stands in for it. */
-function knowsOnlyLimits({ site }: Scene): boolean {
-  return site instanceof ServerSite && isFirstRelease(site.settings.release);
 }
 
 /** The kind of a violation: the broken rule, except for a clone, where the cause is the same for every rule. */
@@ -121,8 +103,7 @@ function isLastOfLiveData({ model }: Scene, deleted: Backup, left: readonly Back
  * store keeps a lost engine for that long, whatever the other has.
  */
 function isLastOfLostEngine({ model, site }: Scene, { snapshot }: Backup, left: readonly Backup[]): boolean {
-  const { retention: own, release = snapshot.release } = site.settings;
-  if (own.keepLostForDays === undefined || release !== undefined || model.damaged.size > 0) return false;
+  if (site.settings.retention.keepLostForDays === undefined || model.damaged.size > 0) return false;
   return model
     .protectedLosses()
     .some((secret) => snapshot.secrets.has(secret) && !left.some((other) => other.snapshot.secrets.has(secret)));

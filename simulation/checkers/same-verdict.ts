@@ -54,7 +54,7 @@ function compareExitCode({ program, args, exitCode, report }: Run, violated: Vio
  */
 function isComparable({ site, model }: Scene): boolean {
   const isCurrent = !(site instanceof KubernetesSite) || site.hasListedSince(model.changedOutsideAt);
-  return isCurrent && listsAll(site.bucket) && model.damaged.size === 0 && site.settings.release === undefined;
+  return isCurrent && listsAll(site.bucket) && model.damaged.size === 0;
 }
 
 async function compareChoices({ ask }: Scene, who: string, other: Choice, violated: Violated): Promise<void> {
@@ -71,12 +71,9 @@ async function compareChoices({ ask }: Scene, who: string, other: Choice, violat
     );
 }
 
-/**
- * Whether a run is of the present cluster, and no earlier release is pinned. The cluster may have been created again
- * since a run, and the metrics file of an earlier release has that release's faults.
- */
-function isOfPresentCluster({ resource, settings }: KubernetesSite, { process }: Run): boolean {
-  return process.launch.env.BACKUP_ORIGIN === resource?.metadata.uid && settings.release === undefined;
+/** Whether a run is of the present cluster, which may have been created again since. */
+function isOfPresentCluster({ resource }: KubernetesSite, { process }: Run): boolean {
+  return process.launch.env.BACKUP_ORIGIN === resource?.metadata.uid;
 }
 
 /** Compares the health in the metrics file of a run with the condition that the operator made of that run's report. */

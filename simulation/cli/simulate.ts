@@ -1,11 +1,9 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import { RELEASES } from '../../scripts/release/earlier-releases.ts';
-import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 import { script } from '../../scripts/script.ts';
 import { parseDuration } from '../../src/base/units.ts';
 import { STEP_KINDS } from '../history/history.ts';
-import { bundleAll, type Bundles } from '../programs/programs.ts';
+import { bundleAll } from '../programs/programs.ts';
 import { type Case, casesOn, formatCases, isKnown, LISTS, readCases } from '../run/cases.ts';
 import { type Finding, search, type SearchOptions } from '../run/search.ts';
 import { shrink } from '../run/shrink.ts';
@@ -27,14 +25,6 @@ const OPTIONS = {
 type Given = Readonly<Record<keyof typeof OPTIONS, string>>;
 
 const print = (...lines: readonly string[]): void => void process.stdout.write(`${lines.join('\n')}\n`);
-
-async function bundleWithReleases(): Promise<Bundles> {
-  await using sources = new AsyncDisposableStack();
-  const folders = new Map<string, string>();
-  for (const release of RELEASES)
-    folders.set(release.commit, sources.use(await ReleasedSource.of(release, 'src', 'package.json')).folder);
-  return await bundleAll(folders);
-}
 
 function wholeNumber(name: string, text: string): number | undefined {
   if (!/^\d{0,9}$/.test(text)) throw new Error(`${name} is ${text}. Give a whole number of at most nine digits.`);
@@ -59,7 +49,7 @@ function searchOptions({ seed, duration, histories, site }: Given): SearchOption
 
 /** Searches, and then shrinks the violations that are not known, for at most `shrinkMilliseconds` in all. */
 async function searchAndShrink(options: SearchOptions, shrinkMilliseconds: number): Promise<void> {
-  await using threads = new Threads(await bundleWithReleases());
+  await using threads = new Threads(await bundleAll());
   const before = process.cpuUsage();
   const result = await search(threads, options);
   const { user, system } = process.cpuUsage(before);
@@ -107,7 +97,7 @@ async function replay(cases: readonly Case[], isVerbose: boolean): Promise<void>
     return [...story, ...unknown, `${violations.some((one) => one.id === id) ? 'OCCURS' : 'GONE'} ${id}`, ''];
   };
   for (const [plant, group] of Map.groupBy(cases, (one) => one.plant)) {
-    await using threads = new Threads(await (plant ? bundleAll(new Map(), plant) : bundleWithReleases()));
+    await using threads = new Threads(await bundleAll(plant));
     for (const story of await Promise.all(group.map((one) => tell(threads, one)))) print(...story);
   }
 }

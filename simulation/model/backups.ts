@@ -28,8 +28,6 @@ export interface Snapshot {
   readonly entries: number;
   /** The seal key that its data needs. */
   readonly sealKey: SealKey;
-  /** The commit of the earlier executor that has stored it. Its manifest then names no members. */
-  readonly release: string | undefined;
   /** The origin that its backup was made with. */
   readonly origin: string | undefined;
 }

@@ -131,8 +131,8 @@ export class Model {
   }
 
   /**
-   * The backups that the present executor must compare a snapshot of production with, oldest first: its own earlier
-   * ones since the last acceptance or restore. There are none once dates are wrong or snapshots are damaged.
+   * The backups that the executor must compare a snapshot of production with, oldest first: the earlier ones
+   * since the last acceptance or restore. There are none once dates are wrong or snapshots are damaged.
    */
   comparableWith({ taken, clusterId, origin }: Snapshot, backups = this.backups()): Backup[] {
     if (this.hasWrongDates || this.damaged.size > 0) return [];
@@ -140,7 +140,7 @@ export class Model {
     return backups
       .filter(({ key, snapshot }) => snapshot.taken > since && snapshot.taken < taken && !key.includes('-pre-restore-'))
       .filter(({ snapshot }) => snapshot.clusterId === clusterId && snapshot.origin === origin)
-      .filter(({ snapshot }) => snapshot.isOfProduction && snapshot.release === undefined);
+      .filter(({ snapshot }) => snapshot.isOfProduction);
   }
 
   /** A name that no secret has had. */
@@ -273,7 +273,6 @@ export class Model {
     this.snapshots.add(archive, {
       taken: this.#world.clock.now(),
       origin,
-      release: by.launch.owner === 'person' ? undefined : this.#site.settings.release,
       isOfProduction,
       isOfEmptySuccessor: this.isDataGone,
     });
@@ -317,9 +316,8 @@ export class Model {
   }
 
   #isStoreWritable(): boolean {
-    const { bucket, settings } = this.#site;
-    const isOpen = !bucket.isDown && !bucket.isFull && this.#world.mayBackups('write', 'list');
-    return isOpen && settings.release === undefined;
+    const { bucket } = this.#site;
+    return !bucket.isDown && !bucket.isFull && this.#world.mayBackups('write', 'list');
   }
 }
 

@@ -26,7 +26,6 @@ export const SITUATIONS = [
   'a backup fails',
   'a process dies between two writes',
   'executors overlap',
-  'an earlier executor backs up',
   'retention is held',
   'latest is refused',
   'latest comes with a doubt',

@@ -42,7 +42,7 @@ export function endFaults({ world, site }: Scene): void {
     Object.assign(bucket, { isDown: false, isFull: false, listingLag: 0, listingEndsAfter: Infinity });
   world.rights.set('backups', world.rights.get('administrator') ?? []);
   site.nextTrouble = undefined;
-  if (site.settings.release ?? site.settings.pinned) site.configure({ release: undefined, pinned: undefined });
+  if (site.settings.pinned) site.configure({ pinned: undefined });
   if (!(site instanceof KubernetesSite)) return;
   site.kubernetes.watches.lag.clear();
   site.keys.mislaid.clear();

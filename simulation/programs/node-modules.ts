@@ -84,10 +84,7 @@ interface ConnectOptions {
   readonly onread?: net.OnReadOpts;
 }
 
-/**
- * A class of agents that connect with `connect`. Earlier releases leave connecting to Node's agents, which would ask
- * the real resolver and the real network.
- */
+/** A class of agents that connect with `connect`. Node's own would ask the real resolver and the real network. */
 function connecting(Agent: typeof http.Agent, connect: (options: ConnectOptions) => MemorySocket): typeof http.Agent {
   return class extends Agent {
     override createConnection(options: http.ClientRequestArgs): MemorySocket {

@@ -73,8 +73,8 @@ class Instance {
 }
 
 /**
- * One of our programs, of this checkout or of a release. Its bundle is a function that gets `Date`, `setTimeout`,
- * `process`, `require` and their like as parameters, so it runs unchanged, and nothing global is patched.
+ * One of our programs. Its bundle is a function that gets `Date`, `setTimeout`, `process`, `require` and their like as
+ * parameters, so it runs unchanged, and nothing global is patched.
  */
 export class Program {
   readonly #name: string;

@@ -220,7 +220,7 @@ class Play {
   }
 
   #noteRun(run: Run): void {
-    const { world, site, reached } = this.#scene;
+    const { world, reached } = this.#scene;
     const { args, exitCode, report, process } = run;
     this.#story.addRun(run);
     if (exitCode === KILLED) reached('a process dies between two writes');
@@ -228,7 +228,6 @@ class Play {
     if (process.started < this.#lastBackupEnd) reached('executors overlap');
     this.#lastBackupEnd = world.clock.now();
     if (exitCode !== 0) reached('a backup fails');
-    else if (site.settings.release !== undefined) reached('an earlier executor backs up');
     if (report?.held !== undefined) reached('retention is held');
   }
 

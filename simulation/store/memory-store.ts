@@ -1,5 +1,6 @@
 import type { Protection } from '../../src/api/protection.ts';
 import { Failure } from '../../src/base/failure.ts';
+import { StoreFull } from '../../src/stores/failures.ts';
 import type {
   Histories,
   KeyFilter,
@@ -240,9 +241,7 @@ export class MemoryStore implements ObjectStore {
   }
 
   #needRoom(key: string): void {
-    // Not the class `StoreFull`: earlier releases, which this store also serves, lack it.
-    if (this.bucket.isFull)
-      throw Object.assign(new Failure('store-failed', `${key}: the store is full`), { isFull: true });
+    if (this.bucket.isFull) throw new StoreFull('store-failed', `${key}: the store is full`);
   }
 
   #needBucket(): void {

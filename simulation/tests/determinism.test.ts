@@ -1,11 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { simulate, totalsIn } from './command.ts';
 
-test('a search on servers gives the same run again, also with the executors of earlier releases', async () => {
+test('a search on servers gives the same run again', async () => {
   const flags = ['--site=servers', '--seed=13', '--histories=6'];
   const first = await simulate(...flags);
   const again = await simulate(...flags);
-  expect(first).toMatch(/ [1-9]\d* {2}an earlier executor backs up/);
   expect(totalsIn(again)).toEqual(totalsIn(first));
 });
 

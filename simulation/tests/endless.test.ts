@@ -9,7 +9,7 @@ const STANDSTILL_MS = 15_000;
 
 function threadsWith(body: string): Threads {
   const executor = `module.exports.main = async () => { ${body} };`;
-  return new Threads({ executor, operator: '', plugin: '', released: new Map() }, STANDSTILL_MS);
+  return new Threads({ executor, operator: '', plugin: '' }, STANDSTILL_MS);
 }
 
 async function oneBackup(): Promise<SimulatedHistory> {

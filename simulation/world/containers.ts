@@ -50,13 +50,13 @@ export function startMember({ openbao }: World, api: ApiServer, start: Container
   return { start, terminate: () => stop(true), kill: () => stop(false), log: () => '' };
 }
 
-/** How the executor of a container's image is started there. */
-export function launchIn(start: ContainerStart, launch: Partial<Launch>): [Launch, release: string] {
+/** How the executor is started in a container. */
+export function launchIn(start: ContainerStart, launch: Partial<Launch>): Launch {
   const { pod, spec, env, files } = start;
   for (const { mountPath } of spec.volumeMounts ?? []) files.mkdirSync(mountPath, { recursive: true });
   const copier = pod.spec?.initContainers?.find(({ name }) => name === PROGRAM_COPIER);
   const serverVersion = copier && tagOf({ spec: copier });
-  return [{ owner: 'production', args: spec.args ?? [], env, files, serverVersion, ...launch }, tagOf(start)];
+  return { owner: 'production', args: spec.args ?? [], env, files, serverVersion, ...launch };
 }
 
 /** Runs the container of a Job. One with a command of its own only waits for `kubectl exec`. */
@@ -66,7 +66,7 @@ export function startJob(world: World, start: ContainerStart, launch: Partial<La
     const stop = (): void => start.exited(0);
     return { start, terminate: stop, kill: stop, log: () => '' };
   }
-  const process = world.start('executor', ...launchIn(start, launch));
+  const process = world.start('executor', launchIn(start, launch));
   process.onEnd(() => start.exited(process.exitCode ?? 0));
   return {
     start,

@@ -65,7 +65,7 @@ export class Access implements KubernetesAccess {
     else if (command[0] === 'sh') ended(runScript(start, command.at(-1) ?? ''));
     else {
       const args = command.slice(command.findIndex((word) => word.endsWith('.mjs')) + 1);
-      const process = this.#world.start('executor', ...launchIn(start, { args }));
+      const process = this.#world.start('executor', launchIn(start, { args }));
       process.onEnd(() => ended({ code: process.exitCode ?? 0, stdout: process.stdout, stderr: process.stderr }));
     }
   }

@@ -14,7 +14,7 @@ import type { Server } from '../openbao/server.ts';
 import type { Bucket } from '../store/bucket.ts';
 import { startJob, startMember } from './containers.ts';
 import { Access } from './kubernetes-access.ts';
-import { clusterManifest, type ClusterSettings, executorImage, SECRETS } from './manifest.ts';
+import { clusterManifest, type ClusterSettings, SECRETS } from './manifest.ts';
 import type { Run } from './observations.ts';
 import { SealKeys } from './seal-keys.ts';
 import { type BackupSettings, CLUSTER, NAMESPACE, type Site, storeVariables, type Trouble } from './site.ts';
@@ -29,7 +29,7 @@ const OPERATOR = { namespace: 'openbao-system', name: 'openbao-operator' };
 const OPERATOR_ENV = {
   KUBERNETES_SERVICE_HOST: 'kubernetes.invalid',
   LOG_LEVEL: 'warn',
-  OPERATOR_EXECUTOR_IMAGE: executorImage(),
+  OPERATOR_EXECUTOR_IMAGE: 'localhost/backup-executor:checkout',
   OPERATOR_LOGIN_ACCOUNT: 'operator-login',
   POD_NAMESPACE: OPERATOR.namespace,
 };

@@ -22,9 +22,6 @@ export interface ClusterSettings {
  */
 export type AuditMistake = 'option' | 'volume' | 'prefix';
 
-/** The image of the executor. Its tag is the commit of an earlier release, or anything else for this checkout. */
-export const executorImage = (tag = 'checkout'): string => `localhost/backup-executor:${tag}`;
-
 /** The Secrets that a user applies with the cluster. */
 export const SECRETS: readonly Given[] = Object.entries({
   s3: { accessKeyId: 'backups', secretAccessKey: 'secret' },
@@ -61,7 +58,7 @@ function auditSpec({ auditMistake: mistake, auditMove: move }: ClusterSettings):
   };
 }
 
-function backupSpec({ bucket, prefix, retention, pinned, hasCopy, release }: BackupSettings): object {
+function backupSpec({ bucket, prefix, retention, pinned, hasCopy }: BackupSettings): object {
   const { maxCount, maxAgeDays, minAgeDays, monthly, keepLostForDays } = retention;
   const targetOf = (name: string, secret: string): object => ({
     bucket: name,
@@ -81,6 +78,5 @@ function backupSpec({ bucket, prefix, retention, pinned, hasCopy, release }: Bac
     ...(hasCopy && {
       copies: [{ name: COPY_BUCKET, target: targetOf(COPY_BUCKET, 'offsite'), retention: COPY_RETENTION }],
     }),
-    ...(release !== undefined && { executorImage: executorImage(release) }),
   };
 }

@@ -167,8 +167,7 @@ export class ServerSite implements Site {
       ...(origin !== undefined && { BACKUP_ORIGIN: origin }),
       ...(this.accepted !== undefined && { BACKUP_ACCEPTED: this.accepted }),
     };
-    const release = args[0] === 'copy' ? undefined : this.settings.release;
-    return this.#world.start('executor', { owner, args, env, files, ...launch }, release);
+    return this.#world.start('executor', { owner, args, env, files, ...launch });
   }
 
   /** Starts a copy of production's backups. */

@@ -23,8 +23,6 @@ export interface BackupSettings {
   readonly pinned?: readonly string[] | undefined;
   /** Whether the backups are copied into the bucket {@link COPY_BUCKET}. */
   readonly hasCopy: boolean;
-  /** The commit of an earlier executor that is pinned. */
-  readonly release?: string | undefined;
 }
 
 /** What goes wrong with one run of the executor. */
@@ -44,11 +42,6 @@ export const MONITORING = {
   BACKUP_FAILURE_URL: 'https://monitor.invalid/failure',
   BACKUP_METRICS_FILE: '/tmp/backup.prom',
 } as const;
-
-/** Whether a commit is one of 0.1.0, which knows no engines, and no other rules than count and age. */
-export function isFirstRelease(commit: string | undefined): boolean {
-  return commit === '862b518' || commit === 'c0d98c8';
-}
 
 /** The folder of production's backups. */
 export function folderOf({ prefix }: Pick<BackupSettings, 'prefix'>): string {

@@ -63,11 +63,6 @@ export class World implements Outside {
       this.report({ type: 'restore', restore, isPartial: this.#isMerged.get(restore.leader) === true });
   }
 
-  /** The commits of the earlier releases whose executors can run. */
-  get releases(): string[] {
-    return [...this.#programs.released.keys()];
-  }
-
   /** Whether no program runs but the operator. */
   get isIdle(): boolean {
     return this.#running.keys().every(({ launch }) => launch.isDaemon === true);
@@ -103,11 +98,8 @@ export class World implements Outside {
     return rights.every((right) => this.rights.get('backups')?.includes(right));
   }
 
-  /**
-   * Starts a program.
-   * @param release the commit of an earlier executor
-   */
-  start(program: Run['program'], launch: Launch, release?: string): SimulatedProcess {
+  /** Starts a program. */
+  start(program: Run['program'], launch: Launch): SimulatedProcess {
     const process = new SimulatedProcess(this.clock, launch);
     const notified: ('success' | 'failure')[] = [];
     this.#running.set(process, notified);
@@ -123,8 +115,7 @@ export class World implements Outside {
     });
     const { clock, random } = this;
     const crashed = (error: unknown): void => this.report({ type: 'crash', error });
-    const code = this.#programs.released.get(release ?? '') ?? this.#programs[program];
-    code.start({ process, outside: this, clock, random, crashed });
+    this.#programs[program].start({ process, outside: this, clock, random, crashed });
     return process;
   }
 

@@ -78,19 +78,6 @@ export const BACKUP_STEPS = [
       return `A person changes the prefix to ${prefix}.`;
     },
   }),
-  step('pinExecutor', {
-    weight: 1,
-    // An index into the releases, or -1 for none.
-    parameters: { release: oneOf(0, 1, 2, 3, 4, 5, -1) },
-    run({ site, world }, { release: index }) {
-      const release = world.releases[index];
-      if (release === site.settings.release) return undefined;
-      site.configure({ release });
-      return release === undefined
-        ? 'A person removes the pin of the executor.'
-        : `A person pins the executor of ${release}.`;
-    },
-  }),
   step('backUpAndDie', {
     parameters: { writes: oneOf(1, 2, 3, 4, 5, 6, 7) },
     async run({ site }, { writes }) {

@@ -14,9 +14,9 @@ export const ROLL_BACK_WRITES = 16;
 /** Whether the cluster is healthy, and no fault of the store is in the way of a backup or a restore. */
 async function isWell(scene: InKubernetes): Promise<boolean> {
   const { world, site, ask } = scene;
-  const { bucket, settings, nextTrouble } = site;
+  const { bucket, nextTrouble } = site;
   if (bucket.isDown || bucket.isFull || !world.mayBackups('write', 'list', 'read')) return false;
-  if ((settings.release ?? nextTrouble) !== undefined || servingLeader(scene) === undefined) return false;
+  if (nextTrouble !== undefined || servingLeader(scene) === undefined) return false;
   return (await ask.status())?.state === 'healthy';
 }
 

@@ -134,11 +134,8 @@ export const SERVER_STEPS = [
       const [lost] = model.lost;
       const args = lost === undefined ? model.deleted.slice(-1) : [lost.replace(/\/.*/, '/'), '--recursive', '--yes'];
       if (args.length === 0 || model.isDataGone) return undefined;
-      const { report } = await world.finish(site.startExecutor(['recover', ...args]));
-      const read = model.backups().find(({ key }) => key === report?.recovered?.key)?.snapshot;
-      // No program can tell a clone's backup whose manifest names no members, so its secrets become live data.
-      const ofClone = read?.isOfProduction === false && read.release !== undefined ? read.secrets : [];
-      const count = noteRecovered(scene, [...model.lost, ...model.deleted, ...ofClone]);
+      await world.finish(site.startExecutor(['recover', ...args]));
+      const count = noteRecovered(scene, [...model.lost, ...model.deleted]);
       return `A person runs recover ${args[0] ?? ''}, and gets ${counted(count, 'secret')} back.`;
     },
   }),

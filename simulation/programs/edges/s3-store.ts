@@ -1,6 +1,6 @@
 import type { Target } from '../../../src/api/target.ts';
 import { Failure } from '../../../src/base/failure.ts';
-import type { StaleUploads, StoreAccess } from '../../../src/stores/store.ts';
+import type { StoreAccess } from '../../../src/stores/store.ts';
 import { MemoryStore } from '../../store/memory-store.ts';
 import { host } from './host.ts';
 
@@ -17,18 +17,4 @@ export class S3Store extends MemoryStore {
       wrote: () => process.wrote(),
     });
   }
-
-  /** How the releases up to c0d98c8 abort stale uploads. */
-  sweep(prefix: string, before: Date, signal: AbortSignal): Promise<StaleUploads> {
-    return this.abortStaleUploads(prefix, before, signal, () => true);
-  }
-}
-
-/** How the first release opens it. Its `sweep` returns only the keys. */
-export function openS3(target: Target, access: StoreAccess): object {
-  const store = new S3Store(target, access);
-  const sweep = store.sweep.bind(store);
-  return Object.assign(store, {
-    sweep: async (...args: Parameters<typeof sweep>) => (await sweep(...args)).ended,
-  });
 }

@@ -9,7 +9,6 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
   const archive = await verifyStream(Readable.from([Buffer.from(snapshot)]));
   input.onStage('verified');
   input.onStage('accepted');
-  const ofEarlierReleases = { auditDevices: () => Promise.resolve([]) };
   const quoteLog = (error: unknown) => Promise.reject(error as Error);
   return {
     archive,
@@ -20,6 +19,5 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
     // The fake has no leases, and its versions do not differ.
     waitForLeases: () => Promise.resolve(true),
     tryAuditOptions: () => Promise.resolve([]),
-    ...ofEarlierReleases,
   };
 }
