@@ -38,7 +38,6 @@ RET-2: retention.maxAge deletes older ones.
 RET-3: After a break, retention keeps the last good backup, or all backups if it concerns the whole cluster, until the data is back or a person accepts the loss.
 RET-4: retention.keep keeps the first backup of each period, also after gaps, restores and a wrong clock.
 RET-5: Retention deletes no pinned backup and none that is younger than minAge, and nothing while a pin names no backup.
-RET-6: An earlier executor deletes nothing that keep, minAge or pinned keep, and a condition reports that it is too old.
 RET-7: With keepLostFor, a loss within an engine needs no acceptance and does not refuse latest, and its last good backup stays for that long, in copies too.
 RET-8: The age 60m is minutes, with a warning, and as maxAge deletes nothing beside a backup of ten times that age.
 RET-9: The last backup with an auth method or a namespace that is gone stays for 30 days, without an alarm.
@@ -82,7 +81,7 @@ REH-10: A rehearsal that is given keys fails if the backup stays sealed.
 IMG-1: spec.backup.executorImage names the image that makes backups.
 IMG-2: A pinned executor image that cannot be pulled shows within two minutes, with the patch that removes the pin.
 HELM-1: helm install brings the controller, the provisioner, and the name of the backup executor's image.
-HELM-2: An upgrade from an earlier release restarts no member, keeps the state of backups, and lets a running backup finish.
+HELM-2: An upgrade of the operator restarts no member, keeps the state of backups, and lets a running backup finish.
 HELM-3: The tables of SECURITY.md have exactly the permissions that the chart grants.
 RELEASE-1: cosign verifies the signature and the provenance of the published images, the chart and each file.
 CLONE-1: make quickstart gets a deleted secret back without a cluster, never uses the user's server or token, and leaves nothing running.
@@ -202,7 +201,6 @@ PARTIAL-1: restore --only-missing brings back lost mounts, namespaces, policies 
 PARTIAL-2: A partial restore is not applied if a write comes before its last check or a request still runs, unless lost writes are allowed; each write that is lost was acknowledged between the times that it reports.
 PARTIAL-3: A partial restore changes a mount that exists only if it is named, and refuses if a private key or a revocation would be lost.
 PARTIAL-4: The plugin and an OpenBaoRestore restore only what was lost, also into external servers.
-PARTIAL-5: An older CRD, operator or executor never runs a partial restore as a whole one.
 PARTIAL-6: A partial restore into the cluster's own servers ends with a backup that is latest, deletes nothing and raises no alarm.
 PARTIAL-7: A partial restore that is repeated leaves the mounts that it has brought back alone, also if latest is another backup by then, unless they are named for a reset; each reset says what it discards, and which backup has it.
 PARTIAL-8: A partial restore names each entry of the server's own that it does not bring back, and each object that no longer has a returning ID; if that restricted access, it needs consent.

@@ -2,9 +2,6 @@
 # A test is a file or a folder in integration/. `notTyped` says why no test types a block.
 # One entry stands for all blocks under its heading. A list has one entry for each of them, in their order.
 
-CHANGELOG.md:
-  Going back to 0.3.0: e2e/manual/upgrading.test.ts
-
 README.md:
   openbao-operator:
     - notTyped: it empties dist/. release/release.test.ts unpacks an archive
@@ -433,7 +430,7 @@ docs/start/installation.md:
   Argo CD: e2e/manual/administration.test.ts
   Uninstall:
     - e2e/manual/administration.test.ts
-    - notTyped: all tests share the operator. e2e/disruption/release.test.ts uninstalls it
+    - notTyped: all tests share the operator. e2e/disruption/helm.test.ts uninstalls it
   Uninstall without Helm:
     notTyped: all tests share the operator. e2e/chart.test.ts checks that the file has no CRD
   If the hook has not run: e2e/manual/administration.test.ts

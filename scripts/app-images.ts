@@ -14,7 +14,7 @@ import { script } from './script.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 
-/** A release to work with in place of this checkout, such as 0.2.0. */
+/** The version of a release or a candidate that is tested in place of this checkout. */
 const RELEASE = process.env.RELEASE_VERSION || undefined;
 
 /** Our own images, by the targets of the Dockerfile. */
@@ -114,7 +114,7 @@ export async function buildImages(
 }
 
 /** Our images that the engine lacks. */
-export async function missingImages(images: AppImages): Promise<string[]> {
+async function missingImages(images: AppImages): Promise<string[]> {
   await ensureEngine();
   const names = Object.values(images);
   const ids = await Promise.all(names.map((name) => run('docker', ['images', '--quiet', name])));

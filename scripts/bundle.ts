@@ -116,7 +116,7 @@ async function writeLauncher(outfile: string, main: string): Promise<void> {
  * Writes Node's public CAs as `ca-certificates.crt`. OpenBao needs them in rehearsals, and Debian's slim image has
  * none.
  */
-export async function writeCaBundle(folder: string): Promise<void> {
+async function writeCaBundle(folder: string): Promise<void> {
   await writeFile(join(folder, 'ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);
 }
 

@@ -53,14 +53,6 @@ const VALUES_FILE = (await readFile('chart/values.yaml', 'utf8')).replace(
 );
 const VALUES = readValues(VALUES_FILE);
 
-/**
- * The template helpers, with the default version of OpenBao too: `helm upgrade --reuse-values` does not add new values.
- */
-const HELPERS = (await readFile('chart/templates/_helpers.tpl', 'utf8')).replace(
-  /(?<=default ")[^"]*(?=" \.Values\.openbao\.defaultVersion)/,
-  DEFAULT_OPENBAO_VERSION,
-);
-
 const VALUES_TABLE = [
   '<!-- Made by scripts/docs.ts from chart/values.yaml: change it there. -->',
   'Helm refuses a value that is not listed here, except below `global`.',
@@ -130,7 +122,6 @@ async function files(): Promise<[path: string, text: string][]> {
   return [
     ...(await Promise.all(formatted)),
     ['chart/values.yaml', VALUES_FILE],
-    ['chart/templates/_helpers.tpl', HELPERS],
     ['docs/run/upgrades.md', UPGRADES],
     ['docs/reference/images.txt', `${Object.values(IMAGES_NEEDED).join('\n')}\n`],
     ...KINDS.map((kind): [string, string] => [`chart/templates/crds/${kind.plural}.yaml`, crdTemplate(kind)]),

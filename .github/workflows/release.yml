@@ -23,8 +23,6 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-          # Tests build earlier releases from their commits.
-          fetch-depth: 0
       - uses: ./.github/actions/setup
         with:
           free-disk: 'true'

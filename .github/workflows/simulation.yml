@@ -23,8 +23,6 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-          # The executors of earlier releases are built from their commits.
-          fetch-depth: 0
       - uses: ./.github/actions/setup
       - run: make simulate DURATION=1h SHRINK=30m
         env:

@@ -3,8 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { parse, stringify } from 'yaml';
-import { RELEASES } from '../../scripts/release/earlier-releases.ts';
-import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 import { packageChart, renderManifests } from '../../scripts/release/helm.ts';
 import { run } from '../../scripts/run.ts';
 import { KINDS } from '../../src/api/kinds.ts';
@@ -113,31 +111,6 @@ test('the default version reaches the CRD and the operator', async () => {
   expect(text).toContain('self.spec.version != "1.2.3" || oldSelf.status.version.startsWith("1.2.3")');
   expect(text).toMatch(/OPERATOR_OPENBAO_VERSION\n\s+value: 1\.2\.3\n/);
 });
-
-test('an upgrade with --reuse-values from a chart without a default version gets that of the chart', async () => {
-  expect(await render('openbao.defaultVersion=null')).toBe(await render());
-});
-
-test('an upgrade with --reuse-values from any release keeps its default version and CPU request, and otherwise gets the same as one without', () =>
-  inFolder(async (folder) => {
-    const chart = await copyChart(folder);
-    for (const release of RELEASES) {
-      await using source = await ReleasedSource.of(release, 'chart/values.yaml');
-      // What Helm does then: the defaults of the new chart are not read.
-      await cp(join(source.folder, 'chart/values.yaml'), join(chart, 'values.yaml'));
-      const inCluster = '--api-versions=apps/v1/Deployment';
-      const { openbao, controller } = parse(await readFile(join(chart, 'values.yaml'), 'utf8')) as {
-        openbao?: { defaultVersion?: string };
-        controller: { resources: { requests: { cpu: string } } };
-      };
-      // A template cannot distinguish an earlier default from the same value set by a user, so it must keep both.
-      const reused = [
-        `openbao.defaultVersion=${openbao?.defaultVersion ?? 'null'}`,
-        `controller.resources.requests.cpu=${controller.resources.requests.cpu}`,
-      ];
-      expect(await renderAs('bao', chart, inCluster)).toBe(await render(inCluster, ...reused));
-    }
-  }));
 
 test('a version with a digest, as Flux makes it, restarts nothing and fits into labels', () =>
   inFolder(async (folder) => {

@@ -1,12 +1,7 @@
-import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { RELEASES } from '../../scripts/release/earlier-releases.ts';
-import { ReleasedSource } from '../../scripts/release/earlier-source.ts';
 import { run } from '../../scripts/run.ts';
-import { DEFAULT_OPENBAO_VERSION } from '../../src/api/cluster/spec.ts';
-import { isOlder } from '../../src/base/version.ts';
 import { shared } from '../servers/shared.ts';
 import { until } from '../servers/until.ts';
 import { TestNamespace } from './harness/namespace.ts';
@@ -24,16 +19,12 @@ const PLURAL = 'versionedclusters';
 
 const space = shared(() => TestNamespace.create('default-version'));
 
-/**
- * Installs or upgrades the CRD as a chart renders it, and waits until new clusters get its default version, which it
- * returns.
- */
-async function installCrd(chart: string, ...options: readonly string[]): Promise<string> {
+/** Installs or upgrades the CRD as the chart renders it with a default version, and waits until new clusters get it. */
+async function installCrd(version: string): Promise<void> {
   const crd = await run('helm', [
-    ...['template', 'bao', chart, '--kube-version=1.34', '--show-only=templates/crds/openbaoclusters.yaml'],
-    ...options,
+    ...['template', 'bao', CHART, '--kube-version=1.34', '--show-only=templates/crds/openbaoclusters.yaml'],
+    `--set=openbao.defaultVersion=${version}`,
   ]);
-  const [, version = ''] = /^ +default: "?(\d+\.\d+\.\d+)"?$/m.exec(crd) ?? [];
   const renamed = parse(crd.replaceAll('openbao.org', GROUP).replaceAll('openbaoclusters', PLURAL)) as {
     spec: { names: object };
   };
@@ -44,7 +35,6 @@ async function installCrd(chart: string, ...options: readonly string[]): Promise
     const made = await apply('any', '--dry-run=server', '--output=jsonpath={.spec.version}').catch(() => '');
     return made === version;
   });
-  return version;
 }
 
 const apply = (name: string, ...options: readonly string[]): Promise<string> => send('apply', name, ...options);
@@ -71,12 +61,12 @@ const patch = (name: string, fields: object, ...options: readonly string[]): Pro
 afterAll(() => run('kubectl', ['delete', 'crd', `${PLURAL}.${GROUP}`, '--wait=false']));
 
 test('another default version is for new clusters: those that exist keep theirs, also when they are applied again', async () => {
-  await installCrd(CHART, `--set=openbao.defaultVersion=${OLD}`);
+  await installCrd(OLD);
   await apply('by-client');
   await apply('by-server', '--server-side');
   expect(await versions()).toBe(`${OLD} ${OLD}`);
 
-  await installCrd(CHART, `--set=openbao.defaultVersion=${NEW}`);
+  await installCrd(NEW);
   expect(await versions()).toBe(`${OLD} ${OLD}`);
   await apply('by-client');
   await apply('by-server', '--server-side');
@@ -113,31 +103,3 @@ test('its first spec does not upgrade it to the default, unless it runs that or 
   expect(await versionWith({ paused: true, version: OLD })).toBe(OLD);
   expect(await versionWith({ version: NEW })).toBe(NEW);
 });
-
-test.each(RELEASES)(
-  'clusters of release $version ($commit) keep its default after an upgrade, with and without --reuse-values',
-  async (release) => {
-    await space().kubectl('delete', `${PLURAL}.${GROUP}`, '--all');
-    await using source = await ReleasedSource.of(release, 'chart', 'Chart.yaml');
-    const released = join(source.folder, 'chart');
-    const old = await installCrd(released);
-    // 0.3.0 brought today's default.
-    expect(old !== DEFAULT_OPENBAO_VERSION).toBe(isOlder(release.version, '0.3.0'));
-    const applied = async (): Promise<string> => {
-      await apply('by-client');
-      await apply('by-server', '--server-side');
-      return versions();
-    };
-    expect(await applied()).toBe(`${old} ${old}`);
-
-    // What Helm does with --reuse-values: the defaults of the new chart are not read.
-    const reusing = join(source.folder, 'reusing');
-    await cp(CHART, reusing, { recursive: true });
-    await cp(join(released, 'values.yaml'), join(reusing, 'values.yaml'));
-    await installCrd(reusing);
-    expect(await applied()).toBe(`${old} ${old}`);
-
-    expect(await installCrd(CHART)).toBe(DEFAULT_OPENBAO_VERSION);
-    expect(await applied()).toBe(`${old} ${old}`);
-  },
-);

@@ -4,8 +4,6 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../emulators/versions.ts';
 import { isOlder, minorOf } from '../../src/base/version.ts';
-import { sites } from '../partial/site.ts';
-import { SEAL } from '../printed/shell.ts';
 import { Folder } from '../servers/folder.ts';
 import { OpenBaoServer } from '../servers/openbao.ts';
 import { shared } from '../servers/shared.ts';
@@ -66,21 +64,6 @@ async function sealIn({ address }: Folder, commit: string): Promise<Record<strin
   const key = (await readFile(join(RELEASED, commit, 'seal-key.txt'), 'utf8')).trim();
   await writeFile(`${address}/seal.hcl`, `seal "static" { current_key_id = "test-key", current_key = "${key}" }`);
   return { REHEARSAL_SEAL_FILE: `${address}/seal.hcl` };
-}
-
-/** The path and type of each value in some JSON. */
-function fieldsOf(value: unknown, path = ''): string[] {
-  if (typeof value !== 'object' || value === null) return [`${path}: ${typeof value}`];
-  return Object.entries(value).flatMap(([name, inner]) =>
-    fieldsOf(inner, Array.isArray(value) ? `${path}[]` : `${path}.${name}`),
-  );
-}
-
-/** The fields that a release has printed into its file `output/<name>.json`, and that some JSON lacks. */
-async function fieldsLacking(json: string, commit: string, name = ''): Promise<string[]> {
-  const released = await readFile(join(RELEASED, commit, `output/${name}.json`), 'utf8');
-  const current = new Set(fieldsOf(JSON.parse(json)));
-  return fieldsOf(JSON.parse(released)).filter((field) => !current.has(field));
 }
 
 async function copyStore(commit: string, name = 'store'): Promise<Folder> {
@@ -197,11 +180,6 @@ describe('HISTORY-6: the store of release 8ef6ae12, with a record, an acceptance
   const [beforeAccepted, accepted, withEngine, live = '', discarded] = keysOf(commit);
   const prune = ['prune', '--dry-run', '--max-count=1'];
 
-  test.each([['list'], ['verify', 'latest'], prune])('the JSON of %s has every field that it had', async (...args) => {
-    const { stdout } = await runIn(store(), [...args, '--output=json']);
-    expect(await fieldsLacking(stdout, commit, args[0])).toEqual([]);
-  });
-
   test('each backup is verified', async () => {
     const { exitCode, stdout } = await runIn(store(), ['verify', '--all', '--output=json']);
     expect([exitCode, keysOf(commit).filter((key) => stdout.includes(key)).length]).toEqual([0, 5]);
@@ -240,11 +218,10 @@ describe('HISTORY-6: the store of release 79596cbd, with a loss that keepLostFor
   const [first = '', withEngine, withoutEngine, last = ''] = keysOf(commit);
   const prune = ['prune', '--dry-run', '--max-count=1'];
 
-  test.each([['list'], prune, ['browse'], ['changes', 'secret/greeting'], ['compare', first, last]])(
-    'the JSON of %s has every field that it had',
+  test.each([['list'], ['browse'], ['changes', 'secret/greeting'], ['compare', first, last]])(
+    '%s reads its backups',
     async (...args) => {
-      const { stdout } = await runIn(store(), [...args, '--output=json'], await sealIn(store(), commit));
-      expect(await fieldsLacking(stdout, commit, args[0])).toEqual([]);
+      expect(await runIn(store(), args, await sealIn(store(), commit))).toMatchObject({ exitCode: 0 });
     },
   );
 
@@ -268,8 +245,8 @@ describe('HISTORY-6: the store of release 79596cbd, with a loss that keepLostFor
     const file = `${untouched.address}/greeting.json`;
     await runIn(untouched, ['recover', 'secret/greeting', `--file=${file}`], env);
     expect(await readFile(file, 'utf8')).toContain('number 4');
-    const policy = ['recover', 'sys/policies/acl/reader', '--other-cluster', '--yes', '--output=json'];
-    expect(await fieldsLacking((await runIn(untouched, policy, env)).stdout, commit, 'recover-policy')).toEqual([]);
+    const policy = ['recover', 'sys/policies/acl/reader', '--other-cluster', '--yes'];
+    expect(await runIn(untouched, policy, env)).toMatchObject({ exitCode: 0 });
     // The server may be older than the one that made the backup.
     expect(await runIn(untouched, ['restore', 'latest', '--force'], env)).toMatchObject({ exitCode: 0 });
   });
@@ -287,11 +264,6 @@ describe('HISTORY-6: the store of release 9e7e7688, with a partial restore and a
   async function jsonOf(...args: string[]): Promise<unknown> {
     return JSON.parse((await runIn(store(), [...args, '--output=json'], await sealIn(store(), commit))).stdout);
   }
-
-  test.each([['list'], prune])('the JSON of %s has every field that it had', async (...args) => {
-    const { stdout } = await runIn(store(), [...args, '--output=json']);
-    expect(await fieldsLacking(stdout, commit, args[0])).toEqual([]);
-  });
 
   test('the four scheduled backups and the one before the restore are listed and verified', async () => {
     const kinds = ['scheduled', 'scheduled', 'pre-restore', 'scheduled', 'scheduled'];
@@ -371,31 +343,5 @@ describe('HISTORY-6: the store of release 14096868, with a lost auth method and 
 
   test('on a server, the recovered key decrypts, latest is refused, and a named backup is restored', async () => {
     await expectKeyBack(commit, withKey, 'vault:v1:TJjaBqKClXRHtQk9poJgJqN0nDpGHET5L7KHB+Mupd6D');
-  });
-});
-
-// A partial restore needs the live cluster of its backup, so the losses of the sample are repeated on a new one.
-describe('the commands that came with release 9e7e7688', () => {
-  const start = sites();
-
-  test('the JSON of restore --only and of rehearse --upgrade-to has every field that it had', async () => {
-    await using site = await start({ port: 8200, seal: SEAL });
-    const lacking = async (name: string, ...args: string[]): Promise<string[]> => {
-      const { exitCode, output } = await site.execute(...args, '--output=json', '--quiet');
-      expect({ exitCode, output }).toMatchObject({ exitCode: 0 });
-      return fieldsLacking(output.slice(output.indexOf('{'), output.lastIndexOf('}') + 1), '9e7e7688', name);
-    };
-    await site.shell(`bao secrets enable -path=shop kv; bao write shop/s0 value=0
-      bao secrets enable transit; bao write -force transit/keys/orders; bao write -force transit/keys/cards`);
-    const restore = ['restore', await site.backUp(), '--only=shop'];
-    await site.shell('bao secrets disable shop');
-
-    expect(await lacking('restore-only-dry-run', ...restore, '--dry-run')).toEqual([]);
-    expect(await lacking('restore-only', ...restore)).toEqual([]);
-
-    await site.backUp();
-    await site.shell('bao write transit/keys/cards/config deletion_allowed=true; bao delete transit/keys/cards');
-    await site.backUp();
-    expect(await lacking('rehearse-upgrade', 'rehearse', '--upgrade-to=/openbao/bao')).toEqual([]);
   });
 });

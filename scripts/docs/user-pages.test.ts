@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { surfaceOfCommands } from '../release/surface-commands.ts';
+import { commandNames } from './command-names.ts';
 import { ASSIGNMENTS, ASSIGNMENTS_FILE, type Example, examplesIn, readPage, USER_PAGES } from './examples.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -50,7 +50,7 @@ function unknownIn(script: string, known: ReadonlySet<string>): string[] {
 }
 
 test('our programs have each command and flag in the blocks, also in those that no test types', async () => {
-  const known = new Set((await surfaceOfCommands()).map((line) => line.replace(/: \w+$/, '')));
+  const known = new Set(await commandNames());
   expect(unknownIn('kubectl openbao seal-key save \\\n --flie x\nbackup-executor bakup\n', known)).toEqual([
     'kubectl openbao seal-key save --flie',
     'backup-executor bakup',

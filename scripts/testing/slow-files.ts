@@ -204,10 +204,9 @@ export const SLOW_FILES: SlowFiles = {
   'integration/e2e/harness/harness.test.ts': 6,
   'integration/e2e/harness/stores/aws.test.ts': 5,
 
-  'integration/e2e/disruption/release.test.ts': 'gate',
+  'integration/e2e/disruption/helm.test.ts': 'gate',
   'integration/e2e/disruption/rotation.test.ts': 8,
   'integration/e2e/disruption/applications.test.ts': 1,
-  'integration/e2e/disruption/partial-release.test.ts': 'gate',
   'integration/e2e/disruption/node.test.ts': 8,
   'integration/e2e/disruption/token-keys.test.ts': 7,
   'integration/e2e/disruption/upgrade.test.ts': 6,

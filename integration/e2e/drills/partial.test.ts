@@ -151,10 +151,10 @@ test(
 
 const partial = { cluster: 'bao', onlyMissing: true };
 test.each([
-  [{ cluster: 'bao', partial }, 'must be left out'],
+  [{ cluster: 'other', partial }, 'name different clusters'],
+  [{ partial: { onlyMissing: true } }, 'spec.cluster is required'],
   [{ partial: { cluster: 'bao', onlyMissing: false } }, 'say what to restore'],
   [{ partial: { cluster: 'bao', only: [] } }, 'spec.partial.only'],
-  [{ partial: { ...partial, reset: ['pki'] } }, 'cannot stand beside'],
   [{ partial, force: true }, 'never forced'],
   [{ partial, image: 'localhost/other' }, 'no other image'],
   [{ partial, preRestoreSnapshot: false }, 'always backs up'],

@@ -1,9 +1,6 @@
 import { join } from 'node:path';
 import { VERSIONS } from '../../../emulators/versions.ts';
-import { APP_IMAGES, type AppImages, appImages } from '../../../scripts/app-images.ts';
-import { ensureCluster } from '../../../scripts/kind.ts';
-import type { Release } from '../../../scripts/release/earlier-releases.ts';
-import { ensureReleasedImages, ReleasedSource } from '../../../scripts/release/earlier-source.ts';
+import { APP_IMAGES } from '../../../scripts/app-images.ts';
 import { run } from '../../../scripts/run.ts';
 import { messageOf } from '../../../src/base/failure.ts';
 import { retry } from '../../../src/base/time.ts';
@@ -20,50 +17,27 @@ export const CONTROLLER = { labels: 'app.kubernetes.io/component=controller' } a
 export const CHART = process.env.RELEASE_CHART || join(import.meta.dirname, '../../../chart');
 
 /** The value of the chart that gives new clusters the OpenBao of the tests. */
-export const DEFAULT_VERSION = `openbao.defaultVersion=${VERSIONS.openbao}`;
+const DEFAULT_VERSION = `openbao.defaultVersion=${VERSIONS.openbao}`;
 
 /**
  * Installs or upgrades the chart. Pods are replaced only if the image id has changed, since the tag stays the same.
  * @param values of the chart, as `name=value`; what an earlier installation was given is forgotten
  */
 export function installOperator(...values: readonly string[]): Promise<void> {
-  return installChart(CHART, APP_IMAGES, [DEFAULT_VERSION, ...values]);
+  return installChart([DEFAULT_VERSION, ...values]);
 }
 
-/** Upgrades to this chart with `--reuse-values`, so that Helm does not read its defaults. */
+/** Upgrades to the images of this checkout with `--reuse-values`, so that Helm does not read the chart's defaults. */
 export function upgradeReusingValues(): Promise<void> {
-  return installChart(CHART, APP_IMAGES, [], '--reuse-values');
+  return installChart([], '--reuse-values');
 }
 
-/** Installs an earlier release with its own chart and images, and returns the images. */
-export async function installRelease(release: Release, ...values: readonly string[]): Promise<AppImages> {
-  const images = await ensureReleasedImages(release);
-  const cluster = await ensureCluster();
-  await cluster.loadImage(...Object.values(images));
-  await using source = await ReleasedSource.of(release, 'chart', 'Chart.yaml');
-  await installChart(join(source.folder, 'chart'), images, values);
-  return images;
-}
-
-/** Loads the executor of a release onto the node, under the name that it was released with. */
-export async function loadReleasedExecutor(release: Release): Promise<void> {
-  const { 'backup-executor': built } = await ensureReleasedImages(release);
-  const cluster = await ensureCluster();
-  await cluster.loadImage(built);
-  await cluster.tagImage(built, appImages(`v${release.version}`)['backup-executor']);
-}
-
-async function installChart(
-  chart: string,
-  images: AppImages,
-  values: readonly string[],
-  ...options: readonly string[]
-): Promise<void> {
-  const operator = images['openbao-operator'];
+async function installChart(values: readonly string[], ...options: readonly string[]): Promise<void> {
+  const operator = APP_IMAGES['openbao-operator'];
   const image = await run('docker', ['image', 'inspect', '--format={{.Id}}', operator]);
   const tag = operator.split(':')[1] ?? '';
   const upgrade = [
-    ...['upgrade', '--install', RELEASE.name, chart, ...options],
+    ...['upgrade', '--install', RELEASE.name, CHART, ...options],
     ...[`--namespace=${RELEASE.namespace}`, '--create-namespace', '--wait', '--timeout=5m'],
     ...['controller', 'provisioner'].map((part) => `--set-string=${part}.podAnnotations.image=${image}`),
     ...['image', 'executor.image'].map((part) => `--set-string=${part}.tag=${tag}`),

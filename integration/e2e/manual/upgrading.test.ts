@@ -1,4 +1,4 @@
-/** The commands of upgrading.md and the changelog. disruption/release.test.ts upgrades the operator itself. */
+/** The commands of upgrading.md. disruption/helm.test.ts upgrades the operator itself. */
 import { expect, test } from '@jest/globals';
 import { APP_IMAGES } from '../../../scripts/app-images.ts';
 import { examplesFor } from '../../../scripts/docs/examples.ts';
@@ -7,7 +7,7 @@ import { untilCondition } from '../harness/managed.ts';
 import { typeExample } from '../harness/manual.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
-import { succeeds, Terminal } from '../harness/terminal.ts';
+import { Terminal } from '../harness/terminal.ts';
 
 const PAGE = 'docs/start/upgrading.md';
 const examples = examplesFor(import.meta.filename);
@@ -16,8 +16,8 @@ const space = shared(() => TestNamespace.create('upgrading'));
 const store = shared(() => StoreInCluster.open('s3'));
 const terminal = shared(() => Terminal.open(space().name));
 
-const typeNext = (section: string, page = PAGE): Promise<string> =>
-  typeExample(terminal(), space().name, examples.take(page, section));
+const typeNext = (section: string): Promise<string> =>
+  typeExample(terminal(), space().name, examples.take(PAGE, section));
 
 test('a cluster with a pinned executor backs up, and the patch removes the pin', async () => {
   const { target } = await store().backupFrom(space());
@@ -33,13 +33,6 @@ test('a cluster with a pinned executor backs up, and the patch removes the pin',
   await typeNext('In Kubernetes');
   await typeNext('Pinned executors');
   expect(await space().kubectl('get', 'obc', 'bao', '--output=jsonpath={.spec.backup}')).not.toContain('executorImage');
-});
-
-test('backups still log in after the steps before a downgrade to 0.3.0', async () => {
-  await typeNext('Going back to 0.3.0', 'CHANGELOG.md');
-  await typeNext('Going back to 0.3.0', 'CHANGELOG.md');
-  await untilCondition(space(), 'bao', { type: 'BackupReady', status: 'True' });
-  expect(await terminal().type('kubectl openbao backup --wait')).toMatchObject(succeeds());
 });
 
 test('all examples are typed', () => {

@@ -101,7 +101,7 @@ test('a partial restore reaches the store and the members through the closed net
   const { key } = (await endOf(space(), 'before-loss')).report?.backup ?? {};
   await bao().request('DELETE', 'sys/mounts/apps');
   await bao().setSecret('later', 'stays');
-  const status = await restore(space(), 'apps', { partial: { cluster: 'bao', only: ['apps'] }, source: { key } });
+  const status = await restore(space(), 'apps', { cluster: 'bao', partial: { only: ['apps'] }, source: { key } });
   expect(status).toMatchObject({ phase: 'Completed', partial: { summary: '1 secrets engine' } });
   expect(await bao().read('apps/db')).toEqual({ value: 'kept' });
   expect(await bao().secret('later')).toBe('stays');

@@ -1,12 +1,9 @@
+/** Helm upgrades and uninstalls the operator beside running clusters. */
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { VERSIONS } from '../../../emulators/versions.ts';
-import { APP_IMAGES, type AppImages } from '../../../scripts/app-images.ts';
-import { RELEASES } from '../../../scripts/release/earlier-releases.ts';
-import { type Crd, surfaceOfCrd } from '../../../scripts/release/surface.ts';
+import { APP_IMAGES, type AppImages, appImages } from '../../../scripts/app-images.ts';
+import { ensureCluster } from '../../../scripts/kind.ts';
 import { run } from '../../../scripts/run.ts';
-import { crdOf } from '../../../src/api/crd.ts';
-import { KINDS } from '../../../src/api/kinds.ts';
-import { isOlder } from '../../../src/base/version.ts';
 import { CronJob, Job, Pod } from '../../../src/kube/kinds.ts';
 import { send } from '../../servers/http.ts';
 import { shared } from '../../servers/shared.ts';
@@ -14,37 +11,33 @@ import { endOf } from '../harness/job.ts';
 import { ManagedCluster, untilCondition } from '../harness/managed.ts';
 import { TestNamespace } from '../harness/namespace.ts';
 import { signalProgram } from '../harness/node.ts';
-import {
-  CONTROLLER,
-  DEFAULT_VERSION,
-  installOperator,
-  installRelease,
-  operatorSpace,
-  RELEASE,
-  upgradeReusingValues,
-} from '../harness/release.ts';
+import { CONTROLLER, installOperator, operatorSpace, RELEASE, upgradeReusingValues } from '../harness/release.ts';
 import { SlowBackups } from '../harness/slow-backups.ts';
 import { StoreInCluster } from '../harness/stores/store.ts';
 
 const READY = { type: 'Ready', status: 'True' } as const;
 const SETTLED = { type: 'Reconciling', status: 'False' } as const;
 
+const TAG_BEFORE = 'before-upgrade';
+/** Other names for the images of this checkout, so that an upgrade changes the operator's pods and the CronJobs. */
+const IMAGES_BEFORE = appImages(TAG_BEFORE);
+
 const store = shared(() => StoreInCluster.open('s3'));
 
 afterAll(() => installOperator());
 
-/** Fields of all kinds, as the API server knows them. */
-async function servedFields(): Promise<string[]> {
-  const names = KINDS.map(({ plural }) => `crd/${plural}.openbao.org`);
-  const { items } = JSON.parse(await run('kubectl', ['get', ...names, '--output=json'])) as { items: Crd[] };
-  return items.flatMap(surfaceOfCrd).sort();
+/** Installs the operator that is to be upgraded. */
+async function installBefore(): Promise<void> {
+  const { tagImage } = await ensureCluster();
+  for (const target of ['openbao-operator', 'backup-executor'] as const)
+    await tagImage(APP_IMAGES[target], IMAGES_BEFORE[target]);
+  await installOperator(`image.tag=${TAG_BEFORE}`, `executor.image.tag=${TAG_BEFORE}`);
 }
 
-describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
-  const space = shared(() => TestNamespace.create('release'));
-  let images: AppImages;
+describe('beside clusters with backups', () => {
+  const space = shared(() => TestNamespace.create('helm'));
   const bao = shared(async () => {
-    images = await installRelease(release);
+    await installBefore();
     const spec = { version: VERSIONS.openbao, backup: await store().backupFrom(space()) };
     const [cluster, single] = await Promise.all([
       ManagedCluster.start(space(), 'bao', { ...spec, replicas: 3 }),
@@ -104,17 +97,14 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
     }
   };
 
-  test('HELM-2: an upgrade brings new fields of the CRDs, restarts no member, and forgets nothing of backups', async () => {
-    await untilSettled(images);
+  test('HELM-2: an upgrade restarts no member, and forgets nothing of backups', async () => {
+    await untilSettled(IMAGES_BEFORE);
     const first = await backUp('first');
     const before = { members: await members(), metrics: await metrics() };
     expect(before.members).toHaveLength(4);
-    expect(await ownersOfData()).toMatch(isOlder(release.version, '0.3.0') ? /StatefulSet/ : /^$/);
     expect(before.metrics.join()).toContain('openbao_backup_last_success_timestamp_seconds');
 
     await installOperator();
-    const fields = KINDS.flatMap((kind) => surfaceOfCrd(crdOf(kind) as unknown as Crd));
-    expect(await servedFields()).toEqual(fields.sort());
     await untilSettled(APP_IMAGES);
     expect(await metrics()).toEqual(expect.arrayContaining(before.metrics));
 
@@ -126,10 +116,10 @@ describe.each(RELEASES)('clusters of release $version ($commit)', (release) => {
   });
 });
 
-describe.each(RELEASES.slice(-1))('while a backup of release $version is uploaded', (release) => {
-  const space = shared(() => TestNamespace.create('release'));
+describe('while a backup is uploaded', () => {
+  const space = shared(() => TestNamespace.create('helm'));
   const backups = shared(async () => {
-    await installRelease(release, DEFAULT_VERSION);
+    await installBefore();
     return SlowBackups.of(space(), 'bao', 1);
   });
 
@@ -156,7 +146,7 @@ describe.each(RELEASES.slice(-1))('while a backup of release $version is uploade
 
 describe('while the operator is gone', () => {
   const uninstall = () => run('helm', ['uninstall', RELEASE.name, `--namespace=${RELEASE.namespace}`, '--wait']);
-  const space = shared(() => TestNamespace.create('release'));
+  const space = shared(() => TestNamespace.create('helm'));
   const bao = shared(async () => {
     return ManagedCluster.start(space(), 'bao', {
       deletionPolicy: 'Delete',
