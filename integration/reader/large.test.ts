@@ -106,7 +106,7 @@ describe.each<ManySecrets>([
       const compared = readCompared((JSON.parse(stdout) as { compared: unknown }).compared);
       const names = changed.map((number) => secrets.mount + nameOf(number)).sort();
       expect(compared?.parts.secrets).toEqual({ added: [], removed: [], changed: names });
-      const differences = Object.values({ ...compared?.parts, ...compared?.moreParts });
+      const differences = Object.values({ ...compared?.parts });
       expect(differences.flatMap((part) => [...part.added, ...part.removed, ...part.changed])).toEqual(names);
     },
   );

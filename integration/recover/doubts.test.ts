@@ -108,7 +108,7 @@ test('RECOVER-7: a destroyed latest version comes from the backup before, and wi
   expect(await valueAt('gone/data/brief')).toBe('retired');
 });
 
-test('RECOVER-7: the plugin does not write what an older executor has only warned of', async () => {
+test('RECOVER-7: the plugin itself refuses a doubtful value that the executor has sent', async () => {
   await begin('older');
   const secret: RecoveredSecret = {
     path: 'older/db',

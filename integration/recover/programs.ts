@@ -94,7 +94,7 @@ export async function backUp(server: OracleServer, folder: Folder): Promise<Prog
   };
   const source: ClusterBackups = {
     runExecutor: async ([command, ...args]) => {
-      // An older executor would refuse it.
+      // Only the plugin writes: the executor's pod cannot reach the server.
       expect(args.filter((flag) => flag.startsWith('--to'))).toEqual([]);
       return JSON.parse((await run([command, '--output=json', ...args])).stdout) as Record<string, unknown>;
     },

@@ -2,14 +2,18 @@ import * as z from 'zod';
 import { lossesSchema } from './named-loss.ts';
 
 /** The categories in which backups are compared. */
-export const PARTS = ['namespaces', 'secrets engines', 'auth methods', 'policies', 'secrets'] as const;
+export const PARTS = [
+  'namespaces',
+  'secrets engines',
+  'auth methods',
+  'policies',
+  'secrets',
+  'password policies',
+  'metadata of secrets',
+  'versions of secrets',
+] as const;
 /** One of {@link PARTS}. */
 export type DifferencePart = (typeof PARTS)[number];
-
-/**
- * Categories of later executors. They have a field of their own, since older plugins refuse an unknown one in `parts`.
- */
-export const MORE_PARTS = ['password policies', 'metadata of secrets', 'versions of secrets'] as const;
 
 /** The category of the secrets engines of which only this is known: whether their lasting entries differ. */
 export const OTHER_ENGINES = 'data of other engines';
@@ -24,24 +28,18 @@ const comparedSchema = z.object({
   from: z.string(),
   /** Key of the newer backup. */
   to: z.string(),
-  /** The cluster IDs of the two backups, if they differ. Absent from reports of older executors. */
+  /** The cluster IDs of the two backups, if they differ. */
   clusters: z.object({ from: z.string(), to: z.string() }).optional(),
   parts: z.record(z.enum(PARTS), differenceSchema),
-  moreParts: z.partialRecord(z.enum(MORE_PARTS), differenceSchema).optional().catch(undefined),
-  /**
-   * The differences by the plural of a kind of item, and under {@link OTHER_ENGINES}, if any differ. Absent from
-   * reports of older executors.
-   */
-  items: z.record(z.string(), differenceSchema).optional(),
-  /**
-   * The UUID of each secrets engine by its path, in the backups that have it. Absent from reports of older executors.
-   */
-  engineIds: z.record(z.string(), z.object({ from: z.string().optional(), to: z.string().optional() })).optional(),
-  /** Namespaces that are `sealed` or `locked` in either backup. Absent from reports of older executors. */
-  skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })).optional(),
-  /** Secrets and folders that OpenBao lists but does not return. Absent from reports of older executors. */
-  unreadable: names.optional(),
-  /** Absent from reports of older executors, which compare no identities. */
+  /** The differences by the plural of a kind of item, and under {@link OTHER_ENGINES}, if any differ. */
+  items: z.record(z.string(), differenceSchema),
+  /** The UUID of each secrets engine by its path, in the backups that have it. */
+  engineIds: z.record(z.string(), z.object({ from: z.string().optional(), to: z.string().optional() })),
+  /** Namespaces that are `sealed` or `locked` in either backup. */
+  skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })),
+  /** Secrets and folders that OpenBao lists but does not return. */
+  unreadable: names,
+  /** What the newer backup lacks. */
   losses: lossesSchema,
 });
 

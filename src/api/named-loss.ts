@@ -53,8 +53,8 @@ const lossSchema = z.object({
   isChanged: z.boolean().optional(),
 });
 
-/** The losses in a report. A kind that only a later executor knows hides the list. */
-export const lossesSchema = z.array(lossSchema).optional().catch(undefined);
+/** The losses in a report. */
+export const lossesSchema = z.array(lossSchema);
 
 /** See {@link lossesSchema}. */
 export type Loss = Readonly<z.output<typeof lossSchema>>;

@@ -17,7 +17,10 @@ export const ENTRY_KINDS = {
  * - `deleted`, `destroyed`: the latest version of a secret. `empty`: a secret with metadata, but no version.
  * - `unreadable`: it is listed, but its metadata or its contents cannot be read.
  */
-export type EntryState = 'sealed' | 'locked' | 'unlisted' | 'deleted' | 'destroyed' | 'empty' | 'unreadable';
+const stateSchema = z.enum(['sealed', 'locked', 'unlisted', 'deleted', 'destroyed', 'empty', 'unreadable']);
+
+/** Why an entry has no contents to show: see {@link stateSchema}. */
+export type EntryState = z.output<typeof stateSchema>;
 
 const entrySchema = z.object({
   /** The path of the entry. It ends in a slash if the entry has names below it. */
@@ -28,8 +31,7 @@ const entrySchema = z.object({
   type: z.string().optional(),
   /** The version of a KV engine. */
   engine: locationSchema.shape.engine.optional(),
-  /** An {@link EntryState}. Later executors may have more. */
-  state: z.string().optional(),
+  state: stateSchema.optional(),
 });
 
 /** The request that would list some names on a live server. */

@@ -19,17 +19,15 @@ export const previewSchema = z.object({
   backup: z.string(),
   /** The cluster IDs, if they differ. */
   clusters: z.object({ backup: z.string(), live: z.string() }).optional(),
-  /** By the categories of `difference.ts`. Later executors may have more. */
+  /** By the categories of `parts` and `items` in `difference.ts`. */
   parts: z.record(z.string(), z.object({ disappears: names, changes: names, comesBack: names })),
-  /** Whether `parts` has the items of other engines and of auth methods. Absent from reports of older executors. */
-  comparesItems: z.boolean().optional(),
   /** Namespaces that are `sealed` or `locked` on either side. */
   skipped: z.array(z.object({ namespace: z.string(), reason: z.string() })),
   /** Secrets and folders that either side lists but cannot return. */
   unreadable: names,
   /** KV engines in which a stored version differs, although the metadata of its secret does not. */
   unfinished: names,
-  /** What the live data lacks. Absent from reports of older executors, which compare no identities. */
+  /** What the live data lacks. */
   losses: lossesSchema,
   /** What the restore does in other systems, in sentences. */
   outside: z.array(z.string()).optional(),

@@ -17,7 +17,7 @@ const folderSecretSchema = z.object({
   /** Number and time of its latest version, in KV version 2. */
   version: z.int().optional(),
   time: z.string().optional(),
-  /** When it was created, and when that version expires. Absent from older executors. */
+  /** In KV version 2: when it was created, and when that version expires, if it does. */
   created: z.string().optional(),
   expires: z.string().optional(),
   /** The settings in its metadata that are not defaults. */
@@ -42,50 +42,37 @@ const folderSchema = locationSchema.extend({
   deleted: namesSchema,
   /** Secrets and folders that OpenBao lists but does not return. */
   unreadable: namesSchema,
-  /** The secrets of `unreadable` whose values are known anyway. Absent from older executors. */
-  fileOnly: z.array(folderSecretSchema).readonly().optional(),
+  /** The secrets of `unreadable` whose values are known anyway. */
+  fileOnly: z.array(folderSecretSchema).readonly(),
   /** Whether a secret has the name of the folder. */
   hasNamesake: z.boolean(),
   older: z.array(olderBackupSchema).readonly(),
-  /** Older backups, with the names that other secrets with other values had there. Absent from older executors. */
-  recreated: z.array(olderBackupSchema).readonly().optional(),
+  /** Older backups, with the names that other secrets with other values had there. */
+  recreated: z.array(olderBackupSchema).readonly(),
   /** Keys of older backups that were not read, although secrets were removed after them. */
   unchecked: namesSchema,
-  /** Keys of the other backups that were not read. Absent from older executors. */
-  unread: namesSchema.optional(),
+  /** Keys of the other backups that were not read. */
+  unread: namesSchema,
   /**
    * With `rolledBackTo`: the secrets that may have other values in that backup. Absent if the user has named this one.
    */
   discarded: namesSchema.optional(),
   /** Key of a pre-restore backup that may have the engine. It was not read. */
   replaced: z.string().optional(),
-  /**
-   * Secrets that were written after the backup, and that newer backups have as deleted. Absent from older executors.
-   */
-  deletedLater: namesSchema.optional(),
-  /**
-   * Secrets of `deleted`, or removed since, that were written and deleted between the same two backups. Absent from
-   * older executors.
-   */
-  shortLived: namesSchema.optional(),
-  /** Secrets of which a newer backup has a later version, as deleted. Absent from older executors. */
-  outdated: z
-    .array(z.object({ name: z.string(), backup: z.string() }))
-    .readonly()
-    .optional(),
+  /** Secrets that were written after the backup, and that newer backups have as deleted. */
+  deletedLater: namesSchema,
+  /** Secrets of `deleted`, or removed since, that were written and deleted between the same two backups. */
+  shortLived: namesSchema,
+  /** Secrets of which a newer backup has a later version, as deleted. */
+  outdated: z.array(z.object({ name: z.string(), backup: z.string() })).readonly(),
 });
-
-const hitSchema = z.union([z.object({ folder: folderSchema }), z.object({ secret: secretSchema })]);
 
 /** The result of a search in backups, for a secret, a folder, or other items. */
 export const foundSchema = z.union([
   z.object({ items: itemsSchema }),
-  hitSchema,
-  z.object({
-    miss: missSchema,
-    /** What was found, if its values are in doubt. The miss is then only for older plugins. */
-    withheld: hitSchema.optional(),
-  }),
+  z.object({ folder: folderSchema }),
+  z.object({ secret: secretSchema }),
+  z.object({ miss: missSchema }),
 ]);
 
 /** A folder or a whole KV engine in a backup, with its values. */

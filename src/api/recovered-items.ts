@@ -70,21 +70,19 @@ export const itemsSchema = z.object({
   mountId: z.string().optional(),
   /** The body of the request that enables a secrets engine. Absent for other mounts. */
   enable: valuesSchema.optional(),
-  /**
-   * The body of the request that would enable an auth method, which a recovery never does. Absent from older executors.
-   */
+  /** The body of the request that would enable an auth method, which a recovery never does. Absent for other mounts. */
   authSettings: valuesSchema.optional(),
   ...originSchema.shape,
-  /** The server that made the backup. Absent from older executors. */
-  maker: z.object({ product: productSchema.optional(), version: z.string().optional() }).optional(),
+  /** The server that made the backup. */
+  maker: z.object({ product: productSchema.optional(), version: z.string().optional() }),
   /** Whether the user has named the backup. */
   isNamed: z.boolean(),
   items: contentsSchema,
   /** The settings of the engine that are outside the path. They are written only if it is enabled. */
   engineSettings: contentsSchema.optional(),
-  /** The number of the mount's further items, outside the path. Absent from older executors. */
-  others: z.int().optional(),
-  /** What depends on the IDs of the mount. Absent from older executors. */
+  /** The number of the mount's further items, outside the path. */
+  others: z.int(),
+  /** What depends on the IDs of the mount. Absent if it has no such IDs, or they cannot be read. */
   dependents: dependentsSchema.optional(),
   /** Items that the backup has, and that cannot come back. */
   unreadable: z.array(nameSchema.extend({ reason: z.string() })).readonly(),

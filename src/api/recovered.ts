@@ -43,35 +43,30 @@ export const originSchema = z.object({
   backup: z.string(),
   /** When that backup was started. */
   made: z.string(),
-  /** ID of the cluster that it was made of. Absent without a manifest, and from older executors. */
+  /** ID of the cluster that it was made of. Absent without a manifest. */
   clusterId: z.string().optional(),
   /** Keys of newer backups that could not be searched. */
   damaged: z.array(z.string()).readonly(),
   /** Keys of newer backups that have the secrets engine at another path, the newest first. */
   moved: z.array(z.string()).readonly().optional(),
-  /**
-   * The engine's path in the first backup of `moved`, if that is in the same namespace. Absent from older executors.
-   */
+  /** The engine's path in the first backup of `moved`, if that is in the same namespace. */
   movedTo: z.string().optional(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
-  /** Whether the search has ruled out that restored backup. Absent from older executors. */
+  /** With `rolledBackTo`: whether the search has ruled out that restored backup. */
   isRestoredSearched: z.boolean().optional(),
   /**
    * Key of a backup of other servers, for as long as it is open which of the two are a clone. Absent for a backup that
-   * the user has named, and from older executors.
+   * the user has named.
    */
   ofOtherServers: z.string().optional(),
-  /**
-   * Key of the newest backup that was passed over because a restore has discarded its data. Absent from older
-   * executors.
-   */
+  /** Key of the newest backup that was passed over because a restore has discarded its data. */
   passedOver: z.string().optional(),
-  /** All its secrets engines and auth methods. Absent if they cannot be read, and from older executors. */
+  /** All its secrets engines and auth methods. Absent if they cannot be read. */
   mounts: mountsSchema.optional(),
-  /** Absent in the root namespace, and from older executors. */
+  /** Absent in the root namespace. */
   namespaceIds: namespaceIdsSchema,
-  /** The program for printed commands, unless it is `bao`. Absent from older executors. */
+  /** The program for printed commands, unless it is `bao`. */
   program: z.enum(['bao', 'vault']).optional(),
 });
 
@@ -83,7 +78,7 @@ export const olderBackupSchema = z.object({
   names: z.array(z.string()).readonly(),
   /** Key or file of the backup whose restore has discarded the data of this one. */
   rolledBackTo: z.string().optional(),
-  /** Set if the backup of `rolledBackTo` lacks `names` too, or is deleted. Absent from older executors. */
+  /** Set if the backup of `rolledBackTo` lacks `names` too, or is deleted. */
   isRestoredSearched: z.boolean().optional(),
 });
 
@@ -92,9 +87,9 @@ export const secretSchema = locationSchema.extend({
   /** From the root namespace, such as `team/secret/app/db`. */
   path: z.string(),
   ...originSchema.shape,
-  /** With `rolledBackTo`: whether the wanted version is the right one anyway. Absent from older executors. */
+  /** With `rolledBackTo`: whether the wanted version is the right one anyway. */
   isUndisputed: z.boolean().optional(),
-  /** When it was created, in KV version 2. Absent from older executors. */
+  /** When it was created, in KV version 2. */
   created: z.string().optional(),
   /** Set if older backups may have another secret at this path, with the key of one that does. */
   earlier: z.object({ backup: z.string().optional() }).optional(),
@@ -104,10 +99,7 @@ export const secretSchema = locationSchema.extend({
   mountRequiresCas: z.boolean().optional(),
   /** The number of its latest version, if that was destroyed. */
   destroyedVersion: z.int().optional(),
-  /**
-   * The numbers of versions that are listed, but whose values cannot be read. Absent if there is none, and from older
-   * executors.
-   */
+  /** The numbers of versions that are listed, but whose values cannot be read. Absent if there is none. */
   unreadableVersions: z.array(z.int()).readonly().optional(),
   /** Key of the newest backup with the secret, if it lacks the wanted version and older ones were searched for that. */
   lostIn: z.string().optional(),
@@ -122,7 +114,7 @@ export const missSchema = z.object({
   readPath: z.string().optional(),
   /** Set if the failure names the secrets of a folder: the API path that a token must be allowed to list. */
   listPath: z.string().optional(),
-  /** Set if `recover` does not know the kind of the path: its mount in a backup. Absent from older executors. */
+  /** Set if `recover` does not know the kind of the path: its mount in a backup. */
   unrecoverable: listedMountSchema
     .extend({
       path: z.string(),
@@ -133,9 +125,9 @@ export const missSchema = z.object({
     .optional(),
   /** Set if no backup can have such a secret. */
   isFinal: z.boolean().optional(),
-  /** What `readPath` and `listPath` were made of, if a KV engine matched. Absent from older executors. */
+  /** What `readPath` and `listPath` were made of, if a KV engine matched. */
   location: locationSchema.optional(),
-  /** The mounts of the first backup that was read, if the path was not found. Absent from older executors. */
+  /** The mounts of the first backup that was read, if the path was not found. */
   mounts: mountsSchema.optional(),
 });
 

@@ -28,8 +28,8 @@ export function foreign(description: string): z.ZodOptional<z.ZodRecord<z.ZodStr
 }
 
 /**
- * A name that code decides by. Any string is valid, since another release may have written it, but the compiler allows
- * only `Known` in assignments and comparisons.
+ * A name that code decides by. Any string is valid, since an earlier release may have stored it, but the compiler
+ * allows only `Known` in assignments and comparisons.
  */
 export function knownName<Known extends string>(): z.ZodType<Known> {
   return z.string() as z.ZodType as z.ZodType<Known>;

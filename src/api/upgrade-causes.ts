@@ -90,15 +90,15 @@ const CAUSES = {
 /** The name of a known cause. */
 export type UpgradeCause = keyof typeof CAUSES;
 
-/** The cause of a difference and its remedy; undefined if it is unknown, as one of a later executor may be. */
+/** The cause of a difference and its remedy; undefined if it has no known cause. */
 export function describeCause({
   cause,
   kind,
 }: {
-  readonly cause?: string | undefined;
+  readonly cause?: UpgradeCause | undefined;
   readonly kind: string;
 }): string | undefined {
-  if (cause === undefined || !Object.hasOwn(CAUSES, cause)) return undefined;
-  const { why, remedy, ifGained = remedy }: Cause = CAUSES[cause as UpgradeCause];
+  if (cause === undefined) return undefined;
+  const { why, remedy, ifGained = remedy }: Cause = CAUSES[cause];
   return `${why} ${kind === 'AccessGained' ? ifGained : remedy}`;
 }

@@ -94,16 +94,11 @@ export function describeAnswerDifference(difference: AnswerDifference): string {
   const named = who.slice(0, MAX_NAMED_AFFECTED);
   const more = affected > named.length ? ` and ${affected - named.length} more` : '';
   return [
-    `${labelOf(kind)}: ${subject}: ${before === undefined ? after : `was ${before}, is ${after}`}`,
+    `${DIFFERENCE_KINDS[kind]}: ${subject}: ${before === undefined ? after : `was ${before}, is ${after}`}`,
     ...(request === undefined ? [] : [`as in ${request}`]),
     ...(policies.length > 0 ? [`policy ${firstNames(policies, MAX_NAMED_AFFECTED)}`] : []),
     ...(affected > 0 ? [`affects ${named.join(', ')}${more}`] : []),
   ].join('; ');
-}
-
-/** The label of a kind of difference, or the kind itself if it is unknown: a later executor may report other kinds. */
-function labelOf(kind: string): string {
-  return Object.hasOwn(DIFFERENCE_KINDS, kind) ? DIFFERENCE_KINDS[kind as Kind] : kind;
 }
 
 /** The lines of one cause that fit a screen beside those of others. */

@@ -26,7 +26,7 @@ export function codeOfKind(kind: EngineKind | undefined): string {
   return (kind === undefined ? UNKNOWN : KINDS[kind]).code;
 }
 
-/** The kind of a letter; undefined also for one of a later release. */
+/** The kind of a letter; undefined if the letter stands for none. */
 export function kindOfCode(code: string): EngineKind | undefined {
   return (Object.keys(KINDS) as EngineKind[]).find((kind) => KINDS[kind].code === code);
 }

@@ -46,7 +46,7 @@ test('two engines with one short ID do not shift the others', () => {
   ]);
 });
 
-test('a kind of a later release is unknown, and keeps its count', () => {
+test('an engine with an unknown letter has no kind, and keeps its count', () => {
   const engine = parseLastingList({ engines: 'a:9', lasting: { engines: 'Z4' } })?.get('a');
   expect(engine).toEqual({ entries: 4, ...NONE });
   expect(describeEngine(engine?.kind)).toEqual({ name: 'secrets engine', unit: 'entries' });

@@ -12,11 +12,11 @@ export interface EngineCounts {
   readonly versions: number;
 }
 
-/** Engines in one manifest. Earlier releases take a shorter list for complete, so this number must not fall. */
+/** Engines in one manifest. A shorter list counts as complete, also a stored one, so this number must not change. */
 export const MAX_LISTED_ENGINES = 1_500;
 
 /**
- * The bytes of all lists, with which a manifest stays below the 64 KiB that every release reads. With counts of eight
+ * The bytes of all lists, with which a manifest stays below the 64 KiB that the executor reads. With counts of eight
  * digits, an engine needs up to 37 in the first two lists. {@link formatSeparateList} gets the rest, and then the IDs.
  */
 export const MAX_LIST_BYTES = MAX_LISTED_ENGINES * 37;

@@ -138,7 +138,7 @@ export function endedKey(started: string): string {
   return started.replace(/\.started$/, '.ended');
 }
 
-/** The key of a record of a partial restore. Earlier releases ignore it, and so never take it for a whole one. */
+/** The key of a record of a partial restore. */
 export function partialKey(prefix: string, time: Date, random: string): string {
   return `${prefix}restore-${stampOf(time)}-${random}.partial`;
 }

@@ -181,7 +181,7 @@ export function describeContents({ contents, lasting, engines = [], ids }: State
   const room = MAX_LIST_BYTES - all.length - ofLasting.length - separate.length;
   return {
     entries: contents.entries,
-    // Earlier releases find no engines in sealable namespaces, and fail a rehearsal that finds fewer than this.
+    // Stored manifests count no engines in sealable namespaces, and this number is compared with theirs.
     mounts: contents.mounts - engines.filter(({ sealable }) => sealable).length,
     certificates: engines.reduce((sum, { certificates }) => sum + certificates, 0),
     engines: all,

@@ -165,7 +165,7 @@ export const COMMAND_CODES: readonly CommandCodes[] = [
     success: 'both sides were compared, whether or not they differ',
     general: OPEN,
     also: {
-      config: [NO_KEYS, 'the keys do not open the live data', "the cluster's executor is older than 0.4.0"],
+      config: [NO_KEYS, 'the keys do not open the live data'],
       'server-forbidden': 'the token may not read a snapshot',
       'rehearsal-failed': 'one side needs a sandbox, which would write the live data to disk',
     },

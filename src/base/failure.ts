@@ -72,7 +72,7 @@ export const FAILURES = {
 
   'kubernetes-unreachable': { exit: 50, means: 'the Kubernetes API did not respond' },
   'kubernetes-refused': { exit: 51, means: 'the Kubernetes API refused a request' },
-  'lease-lost': { exit: 52, means: 'the operator lost its lease; from 0.5.0 on it only logs that, and waits' },
+  'lease-lost': { exit: 51, means: 'the operator lost its lease; it only logs that, and waits' },
 } as const satisfies Record<string, { exit: number; means: string }>;
 
 /** A failure code, as used in reports, status and metrics. */

@@ -298,9 +298,9 @@ export function hasDataOf(good: ListedBackup, backup: ListedBackup, { engine }: 
 }
 
 /**
- * Returns the break of an open loss, with the last backup that still shows the loss as its `evidence`. Earlier
- * executors read no marks, and need that backup to see the loss. The message names that backup too, because retention
- * may be about to delete the first bad one.
+ * Returns the break of an open loss, with the last backup that still shows the loss as its `evidence`. With that
+ * backup the loss can be seen even if no mark could be stored. The message names that backup too, because retention may
+ * be about to delete the first bad one.
  */
 export function breakWithEvidence(loss: ContentLoss, compared: readonly BackupInLineage[]): Break {
   const { found, good, at, measure } = loss;

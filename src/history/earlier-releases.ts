@@ -1,5 +1,5 @@
 /**
- * Interprets the marks and manifests of earlier releases, whose executors may still run beside later ones.
+ * Interprets the marks and manifests that earlier releases have stored.
  * - 0.1.0 lists no engines, counts the entries of cubbyholes, and records no restore.
  * - 0.2.0 names no Raft members, and records a restore by marks beside the backups involved.
  * - 0.2.0 and 0.3.0 count entries that the server removes by itself.

@@ -37,7 +37,7 @@ export interface Break {
    * whatever else is deleted.
    */
   readonly withData: readonly string[];
-  /** The key of the last backup that still shows the loss. Retention keeps it for executors that read no marks. */
+  /** The key of the last backup that still shows the loss. Retention keeps it, since the message names it. */
   readonly evidence?: string | undefined;
   /** The engine, auth method or namespace that has lost data. `hasVanished` is true if it is known to be gone. */
   readonly engine?: { readonly id: string; readonly hasVanished: boolean } | undefined;
@@ -79,7 +79,7 @@ export function byScope(a: Break, b: Break): number {
 
 /** The fields of a break that the mark `.keep` stores. */
 export interface StoredBreak extends Pick<Break, 'kind' | 'firstBad' | 'keepsAll' | 'engine' | 'isOfLasting'> {
-  /** {@link Break.isQuiet}, under the name for which 0.5.0 raises no alarm either. */
+  /** {@link Break.isQuiet}, under the name that stored marks have for it. */
   readonly isOfOldVersions?: boolean | undefined;
 }
 

@@ -11,7 +11,7 @@ export async function migrateAlone(
   input: Omit<MigrationInput, 'confine' | 'isQuick'> & ConfinementInput,
 ): Promise<MigratedSeal> {
   try {
-    await sweepWorkFolders(input.folder, new Date());
+    await sweepWorkFolders(input.folder);
     await using work = await createWorkFolder(input.folder);
     const { withNetwork } = await confineNetwork({ ...input, folder: work.path });
     return await migrateSeal({ ...input, folder: work.path, confine: withNetwork, isQuick: true });

@@ -95,7 +95,7 @@ function encode({ code, value, yes, no }: Instruction, index: number, steps: rea
 }
 
 /** Name of the filter in the folder of a sandbox. */
-export const FILTER_FILE = 'no-network.bpf';
+const FILTER_FILE = 'no-network.bpf';
 
 /** The two ways to run a server. */
 export interface Confinement {

@@ -127,7 +127,7 @@ export async function openSandbox(input: SandboxInput): Promise<Sandbox> {
 
 async function startSandbox(input: SandboxInput): Promise<Sandbox> {
   const { seal, signal } = input;
-  await sweepWorkFolders(input.folder, new Date());
+  await sweepWorkFolders(input.folder);
   await using resources = new AsyncDisposableStack();
   const { path: folder } = resources.use(await createWorkFolder(input.folder));
   const { withoutNetwork, withNetwork } = await confineNetwork({ ...input, folder });

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdir, mkdtemp, readdir, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
@@ -26,19 +26,10 @@ test('a sweep deletes the folders of killed runs, and nothing else', async () =>
   await abandoned('copy-remote', 'another-host');
   await abandoned('not-ours');
   await symlink('not-ours', join(parent, 'copy-linked'));
-  const old = new Date('2020-01-01');
-  const now = new Date();
-  for (const [name, file, time] of [
-    ['copy-photos', 'a.jpg', old],
-    ['copy-oldrel', 'no-network.bpf', old],
-    ['copy-oldrun', 'no-network.bpf', now],
-  ] as const) {
-    await mkdir(join(parent, name));
-    await writeFile(join(parent, name, file), '');
-    await utimes(join(parent, name), time, time);
-  }
-  await sweepWorkFolders(parent, now);
-  const kept = [basename(live.path), 'copy-remote', 'not-ours', 'copy-linked', 'copy-photos', 'copy-oldrun'];
+  await mkdir(join(parent, 'copy-photos'));
+  await writeFile(join(parent, 'copy-photos', 'a.jpg'), '');
+  await sweepWorkFolders(parent);
+  const kept = [basename(live.path), 'copy-remote', 'not-ours', 'copy-linked', 'copy-photos'];
   expect((await readdir(parent)).sort()).toEqual(kept.sort());
 });
 
@@ -47,7 +38,7 @@ test('a relative folder that is too deep for a socket path gets a private folder
   await mkdir(deep);
   {
     await using folder = await createWorkFolder(relative('.', deep));
-    await sweepWorkFolders(deep, new Date());
+    await sweepWorkFolders(deep);
     expect(folder.path.startsWith(deep)).toBe(true);
     expect((await stat(folder.path)).mode & 0o777).toBe(0o700);
     expect((await stat(join(folder.path, 'owner.sock'))).isSocket()).toBe(true);

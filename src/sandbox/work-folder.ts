@@ -5,9 +5,8 @@ import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Failure, messageOf } from '../base/failure.ts';
 import { flag, words } from '../base/words.ts';
-import { FILTER_FILE } from './no-network.ts';
 
-/** Begins the name of each work folder. Earlier releases use the same prefix, and their folders are swept too. */
+/** Begins the name of each work folder. */
 const PREFIX = 'copy-';
 const NAME = /^copy-[A-Za-z0-9]{6}$/;
 /** The run that uses a folder listens on this socket. Unlike a process ID, that also works across containers. */
@@ -17,8 +16,6 @@ const OWNER_SOCKET = 'owner.sock';
  * volume.
  */
 const HOST_FILE = 'owner.host';
-/** Milliseconds after which a folder of an earlier release, which has no `OWNER_SOCKET`, counts as abandoned. */
-const ABANDONED_AFTER_MS = 7 * 86_400_000;
 /** Bytes that Linux allows for the path of a Unix socket. */
 const MAX_SOCKET_PATH = 107;
 
@@ -66,24 +63,22 @@ export async function createWorkFolder(parent: string): Promise<TemporaryPath> {
 /**
  * Deletes the folders that killed runs of this user left on this host. Anything doubtful stays, and errors are ignored.
  */
-export async function sweepWorkFolders(parent: string, now: Date): Promise<void> {
+export async function sweepWorkFolders(parent: string): Promise<void> {
   const names = await readdir(parent).catch(() => []);
   for (const name of names.filter((each) => NAME.test(each))) {
     const path = resolve(parent, name);
     try {
-      if (await isAbandoned(path, now)) await rm(path, { recursive: true, force: true });
+      if (await isAbandoned(path)) await rm(path, { recursive: true, force: true });
     } catch {
       // Another run may be sweeping too.
     }
   }
 }
 
-async function isAbandoned(folder: string, now: Date): Promise<boolean> {
+async function isAbandoned(folder: string): Promise<boolean> {
   const stats = await lstat(folder);
   if (!stats.isDirectory() || stats.uid !== process.getuid?.()) return false;
-  const files = await readdir(folder);
-  if (!files.includes(HOST_FILE))
-    return files.includes(FILTER_FILE) && now.getTime() - stats.mtimeMs > ABANDONED_AFTER_MS;
+  if (!(await readdir(folder)).includes(HOST_FILE)) return false;
   if ((await readFile(join(folder, HOST_FILE), 'utf8')) !== hostname()) return false;
   await using socket = await socketIn(folder, OWNER_SOCKET);
   const client = connect(socket.path);

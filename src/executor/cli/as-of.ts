@@ -7,10 +7,7 @@ import type { Command, CommandInput, CommandResult } from './command.ts';
 import type { CommandOption } from './options.ts';
 import { versionsHint } from './versions-hint.ts';
 
-/**
- * The option `--as-of`. It has no variable: an older executor would ignore the variable and use another backup, but
- * refuses a flag that it does not know.
- */
+/** The option `--as-of`. It has no variable: one that was left set would hide all later backups from every run. */
 const AS_OF: CommandOption = {
   flags: '--as-of <time>',
   description:

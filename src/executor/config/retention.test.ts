@@ -17,20 +17,6 @@ async function policy(flags: GivenFlags, env: NodeJS.ProcessEnv = {}): Promise<o
   return policyOf(settings);
 }
 
-test.each([{ minAge: '1h' }, { keep: { daily: 1 } }, { pinned: [PIN] }])(
-  'RET-6: with %j, a Job gets no variable that makes an earlier executor delete',
-  (rule) => {
-    expect(Object.keys(retentionSettings({ maxCount: 24, maxAge: '168h', ...rule }))).toEqual(['retention']);
-  },
-);
-
-test('without rules, a Job gets the variables that every executor knows', () => {
-  expect(retentionSettings({ maxCount: 24, maxAge: '1h', pinned: [] })).toEqual({
-    maxCount: 24,
-    maxAge: '1h',
-  });
-});
-
 test('the block of a resource reaches the executor, and single settings add to it', async () => {
   const block = { maxCount: 24, minAge: '72h', keep: { daily: 14, yearly: 3 }, pinned: [PIN] };
   const env = { BACKUP_RETENTION: String(retentionSettings(block).retention) };
@@ -153,11 +139,9 @@ test.each([
   expect(await policy({ maxAge })).toMatchObject({ maxAge: Math.round(hours * HOUR) });
 });
 
-test('days and weeks of a resource reach a Job as hours, which every executor knows', () => {
-  expect(retentionSettings(retentionSchema.parse({ maxAge: '30d' }))).toEqual({ maxAge: '720h' });
-  expect(retentionSettings(retentionSchema.parse({ maxAge: '2w', minAge: '1d12h' }))).toEqual({
-    retention: '{"maxAge":"336h","minAge":"36h"}',
-  });
+test('days and weeks of a resource reach the executor', async () => {
+  const { retention } = retentionSettings(retentionSchema.parse({ maxAge: '2w', minAge: '1d12h' }));
+  expect(await policy({}, { BACKUP_RETENTION: retention })).toMatchObject({ maxAge: 336 * HOUR, minAge: 36 * HOUR });
 });
 
 test('a misnamed limit that is ignored is named in a warning', async () => {
@@ -172,7 +156,7 @@ test.each([30, 45, 60, 120])('the age %dm is minutes wherever it is given, with 
   for (const [flags, env, limits] of [
     [{ maxAge: age }, {}, ofMax],
     [{ minAge: age }, {}, { minAge: minutes * 60_000 }],
-    [{}, { BACKUP_RETENTION_MAX_AGE: String(retentionSettings({ maxAge: age }).maxAge) }, ofMax],
+    [{}, { BACKUP_RETENTION_MAX_AGE: age }, ofMax],
     [{}, { BACKUP_RETENTION: String(retentionSettings({ maxAge: age, minAge: '1s' }).retention) }, ofMax],
   ] as const) {
     expect(await policy(flags, env)).toMatchObject(limits);
@@ -193,9 +177,4 @@ test.each([
   ['3m15d', '3 months as 90d'],
 ])('the refusal of %s has the number that was typed', async (maxAge, hint) => {
   await expect(policy({ maxAge })).rejects.toThrow(hint);
-});
-
-test('a pinned executor gets no ambiguous age', () => {
-  expect(retentionSettings({ maxCount: 3, maxAge: '60m' }, 'pinned')).toEqual({});
-  expect(retentionSettings({ minAge: '60m' }, 'pinned')).toEqual({ retention: '{"minAge":"0h60m"}' });
 });

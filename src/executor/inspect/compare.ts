@@ -1,7 +1,7 @@
 /** The difference between the contents of two backups. */
-import { type Compared, type DifferencePart, OTHER_ENGINES, PARTS, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
+import { type Compared, type DifferencePart, OTHER_ENGINES, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
 import { ITEM_KINDS } from '../../recovery/kinds/kinds.ts';
-import type { Contents } from './contents.ts';
+import type { Contents, ListedPart } from './contents.ts';
 import { findNamedLosses } from './find-losses.ts';
 import { IDENTITY_CATEGORIES } from './identities.ts';
 
@@ -19,10 +19,7 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
   const unreadable = [...older.unreadable.union(newer.unreadable)].toSorted();
   const isReadable = (name: string): boolean =>
     isCompared(name) && !unreadable.some((path) => name === path || (path.endsWith('/') && name.startsWith(path)));
-  const parts = PARTS.map((part) => [
-    part,
-    differenceOf(older[part], newer[part], part === 'secrets' ? isReadable : isCompared),
-  ]);
+  const namesOf = (part: ListedPart, isIncluded = isCompared) => differenceOf(older[part], newer[part], isIncluded);
   const histories = [...older.histories.keys()].filter(isReadable).toSorted();
   const hasOtherSettings = (name: string): boolean =>
     newer.histories.has(name) && newer.histories.get(name)?.settings !== older.histories.get(name)?.settings;
@@ -31,9 +28,13 @@ export function compareContents(older: Contents, newer: Contents): Omit<Compared
   const to = newer.clusterId;
   const difference = {
     ...(from !== to && { clusters: { from, to } }),
-    parts: Object.fromEntries(parts) as Compared['parts'],
-    moreParts: {
-      'password policies': differenceOf(older['password policies'], newer['password policies'], isCompared),
+    parts: {
+      namespaces: namesOf('namespaces'),
+      'secrets engines': namesOf('secrets engines'),
+      'auth methods': namesOf('auth methods'),
+      policies: namesOf('policies'),
+      secrets: namesOf('secrets', isReadable),
+      'password policies': namesOf('password policies'),
       'metadata of secrets': { added: [], removed: [], changed: histories.filter(hasOtherSettings) },
       'versions of secrets': {
         added: [],

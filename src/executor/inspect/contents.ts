@@ -1,6 +1,6 @@
 /** Lists all names in a backup, for a comparison. */
 import { hash } from 'node:crypto';
-import { type DifferencePart, OTHER_ENGINES, PARTS, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
+import { type DifferencePart, OTHER_ENGINES, SSH_AND_TOTP_KEYS } from '../../api/difference.ts';
 import { engineOf, isKv } from '../../api/kv-engine.ts';
 import { beforePlaceholder, PRIVATE_KEYS } from '../../archive/engine-storage.ts';
 import { isBuiltIn } from '../../archive/lasting-entries.ts';
@@ -22,8 +22,11 @@ import { readIdentityNames } from './identities.ts';
 import { listItems, mountIn, type MountInBackup } from './items.ts';
 import { walkFolder } from './walk-folder.ts';
 
+/** The categories of a comparison that are lists of names. The others are derived from the histories of secrets. */
+export type ListedPart = Exclude<DifferencePart, 'metadata of secrets' | 'versions of secrets'>;
+
 /** The names in a backup, each with a short text that changes with what it stands for. */
-export interface Contents extends Readonly<Record<DifferencePart | 'password policies', Map<string, string>>> {
+export interface Contents extends Readonly<Record<ListedPart, Map<string, string>>> {
   /** The secrets of KV version 2, also deleted ones. */
   readonly histories: Map<string, SecretHistory>;
   /** The items of engines and auth methods, by the categories of `Compared.items`. */
@@ -55,12 +58,12 @@ interface SecretHistory {
 
 /** Lists everything in a backup, in all its namespaces. Values are read only to see whether they have changed. */
 export async function contentsOf(backup: OpenedBackup): Promise<Contents> {
-  const parts = Object.fromEntries(PARTS.map((part) => [part, new Map()])) as Record<
-    DifferencePart,
-    Map<string, string>
-  >;
   const found = {
-    ...parts,
+    namespaces: new Map<string, string>(),
+    'secrets engines': new Map<string, string>(),
+    'auth methods': new Map<string, string>(),
+    policies: new Map<string, string>(),
+    secrets: new Map<string, string>(),
     'password policies': new Map<string, string>(),
     histories: new Map<string, SecretHistory>(),
     items: new Map<string, Map<string, string>>(),

@@ -31,7 +31,7 @@ function contentsOf({ mounts = {}, secrets = [], entities = {}, team }: Side): C
 }
 
 const lossesOf = (older: Side, newer: Side): string[] | undefined =>
-  compareContents(contentsOf(older), contentsOf(newer)).losses?.map(({ kind, path, within, lostNamespace }) =>
+  compareContents(contentsOf(older), contentsOf(newer)).losses.map(({ kind, path, within, lostNamespace }) =>
     [kind, path, within?.state, lostNamespace?.state].filter(Boolean).join(' '),
   );
 

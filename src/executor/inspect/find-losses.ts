@@ -10,7 +10,7 @@ import type { Contents } from './contents.ts';
 import { IDENTITY_CATEGORIES } from './identities.ts';
 import type { MountInBackup } from './items.ts';
 
-type Difference = Pick<Compared, 'parts' | 'moreParts' | 'items' | 'skipped'>;
+type Difference = Pick<Compared, 'parts' | 'items' | 'skipped'>;
 
 /** What `newer` lacks of `older`. What was moved or renamed is no loss. */
 export function findNamedLosses(older: Contents, newer: Contents, difference: Difference): Loss[] {
@@ -22,7 +22,7 @@ export function findNamedLosses(older: Contents, newer: Contents, difference: Di
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([path, mount]) => {
       const isMoved = (placeOf.get(mount.entry.uuid) ?? path) !== path;
-      const isClosed = difference.skipped?.some(({ namespace }) => path.startsWith(namespace)) === true;
+      const isClosed = difference.skipped.some(({ namespace }) => path.startsWith(namespace));
       const lostNamespace = namespaces.find((each) => path.startsWith(each.path));
       if (isMoved || isClosed || lostNamespace?.state === 'gone') return [];
       const names = removed.flatMap((each) => (each.startsWith(path) ? each.slice(path.length) : []));
@@ -47,8 +47,8 @@ function lostNamespaces(older: Contents, newer: Contents, { parts }: Difference)
 }
 
 /** The API paths of all secrets, policies, items and identities that are gone. */
-function removedPaths(older: Contents, newer: Contents, { parts, moreParts, items = {} }: Difference): string[] {
-  const policies = (type: string, names: readonly string[] = []): string[] =>
+function removedPaths(older: Contents, newer: Contents, { parts, items }: Difference): string[] {
+  const policies = (type: string, names: readonly string[]): string[] =>
     names.map((name) => {
       const namespace =
         [...older.namespaceIds.keys()]
@@ -65,7 +65,7 @@ function removedPaths(older: Contents, newer: Contents, { parts, moreParts, item
   return [
     ...parts.secrets.removed,
     ...policies('acl', parts.policies.removed),
-    ...policies('password', moreParts?.['password policies']?.removed),
+    ...policies('password', parts['password policies'].removed),
     ...ITEM_KINDS.flatMap(({ noun, expires }) => (expires === true ? [] : (items[noun[1]]?.removed ?? []))),
     ...identities,
   ];
@@ -113,7 +113,7 @@ function lostParts(within: LostMount, { older, newer, difference }: Comparison):
   });
   const [entry] = older.storedKeys.get(prefix)?.difference(newer.storedKeys.get(prefix) ?? new Set()) ?? [];
   // Versions go all the time, by max_versions, so one stands for the others.
-  const versions = difference.moreParts?.['versions of secrets']?.removed.find((each) => each.startsWith(prefix));
+  const versions = difference.parts['versions of secrets'].removed.find((each) => each.startsWith(prefix));
   const [, path, version] = /^([^]*): (?:\d+, )*(\d+)$/.exec(versions ?? '') ?? [];
   return [
     ...keys,

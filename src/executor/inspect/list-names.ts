@@ -115,7 +115,7 @@ function mountEntry(mount: MountInBackup): TreeEntry {
   const { namespace, table, entry, type } = mount;
   const common = { path: namespace + mount.mount, kind: ENTRY_KINDS[table], type: entry.type };
   if (isKvEngine(mount)) return { ...common, engine: engineOf(entry) };
-  return kindsOf(type).length > 0 ? common : { ...common, state: 'unlisted' satisfies EntryState };
+  return kindsOf(type).length > 0 ? common : { ...common, state: 'unlisted' };
 }
 
 /** With `--recursive`, adds what is below an entry. */

@@ -17,22 +17,21 @@ export function previewOf(backup: Contents, live: Contents, unfinished: Readonly
   });
   const before = alike(live);
   const after = alike(backup);
-  const { parts, moreParts, items, clusters, skipped = [], unreadable = [] } = compareContents(before, after);
-  const effects = Object.entries({ ...parts, ...moreParts, ...items }).map(
+  const { parts, items, clusters, skipped, unreadable } = compareContents(before, after);
+  const effects = Object.entries({ ...parts, ...items }).map(
     ([part, { removed, changed, added }]) =>
       [part, { disappears: removed, changes: changed, comesBack: added }] as const,
   );
   // A comparison lists only the versions that are lost.
   const reverse = compareContents(after, before);
   const versions = {
-    disappears: moreParts?.[VERSIONS]?.removed ?? [],
+    disappears: parts[VERSIONS].removed,
     changes: [],
-    comesBack: reverse.moreParts?.[VERSIONS]?.removed ?? [],
+    comesBack: reverse.parts[VERSIONS].removed,
   };
   return {
     ...(clusters && { clusters: { backup: clusters.to, live: clusters.from } }),
     parts: { ...Object.fromEntries(effects), [VERSIONS]: versions },
-    comparesItems: true,
     losses: reverse.losses,
     skipped,
     unreadable,

@@ -11,7 +11,8 @@ import { walkFolder } from './walk-folder.ts';
 
 /** A folder in one backup. */
 export interface FolderInBackup {
-  readonly folder: Omit<RecoveredFolder, 'backup' | 'made' | 'damaged' | 'older' | 'unchecked'>;
+  readonly folder: SecretLocation &
+    Pick<RecoveredFolder, 'path' | 'settings' | 'secrets' | 'fileOnly' | 'deleted' | 'unreadable' | 'hasNamesake'>;
   readonly deletions: Deletions;
 }
 

@@ -35,8 +35,8 @@ export function toReportedVerdict(
 }
 
 /**
- * Returns the verdict for a folder whose only eligible backups are dated in the future. A report without a verdict
- * would look like that of an earlier executor, and its reader would take such a backup for `latest`.
+ * Returns the verdict for a folder whose only eligible backups are dated in the future. Without a verdict, the
+ * reader of the report would learn neither why `latest` is refused, nor which backup can be named.
  */
 function reportFutureBackup(catalogue: Catalogue, query: LatestQuery): ReportedVerdict | undefined {
   const { key } = newerUnusable(catalogue, undefined, query).find(({ reason }) => reason === 'future') ?? {};

@@ -11,8 +11,8 @@ import type { ObjectInfo } from '../../stores/store.ts';
  * - `replaced`, `replacing`, `revised`: a restore by 0.2.0 followed the backup.
  * - `restored`: the backup was restored. Only the time at which the store received this mark counts.
  * - `counts`: the backup's counts for each engine, which a manifest of an earlier release lacks.
- * - `lasting`: the backup's counts including the lasting ones. This is a separate suffix because earlier executors take
- *   a backup with `counts` for one of 0.1.0, and then keep less.
+ * - `lasting`: the backup's counts including the lasting ones. This is a separate suffix because `counts` also says
+ *   that the backup is one of 0.1.0.
  * - `damaged`: the backup has failed a verification. Numbered findings may follow: see {@link findDamageMark}.
  */
 const SIDECARS = ['keep', 'replaced', 'replacing', 'revised', 'restored', 'counts', 'lasting', 'damaged'] as const;

@@ -25,10 +25,17 @@ const resultOf = (outcome: JobOutcome | undefined, more: Partial<ClusterState> =
 
 test('an error is shown once: with the findings, or alone if there are none', () => {
   const failure = { code: 'store-login', message: 's3://b: wrong key', hint: 'Compare it.' };
-  // As an older executor reports them: without hints.
   const findings = [
-    { what: 'OpenBao: login', ok: true, optional: false, says: 'works' },
-    { what: 'store: write', ok: false, optional: false, says: failure.message },
+    { side: 'server', check: 'login', what: 'OpenBao: login', ok: true, optional: false, says: 'works' },
+    {
+      side: 'store',
+      check: 'write',
+      what: 'store: write',
+      ok: false,
+      optional: false,
+      says: failure.message,
+      hint: failure.hint,
+    },
   ];
   const result = resultOf(outcomeOf({ findings, policy: 'the policy' }, failure));
   expect(result.exitCode).toBe(21);

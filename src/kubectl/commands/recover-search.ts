@@ -41,15 +41,13 @@ export interface ClusterBackups extends Pick<Executor, 'runExecutor'> {
 export async function search(source: ClusterBackups, path: string, options: RecoverOptions): Promise<Found> {
   const flags = [...searchFlags(options, source), ...executorAsOfFlags(options)];
   const key = await createOneTimeKey();
-  // Older executors refuse --envelope at once. They do not escape paths, so they could return another secret.
   const report = await source
     .runExecutor(['recover', `--for=${key.publicKey}`, '--envelope=jwe', ...flags, '--', path])
     .catch((error: unknown) => {
       if (asFailure(error).code === 'object-missing') source.onMiss?.();
       throw error;
     });
-  const sent = await key.decrypt(report.envelope);
-  return ('miss' in sent ? sent.withheld : undefined) ?? sent;
+  return key.decrypt(report.envelope);
 }
 
 function searchFlags(options: RecoverOptions, { lastGood }: ClusterBackups): string[] {

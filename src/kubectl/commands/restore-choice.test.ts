@@ -84,13 +84,12 @@ test('if the status has no room for the candidates and no listing runs, it offer
   expect(failure.hint).toMatch(/1 more did not fit here. To see all:\n +kubectl openbao list bao/);
 });
 
-test('a hold refuses latest only if the executor has reported no verdict', () => {
+test('a hold does not refuse a latest backup that the executor does not doubt', () => {
   const cluster = (backup: object) => ({ spec, status: { backup: { retentionHeld, ...backup } } });
   const verdict = { latest: keyOfDay(17) };
   expect(choose(cluster({ verdict }), {}, { verdict })).toMatchObject({ source: { key: keyOfDay(17) }, asLatest: {} });
   expect(choose(cluster({ verdict }), {}).source).toEqual({});
   expect(choose(cluster({ verdict }), { copy: 'offsite' }).source).toEqual({ copy: 'offsite' });
-  expect(() => choose(cluster({}), {})).toThrow('an engine is gone');
 });
 
 test('latest is refused if the only backups are dated in the future', () => {

@@ -7,7 +7,7 @@ import { keyOfDay, TWO_LOSSES } from '../../health/testing/verdicts.ts';
 import { CronJob, type Job } from '../../kube/kinds.ts';
 import type { KubeManifest } from '../../kube/object.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
-import { AS_LATEST, AS_LATEST_BEFORE, CLUSTER_UID, OpenBaoRestores } from '../../model/restores.ts';
+import { AS_LATEST, AS_LATEST_BEFORE, CLUSTER_UID, isPlanOnly, OpenBaoRestores } from '../../model/restores.ts';
 
 const runForReport = jest.fn<(access: unknown, job: KubeManifest<Job>) => Promise<object>>();
 jest.unstable_mockModule('../jobs/check.ts', () => ({ runForReport, readLoggedReport: jest.fn() }));
@@ -53,7 +53,7 @@ function scene(listing: () => Promise<object>, backup: object = { lastSuccess })
     await restoreCommand(context as never).parseAsync(`${line} --yes`.trim().split(' '), { from: 'user' });
     return logged.join(' ').replace(/\s+/g, ' ');
   };
-  return { restore, all: () => kube.api.list(OpenBaoRestores) };
+  return { kube, restore, all: () => kube.api.list(OpenBaoRestores) };
 }
 
 test.each([
@@ -65,7 +65,7 @@ test.each([
   const { restore, all } = scene(TAKES_KEY);
   expect(await restore(line)).toMatch(new RegExp(`Backup ${KEY} made .*${row.finished}`));
   const { args, env = [] } = executorIn(runForReport.mock.calls[0]?.[1] ?? {}) ?? {};
-  expect(args).toEqual(['list', '--output=json', ...flags]);
+  expect(args).toEqual(['list', '--output=json', '--quiet', ...flags]);
   expect(env.some(({ value }) => value === 'far')).toBe('copy' in store);
   expect(await restore(line)).toContain('is this restore');
   expect(all().map(({ spec, metadata }) => [spec?.source, metadata.annotations])).toEqual([
@@ -127,3 +127,16 @@ test.each(['--before=friday', '--copy=typo', `--backup=${shortId(KEY)} --before=
     expect(runForReport).not.toHaveBeenCalled();
   },
 );
+
+test('a partial restore names its cluster in spec.cluster, and can have reset beside only', async () => {
+  const { kube, restore, all } = scene(TAKES_KEY);
+  const planned = new Map<string, unknown>();
+  kube.beforeRequest = () => {
+    for (const { metadata, spec } of all().filter(isPlanOnly)) {
+      planned.set(metadata.name, [spec?.cluster, spec?.partial]);
+      kube.api.patchStatus(OpenBaoRestores, metadata, { phase: 'Failed', message: 'no plan' });
+    }
+  };
+  await expect(restore('--only=pki/ --reset=kv/')).rejects.toThrow('no plan');
+  expect([...planned.values()]).toEqual([['bao', { only: ['pki'], onlyMissing: false, reset: ['kv'], dryRun: true }]]);
+});

@@ -125,6 +125,8 @@ const withStatus = (more: object): { status: typeof status } => ({
   status: { backup: { ...status.backup, ...more } },
 });
 
+const REPORT_IS_LOST = { targetFailure: { code: 'report-lost', message: '' } };
+
 test.each([
   ['a predecessor', { predecessor }, /old.snap: made 2026-12-10.*\n.*8 backups of the earlier/, 'created again'],
   [
@@ -141,8 +143,8 @@ test.each([
   ],
   ['held retention without a last good backup', { retentionHeld }, /--backup=\S+17.snap/, 'may lack data'],
   ['a damaged backup', { rehearsal: { lastFailure } }, /18.snap: .*\n.*damaged\n[^]*--backup=\S+17.snap/, 'damaged'],
-])('with %s, lists the candidates and lets the user choose', (_what, more, candidates, warning) => {
-  const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus(more) };
+])('with %s and a lost report, lists the candidates and lets the user choose', (_what, more, candidates, warning) => {
+  const cluster = { metadata: { name: 'bao', namespace: 'prod' }, ...withStatus({ ...REPORT_IS_LOST, ...more }) };
   expect(() => choose(cluster, {})).toThrow(
     expect.objectContaining({ code: 'config', hint: expect.stringMatching(candidates) }),
   );
@@ -150,6 +152,10 @@ test.each([
   expect(choose(cluster, { before: BEFORE }, listingOf(older)).source).toEqual({ key: older.key });
   const named = choose(cluster, { backup: newest.key });
   expect(describeRestore(cluster as never, named, new Date())).toMatch(new RegExp(`^Warning .*${warning}`, 'm'));
+});
+
+test('a damaged backup is not left to the executor as the latest', () => {
+  expect(() => choose(withStatus({ rehearsal: { lastFailure } }), {})).toThrow(`found ${newest.key} damaged`);
 });
 
 test('a time does not select a damaged backup', () => {
@@ -281,13 +287,10 @@ test('a backup of the data that a restore has discarded is checked again by the 
   expect(describeRestore(restored as never, selected, new Date())).toMatch(/^Warning .*another cluster ID/m);
 });
 
-test('a cluster without backups leaves one predecessor to the executor, and does not choose between two', () => {
+test('a cluster without backups leaves one predecessor to the executor', () => {
   const recent = [newest, older];
   const single = { recent, predecessor: { ...predecessor, backup: newest.key } };
   expect(choose({ status: { backup: single } }, {})).toEqual({ source: {} });
-  expect(() => choose({ status: { backup: { recent, predecessor } } }, {})).toThrow(
-    expect.objectContaining({ code: 'config', hint: expect.stringMatching(/18\.snap[^]*old\.snap/) }),
-  );
 });
 
 test.each([

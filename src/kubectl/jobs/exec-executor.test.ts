@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
-import { failureWithoutReport, withSandbox } from './exec-executor.ts';
+import { failureWithoutReport } from './exec-executor.ts';
 
 test.each([
   [2, 'older than this plugin'],
@@ -17,17 +16,5 @@ test('an executor that does not know a flag is named by its image', () => {
   expect(failureWithoutReport(2, "error: unknown option '--recursive'", 'executor:v0.1.0')).toMatchObject({
     message: "executor:v0.1.0: error: unknown option '--recursive'",
     hint: expect.stringContaining('spec.backup.executorImage'),
-  });
-});
-
-test('--sandbox reaches the executor as a variable, since older ones would refuse the flag', () => {
-  const executor = { name: EXECUTOR, args: [], env: [{ name: 'BACKUP_CLUSTER', value: 'bao' }] };
-  const job = {
-    metadata: { name: 'job', namespace: 'team' },
-    spec: { template: { spec: { containers: [executor] } } },
-  };
-  expect(executorIn(withSandbox(job))).toEqual({
-    ...executor,
-    env: [...executor.env, { name: 'BACKUP_OPEN_IN_SANDBOX', value: 'true' }],
   });
 });

@@ -3,14 +3,12 @@ import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import { allowedDataMs } from '../../api/data-time.ts';
 import { LIVE_INPUT } from '../../api/preview.ts';
 import { readReport, type ReportedResult } from '../../api/report.ts';
-import { SETTINGS } from '../../api/settings.ts';
 import type { UnsealKeySource } from '../../api/unseal-keys.ts';
 import { Failure, FAILURES } from '../../base/failure.ts';
 import { note } from '../../base/words.ts';
 import { latestBackupBytes } from '../../health/history.ts';
 import { EXECUTOR, executorIn } from '../../health/job-failure.ts';
-import type { Job } from '../../kube/kinds.ts';
-import type { KubeManifest, Stored } from '../../kube/object.ts';
+import type { Stored } from '../../kube/object.ts';
 import { withNextProgram } from '../../model/sandbox-programs.ts';
 import type { Access } from '../connection/access.ts';
 import type { CuedInput } from '../connection/cued-input.ts';
@@ -18,7 +16,7 @@ import { runKubectl } from '../connection/kubectl.ts';
 import type { TakeLine } from '../connection/taken-lines.ts';
 import { choiceHint } from '../state/candidates.ts';
 import { findRehearsalCronJob } from '../state/cron-jobs.ts';
-import { adHocJob, stampOf, templateWith, withJob } from './ad-hoc-job.ts';
+import { adHocJob, stampOf, withJob } from './ad-hoc-job.ts';
 import { type CopyFlag, withCopy } from './use-copy.ts';
 import { type CommandProgress, failureFrom, untilRuns, untilTurnOf } from './wait-for-job.ts';
 
@@ -65,8 +63,7 @@ export async function execInSandboxPod(
   // The name of a Job has at most 63 characters.
   const name = `${cluster.metadata.name.slice(0, 44)}-recover-${stampOf(new Date())}`;
   const seconds = DEADLINE_SECONDS + allowedDataMs(latestBackupBytes(cluster.status?.backup), 'rehearsal') / 1_000;
-  const idle = adHocJob(cronJob, name, seconds, { command: IDLE, args: [] });
-  const manifest = sandbox === true ? withSandbox(idle) : idle;
+  const manifest = adHocJob(cronJob, name, seconds, { command: IDLE, args: [] });
   const spec = nextImage && manifest.spec ? withNextProgram(manifest.spec, nextImage) : manifest.spec;
   const wanted = withCopy({ ...manifest, spec }, cluster, { copy });
   const wait = { log, signal, startTimeout: START_TIMEOUT_MS };
@@ -79,7 +76,7 @@ export async function execInSandboxPod(
       const [stdin, file] = flag === undefined ? [[], []] : [['--stdin'], [flag]];
       const target = ['exec', pod, ...stdin, `--container=${EXECUTOR}`, ...access.flags, '--', ...PROGRAM];
       // Keep the report out of the pod's termination message.
-      const flags = ['--output=json', '--report-file=/dev/null', ...file];
+      const flags = ['--output=json', '--report-file=/dev/null', ...file, ...(sandbox ? ['--sandbox'] : [])];
       const ended = await runKubectl([...target, command, ...flags, ...args], signal, input, takeProgress);
       const report = readReport(ended.output);
       for (const text of report?.sandboxNotes ?? []) log(note(text));
@@ -111,15 +108,6 @@ export function executorStdin(
   if (liveSnapshot === undefined) return keys && { flag: '--unseal-keys-file=-', input: keys.join('\n') };
   const { flag, cue } = LIVE_INPUT;
   return { flag, input: { first: `${keys?.join(' ') ?? ''}\n`, cue, rest: liveSnapshot } };
-}
-
-/**
- * Makes a Job's executor use a sandbox. It sets the variable: older executors always use a sandbox and ignore the
- * variable, but would refuse the flag.
- */
-export function withSandbox(job: KubeManifest<Job>): KubeManifest<Job> {
-  const env = [...(executorIn(job)?.env ?? []), { name: SETTINGS.sandbox.env, value: 'true' }];
-  return { ...job, spec: { ...job.spec, template: templateWith(job, { env }) } };
 }
 
 /** The failure in a report. Its candidates get the reader's commands: the executor does not know the user's flags. */

@@ -11,19 +11,15 @@ const backup = { key, finished: '2026-12-18T03:00:01.000Z', kind: 'scheduled', b
 const listIn = (report: object): ReturnType<typeof readList> =>
   readList(reportInLog(`warning: careful\n${JSON.stringify(report, undefined, 2)}\n`));
 
-test('the Job has the settings of backups, and no flag that an older executor refuses', () => {
+test('the Job has the settings of backups, and asks for no manifests', () => {
   const env = [{ name: 'BACKUP_BUCKET', value: 'b' }];
-  const containers = [{ name: EXECUTOR, args: ['backup'], env: [...env, { name: 'BACKUP_QUIET', value: 'false' }] }];
+  const containers = [{ name: EXECUTOR, args: ['backup'], env }];
   const cronJob = {
     metadata: { name: 'bao-backup' },
     spec: { jobTemplate: { spec: { template: { spec: { containers } } } } },
   };
   expect(listJob(cronJob as unknown as Stored<CronJob>, 'bao').spec?.template.spec?.containers).toEqual([
-    {
-      name: EXECUTOR,
-      args: ['list', '--output=json'],
-      env: [...env, { name: 'BACKUP_QUIET', value: 'true' }],
-    },
+    { name: EXECUTOR, args: ['list', '--output=json', '--quiet'], env },
   ]);
 });
 
@@ -35,24 +31,9 @@ test('the rows of the executor become a table with a header, which cannot contro
   ]);
 });
 
-test('the report of an older executor gives rows too', () => {
-  const damaged = key.replace('T03', 'T02');
-  const report = {
-    backups: [{ ...backup, raft: { index: 42 } }],
-    unusable: [{ key: damaged, reason: 'damaged' }],
-  };
-  expect(listIn(report).backups).toMatchObject([
-    { key: damaged, finished: '2026-12-18T02:00:00.000Z', marks: ['unusable: damaged'] },
-    { id: 'pdmrkwfn', ...backup, raftIndex: 42 },
-  ]);
+test.each([undefined, { cut: true, rows: [] }, { recent: [] }])('%j is an error, and not an empty bucket', (report) => {
+  expect(() => readList(report)).toThrow('could not be read');
 });
-
-test.each([undefined, { cut: true, backups: [] }, { recent: [] }])(
-  '%j is an error, and not an empty bucket',
-  (report) => {
-    expect(() => readList(report)).toThrow('could not be read');
-  },
-);
 
 test.each([
   ['T03', []],

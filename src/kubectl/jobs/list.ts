@@ -4,11 +4,8 @@ import { type BackupRow, backupRowSchema } from '../../api/backup-rows.ts';
 import type { Choice } from '../../api/candidates.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { ReportedResult } from '../../api/report.ts';
-import { SETTINGS } from '../../api/settings.ts';
-import { parseObjectKey } from '../../archive/keys.ts';
-import { findById, isShortId, shortId } from '../../archive/short-id.ts';
+import { findById, isShortId } from '../../archive/short-id.ts';
 import { Failure } from '../../base/failure.ts';
-import { byKey } from '../../base/paths.ts';
 import { warning, words } from '../../base/words.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { type CronJob, Job } from '../../kube/kinds.ts';
@@ -40,12 +37,9 @@ export function listJob(cronJob: Stored<CronJob>, cluster: string, flags: readon
 
 function asListing(job: KubeManifest<Job>, cluster: string, flags: readonly string[]): KubeManifest<Job> {
   const name = `${cluster}-list-${stampOf(new Date())}`;
-  const { env = [] } = executorIn(job) ?? {};
-  // Without the manifests, a long history fits the log. It is a variable because older executors refuse the flag.
-  const quiet = { name: SETTINGS.quiet.env, value: 'true' };
   return withCommand({ ...job, metadata: { ...job.metadata, name } }, DEADLINE_SECONDS, {
-    args: ['list', '--output=json', ...flags],
-    env: [...env.filter((one) => one.name !== quiet.name), quiet],
+    // `--quiet` leaves out the manifests, so that a long history fits the log.
+    args: ['list', '--output=json', '--quiet', ...flags],
   });
 }
 
@@ -105,7 +99,6 @@ export async function askForLatest(
   { before, asOf, copy }: SelectionFlags,
   progress: CommandProgress,
 ): Promise<LatestAnswer> {
-  // The times are flags, never variables: an older executor has to refuse them, and not judge another backup.
   const flags = Object.entries({ before, 'as-of': asOf }).flatMap(([name, time]) => (time ? `--${name}=${time}` : []));
   try {
     // The search Job of `spec.initFrom` will not do: it may read another folder than a restore does.
@@ -132,42 +125,22 @@ export function withMissingLatest(list: BackupList, { status }: Pick<OpenBaoClus
   return { ...list, notes: [...list.notes, note] };
 }
 
-const manifestSchema = backupRowSchema
-  .pick({ key: true, finished: true, kind: true, bytes: true })
-  .extend({ raft: z.object({ index: z.number() }) });
-
-const listSchema = z.object({
-  rows: z.array(backupRowSchema).optional(),
-  backups: z.array(manifestSchema).optional(),
-  unusable: z.array(z.object({ key: z.string(), reason: z.string() })).default([]),
-  notes: z.array(z.string()).default([]),
-});
+const listSchema = z.object({ rows: z.array(backupRowSchema), notes: z.array(z.string()).default([]) });
 
 function parseList(report: ReportedResult | undefined): z.output<typeof listSchema> | undefined {
   return report?.cut === true ? undefined : listSchema.safeParse(report).data;
 }
 
 /**
- * The list in a report. Older executors have no rows, only manifests.
+ * The list in a report.
  * @throws {Failure} `config` unless the report is complete
  */
 export function readList(report: ReportedResult | undefined): BackupList {
   const list = parseList(report);
-  if (list?.rows !== undefined) return { backups: list.rows, notes: list.notes };
-  if (list?.backups === undefined) {
-    throw new Failure('config', 'the list of backups could not be read from the log of its Job', {
-      hint:
-        'Check that you may get pods/log in this namespace, ' +
-        'and that the backup executor is not older than this plugin.',
-    });
-  }
-  const usable = list.backups.map(({ raft, ...backup }) => ({ ...backup, raftIndex: raft.index, marks: [] }));
-  const unusable = list.unusable.map(({ key, reason }) => {
-    const { time, kind = '' } = parseObjectKey(key) ?? {};
-    return { key, finished: time?.toISOString() ?? '', kind, marks: [`unusable: ${reason}`] };
+  if (list !== undefined) return { backups: list.rows, notes: list.notes };
+  throw new Failure('config', 'the list of backups could not be read from the log of its Job', {
+    hint: 'Check that you may get pods/log in this namespace.',
   });
-  const rows = [...usable, ...unusable].map((row) => ({ id: shortId(row.key), ...row }));
-  return { backups: rows.sort(byKey), notes: list.notes };
 }
 
 /**

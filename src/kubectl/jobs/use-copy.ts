@@ -41,7 +41,7 @@ export function withCopy(job: KubeManifest<Job>, cluster: Cluster, { copy }: Cop
   if (copy === undefined && shownSpecOf(cluster).backup?.rehearsal?.copy === undefined) return job;
   const backup = backupOf(cluster);
   const store = copy === undefined ? backup : requireCopy(backup, copy, '--copy');
-  return store === undefined ? job : withStore(job, store, backup?.executorImage);
+  return store === undefined ? job : withStore(job, store);
 }
 
 const STORE_VARIABLES: ReadonlySet<string> = new Set([
@@ -56,21 +56,17 @@ const STORE_VARIABLES: ReadonlySet<string> = new Set([
  */
 const isOfOtherStore = ({ name }: { readonly name: string }): boolean => name === 'credentials' || name === 'aws';
 
-function withStore(
-  job: KubeManifest<Job>,
-  store: Pick<BackupSpec, 'target' | 'retention'>,
-  executorImage: string | undefined,
-): KubeManifest<Job> {
+function withStore(job: KubeManifest<Job>, store: Pick<BackupSpec, 'target' | 'retention'>): KubeManifest<Job> {
   const { template } = job.spec ?? {};
   const { containers = [], volumes = [] } = template?.spec ?? {};
   const { credentialsDir, ...access } = copyCredentials(store);
   const settings = {
     ...settingsFrom(store.target),
-    ...retentionSettings(store.retention, executorImage),
+    ...retentionSettings(store.retention),
     credentialsDir,
   };
   const variables = Object.entries(settings).flatMap(([name, value]) =>
-    value ? [{ name: SETTINGS[name as SettingName].env, value: String(value) }] : [],
+    value ? [{ name: SETTINGS[name as SettingName].env, value }] : [],
   );
   const changed = containers.map((container) => {
     const { name, env = [], volumeMounts = [] } = container;

@@ -25,11 +25,9 @@ export function describeCheck(report: ReportedResult): Words[] {
   ];
 }
 
-function findingsIn({ findings = [], failure }: ReportedResult): Words[] {
-  // Older executors report only the hint of the first required check that failed.
-  const worst = findings.find(({ ok, optional }) => !ok && !optional);
+function findingsIn({ findings = [] }: ReportedResult): Words[] {
   return findings.flatMap((finding) => {
-    const { what, says, hint = finding === worst ? failure?.hint : undefined } = finding;
+    const { what, says, hint } = finding;
     return describeFinding(finding, printable(`${what}: ${says}`), hint && printable(hint));
   });
 }

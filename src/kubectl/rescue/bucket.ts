@@ -1,4 +1,3 @@
-import type { BackupRow } from '../../api/backup-rows.ts';
 import type { ReportedResult } from '../../api/report.ts';
 import { type BackupManifest, manifestSchema } from '../../archive/manifest.ts';
 import { Failure, withoutStop } from '../../base/failure.ts';
@@ -15,7 +14,7 @@ export interface KnownBackup {
   readonly raftIndex: number;
   /** Node IDs of the servers that made it, if there is no manifest to read them from. */
   readonly members?: readonly string[] | undefined;
-  /** The manifest. Only the latest backup has it, and older executors do not report it. */
+  /** The manifest. Only the latest backup has it. */
   readonly manifest?: BackupManifest | undefined;
 }
 
@@ -45,7 +44,7 @@ export async function readBucket(list: ListBucket, signal: AbortSignal): Promise
 
 function bucketIn(report: ReportedResult = {}): BucketContents {
   const rows = readList(report).backups;
-  const { latest = lastOrdinary(rows), doubt } = report.verdict ?? {};
+  const { latest, doubt } = report.verdict ?? {};
   // Other doubts are about clones, earlier clusters and lost data, whose index says nothing about this log.
   const isDateInDoubt = doubt?.reason === 'Misdated' || doubt?.reason === 'Unusable';
   const manifest = manifestSchema.safeParse(report['latestManifest']).data;
@@ -55,14 +54,6 @@ function bucketIn(report: ReportedResult = {}): BucketContents {
       raftIndex === undefined ? [] : { key, finished, raftIndex, manifest: key === latest ? manifest : undefined },
     );
   return { backups, unknown: unknownBesides(backups, report.inventory?.unusable) };
-}
-
-/**
- * The key of the last backup with a Raft index that is no pre-restore backup. It stands in for the verdict, which older
- * executors lack.
- */
-function lastOrdinary(rows: readonly BackupRow[]): string | undefined {
-  return rows.findLast(({ kind, raftIndex }) => kind !== 'pre-restore' && raftIndex !== undefined)?.key;
 }
 
 function unknownBesides(backups: readonly KnownBackup[], unusable: string | undefined): string | undefined {

@@ -104,7 +104,6 @@ describe('RESCUE-7: a cluster without a backup in its status', () => {
     ['of members that were built again', listing(raftFile(2, 90, BLUE, 80)), /other servers/],
     ['from a later term', listing(raftFile(7, 90, BLUE)), /other servers/],
     ['of another cluster', listing(raftFile(5, 90, BLUE), { cluster: { id: 'x', name: '' } }), /another cluster/],
-    ['that an older executor lists', { rows: [rowOf(KEY, 101), rowOf(OTHER_KEY, 7, 'pre-restore')] }, /index 101/],
     [
       'that a wrong clock has dated before the latest',
       {
@@ -191,7 +190,9 @@ test('RESCUE-7: a backup that the operator has found ahead counts while the buck
 });
 
 test('it says so if only the index could be compared', async () => {
-  expect((await question(sceneWith({ rows: [rowOf(KEY, 90)] }))).text).toContain('(index only)');
+  expect((await question(sceneWith({ rows: [rowOf(KEY, 90)], verdict: { latest: KEY } }))).text).toContain(
+    '(index only)',
+  );
 });
 
 test('a refusal names both a sealed member and a backup', async () => {

@@ -295,8 +295,8 @@ function currentKeyWithId(key: Buffer | undefined, spec: ClusterSpec, id: string
 }
 
 /**
- * The ID of the earlier seal key that a backup may need too. Older executors do not report the key of the root key, so
- * a configured previous key may be needed.
+ * The ID of the earlier seal key that a backup may need too. Unless the run that made the backup has read which key
+ * encrypts the root key, a configured previous key may be needed.
  */
 function previousKeyOf(
   { unseal }: ClusterSpec,

@@ -10,13 +10,7 @@ import { parseAsOf, parseTime } from '../../base/parse-time.ts';
 import { mergeCandidates, namedCandidate, restoredCandidate } from '../../health/candidates.ts';
 import { requireCopy } from '../../health/copies.ts';
 import { describeDoubt } from '../../health/doubts.ts';
-import {
-  type BackupMade,
-  type BackupStatus,
-  failedRuns,
-  hasSeveralPredecessors,
-  regularBackups,
-} from '../../health/history.ts';
+import { type BackupMade, type BackupStatus, failedRuns, regularBackups } from '../../health/history.ts';
 import { REPORT_LOST } from '../../health/job-outcome.ts';
 import { backupName } from '../../history/acceptance.ts';
 import type { Stored } from '../../kube/object.ts';
@@ -52,7 +46,7 @@ export interface ChosenBackup {
 
 /** What a listing says about the latest backup. Both fields are absent if none has run. */
 export interface LatestAnswer {
-  /** Absent if no backup can be the latest, and from executors before 0.3.0. */
+  /** Absent if no backup can be the latest. */
   readonly verdict?: ReportedVerdict | undefined;
   /** All backups of the folder. Absent unless the whole report was read. */
   readonly rows?: readonly BackupRow[] | undefined;
@@ -191,8 +185,8 @@ function describeLoss(loss: { readonly message: string } | undefined): string | 
 }
 
 /**
- * Refuses the latest backup if another was restored after it. A store has no record of a restore from elsewhere, and
- * operators before 0.3.0 check that only for an OpenBaoRestore without a key.
+ * Refuses the latest backup if another was restored after it. A store has no record of a restore from elsewhere, so
+ * the listing may show no doubt.
  */
 function requireNotDiscarded({ cluster, restores, view }: ChoiceSite, source: SelectedSource, key: string): void {
   const later = restoreAfter(key, restores, { cluster: cluster.metadata.name, before: source.before ?? source.asOf });
@@ -204,7 +198,7 @@ function requireNotDiscarded({ cluster, restores, view }: ChoiceSite, source: Se
 
 /**
  * Refuses to leave the choice to the restore's Job if earlier runs have reported something against it. That Job knows
- * nothing of rehearsals, and one of an executor before 0.3.0 restores in spite of a loss.
+ * nothing of rehearsals, or of backups that have vanished.
  */
 function requireNothingRecorded(site: ChoiceSite, source: SelectedSource): void {
   const status = site.cluster.status?.backup ?? {};
@@ -219,17 +213,8 @@ function requireNothingRecorded(site: ChoiceSite, source: SelectedSource): void 
 function requireNoAlarm(status: BackupStatus, view: ChoiceView): void {
   const { verdict } = status;
   if (verdict !== undefined) requireNoDoubt(verdict, status, view, 'config');
-  const reason = (verdict ? undefined : alarmOfOlderExecutor(status)) ?? whyOutdated(status);
+  const reason = whyOutdated(status);
   if (reason !== undefined) throw refusal(reason, candidatesInStatus(status), view);
-}
-
-function alarmOfOlderExecutor(status: BackupStatus): string | undefined {
-  const { predecessor, lastSuccess } = status;
-  const isAmbiguous = predecessor !== undefined && (lastSuccess !== undefined || hasSeveralPredecessors(status));
-  return (
-    describeLoss(lossIn(status)) ??
-    (isAmbiguous ? 'the bucket also has backups of an earlier cluster with this name' : undefined)
-  );
 }
 
 /** Why the verdict in the status may be out of date. */
@@ -268,7 +253,7 @@ function lackInStatus(status: BackupStatus): string | undefined {
 }
 
 function lackInListing(rows: readonly BackupRow[], { before }: SelectedSource): string | undefined {
-  // An executor that takes the time gives a verdict whenever there is a backup.
+  // The executor gives a verdict whenever there is a backup from before that time.
   if (before !== undefined) return ` from before ${before}`;
   return rows.length === 0 ? '' : undefined;
 }

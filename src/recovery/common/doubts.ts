@@ -3,12 +3,11 @@
  * the user chooses.
  */
 import type { Origin, RecoveredSecret } from '../../api/recovered.ts';
-import type { Found, RecoveredFolder } from '../../api/recovered-folder.ts';
+import type { RecoveredFolder } from '../../api/recovered-folder.ts';
 import type { RecoveredItems } from '../../api/recovered-items.ts';
 import { Failure } from '../../base/failure.ts';
 import { shellWord } from '../../base/shell.ts';
 import { countSecrets, leadingNames, type MaySee } from './names.ts';
-import { apiPath, folderPath } from './paths.ts';
 
 /** A way to run the command that leaves no doubt. */
 export interface CommandChoice {
@@ -41,9 +40,7 @@ export const flagsFor: CommandFor = ({ backup, version, path }) =>
     ...(version === undefined ? [] : [`--secret-version=${version}`]),
   ].join(' ');
 
-/**
- * Refuses a secret whose value is in doubt. It also judges the result of an older executor, which has searched less.
- */
+/** Refuses a secret whose value is in doubt. */
 export function doubtAboutSecret(secret: RecoveredSecret, named: Named, commandFor: CommandFor): Failure | undefined {
   if (named.backup !== undefined) return undefined;
   const isLatest = named.secretVersion === undefined;
@@ -70,7 +67,7 @@ export function doubtAboutFolder(
   const wanted = new Set(names);
   const some = (found: readonly string[]): string => `${countSecrets(found.length)}${leadingNames(found, maySee)}`;
   const discarded = (folder.discarded ?? []).filter((name) => wanted.has(name));
-  const outdated = (folder.outdated ?? []).filter(({ name }) => wanted.has(name));
+  const outdated = folder.outdated.filter(({ name }) => wanted.has(name));
   const doubts = [
     ...ofNewerBackups(folder),
     ...(names.length === 0 ? [] : ofClone(folder)),
@@ -95,37 +92,6 @@ export function doubtAboutItems(found: RecoveredItems, commandFor: CommandFor): 
     undefined,
     commandFor,
   );
-}
-
-/**
- * A result for the plugin. Older plugins would write doubtful values and know no items, so they get a miss: they ignore
- * the other field.
- */
-export function withholdDoubtful(found: Found, named: Named): Found {
-  if ('miss' in found) return found;
-  if ('items' in found) {
-    const { path } = found.items;
-    const failure = {
-      code: 'config',
-      message: `${path}: is no KV secret`,
-      hint: 'To recover it, upgrade the plugin.',
-    };
-    return { ...found, miss: { failure, readPath: path } };
-  }
-  const all = 'folder' in found ? found.folder.secrets.map(({ name }) => name) : [];
-  const [where, doubt] =
-    'folder' in found
-      ? [found.folder, doubtAboutFolder(found.folder, all, () => false, flagsFor)]
-      : [found.secret, doubtAboutSecret(found.secret, named, flagsFor)];
-  if (doubt === undefined) return found;
-  const { namespace, mount, engine, name, mountId } = where;
-  const miss = {
-    failure: { code: doubt.code, message: doubt.message, hint: doubt.hint },
-    location: { namespace, mount, engine, name, mountId },
-    readPath: apiPath(where, 'data'),
-    ...('folder' in found && { listPath: folderPath(where) }),
-  };
-  return { miss, withheld: found };
 }
 
 function ofLostVersion(secret: RecoveredSecret): Doubt[] {

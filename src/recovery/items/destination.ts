@@ -163,11 +163,11 @@ export function relationOf(
   { maker }: RecoveredItems,
   { program }: ServerIdentity,
 ): Pick<ItemDestination, 'mayLackFields' | 'isMove' | 'program'> {
-  const isSameProduct = maker !== undefined && (maker.product ?? 'openbao') === program?.product;
+  const isSameProduct = (maker.product ?? 'openbao') === program?.product;
   return {
     program: cliOf(program?.product),
     mayLackFields: !isSameProduct || isOlder(program.version, maker.version),
-    isMove: maker?.product === 'vault' && program?.product === 'openbao',
+    isMove: maker.product === 'vault' && program?.product === 'openbao',
   };
 }
 

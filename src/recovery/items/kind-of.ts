@@ -7,7 +7,7 @@ export function pathsToRead(kind: ItemKind | undefined, path: string): string[] 
   return [path, ...(kind?.parts ?? []).map((part) => path + part)];
 }
 
-/** The kind of an item that an executor has sent; undefined for one of a later version. */
+/** The kind of an item that an executor has sent; undefined if its mount has no such kind. */
 export function itemKindOf({ type }: Pick<RecoveredItems, 'type'>, { kind }: ItemName): ItemKind | undefined {
   return kindsOf(type).find(({ noun }) => noun[0] === kind);
 }

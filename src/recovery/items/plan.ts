@@ -53,7 +53,7 @@ export function knownItems(
     if (isForVault && isReadByOpenBao === true) unreadable.push({ ...name, reason: READ_BY_OPENBAO });
     else if (kind !== undefined && parsed?.success === true)
       items.push({ kind, name: name.path.slice(kind.folder.length), content: parsed.data, lostFields });
-    else unreadable.push({ ...name, reason: 'the backup executor has another version than this plugin' });
+    else unreadable.push({ ...name, reason: 'its content has an unknown form' });
   }
   const order = kindsOf(found.type);
   return { items: items.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind)), unreadable };

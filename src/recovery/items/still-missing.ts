@@ -13,8 +13,10 @@ import { lossAt } from '../ways/loss-at.ts';
 import { offerCommands, type SourcedFlags } from '../ways/offers.ts';
 
 /** What a run has recovered. */
-export interface RecoveredPart extends Pick<RecoveredItems, 'mounts' | 'others' | 'backup' | 'clusterId'>, Place {
+export interface RecoveredPart extends Pick<RecoveredItems, 'mounts' | 'backup' | 'clusterId'>, Place {
   readonly path: string;
+  /** See `RecoveredItems.others`. Absent for a KV engine, whose further secrets are not counted. */
+  readonly others?: number;
 }
 
 /**

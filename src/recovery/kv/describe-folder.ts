@@ -31,7 +31,7 @@ export function describeFolder(folder: RecoveredFolder, maySee: MaySee): string 
     ...row('already deleted in the backup, not recovered', deleted, maySee),
     ...row(
       'created and deleted since the backup, not recovered (try each without --recursive)',
-      folder.deletedLater ?? [],
+      folder.deletedLater,
       maySee,
     ),
     ...unreadableByReason(folder).flatMap(({ names, reason, isInFile }) =>
@@ -47,7 +47,7 @@ export function describeFolder(folder: RecoveredFolder, maySee: MaySee): string 
 export function unreadableByReason({
   engine,
   unreadable,
-  fileOnly = [],
+  fileOnly,
 }: RecoveredFolder): { readonly reason: string; readonly isInFile: boolean; readonly names: string[] }[] {
   // Version 1 has all the reasons. It can be that of the backup, or that of the destination.
   const known = new Map(fileOnly.map(({ name, data }) => [name, whyFileOnly(1, name, data)]));
@@ -146,7 +146,7 @@ function describeEngine(folder: RecoveredFolder, destination: Destination, actio
  * @param count its secrets that `place` now has with the same values
  */
 export function describeEnd(
-  { made, secrets, unreadable, unread = [] }: RecoveredFolder,
+  { made, secrets, unreadable, unread }: RecoveredFolder,
   place: string,
   count: number,
 ): string {
@@ -179,7 +179,7 @@ export function backupFlags(older: readonly OlderBackup[], replaced?: string): s
 /** Why other backups may have more, or later values. */
 export function folderWarnings(
   folder: Pick<RecoveredFolder, 'damaged' | 'moved' | 'rolledBackTo' | 'passedOver' | 'replaced' | 'unchecked'>,
-  { older, olderDeleted, recreated = [] }: UnrecoverableSecrets,
+  { older, olderDeleted, recreated }: UnrecoverableSecrets,
   maySee: MaySee,
 ): string[] {
   const [unchecked] = folder.unchecked;

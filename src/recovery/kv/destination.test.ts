@@ -76,7 +76,7 @@ const secret = (name: string, data: FolderSecret['data'] = { v: 1 }): FolderSecr
   data,
 });
 const folderWith = (fields: Partial<RecoveredFolder>): RecoveredFolder =>
-  ({ ...FOLDER, secrets: [], deleted: [], unreadable: [], ...fields }) as RecoveredFolder;
+  ({ ...FOLDER, secrets: [], fileOnly: [], deleted: [], unreadable: [], ...fields }) as RecoveredFolder;
 
 test.each([
   ['app', []],

@@ -124,7 +124,7 @@ export function findCollisions(
 /** A folder in which `secrets` are those that a version of the KV engine can take. */
 export function fitTo(folder: RecoveredFolder, engine: 1 | 2): RecoveredFolder {
   if (engine === folder.engine) return folder;
-  const all = [...folder.secrets, ...(folder.fileOnly ?? [])];
+  const all = [...folder.secrets, ...folder.fileOnly];
   const known = new Set(all.map(({ name }) => name));
   const { secrets = [], fileOnly = [] } = Object.groupBy(all, ({ name, data }) =>
     whyFileOnly(engine, name, data) === undefined ? 'secrets' : 'fileOnly',

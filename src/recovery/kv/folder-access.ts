@@ -26,8 +26,8 @@ function namesIn(folder: RecoveredFolder): string[] {
   return [
     ...folder.secrets.map(({ name }) => name),
     ...folder.deleted,
-    ...(folder.deletedLater ?? []),
-    ...(folder.shortLived ?? []),
+    ...folder.deletedLater,
+    ...folder.shortLived,
     ...folder.unreadable,
     ...folder.older.flatMap((each) => each.names),
   ];

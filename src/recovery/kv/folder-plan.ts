@@ -67,7 +67,7 @@ export interface UnrecoverableSecrets {
   /** Only an older backup has their latest values, as deleted. */
   readonly olderDeleted: readonly string[];
   /** Older backups, each with the secrets that were created again after it, with other values. */
-  readonly recreated?: readonly OlderBackup[];
+  readonly recreated: readonly OlderBackup[];
 }
 
 /** What a recovery of a folder would do. */
@@ -98,8 +98,8 @@ export async function planFolder(session: FolderSession, overwrite: boolean): Pr
   const names = [
     ...folder.secrets.map(({ name }) => name),
     ...folder.older.flatMap((each) => each.names),
-    ...(folder.deletedLater ?? []),
-    ...(folder.shortLived ?? []),
+    ...folder.deletedLater,
+    ...folder.shortLived,
   ];
   const readable = new Set(names.filter((name) => access.may('read', name)));
   const present = engine === 'enable' ? new Map<string, CurrentSecret>() : await readPresent(session, readable);
@@ -206,12 +206,12 @@ export function gapsOf(
   isLost: (name: string) => boolean,
   isFromBackup = isLost,
 ): UnrecoverableSecrets {
-  const { deleted, deletedLater = [], shortLived = [] } = folder;
+  const { deleted, deletedLater, shortLived } = folder;
   const listed = new Set([...deleted, ...deletedLater]);
   const lost = [...new Set([...deletedLater, ...shortLived])].filter(isLost);
   return {
     older: olderWith(folder.older, isLost),
-    recreated: olderWith(folder.recreated ?? [], isFromBackup),
+    recreated: olderWith(folder.recreated, isFromBackup),
     onlyDeleted: lost.filter((name) => listed.has(name)),
     olderDeleted: lost.filter((name) => !listed.has(name)),
   };

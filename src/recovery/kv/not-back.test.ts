@@ -10,6 +10,7 @@ const COMPLETE = {
   older: [],
   onlyDeleted: [],
   olderDeleted: [],
+  recreated: [],
 };
 
 test('RECOVER-5: a recovery of a folder fails if one is only in a deleted version', () => {

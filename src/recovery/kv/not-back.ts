@@ -96,7 +96,7 @@ export function discardedNotice(
  */
 export function elsewhereNotice(
   { path, unchecked, replaced }: Pick<RecoveredFolder, 'path' | 'unchecked' | 'replaced'>,
-  { older, olderDeleted, recreated = [] }: Pick<UnrecoverableSecrets, 'older' | 'olderDeleted' | 'recreated'>,
+  { older, olderDeleted, recreated }: Pick<UnrecoverableSecrets, 'older' | 'olderDeleted' | 'recreated'>,
   inReplaced: ReplacedSecrets,
 ): Notice | undefined {
   const notice = (message: string, how: string): Notice =>
@@ -136,7 +136,7 @@ type Outdated = Pick<RecoveredFolder, 'path' | 'outdated'>;
 
 const HOW = 'Recover each of them without --recursive';
 
-function among({ outdated = [] }: Outdated, names: readonly string[]): NonNullable<Outdated['outdated']> {
+function among({ outdated }: Outdated, names: readonly string[]): Outdated['outdated'] {
   const wanted = new Set(names);
   return outdated.filter(({ name }) => wanted.has(name));
 }

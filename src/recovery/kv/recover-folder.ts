@@ -169,7 +169,7 @@ export function saveFolder(
   log: RecoverTerminal['log'],
 ): FolderOutcome {
   const isAllowed = (name: string): boolean => may('read', name) && maySee(name);
-  const all = [...folder.secrets, ...(folder.fileOnly ?? [])];
+  const all = [...folder.secrets, ...folder.fileOnly];
   const secrets = all.filter(({ name }) => isAllowed(name));
   const names = secrets.map(({ name }) => name);
   const gaps = gapsOf(folder, () => true);

@@ -56,7 +56,7 @@ export interface TunedMount extends Place {
 
 /**
  * Compares the tuning of a live mount with the backup's, and decides what is written. Changes nothing.
- * @param inBackup the request that enables the backup's mount; undefined from an older executor
+ * @param inBackup the request that enables the backup's mount; undefined for a built-in one, such as `sys/`
  * @returns undefined if nothing differs, or the mount is gone
  */
 export async function planTuning(

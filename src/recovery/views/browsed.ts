@@ -25,7 +25,7 @@ export interface Browsed extends BrowsedPlace, Pick<Names, 'backup' | 'made' | '
 /** The greatest width of the first column, in characters. A longer path does not widen it. */
 const MAX_COLUMN = 56;
 
-const STATES: Readonly<Record<string, string>> = {
+const STATES: Readonly<Record<EntryState, string>> = {
   sealed: 'sealed: its contents cannot be listed',
   locked: 'locked: its contents cannot be listed',
   unlisted: 'its contents cannot be listed',
@@ -33,7 +33,7 @@ const STATES: Readonly<Record<string, string>> = {
   destroyed: 'latest version destroyed',
   empty: 'no version',
   unreadable: 'cannot be read',
-} satisfies Record<EntryState, string>;
+};
 
 /**
  * The place that a user's argument names. Without one, or with `/`, that is the top of the namespace.
@@ -89,7 +89,7 @@ export function describeBrowsed(browsed: Browsed): string {
 
 function describeEntry({ kind, type, engine, state }: NameEntry): string {
   const ofType = type === undefined ? '' : ` (${type}${engine === undefined ? '' : ` version ${engine}`})`;
-  return `${kind}${ofType}${state === undefined ? '' : `, ${STATES[state] ?? state}`}`;
+  return `${kind}${ofType}${state === undefined ? '' : `, ${STATES[state]}`}`;
 }
 
 function remarksOn({ path, entries: [first, second], note, hidden }: Browsed): string[] {

@@ -9,7 +9,7 @@ type Comparison = Pick<Preview, 'losses' | 'isOfLaterVersion'> & { readonly clus
 
 /** A comparison with the ways back below it, if anything is missing. */
 export function withWaysBack(text: string, comparison: Comparison, { servers, source }: WayReader): Words {
-  const { losses = [], clusters, isOfLaterVersion = false } = comparison;
+  const { losses, clusters, isOfLaterVersion = false } = comparison;
   const [first] = losses;
   if (first === undefined) return text;
   const given = { ...servers, isForeignBackup: clusters !== undefined || isOfLaterVersion };

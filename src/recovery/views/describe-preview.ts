@@ -1,4 +1,3 @@
-import { PARTS } from '../../api/difference.ts';
 import { describeKeyChanges, type KeyChanges } from '../../api/key-changes.ts';
 import { type Effect, EFFECTS, type Preview } from '../../api/preview.ts';
 import { table, wrap } from '../../base/layout.ts';
@@ -30,7 +29,7 @@ export function describePreview(preview: Preview, backup: string, keys?: KeyChan
       ? []
       : [`The backup is of ANOTHER cluster: ${clusters.backup}, while the live one is ${clusters.live}.`, '']),
     ...(parts.length === 0
-      ? [`${restore} would change no ${PARTS.slice(0, -1).join(', ')} or KV secrets.`]
+      ? [`${restore} would change no namespaces, secrets engines, auth methods, policies or KV secrets.`]
       : [`${restore} would change this in the live data:`, '', describeCounts(parts), ...describeNames(parts)]),
     ...(keys === undefined ? [] : ['', ...describeKeys(keys), ...describeOutside(preview)]),
     '',

@@ -135,7 +135,6 @@ function dataOf(
     backup: {
       ...toReportedBackup(manifest),
       ...(manifest.seal.rootKeyId !== undefined && { rootKeyRead: true }),
-      knowsRules: true,
       raftIndex: manifest.raft.index,
       parts: stored.parts,
       clusterId: manifest.cluster.id,

@@ -92,10 +92,8 @@ function resultOf(input: CommandInput, plan: PruneResult, { prefix, url }: Repos
   };
 }
 
-/** The plan for JSON, in which `isQuiet` also has the name that 0.5.0 gave it. */
 function dataOf({ options }: CommandInput, plan: PruneResult): CommandResult['data'] {
-  const breaks = plan.breaks?.map((each) => ({ ...each, isOfOldVersions: each.isQuiet }));
-  return { dryRun: options.dryRun === true, ...plan, ...(breaks && { breaks }) };
+  return { dryRun: options.dryRun === true, ...plan };
 }
 
 function linesOf({ options, isTerminal }: CommandInput, plan: PruneResult): Words[] {

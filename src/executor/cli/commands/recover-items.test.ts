@@ -1,10 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import * as z from 'zod';
-import { missSchema } from '../../../api/recovered.ts';
 import { Namespace } from '../../../reader/testing/namespace.ts';
 import { Storage } from '../../../reader/testing/storage.ts';
-import { withholdDoubtful } from '../../../recovery/common/doubts.ts';
 import { createOneTimeKey } from '../../../recovery/common/envelope.ts';
 import { execute } from '../../testing/command-line.ts';
 import { temporaryFiles } from '../../testing/files.ts';
@@ -69,7 +66,7 @@ describe('recover', () => {
     },
   );
 
-  test('sends an item only encrypted, with a refusal for plugins that know none', async () => {
+  test('sends an item only encrypted', async () => {
     const key = await createOneTimeKey();
     const { stdout } = await recover('team/sys/policy/web', `--for=${key.publicKey}`, '--envelope=jwe', '-ojson');
     const found = await key.decrypt((JSON.parse(stdout) as { envelope: string }).envelope);
@@ -77,10 +74,6 @@ describe('recover', () => {
     expect(stdout).not.toContain('the web');
     expect(found).toMatchObject({
       items: { path: 'team/sys/policies/acl/web', items: [{ content: { policy: '# the web' } }] },
-    });
-    expect(z.object({ miss: missSchema }).parse(withholdDoubtful(found, {})).miss).toMatchObject({
-      readPath: 'team/sys/policies/acl/web',
-      failure: { hint: 'To recover it, upgrade the plugin.' },
     });
   });
 });

@@ -1,7 +1,7 @@
 import type { Miss } from '../../../api/recovered.ts';
 import type { Found } from '../../../api/recovered-folder.ts';
 import { Failure, type FailureCode, unlessInterrupted } from '../../../base/failure.ts';
-import { type CommandFor, flagsFor, withholdDoubtful } from '../../../recovery/common/doubts.ts';
+import { type CommandFor, flagsFor } from '../../../recovery/common/doubts.ts';
 import { applyChoice, RECOVER_FLAGS, type RecoverFlags, requireRecoverFlags } from '../../../recovery/common/flags.ts';
 import { namespaceIn, secretPath } from '../../../recovery/common/paths.ts';
 import { mayBeItem } from '../../../recovery/kinds/kinds.ts';
@@ -194,7 +194,7 @@ async function encryptForPlugin(
   requireJwe(options.envelope);
   const { encryptorFor } = await import('../../../recovery/common/envelope.ts');
   const encrypt = await encryptorFor(key);
-  const envelope = await encrypt(withholdDoubtful(await find(), options));
+  const envelope = await encrypt(await find());
   return { data: { envelope }, text: 'Add --output=json to get the secret.' };
 }
 

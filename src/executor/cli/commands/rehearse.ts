@@ -69,7 +69,7 @@ export const rehearseCommand: Command = {
   run: async (input) => {
     const { settings, env, now, log, progress, signal } = input;
     // Free the disk space of killed runs before it is measured.
-    await sweepWorkFolders(settings.workDir ?? tmpdir(), now());
+    await sweepWorkFolders(settings.workDir ?? tmpdir());
     if (input.options.upgradeTo !== undefined) return runUpgradeRehearsal(input, input.options.upgradeTo);
     const settingsFor = input.options.forPlugin ? withKeys(sandboxSettingsFor(input)) : sandboxSettingsFor(input);
     if (!mayUnseal(settings)) requireNoSecret(settings, '--seal-file is missing');

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { acceptedKey, endedKey, startedKey } from '../../../archive/keys.ts';
 import type { ListedBackup } from '../../../history/backup.ts';
-import { isAfter, type Restore, restoredSince, startOfBackup, timeOfRestore } from '../../../history/history.ts';
+import { isAfter, type Restore, startOfBackup, timeOfRestore } from '../../../history/history.ts';
 import { latestBackup } from '../../../history/latest.ts';
 import type { Ended } from '../../../history/records.ts';
 import type { Catalogue } from '../../repository/catalogue.ts';
@@ -10,7 +10,6 @@ import { isDamage } from '../../repository/object-faults.ts';
 import type { Repository } from '../../repository/repository.ts';
 import { sidecarKey } from '../../repository/sidecars.ts';
 import { ignoreRefusal } from '../../repository/small-objects.ts';
-import { markRestored } from '../restore/records.ts';
 import { type CopyPlanning, keyBelow } from './plan.ts';
 
 /** Both ends of a copy, and what they had when the run began. */
@@ -27,7 +26,7 @@ const COPIED = ['keep', 'counts', 'lasting'] as const;
 
 /** Whether {@link copySidecars} has anything to write. */
 export function lacksSidecars(ends: Ends, backup: ListedBackup): boolean {
-  return missingKinds(ends, backup).length > 0 || lacksMark(ends, backup);
+  return missingKinds(ends, backup).length > 0;
 }
 
 /**
@@ -41,23 +40,6 @@ export async function copySidecars(ends: Ends, backup: ListedBackup): Promise<vo
     const text = await source.readText(sidecarKey({ key: backup.key, kind }), signal).catch(ignoreGone);
     if (text !== undefined) await destination.addSidecar({ key, kind }, text.trimEnd(), signal);
   }
-  if (lacksMark(ends, backup)) await markRestored(destination, key, signal).catch(ignoreRefusal);
-}
-
-/**
- * Whether the mark of a restore has to be copied, for earlier executors that go by it. It gets a new time in the copy,
- * so it is only copied until either store has the cluster's next backup. The source may be a copy that is behind, or a
- * view of the past.
- */
-function lacksMark({ destination, from, to, now, origin }: Ends, { key }: ListedBackup): boolean {
-  const { prefix } = destination;
-  const marked = from.restored.get(key);
-  const own = to.restored.get(keyBelow(prefix, key));
-  if (marked === undefined || (own !== undefined && own >= marked)) return false;
-  const inSource = new Set(from.backups.map((each) => keyBelow(prefix, each.key)));
-  const others = to.backups.filter((each) => !inSource.has(each.key));
-  const latest = latestBackup([...from.backups, ...others], now, { origin });
-  return restoredSince(from, latest, from.backups).has(key);
 }
 
 /** For `catch`: ignores a sidecar or record that has been removed or archived since the listing. */

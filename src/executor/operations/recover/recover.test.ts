@@ -187,6 +187,9 @@ test('backups are compared by names, in all namespaces', async () => {
     'auth methods': nothing,
     policies: { ...nothing, changed: ['admin'] },
     secrets: { added: ['secret/app/db'], removed: ['team/kv/x'], changed: ['old/thing'] },
+    'password policies': nothing,
+    'metadata of secrets': nothing,
+    'versions of secrets': { ...nothing, removed: ['secret/app/db: 2'] },
   });
   expect([...older['auth methods'].keys()]).toEqual(['userpass/']);
 });

@@ -151,9 +151,7 @@ export async function searchFolder(input: SearchInput, path: string): Promise<Fo
   const discarded =
     rollback === undefined || input.isNamed === true
       ? undefined
-      : [...folder.secrets, ...(folder.fileOnly ?? [])]
-          .filter((each) => !isShared(rollback, each))
-          .map(({ name }) => name);
+      : [...folder.secrets, ...folder.fileOnly].filter((each) => !isShared(rollback, each)).map(({ name }) => name);
   const more = await findMore(search, hit);
   return { folder: { ...folder, ...origin, ...(await sourceOf(search, hit)), ...more, replaced, discarded } };
 }

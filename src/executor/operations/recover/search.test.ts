@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { Failure } from '../../../base/failure.ts';
 import { Random } from '../../../base/testing/oracle.ts';
-import { doubtAboutFolder, flagsFor, withholdDoubtful } from '../../../recovery/common/doubts.ts';
+import { doubtAboutFolder, flagsFor } from '../../../recovery/common/doubts.ts';
 import { requireRecoverFlags } from '../../../recovery/common/flags.ts';
 import { warningsAboutBackup } from '../../../recovery/common/other-backups.ts';
 import { describeEnd } from '../../../recovery/kv/describe-folder.ts';
@@ -409,7 +409,7 @@ test.each([
   ['is damaged', { failure: new Failure('snapshot-unproven', 'cut') }],
   ['has this engine at another path', { ...FULL, isElsewhere: true }],
   ['has a later, deleted version of 1 secret', { ...FULL, deleted: FULL.names, rewritten: ['app/b'] }],
-])('RECOVER-7: a folder is refused, also to an older plugin, if a newer backup %s', async (reason, newer) => {
+])('RECOVER-7: a folder is refused if a newer backup %s', async (reason, newer) => {
   const history = historyOf([newer, FULL]);
   const found = await searchFolder(history, 'secret/app');
   const failure = {
@@ -418,13 +418,9 @@ test.each([
     hint: expect.stringContaining(`--backup=${history.keys[1]}`),
   };
   expect('folder' in found && doubtAboutFolder(found.folder, ['b'], () => true, flagsFor)).toMatchObject(failure);
-  expect(withholdDoubtful(found, {})).toEqual({
-    miss: expect.objectContaining({ failure, listPath: 'secret/metadata/app/' }),
-    withheld: found,
-  });
 });
 
-test('RECOVER-8: names that no request can have are kept apart, since an older plugin would send them', async () => {
+test('RECOVER-8: names that no request can have are kept apart', async () => {
   const names = ['app/a', 'app/../hr', 'app/x\ty'];
   const opened = sandboxOf({ id: 'old', names, deleted: ['app/x\ty'] }, ago(0));
   expect(await readFolder(opened, 'secret/app')).toMatchObject({

@@ -2,11 +2,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import * as z from 'zod';
 import type { Found } from '../../../api/recovered-folder.ts';
 import { type OpenedBackup, UnreadableEntry } from '../../../archive/opened-backup.ts';
 import { asFailure, Failure, sentence } from '../../../base/failure.ts';
-import { createOneTimeKey } from '../../../recovery/common/envelope.ts';
 import type { CommandInput } from '../../cli/command.ts';
 import { runRecover } from '../../cli/commands/recover.ts';
 import { ago, backup } from '../../testing/backups.ts';
@@ -233,29 +231,4 @@ test('RECOVER-7: backups that a restore has discarded come last, even the latest
 
 test('a value from before the restored backup is in no doubt, although only a discarded backup is left', async () => {
   expect(await recover([{ versions: '1=1', discardedBy: 9 }])).toMatchObject({ exit: 0, value: 1 });
-});
-
-test('RECOVER-7: an older plugin gets a miss in place of a doubtful value', async () => {
-  const key = await createOneTimeKey();
-  const sent = async (versions: string, options = {}) => {
-    const { search } = await recover([versions], options);
-    const given = { ...options, for: key.publicKey, envelope: 'jwe' };
-    const { data } = await runRecover(
-      { argument: 'kv/db', options: given, env: {} } as unknown as CommandInput,
-      search,
-    );
-    // Released plugins take the first of these that fits, and drop all other fields.
-    const released = z.union([z.object({ secret: z.looseObject({}) }), z.object({ miss: z.looseObject({}) })]);
-    return released.parse(await key.decrypt(data.envelope));
-  };
-  expect(await sent('1=1 2=2!')).toEqual({
-    miss: expect.objectContaining({
-      readPath: 'kv/data/db',
-      failure: expect.objectContaining({
-        code: 'object-missing',
-        hint: expect.stringContaining('--secret-version=1'),
-      }),
-    }),
-  });
-  expect(await sent('1=1 2=2!', { secretVersion: '1' })).toHaveProperty('secret');
 });

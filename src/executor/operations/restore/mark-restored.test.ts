@@ -94,7 +94,7 @@ test.each<[string, object, number]>([
   expect(await warningsIn(from)).toEqual([warning]);
 });
 
-test('a copy gets a marked backup with its mark, and writes that once', async () => {
+test('a copy gets a marked backup with a record of its restore, and writes that once', async () => {
   const { from, to, keys, copy } = await stores(3);
   await copy({ maxCount: 1 });
   mark(from, keys[0], 4 * HOUR);

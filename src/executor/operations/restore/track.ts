@@ -47,7 +47,7 @@ export async function restoreAndRecord(input: RestoreInput, plan: RestorePlan, t
   const recording = tracking.isTest ? undefined : await begin(input, plan, tracking);
   const outcome: { applied: boolean; clusterId?: string } = { applied: false };
   const onAccepted = async (wait: () => Promise<RestoredCluster>): Promise<RestoredCluster> => {
-    // For earlier executors, and for a run of retention that has listed already.
+    // A run of retention that has listed already misses the record, but looks for this mark before it deletes.
     if (repository !== undefined)
       await markRestored(repository, plan.backup.key, AbortSignal.timeout(RECORD_TIMEOUT_MS)).catch(() => false);
     return await wait().catch((error: unknown) => {

@@ -88,7 +88,7 @@ async function untilOperatorWaits({ client }: Client, rollBack: RecordedRollBack
   });
   if (waits) return;
   throw new Failure('config', 'the operator has not noticed the roll-back', {
-    hint: 'It must run, and be of version 0.6.0 or later.',
+    hint: 'Check that it runs.',
   });
 }
 

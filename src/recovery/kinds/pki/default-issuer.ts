@@ -13,8 +13,8 @@ import { subjectKeyIdOf } from './x509.ts';
 const schema = z.object({
   certificate: z.string(),
   followsLatest: z.boolean(),
-  /** The IDs of all issuers. Absent from older executors. */
-  ids: z.array(z.string()).optional(),
+  /** The IDs of all issuers. */
+  ids: z.array(z.string()),
 });
 
 /** What the backup says about the default, for the kinds whose import can change it. */
@@ -52,7 +52,7 @@ export const defaultIssuer: ItemKind<z.output<typeof schema>> = {
     if (!content.followsLatest || live.default_follows_latest_issuer)
       return { state: isSame ? 'same' : 'kept', details };
     // Only a run that imports an issuer turns it off, so with all issuers in place a person has.
-    const hasAll = content.ids?.every((id) => issuers.some(({ issuer_id: each }) => each === id)) === true;
+    const hasAll = content.ids.every((id) => issuers.some(({ issuer_id: each }) => each === id));
     return hasAll
       ? { state: 'changed', details: [...details, 'default_follows_latest_issuer: false now, true in the backup'] }
       : { state: 'incomplete', details: [...details, 'default_follows_latest_issuer is turned on again.'] };

@@ -16,7 +16,7 @@ export const namedIssuerSchema = z.object({
   id: z.string(),
   name: z.string(),
   certificate: z.string(),
-  /** Absent from older executors. */
+  /** The addresses in certificates that lead to it. Absent if there is none. */
   addresses: z.array(addressSchema).optional(),
 });
 

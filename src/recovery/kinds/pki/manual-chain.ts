@@ -15,8 +15,8 @@ import { displayName, requireIntact, storedCa, type StoredIssuer } from './store
 
 const schema = referringSchema.extend({
   certificate: z.string(),
-  /** The ID of the issuer. Absent from older executors. */
-  id: z.string().optional(),
+  /** The ID of the issuer. */
+  id: z.string(),
 });
 
 /** The `manual_chain` of an issuer. It is written after the keys, since Vault tests a chain by signing with it. */
@@ -38,7 +38,7 @@ export const manualChain: ItemKind<z.output<typeof schema>> = {
     const live = issuerWith(await liveIssuers(target), content.certificate);
     const chain = live?.manual_chain ?? [];
     // If the backup's own issuer has no chain, a user has removed it.
-    if (chain.length === 0 && (live === undefined || live.issuer_id !== content.id)) return { state: 'missing' };
+    if (chain.length === 0 && live?.issuer_id !== content.id) return { state: 'missing' };
     const comparison = await compareReferring(target, { manual_chain: chain }, content);
     // An old ID that has become a name looks right, but a stored chain resolves only IDs.
     return comparison.state === 'same' && !handsOut(live, content)

@@ -70,7 +70,7 @@ function withBitsOf(role: Values, other: Values): Values {
 }
 
 const roleSchema = referringSchema.extend({
-  /** Set if its issuer could not issue in the backup either. Absent from older executors. */
+  /** Set if its issuer could not issue in the backup either. */
   wasUnusable: z.boolean().optional(),
 });
 

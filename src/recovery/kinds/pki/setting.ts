@@ -48,8 +48,7 @@ async function compareSetting(target: ItemTarget, item: Item<Referring>): Promis
   const live = await liveSetting(target, name);
   if (replacedSettings(live) !== undefined) return INTERRUPTED;
   const isKept = await keepsCrls(target, item, live);
-  // An older executor sends some defaults.
-  const wanted = withoutFields(changedFields(content.fields), isKept ? ['disable'] : []);
+  const wanted = withoutFields(content.fields, isKept ? ['disable'] : []);
   const comparison = await compareKnown(target, `config/${name}`, wanted, async (fields) => {
     const compared = await compareReferring(target, live, { ...content, fields });
     if (compared.state !== 'changed' || Object.keys(live).length > 0 || target.isOwn === true) return compared;
