@@ -13,20 +13,16 @@ const time = z.string().meta({ format: 'date-time' });
 const paths = (description: string): z.ZodOptional<z.ZodArray<z.ZodString>> =>
   z.array(z.string().min(1).max(1_024)).min(1).max(200).optional().describe(description);
 
-const SELECTS_LOST = 'has(self.only) || (has(self.onlyMissing) && self.onlyMissing)';
+const PARTIAL_NAMES_CLUSTER = '(has(self.partial) && has(self.partial.cluster))';
 
 const partialSchema = withRules(
   z.object({
-    cluster: nonEmptyText(
-      'Name of the OpenBaoCluster. It stands here, so that an older CRD or operator finds no cluster to restore whole.',
-    ).max(253),
+    cluster: nonEmptyText('The same as spec.cluster, which is the usual place for the name.').max(253).optional(),
     only: paths(
       'Paths of engines, auth methods, namespaces or policies, or identity. ' +
         'A mount that still exists is reset, unless this backup was restored into it before.',
     ),
-    reset: paths(
-      'In place of only: engines and auth methods that go back to the state of the backup, and lose all changes since.',
-    ),
+    reset: paths('Engines and auth methods that go back to the state of the backup, and lose all changes since.'),
     onlyMissing: z.boolean().optional().describe('Restore all that the backup has and the cluster lacks.'),
     except: paths('Paths to leave out of what is missing.'),
     allowLostWrites: z
@@ -48,13 +44,8 @@ const partialSchema = withRules(
       .describe('Set by the plugin, which hands the unseal keys to the pod of the Job. They stay in its memory.'),
   }),
   {
-    rule: `has(self.reset) || ${SELECTS_LOST}`,
+    rule: 'has(self.reset) || has(self.only) || (has(self.onlyMissing) && self.onlyMissing)',
     message: 'say what to restore: list paths in only or reset, or set onlyMissing',
-  },
-  // An older CRD or operator drops reset. It then has to find nothing else to restore, so that it refuses.
-  {
-    rule: `!has(self.reset) || !(${SELECTS_LOST})`,
-    message: 'reset cannot stand beside only or onlyMissing: list the lost mounts in reset too, or restore twice',
   },
 );
 
@@ -71,7 +62,7 @@ export const restoreSpecSchema = withRules(
       .optional(),
     partial: partialSchema
       .optional()
-      .describe('In place of cluster: restore only what was lost, and keep all other data.'),
+      .describe('Restore only what was lost, and keep all other data. Without it, all data is replaced.'),
     source: sourceSchema.default({}).describe('Backup to restore. The default is the latest one of the cluster.'),
     preRestoreSnapshot: z
       .boolean()
@@ -101,8 +92,12 @@ export const restoreSpecSchema = withRules(
     message: 'a restore runs once and cannot be changed: create another OpenBaoRestore',
   },
   {
-    rule: 'has(self.cluster) != has(self.partial)',
-    message: 'spec.cluster is required for a whole restore, and must be left out beside spec.partial',
+    rule: `has(self.cluster) || ${PARTIAL_NAMES_CLUSTER}`,
+    message: 'spec.cluster is required: the name of an OpenBaoCluster',
+  },
+  {
+    rule: `!has(self.cluster) || !${PARTIAL_NAMES_CLUSTER} || self.cluster == self.partial.cluster`,
+    message: 'spec.cluster and spec.partial.cluster name different clusters: remove spec.partial.cluster',
   },
   {
     rule: '!has(self.partial) || (self.preRestoreSnapshot && !self.force && !has(self.image))',
@@ -175,13 +170,6 @@ export const restoreStatusSchema = z.object({
     ),
   phaseTime: time.optional().describe('When the current phase began.'),
   message: z.string().optional().describe('Current step, or the result and what to do next.'),
-  warning: z
-    .string()
-    .optional()
-    .describe(
-      'Why the selected backup may not be the one that you meant. ' +
-        'Only earlier operators set it: such a restore now fails.',
-    ),
   waitingForUser: z.boolean().optional().describe('True while the restore waits for you to do what the message says.'),
   failureCode: z.string().optional().describe('Failure code of a restore that is Failed, if the cause has one.'),
   refusal: refusalSchema.optional().describe('Set if the restore has failed because a backup has to be named.'),
@@ -201,9 +189,7 @@ export const restoreStatusSchema = z.object({
       'What the servers need after a forced restore, or one of another cluster. ' +
         'The message asks for what the operator cannot do itself.',
     ),
-  keys: keyChangesSchema
-    .optional()
-    .describe('The keys that the restore has put back. Older executors do not report them.'),
+  keys: keyChangesSchema.optional().describe('The keys that the restore has put back.'),
   audit: auditSchema
     .optional()
     .describe('The audit devices of the backup. The restore waits until the members can lead with them.'),
@@ -214,7 +200,7 @@ export const restoreStatusSchema = z.object({
   partial: z
     .object({
       summary: z.string().optional().describe('The numbers of what comes back.'),
-      isReset: z.boolean().optional().describe('An operator that knows spec.partial.reset sets this beside it.'),
+      isReset: z.boolean().optional().describe('True if spec.partial.reset is set.'),
       discarded: z
         .string()
         .optional()
@@ -222,7 +208,7 @@ export const restoreStatusSchema = z.object({
       window: writeWindowSchema.optional().describe('The time in which writes may have been lost.'),
     })
     .optional()
-    .describe('The result of a partial restore. An operator that knows spec.partial always sets this field.'),
+    .describe('The result of a partial restore. It is present in every phase.'),
   job: z.object({ name: z.string(), uid: z.string() }).optional().describe('Job that replaces the data.'),
   startTime: time.optional().describe('When replacing the data began.'),
   completionTime: time.optional().describe('When the restore ended, successfully or not.'),
@@ -234,7 +220,7 @@ export type RestoreStatus = z.output<typeof restoreStatusSchema>;
 /** An OpenBaoRestore as the API server stores it. */
 export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'metadata'> {
   readonly kind: 'OpenBaoRestore';
-  /** As stored, possibly under an older CRD: see {@link restoreSpecOf}. */
+  /** As stored, without defaults: see {@link restoreSpecOf}. */
   readonly spec?: {
     readonly cluster?: string;
     readonly partial?: PartialSpec;
@@ -253,7 +239,7 @@ export interface OpenBaoRestore extends Pick<OpenBaoCluster, 'apiVersion' | 'met
 
 /**
  * The spec of a stored restore with all defaults.
- * @throws {Failure} `config` for an object that an older CRD accepted and this version rejects
+ * @throws {Failure} `config` for a spec that is invalid, although the API server has stored it
  */
 export function restoreSpecOf(restore: Pick<OpenBaoRestore, 'spec'>): RestoreSpec {
   return parseSpec(restoreSpecSchema, restore.spec);

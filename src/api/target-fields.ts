@@ -40,8 +40,8 @@ export interface TargetField {
   /** A value of another top-level field that it cannot be combined with. */
   readonly excludes?: { readonly path: string; readonly value: string; readonly message: string };
   /**
-   * Only the executor refuses it with another provider. Released CRDs accept it, so a CEL rule would block updates of
-   * stored objects. Do not set this for a new field.
+   * Only the executor refuses it with another provider. Stored objects may have that combination, and a CEL rule would
+   * block their updates. Do not set this for a new field.
    */
   readonly withoutCelRule?: true;
 }

@@ -182,6 +182,23 @@ describe('a mount that still exists', () => {
     expect(obstacles).toMatchObject([{ reason: 'NotInBackup' }, { reason: 'NoMountToReset' }]);
   });
 
+  test.each([{ only: ['lost', 'back'] }, { onlyMissing: true }])(
+    'is reset beside %j, which brings back what is lost and resets nothing else',
+    async (selection) => {
+      const root = clusterToMerge();
+      const it = root.mount('mounts', 'it/', 'kv');
+      const back = root.mount('mounts', 'back/', 'kv');
+      const live = root.storage.clone();
+      root.kv1('lost/');
+      for (const { uuid } of [it, back]) live.put(`logical/${uuid}/later`, '{}');
+      const earlierRuns = () => [{ time: new Date(0) }];
+      const merge = await mergeOf(root.storage, live, { ...selection, reset: ['it'], earlierRuns });
+      expect([pathsOf(merge), merge.obstacles]).toEqual([['it/', 'lost/'], []]);
+      const later = (await merge.result()).paths().filter((key) => key.endsWith('/later'));
+      expect(later).toEqual([`logical/${back.uuid}/later`]);
+    },
+  );
+
   test('is not reset unasked once another backup was restored into it', async () => {
     const sides = changed('kv', { a: 1 }, { a: 1, later: 1 });
     const earlierRuns = () => [{ time: new Date(0), isOfOtherBackup: true }];

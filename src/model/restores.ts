@@ -54,9 +54,14 @@ export const AS_LATEST = 'openbao.org/as-latest';
  */
 export const AS_LATEST_BEFORE = 'openbao.org/as-latest-before';
 
-/** The name of the cluster of a whole or a partial restore. Only a whole one has `spec.cluster`. */
+/** The name of the cluster of a restore. A partial one may have it in `spec.partial.cluster` instead. */
 export function clusterNameIn({ spec }: Pick<OpenBaoRestore, 'spec'>): string {
-  return spec?.partial?.cluster ?? spec?.cluster ?? '';
+  return spec?.cluster ?? spec?.partial?.cluster ?? '';
+}
+
+/** Whether a restore replaces all data of the cluster with this name. */
+export function isWholeRestoreInto(cluster: string, { spec }: Pick<OpenBaoRestore, 'spec'>): boolean {
+  return spec?.cluster === cluster && spec.partial === undefined;
 }
 
 /** Whether a restore only makes a plan. */
@@ -131,7 +136,7 @@ export function restoreAfter(
   const from = parseObjectKey(key)?.time.getTime() ?? Infinity;
   const until = before === undefined ? Infinity : Date.parse(before);
   const last = restores
-    .filter(({ spec, status }) => spec?.cluster === cluster && status?.phase !== 'Failed')
+    .filter((restore) => isWholeRestoreInto(cluster, restore) && restore.status?.phase !== 'Failed')
     .filter((restore) => from < timeOf(restore) && timeOf(restore) < until)
     .sort((a, b) => timeOf(a) - timeOf(b))
     .at(-1);

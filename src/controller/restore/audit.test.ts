@@ -122,7 +122,7 @@ test('a backup without audit devices needs no further Job', async () => {
 describe('what is not checked', () => {
   const ended = (report: object) => ({ name: 'job', outcome: { succeeded: true, report } }) as ObservedJob;
 
-  test('is named for an older executor, and for external servers', () => {
+  test('is named for a backup whose data has an unknown format, and for external servers', () => {
     expect(auditAfterCheck(aContext({}), ended({ verified: {} }))?.notChecked).toContain('does not report');
     const external = aContext({
       spec: { backup: BACKUP, external: { addresses: ['https://localhost:8200'] } },

@@ -7,10 +7,9 @@ import type { RestoreObservation } from './observed.ts';
 /** The message of a restore that has completed: what came back, and what is left to the user. */
 export function completedMessage(seen: RestoreObservation): string {
   const { restore, cluster = '', hasAccess } = seen;
-  const { key = 'the backup', warning } = restore.status ?? {};
+  const { key = 'the backup' } = restore.status ?? {};
   const sentences = [
     `restored ${key}`,
-    ...(warning === undefined ? [] : [`Warning: ${warning}`]),
     'Log in again: users, policies and tokens are now the ones from the backup',
     ...[...keysAndSteps(seen), ...followUpIn(seen)].map(withoutStop),
   ];

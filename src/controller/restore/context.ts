@@ -41,7 +41,7 @@ export async function restoreContextOf(
   const name = clusterNameIn(restore);
   const cluster = operator.clusters.get(`${namespace}/${name}`);
   if (!isLiveClusterOf(cluster, restore)) {
-    const field = restore.spec?.partial ? 'spec.partial.cluster' : 'spec.cluster';
+    const field = restore.spec?.cluster === undefined ? 'spec.partial.cluster' : 'spec.cluster';
     const absence = `${field}: OpenBaoCluster ${name} does not exist in namespace ${namespace}`;
     return { isGone: true, absence };
   }

@@ -23,25 +23,16 @@ const earlier = (status: object = {}, cluster = 'bao'): object => ({
 });
 
 test('latest is refused if the store has the record of a later restore', () => {
-  expect(afterCheck({ discarded: { restored: OLDER } })).toMatchObject({
+  expect(afterCheck({ doubt: { reason: 'Restored', alternative: OLDER } })).toMatchObject({
     phase: 'Failed',
     failureCode: 'config',
     message: expect.stringContaining(`${LATEST}, may have data that was discarded: ${OLDER} was restored after it`),
   });
-  expect(afterCheck({ discarded: {} }).message).toContain('another backup was restored');
+  expect(afterCheck({ doubt: { reason: 'Restored' } }).message).toContain('another backup was restored');
 });
 
 test('also after a restore from a copy, of which the store has no record', () => {
   expect(afterCheck({}, {}, earlier()).message).toContain(`second/${OLDER} of copy offsite was restored after it`);
-});
-
-test('the result repeats the warning of an earlier operator', () => {
-  const { restore } = aContext({ status: { phase: 'Settling', key: LATEST, warning: 'it is old' } });
-  const seen = { restore, elapsed: 0, job: { job: {}, outcome: {} }, hasAccess: true, isVerified: true };
-  expect(decide(seen as unknown as RestoreObservation).progress).toMatchObject({
-    phase: 'Completed',
-    message: expect.stringContaining(`restored ${LATEST}. Warning: it is old. Log in again`),
-  });
 });
 
 test.each<[string, object, object[]]>([

@@ -43,7 +43,7 @@ test('a backup is looked for where another cluster had its own', () => {
   expect(() => verifyBackupJob(aContext({ spec: {} }))).toThrow('spec.source.target is missing');
 });
 
-test('KEY-1: both Jobs that read the backup get source.asOf as a flag, which an older executor refuses', () => {
+test('KEY-1: both Jobs that read the backup get source.asOf as a flag', () => {
   const ctx = aContext({ wanted: { source: { asOf: '2026-12-18T09:30:00Z' } } });
   const flag = '--as-of=2026-12-18T09:30:00Z';
   expect(containerOf(verifyBackupJob(ctx))?.args).toContain(flag);

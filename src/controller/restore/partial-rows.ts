@@ -3,7 +3,7 @@ import { command } from '../../advice/actions.ts';
 import { describeReplacedEntities, describeWindow, type PartialResult } from '../../api/partial-restore.ts';
 import type { RestoreStatus } from '../../api/restore.ts';
 import { describeDiscarded } from '../../archive/describe-discarded.ts';
-import { FAILURES, sentence, withoutStop } from '../../base/failure.ts';
+import { sentence, withoutStop } from '../../base/failure.ts';
 import { followUpIn } from './completed-message.ts';
 import type { RestoreObservation } from './observed.ts';
 import type { Row } from './row.ts';
@@ -12,14 +12,8 @@ const resultIn = ({ job }: RestoreObservation): PartialResult | undefined => job
 const keyOf = ({ restore }: RestoreObservation): string => restore.status?.key ?? 'the backup';
 const isPartial = ({ wanted }: RestoreObservation): boolean => wanted?.partial !== undefined;
 
-/** Whether the executor has exited as it does for a flag that it does not know, before it does anything. */
-const isTooOld = ({ job }: RestoreObservation): boolean =>
-  job?.outcome?.exitCode === FAILURES.config.exit && job.outcome.report === undefined;
-
 function whyFailed(seen: RestoreObservation): string {
   const { name = '', outcome } = seen.job ?? {};
-  if (isTooOld(seen))
-    return 'the executor is too old for this partial restore: remove or update spec.backup.executorImage';
   if (outcome?.failure === undefined) return `Job ${name} has left no report`;
   return `${withoutStop(sentence(outcome.failure))}. The log of Job ${name} has more`;
 }
@@ -84,7 +78,7 @@ export const PARTIAL_PLANNED: readonly Row[] = [
 function hasFailedCleanly(seen: RestoreObservation): boolean {
   const { code = 'internal' } = seen.job?.outcome?.report?.failure ?? {};
   const { state } = resultIn(seen) ?? {};
-  return isTooOld(seen) || (code !== 'internal' && state !== 'Unknown' && state !== 'Restored');
+  return code !== 'internal' && state !== 'Unknown' && state !== 'Restored';
 }
 
 /** The ends after which no member has anything to load. */

@@ -10,7 +10,7 @@ import { aContext } from './testing/restores.ts';
 import { RestoringCluster, underSealKey } from './testing/restoring-cluster.ts';
 
 /** The backup has the engine `lost/`, and the cluster has `later/`. */
-function prepare(partial: object = {}): Promise<RestoringCluster> {
+function prepare(partial: object = {}, spec: object = {}): Promise<RestoringCluster> {
   const source = (kube: RunningCluster) => {
     const { fake, leader } = kube.openbao;
     const earlier = underSealKey()(kube);
@@ -20,7 +20,7 @@ function prepare(partial: object = {}): Promise<RestoringCluster> {
     }
     return earlier;
   };
-  const wanted = { cluster: undefined, partial: { cluster: 'bao', only: ['lost'], ...partial } };
+  const wanted = { partial: { only: ['lost'], ...partial }, ...spec };
   return RestoringCluster.prepare({ source, wanted });
 }
 
@@ -30,7 +30,7 @@ async function createAgain(kube: RestoringCluster, selection: object): Promise<v
   kube.api.delete(OpenBaoRestores, metadata);
   await kube.reconcileRestore();
   await kube.pass(10_000);
-  const spec = { partial: { cluster: 'bao', ...selection }, source: { cluster: 'source' } };
+  const spec = { cluster: 'bao', partial: selection, source: { cluster: 'source' } };
   kube.api.create(OpenBaoRestores, { metadata, spec });
   await kube.reconcile('bao');
   await kube.until('Completed');
@@ -52,6 +52,22 @@ test('a partial restore keeps later data, restarts only standbys, and discards n
     partial: { window: { lostEntries: 0 } },
   });
   expect(restoreAfter(kube.status.snapshot ?? '', [kube.restore], { cluster: 'bao' })).toBeUndefined();
+});
+
+test('spec.partial.cluster names the cluster too', async () => {
+  const kube = await prepare({ cluster: 'bao' }, { cluster: undefined });
+  await kube.until('Completed');
+  expect(enginesOf(kube)).toEqual(['lost', 'later']);
+  expect(restoreAfter(kube.status.snapshot ?? '', [kube.restore], { cluster: 'bao' })).toBeUndefined();
+});
+
+test.each([
+  [{}, { cluster: 'typo' }, 'spec.cluster'],
+  [{ cluster: 'typo' }, { cluster: undefined }, 'spec.partial.cluster'],
+])('a cluster that does not exist is reported with the field that names it: %j, %j', async (partial, spec, field) => {
+  const kube = await prepare(partial, spec);
+  await kube.until('Pending');
+  expect(kube.status.message).toContain(`${field}: OpenBaoCluster typo does not exist`);
 });
 
 test.each([
@@ -88,6 +104,15 @@ test('a manifest that is created again keeps the later writes, and a reset says 
   expect(secret('GET')).toBe(404);
 });
 
+test.each([
+  [{ only: ['lost'] }, '--only=lost'],
+  [{ onlyMissing: true }, '--only-missing'],
+])('the Job gets a reset beside %j', (selection, flag) => {
+  const ctx = aContext({ status: { key: 'a.snap' } });
+  const { args } = executorIn(partialJob(ctx, { ...selection, reset: ['kept'] })) ?? {};
+  expect(args?.slice(0, 4)).toEqual(['restore', 'a.snap', flag, '--reset=kept']);
+});
+
 test('without the report of its Job, the result is not called either way', async () => {
   const kube = await prepare();
   await kube.until('Restoring');
@@ -98,7 +123,7 @@ test('without the report of its Job, the result is not called either way', async
 
 test('paths stay text, and the pod with the seal never runs the image of the restore', () => {
   const ctx = aContext({ wanted: { image: 'localhost/other' }, status: { key: 'a.snap' } });
-  const container = executorIn(partialJob(ctx, { cluster: 'bao', only: ['$(SECRET)', '--force'] }));
+  const container = executorIn(partialJob(ctx, { only: ['$(SECRET)', '--force'] }));
   expect(container?.args?.slice(0, 4)).toEqual(['restore', 'a.snap', '--only=$$(SECRET)', '--only=--force']);
   expect(container?.image).toBe(ctx.operator.settings.executorImage);
 });
@@ -107,7 +132,7 @@ test('a refusal says what each candidate loses only for a whole restore', () => 
   const refusal = { cause: 'two fit', candidates: [{ key: 'a.snap', about: 'older', loses: ['later writes'] }] };
   const { restore } = aContext({});
   expect(refusedMessage(refusal, restore)).toContain('later writes');
-  const message = refusedMessage(refusal, { ...restore, spec: { partial: { cluster: 'bao', onlyMissing: true } } });
+  const message = refusedMessage(refusal, { ...restore, spec: { cluster: 'bao', partial: { onlyMissing: true } } });
   expect(message).toContain('a.snap');
   expect(message).not.toContain('later writes');
 });

@@ -31,10 +31,7 @@ export function requirePartialPossible({ wanted: { partial }, spec, names }: Res
   });
 }
 
-/**
- * The executor's arguments for a partial restore. All are flags, never variables: an older executor has to refuse them,
- * and not restore everything.
- */
+/** The executor's arguments for a partial restore. */
 export function partialArguments({ restore, wanted, spec }: RestoreReadContext, partial: PartialSpec): string[] {
   const { key = '', snapshot } = restore.status ?? {};
   const flags = {

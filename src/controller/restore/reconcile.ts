@@ -113,10 +113,7 @@ export function statusAfter(restore: Stored<OpenBaoRestore>, progress: RestorePr
   };
 }
 
-/**
- * The stored status of a restore. A partial restore has `partial` from the first status on: it tells the plugin that
- * this operator knows such restores.
- */
+/** The stored status of a restore. A partial restore has `partial` from the first status on. */
 function statusSoFar({ spec, status }: OpenBaoRestore): RestoreStatus {
   return { ...(spec?.partial && { partial: spec.partial.reset ? { isReset: true } : {} }), ...status };
 }

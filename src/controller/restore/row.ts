@@ -35,7 +35,7 @@ export interface Row {
     seen: RestoreObservation,
   ) => Pick<
     RestoreStatus,
-    keyof VerifiedBackup | 'keys' | 'snapshot' | 'job' | 'waitingForUser' | 'warning' | 'failureCode' | 'refusal'
+    keyof VerifiedBackup | 'keys' | 'snapshot' | 'job' | 'waitingForUser' | 'failureCode' | 'refusal'
   >;
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { requireAllGiven } from './restore-needs.ts';
 
 const external = { addresses: ['https://bao:8200'] };
-const partial = { cluster: 'bao', onlyMissing: true };
+const partial = { onlyMissing: true };
 const token = { tokenSecret: 'login' };
 const key = 'prod/bao/20261218T030000.000Z-scheduled-aaaaaaaa.snap';
 const recent = [{ key, kind: 'scheduled', time: '2026-12-18T03:00:00Z', bytes: 1 }];

@@ -155,12 +155,13 @@ export async function createRestore(
       },
     } as unknown as Stored<OpenBaoRestore>['metadata'],
     spec: {
-      ...(partial ? { partial } : { cluster: name }),
+      cluster: name,
+      ...(partial && { partial }),
       source,
       ...(tokenSecret && { tokenSecretRef: { name: tokenSecret } }),
       ...(force && { force }),
     },
   };
-  // The CRD of an older operator would drop source.asOf, and another backup would be restored.
+  // A field that the API server dropped in silence could select another backup, or all data.
   return createStamped(restore, (named) => client.createStrictly(OpenBaoRestores, named, signal));
 }

@@ -13,7 +13,6 @@ import { Failure } from '../../base/failure.ts';
 import { collectRepeated } from '../../base/help.ts';
 import type { Terminal } from '../../base/prompt.ts';
 import { joinWords, sentences, words } from '../../base/words.ts';
-import { isRefusal } from '../../kube/failure.ts';
 import type { Stored } from '../../kube/object.ts';
 import { hasEnded, OpenBaoRestores } from '../../model/restores.ts';
 import {
@@ -44,8 +43,6 @@ export interface PartialRestoreFlags extends RestoreFlags, PartialFlags, Pick<Op
   readonly unsealKeysSecret?: string;
 }
 
-const UPGRADE = 'Nothing was restored. Upgrade the chart with its CRDs, or use the executor of this version.';
-
 /** Adds the flags of a partial restore. */
 export function addPartialOptions(command: Command): Command {
   for (const each of PARTIAL_FLAGS) {
@@ -62,11 +59,7 @@ export function addPartialOptions(command: Command): Command {
  * The `spec.partial` of some flags; undefined for a whole restore.
  * @throws {Failure} `config`
  */
-export function partialSpecOf(
-  flags: PartialRestoreFlags,
-  cluster: string,
-  env: NodeJS.ProcessEnv,
-): PartialSpec | undefined {
+export function partialSpecOf(flags: PartialRestoreFlags, env: NodeJS.ProcessEnv): PartialSpec | undefined {
   const { allowLostWrites, allowLostRestrictions, dryRun, unsealKeysFile, unsealKeysSecret: name } = flags;
   const selection = partialSelectionOf(flags, () => namespaceIn(env));
   if (selection === undefined) {
@@ -85,7 +78,6 @@ export function partialSpecOf(
   );
   const unsealKeysSecretRef = name === undefined ? undefined : { name };
   return {
-    cluster,
     only,
     onlyMissing: selection.onlyMissing,
     reset,
@@ -124,17 +116,18 @@ export async function orderPartialRestore(
 ): Promise<Stored<OpenBaoRestore> | undefined> {
   const { output, log, signal } = context;
   const { access, cluster } = found;
+  const { name } = cluster.metadata;
   const { asOf, copy } = options;
   const selected = await selectBackupToRestore(found, options, context);
   const planning = { ...options, partial: { ...partial, dryRun: true }, signal };
-  const { metadata } = await createRestore(access, cluster, selected, planning).catch(ofOlderCrd);
+  const { metadata } = await createRestore(access, cluster, selected, planning);
   const { key, plan } = await warnIfInterrupted({ ...options, log, signal }, 'nothing was restored', (waiting) =>
     readPlan(waiting, found, metadata),
   ).finally(() => access.client.delete(OpenBaoRestores, metadata, { uid: metadata.uid }).catch(() => undefined));
-  const sides = [`Cluster ${partial.cluster} in the namespace ${metadata.namespace}`, `Backup  ${key}`];
+  const sides = [`Cluster ${name} in the namespace ${metadata.namespace}`, `Backup  ${key}`];
   const text =
     plan.items.length === 0
-      ? describeNothingToRestore(plan, key, { backup: nameOf(key), cluster: partial.cluster, asOf, copy })
+      ? describeNothingToRestore(plan, key, { backup: nameOf(key), cluster: name, asOf, copy })
       : describePartialPlan(plan, sides, namespaceIn(context.process.env));
   if (plan.items.length === 0 || partial.dryRun === true) {
     output({ key, partialPlan: plan }, () => text);
@@ -143,14 +136,6 @@ export async function orderPartialRestore(
   log(joinWords(['', text], '\n'));
   requireRestrictionsKept(plan, partial);
   return askAndCreate(context, found, selected, { ...options, partial: { ...partial, plan: plan.id } });
-}
-
-function ofOlderCrd(error: unknown): never {
-  if (!isRefusal(error, 'BadRequest')) throw error;
-  throw new Failure('config', 'the CRD of OpenBaoRestore is too old for this partial restore', {
-    hint: UPGRADE,
-    cause: error,
-  });
 }
 
 async function readPlan(
@@ -170,10 +155,6 @@ async function readPlan(
   });
 }
 
-function isKnownToOperator({ spec, status }: OpenBaoRestore): boolean {
-  return spec?.partial?.reset === undefined ? status?.partial !== undefined : status?.partial?.isReset === true;
-}
-
 function untilPlanned(
   watch: RestoreWatch,
   access: RestoreSite['access'],
@@ -181,9 +162,7 @@ function untilPlanned(
 ): Promise<OpenBaoRestore> {
   let logged: string | undefined;
   return pollRestore(access, metadata, watch, (restore) => {
-    const { phase, message = 'waiting for the operator' } = restore.status ?? {};
-    if (phase !== undefined && !isKnownToOperator(restore))
-      throw new Failure('config', 'the operator is too old for this partial restore', { hint: UPGRADE });
+    const { message = 'waiting for the operator' } = restore.status ?? {};
     if (message !== logged && !hasEnded(restore)) watch.log(message);
     logged = message;
   });

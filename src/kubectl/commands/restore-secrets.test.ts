@@ -13,7 +13,7 @@ async function adviceOf(token: string, keys: string, phase: string, ...flags: st
     spec: { external: { addresses: ['https://bao:8200'] }, backup },
     status: { observedGeneration: 1 },
   });
-  const spec = { partial: { cluster: 'bao', onlyMissing: true }, tokenSecretRef: { name: token } };
+  const spec = { cluster: 'bao', partial: { onlyMissing: true }, tokenSecretRef: { name: token } };
   const { metadata } = kube.put(OpenBaoRestores, { metadata: { name: 'first' }, spec });
   kube.beforeRequest = ({ verb, kind }) => {
     if (verb === 'get' && kind === OpenBaoRestores.kind) kube.api.patchStatus(OpenBaoRestores, metadata, { phase });

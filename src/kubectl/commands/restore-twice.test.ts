@@ -83,9 +83,16 @@ test('a restore that was ordered while the question was open stops this one', as
 
 test('a partial restore is joined by the same command, and not by a whole restore of its backup', async () => {
   const { kube, restore, all } = scene();
-  const spec = { partial: { cluster: 'bao', only: ['pki'], plan: '0edd2259' }, source: { key: older.key } };
+  const spec = { cluster: 'bao', partial: { only: ['pki'], plan: '0edd2259' }, source: { key: older.key } };
   kube.put(OpenBaoRestores, { metadata: { name: 'first' }, spec });
   expect(await restore(`--backup=${older.key} --only=pki/`)).toContain('first is this restore');
   await restore(`--backup=${older.key} --yes`);
   expect(all()).toHaveLength(2);
+});
+
+test('a partial restore that names its cluster in spec.partial is joined too', async () => {
+  const { kube, restore } = scene();
+  const spec = { partial: { cluster: 'bao', only: ['pki'] }, source: { key: older.key } };
+  kube.put(OpenBaoRestores, { metadata: { name: 'first' }, spec });
+  expect(await restore(`--backup=${older.key} --only=pki/`)).toContain('first is this restore');
 });

@@ -82,7 +82,7 @@ export function restoreCommand(context: Context): Command {
       const cluster = await findAppliedCluster(access, name, { log, signal });
       const view = viewOf(command, access, cluster.metadata.name, options);
       const restores = await listIfAllowed(access, OpenBaoRestores, []);
-      const selected = partialSpecOf(options, cluster.metadata.name, context.process.env);
+      const selected = partialSpecOf(options, context.process.env);
       const partial = selected && withTypedKeys(selected, cluster, options, context.process);
       requireAllGiven(access, cluster, { ...options, partial });
       const repeated = findRepeated(orderedRestores(cluster, restores), { ...options, partial }, new Date());

@@ -18,12 +18,14 @@ test.each([
   [{ reset: ['a'], except: ['a'] }, '--except: a is also named'],
   [{ except: ['a'] }, '--except: needs --only'],
   [{ allowLostWrites: true }, '--allow-lost-writes: needs --only'],
-  [{ reset: ['a'], only: ['b'] }, '--reset: cannot be combined'],
-  [{ reset: ['a'], onlyMissing: true }, '--reset: cannot be combined'],
   [{ onlyMissing: true, force: true }, '--force: cannot be combined'],
   [{ only: ['a'], skipBackup: true }, '--skip-backup: cannot be combined'],
 ])('%j is refused, and never a whole restore', (flags, message) => {
   expect(() => partialSelectionOf(flags, () => '')).toThrow(message);
+});
+
+test.each([{ only: ['b'] }, { onlyMissing: true }])('--reset can be combined with %j', (flags) => {
+  expect(partialSelectionOf({ reset: ['a/'], ...flags }, () => '')).toMatchObject({ reset: ['a'], ...flags });
 });
 
 test('a policy has its older path too', () => {

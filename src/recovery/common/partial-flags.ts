@@ -78,10 +78,6 @@ export function partialSelectionOf(
     const problem = isPartial ? 'cannot be combined with' : 'needs';
     throw new Failure('config', `${name}: ${problem} --only, --only-missing or --reset`, { hint: why });
   }
-  if (flags.reset !== undefined && selectsPart({ ...flags, reset: undefined }))
-    throw new Failure('config', '--reset: cannot be combined with --only or --only-missing', {
-      hint: 'Name the lost mounts with --reset too, which brings them back. Restore anything else in a run of its own.',
-    });
   return isPartial ? selectionIn(flags, namespaceOf()) : undefined;
 }
 
