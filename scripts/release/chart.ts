@@ -84,14 +84,23 @@ function withValue(values: string, path: readonly string[], value: string): stri
   return `${values.slice(0, node.range[0])}'${value}'${values.slice(node.range[1])}`;
 }
 
-/** The entries of the newest version, without the headings that group them within a kind. */
+/** Artifact Hub's kind of change for each section of a version in the changelog. */
+const KINDS_OF_CHANGE: Readonly<Record<string, string>> = { 'Before you upgrade': 'changed', New: 'added' };
+
+/**
+ * The entries of the newest version, without the headings that group them within a section.
+ * @throws if that version has an unknown section
+ */
 function changesIn(changelog: string): { readonly kind: string; readonly description: string }[] {
   const newest = changelog.split(/^## /m)[1] ?? '';
   return newest
     .split(/^### /m)
     .slice(1)
     .flatMap((part) => {
-      const kind = part.slice(0, part.indexOf('\n')).toLowerCase();
+      const section = part.slice(0, part.indexOf('\n'));
+      const kind = KINDS_OF_CHANGE[section];
+      if (kind === undefined)
+        throw new Error(`CHANGELOG.md has the section ${section}. Use ${Object.keys(KINDS_OF_CHANGE).join(' or ')}.`);
       const entries = part
         .replaceAll(/^#### .*$/gm, '')
         .split(/^- /m)
