@@ -109,12 +109,9 @@ no https://.
 :{{ default (printf "v%s" $root.Chart.AppVersion) $image.tag }}{{ with $image.digest }}@{{ . }}{{ end }}
 {{- end -}}
 
-{{/*
-The version of OpenBao that a new cluster gets when it names none. With `helm upgrade --reuse-values` from a chart that did not have
-this value there is none.
-*/}}
+{{/* The version of OpenBao that a new cluster gets when it names none. */}}
 {{- define "openbao-operator.defaultVersion" -}}
-{{- $version := toString (default "2.6.6" .Values.openbao.defaultVersion) -}}
+{{- $version := toString .Values.openbao.defaultVersion -}}
 {{- if not (regexMatch "^[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.-]+)?$" $version) -}}
 {{- fail (printf "openbao.defaultVersion: %q is not a version: write it like 1.2.3" $version) -}}
 {{- end -}}

@@ -38,7 +38,7 @@ const PURPOSES: Readonly<Record<string, SecretPurpose>> = {
   'spec.external.clientCertSecretRef': 'clientCertificate',
 };
 
-/** Creates or completes the Secrets that the status lists. Older operators list none. */
+/** Creates or completes the Secrets that the status lists. */
 const fixSecrets: Fix = (subject) => {
   const secrets = subject.status.unusableSecrets?.filter(({ field }) => field !== SEAL_KEY_FIELD) ?? [];
   return secrets.length === 0 ? describe(subject) : secrets.map((secret) => fixSecret(secret, subject));
@@ -59,11 +59,7 @@ const replaceOldVolumes: Fix = (subject) => {
   return pods.length === 0 ? describe(subject) : action('replaceVolumes', { pods, disks });
 };
 
-/** Older operators do not list these members. */
-const replaceOutsiders: Fix = (subject) => {
-  const { outsiders: pods } = subject.status;
-  return pods === undefined ? describe(subject) : action('replaceVolumes', { pods });
-};
+const replaceOutsiders: Fix = ({ status }) => action('replaceVolumes', { pods: status.outsiders ?? [] });
 
 /** What to do, in this order, by the reason of a condition. */
 type Fixes<Type extends ConditionType> = Readonly<Partial<Record<Reason<Type>, readonly Fix[]>>>;

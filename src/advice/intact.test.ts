@@ -23,10 +23,10 @@ test.each([
   ['one backup is gone beside retention', listing(1), 1],
   ['one is gone from the middle, without retention', listing(1, { oldest: 'a' }, { hasRetention: false }), 1],
   ['one more is gone than prune has deleted', listing(9, { pruned: 8 }, { hasRetention: false }), 1],
-  ['most are gone, according to an older executor', listing(6, { pruned: undefined }), 6],
+  ['most are gone, and it is unknown what prune has deleted', listing(6, { pruned: undefined }), 6],
   ['prune has deleted most of them', listing(9, { pruned: 9 }, { hasRetention: false }), undefined],
   ['the oldest expire without retention', listing(2, {}, { hasRetention: false }), undefined],
-  ['an older executor misses a few', listing(2, { pruned: undefined }), undefined],
+  ['a few are gone, and it is unknown what prune has deleted', listing(2, { pruned: undefined }), undefined],
   ['another run has overlapped', listing(1, {}, { isAlone: false }), undefined],
   ['the operator may have missed runs', listing(1, {}, { ended: at(9) }), undefined],
 ])('KEY-2: the loss when %s', (_what, seen, count) => {

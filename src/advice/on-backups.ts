@@ -69,7 +69,7 @@ function adviceOnUnready(unready: Condition<'BackupReady'>, subject: Subject): A
 function adviceOnLogin({ reason, message }: Condition<'BackupReady'>, { names, spec, status }: Subject): Advice {
   const { loginAudience, loginProblem, loginPath } = status.backup ?? {};
   const endsWithCommands = reason === 'LoginRefused' || reason === 'PolicyMissing';
-  // Older operators do not report the audience, so only the commands in their message are right.
+  // The operator reports the audience only if it knows the fix.
   if (endsWithCommands && loginAudience === undefined) return { says: message, actions: [] };
   const backup = { ...spec.backup, certAuthRole: spec.external?.certAuthRole };
   const input = { names, backup, checkedAt: loginPath, audience: loginAudience ?? DEFAULT_AUDIENCE };
@@ -148,7 +148,7 @@ export function adviceOnHold(status: BackupStatus, cluster: string, servers?: Ex
   const actions = waysBack(lossOfHold({ reason }), { isExternal }).flatMap((way) => {
     if (way.command === 'restore')
       return steps?.actions ?? action('restore', { cluster, ...source, ...secretsFor(way) });
-    // The offer to accept compares the backups of the losses, which older executors do not report.
+    // The offer to accept compares the backups of the losses, unless a cut report has left them out.
     const backups = lastGood === undefined || withData.length > 0 ? [] : [nameOf(lastGood, backup), nameOf(backup)];
     return backups.length === 0 ? [] : action('compare', { cluster, backups });
   });

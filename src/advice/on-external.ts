@@ -8,7 +8,7 @@ import { type Action, action, commandOf } from './actions.ts';
 import type { Advice } from './advice.ts';
 import type { Subject } from './subject.ts';
 
-/** What is known about external servers. Older operators report only the product. */
+/** What is known about external servers. */
 export type ExternalServers = Pick<ClusterStatus, 'external' | 'product'>;
 
 /** The servers of a cluster with `spec.external`; undefined for any other cluster. */

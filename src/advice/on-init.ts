@@ -35,8 +35,7 @@ function actionFor(init: Condition<'Initialized'>, subject: Subject): Action {
   if (init.reason === 'AuditDeviceMisfit') return action('edit', { kind: 'openbaocluster', name: cluster });
   if (init.reason === 'RestoreFailed')
     return action('describe', { kind: 'openbaorestore', name: initRestoreName(cluster) });
-  // Older operators report no candidates, and the oldest no awaitsChoice, but their message has the command.
-  if (init.reason === 'SourceInUse' || subject.status.initFrom?.awaitsChoice === true)
+  if (subject.status.initFrom?.awaitsChoice === true)
     return action('chooseFirstBackup', { cluster, uid: subject.cluster.metadata.uid, backup: 'KEY' });
   // The other causes are in the store or in the spec, and the message has their fix.
   return action('describe', { kind: 'openbaocluster', name: cluster });

@@ -35,7 +35,7 @@ export function adviceOnDifferences(cluster: string, rehearsal: UpgradeRehearsal
   ];
 }
 
-/** The newest backup that a version can read. An older executor reports no versions, so there the upgrade names it. */
+/** The newest backup that a version can read. If a cut report lacks the versions, the upgrade names it. */
 export function wayBackTo(version: string, { backup, upgrade }: ClusterStatus): VersionBackup | undefined {
   const { from, snapshot } = upgrade ?? {};
   return backupForVersion(backup?.versions ?? (from && snapshot ? [{ version: from, key: snapshot }] : []), version);

@@ -113,7 +113,6 @@ export const BACKUP_CONDITIONS = {
       CopyRetentionHeld: 'The copy keeps more than its `retention` allows. See `RetentionHeld`.',
       CopyBlocked: 'A Secret is not usable, or the network policy allows no store. Correct the field in the message.',
       SameLocation: 'A copy has the location of `target` or of another copy, and does not run. Name another bucket.',
-      ExecutorTooOld: '`executorImage` has no command `copy`. Remove the field, or name a newer image.',
       PodStuck: 'The pod of a copy cannot start: image, node or quota.',
       Refused: 'Kubernetes rejects the Job of a copy. Correct what the message names.',
       NotWanted: '`spec.backup.copies` was removed.',
@@ -131,9 +130,6 @@ export const BACKUP_CONDITIONS = {
         'The latest backup lacks a secrets engine or a private key, or has far less data than an earlier one. ' +
         'With `retention.keepLostFor`, a loss within single engines holds nothing.',
       SnapshotsMissing: 'Backups that retention keeps have lost their snapshots. Their manifests stay as evidence.',
-      ExecutorTooOld:
-        'The executor does not know `keep`, `minAge` and `pinned`, and deletes nothing. ' +
-        'Remove or update `executorImage`.',
       AgeNotValid:
         '`maxAge`, `minAge` or `keepLostFor` is an age such as `6m`, which is six minutes and was probably meant ' +
         'as months. Write `180d` or `0h6m`. See [ages](../back-up/retention.md#ages).',

@@ -9,7 +9,6 @@ const BACKUP =
   `"sha256":"${DIGEST}","started":"2026-12-18T03:00:00.000Z","finished":"2026-12-18T03:00:02.500Z",` +
   '"leaderSeconds":0.4,"provenBy":"crc32 of the whole object, checked by the store"';
 
-/** Written by version 0.1.0 of the executor, which users may still have pinned. */
 const STORED = {
   backup:
     `{"version":1,"command":"backup","ok":true,"backup":{${BACKUP},"raftIndex":812,"parts":1,` +
@@ -27,7 +26,7 @@ const STORED = {
     '"clusterId":"0a1b2c3d-0000-0000-0000-000000000000","servers":3,"proven":true}}',
 };
 
-test('reports of the first release are read', () => {
+test('the reports of a backup, a failure, a verification and a restore are read', () => {
   const backup = { ...(JSON.parse(`{${BACKUP}}`) as object) };
   const made = readReport(STORED.backup);
   expect(made).toMatchObject({ inventory: { count: 1, bytes: 20_481 }, recent: [backup] });

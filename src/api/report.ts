@@ -24,7 +24,7 @@ export const TOKEN_NOT_REVIEWED = 'token-not-reviewed';
 const failureSchema = z.object({
   code: z.string(),
   exitCode: z.int(),
-  /** Set only to {@link TOKEN_NOT_REVIEWED}. Missing from older executors. */
+  /** Set only to {@link TOKEN_NOT_REVIEWED}. */
   reason: z.string().optional(),
   message: z.string(),
   hint: z.string().optional(),
@@ -39,9 +39,7 @@ const backupSchema = z.object({
   finished: z.iso.datetime(),
   /** How long the snapshot blocked the leader. Missing from backups that were adopted. */
   leaderSeconds: z.number().optional(),
-  /**
-   * The server that sent the snapshot. Missing from adopted backups, and from executors that only read from the leader.
-   */
+  /** The server that sent the snapshot. Missing from adopted backups. */
   source: z.object({ role: z.string(), address: z.string() }).optional(),
   /** UID of the OpenBaoCluster that made it. */
   origin: z.string().optional(),
@@ -56,8 +54,6 @@ const backupSchema = z.object({
 const madeSchema = backupSchema.extend({
   /** Set if the key of the root key was read: only then does a missing `rootSealKeyId` mean `sealKeyId`. */
   rootKeyRead: z.boolean().optional(),
-  /** Set by executors that know `keep`, `minAge` and `pinned`. */
-  knowsRules: z.boolean().optional(),
   raftIndex: count.optional(),
   /** Parts as sent to the store. */
   parts: count.optional(),
@@ -83,7 +79,7 @@ const inventorySchema = z.object({
   oldest: z.string().optional(),
   /** Backups that retention deleted in this run. */
   deleted: count.optional(),
-  /** Backups that `prune` has ever deleted here. Missing from older executors. */
+  /** Backups that `prune` has ever deleted here. */
   pruned: count.optional(),
   /** Backups that got other content in the last week, and when, by the store's clock. */
   overwritten: z.object({ count, first: z.iso.datetime(), last: z.iso.datetime() }).optional(),
@@ -130,13 +126,13 @@ const heldSchema = z.object({
   key: z.string(),
   /** Key of the last backup that has the lost data. */
   lastGood: z.string().optional(),
-  /** Set if that backup has a Shamir seal. Missing from older executors. */
+  /** Set if that backup has a Shamir seal. */
   isShamir: z.boolean().optional(),
-  // All that accepting `key` gives up. Missing from older executors.
+  // All that accepting `key` gives up.
   ...lossListSchema.shape,
 });
 
-/** Why a restore of `latest` is refused. Later executors may report other reasons. */
+/** Why a restore of `latest` is refused. */
 export type DoubtReason =
   | 'OtherCluster'
   | 'OtherServers'
@@ -161,7 +157,7 @@ const verdictSchema = z.object({
   latest: z.string(),
   /** The first reason for which a restore of it is refused. */
   doubt: doubtSchema.optional(),
-  // With a doubt. Missing from older executors.
+  // With a doubt.
   ...choiceSchema.shape,
 });
 
@@ -200,10 +196,7 @@ const rehearsalSchema = z.object({
   mounts: count.optional(),
   /** When the canary in the backup was written. */
   canary: z.iso.datetime().optional(),
-  /**
-   * `ShamirSeal`, `DeviceSeal`, `NoSealFile` or `NoKnownSecret`: why it passed below level 4. Older executors have only
-   * `why`.
-   */
+  /** `ShamirSeal`, `DeviceSeal`, `NoSealFile` or `NoKnownSecret`: why it passed below level 4. */
   reason: z.string().optional(),
   /** What kept it from a higher level, for people. */
   why: z.string().optional(),
@@ -216,7 +209,7 @@ const rehearsalSchema = z.object({
   faults: z.array(partFaultSchema).readonly().optional(),
   /** What a real restore needs and the sandbox did not try, such as audit devices. */
   notTried: z.array(z.string()).readonly().optional(),
-  /** The audit devices of the backup. Missing if they were not read or are too many, and from older executors. */
+  /** The audit devices of the backup. Missing if they were not read or are too many. */
   auditDevices: z.array(auditDeviceSchema).readonly().optional().catch(undefined),
   /** Product and version of the sandbox, such as `OpenBao 2.6.2`. */
   program: z.string().optional(),
@@ -237,18 +230,18 @@ const copySchema = z.object({
 });
 
 const findingSchema = z.object({
-  /** `server`, `store` or `notification`. Missing from older executors, like `check`. */
-  side: z.string().optional(),
+  /** `server`, `store` or `notification`. */
+  side: z.string(),
   /**
    * Of the server: `leader`, `login`, `snapshot`, `seal`. Of the store: `settings`, `write`, `abort`, `read`, `list`,
    * `delete`, `class`, `folder`, `latest`, `pins`. Of notifications: `url`, `test`.
    */
-  check: z.string().optional(),
+  check: z.string(),
   /** Title for people. */
   what: z.string(),
   /** Whether it has not failed. */
   ok: z.boolean(),
-  /** False if it could not be found out. Missing otherwise, and from older executors. */
+  /** False if it could not be found out. */
   checked: z.boolean().optional().catch(undefined),
   /** Whether backups can be made without it. */
   optional: z.boolean(),
@@ -267,19 +260,19 @@ const resultSchema = z.looseObject({
   failure: failureSchema.optional().catch(undefined),
   /** Set if fields or entries of lists were left out to fit a termination message. The log has them. */
   cut: z.boolean().optional().catch(undefined),
-  /** For a failed `check`: the side of the finding that caused `failure`. Missing from older executors. */
+  /** For a failed `check`: the side of the finding that caused `failure`. */
   failedAt: z.string().optional().catch(undefined),
   /** For `check`: key of the backup that `latest` means. */
   latest: z.string().optional().catch(undefined),
   /** What `check` has tested. */
   findings: z.array(findingSchema).readonly().optional().catch(undefined),
-  /** For `check`: what retention would delete now. Missing without limits, and from older executors. */
+  /** For `check`: what retention would delete now. Missing without limits. */
   wouldDelete: wouldDeleteSchema.optional().catch(undefined),
   /** For `check`: what protects the bucket. */
   protection: protectionSchema.optional().catch(undefined),
   /** For `check`: the policies of the set-up in which backups cannot delete. */
   policies: splitPoliciesSchema.optional().catch(undefined),
-  /** For `check`: sentences about where the policies end. Missing from older executors. */
+  /** For `check`: sentences about where the policies end. */
   policyNotes: z.array(z.string()).readonly().optional().catch(undefined),
   /** The time of `--as-of`: the report is about the bucket's past. */
   asOf: z.string().optional().catch(undefined),
@@ -287,15 +280,14 @@ const resultSchema = z.looseObject({
   backup: madeSchema.optional().catch(undefined),
   /** For `backup`: set if it is of a standby, and no leader has confirmed that it has the latest data. */
   withoutLeader: z.boolean().optional().catch(undefined),
-  /** For `backup`: when its static token expires, if it does. Missing from older executors. */
+  /** For `backup`: when its static token expires, if it does. */
   tokenEnd: tokenEndSchema.optional().catch(undefined),
   /** The server that `check` found: the leader, or else the first that responded. */
   server: serverSchema.optional().catch(undefined),
   /** What the bucket has of the cluster. */
   inventory: inventorySchema.optional().catch(undefined),
   /**
-   * What `latest` means in the bucket. A command on one backup reports it only with a doubt. Missing without a backup,
-   * and from older executors.
+   * What `latest` means in the bucket. A command on one backup reports it only with a doubt. Missing without a backup.
    */
   verdict: verdictSchema.optional().catch(undefined),
   /** Why retention deletes nothing until a person accepts what it has seen. */
@@ -307,10 +299,10 @@ const resultSchema = z.looseObject({
   /** The stored backup that was read to its end and verified. */
   verified: backupSchema
     .pick({ key: true, sealKeyId: true, rootSealKeyId: true })
-    // From its manifest. Missing from older executors.
+    // From its manifest.
     .extend({ started: z.iso.datetime().optional(), openbaoVersion: z.string().optional() })
     .extend({ bytes: count.optional() })
-    // For the question whether it fits a cluster. Missing from older executors.
+    // For the question whether it fits a cluster.
     .extend({
       product: productSchema.optional(),
       sealType: z.string().optional(),
@@ -321,7 +313,7 @@ const resultSchema = z.looseObject({
       /** The least size of the database that a restore makes of it. */
       databaseBytes: count.optional(),
     })
-    // For the comparison with kept disks. `members` are IDs, and missing from older executors.
+    // For the comparison with kept disks. `members` are IDs.
     .extend({
       raftIndex: count.optional(),
       members: z
@@ -332,7 +324,7 @@ const resultSchema = z.looseObject({
     // For `latest`: a later restore may have discarded its data. `restored` is the backup of that restore, if it is
     // known.
     .extend({ discarded: z.object({ restored: z.string().optional() }).optional() })
-    // For `latest`: why a restore of it is refused. Missing from older executors.
+    // For `latest`: why a restore of it is refused.
     .extend({ doubt: doubtSchema.optional() })
     // In a Job: the newest backup of each earlier version in the same folder, newest first.
     .extend({ earlierVersions: z.array(versionBackupSchema).readonly().optional() })
@@ -342,16 +334,13 @@ const resultSchema = z.looseObject({
    * For `read-audit-devices` and `restore --dry-run`: all audit devices of the backup. Missing if they were not read.
    */
   auditDevices: z.array(auditDeviceSchema).readonly().optional().catch(undefined),
-  /** For a failed `verify latest`: set if the location has no trace of any backup. Missing from older executors. */
+  /** For a failed `verify latest`: set if the location has no trace of any backup. */
   unused: z.boolean().optional().catch(undefined),
-  /**
-   * For a failed `verify latest`: set if there are several candidates, of which one has to be named. Missing from older
-   * executors.
-   */
+  /** For a failed `verify latest`: set if there are several candidates, of which one has to be named. */
   ambiguous: z.boolean().optional().catch(undefined),
-  /** For a failed command that opens a backup: how many unseal keys the backup needs. Missing from older executors. */
+  /** For a failed command that opens a backup: how many unseal keys the backup needs. */
   unsealKeysNeeded: z.int().positive().optional().catch(undefined),
-  /** For a command that opens backups: why backups were opened in a sandbox after all. Missing from older executors. */
+  /** For a command that opens backups: why backups were opened in a sandbox after all. */
   sandboxNotes: z.array(z.string()).optional().catch(undefined),
   /** The backup that replaced the data; `proven` if the run saw that the old data is gone. */
   restored: z.object({ key: z.string(), proven: z.boolean() }).optional().catch(undefined),
@@ -364,12 +353,12 @@ const resultSchema = z.looseObject({
   preview: previewSchema.optional().catch(undefined),
   /** For `restore --dry-run` with keys: why there is no `preview`. The run succeeds anyway. */
   previewFailure: failureSchema.optional().catch(undefined),
-  /** For `restore` and `compare BACKUP live`: the keys that a restore puts back. Missing from older executors. */
+  /** For `restore` and `compare BACKUP live`: the keys that a restore puts back. */
   keys: keyChangesSchema.optional().catch(undefined),
   rehearsal: rehearsalSchema.optional().catch(undefined),
   /** For `rehearse --upgrade-to`, in place of `rehearsal`. */
   upgradeRehearsal: upgradeRehearsalSchema.optional().catch(undefined),
-  /** For `backup`: how long it waited for the server and for the store. Missing from older executors. */
+  /** For `backup`: how long it waited for the server and for the store. */
   waited: waitedSchema.optional().catch(undefined),
   /** The destination of `copy` after the run. */
   copy: copySchema.optional().catch(undefined),

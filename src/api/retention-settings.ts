@@ -1,8 +1,8 @@
 import { Failure } from '../base/failure.ts';
 import { parseJson } from '../base/json.ts';
-import { parseDuration, withoutDays } from '../base/units.ts';
-import { ageProblem, isAmbiguousAge, NEVER_MINUTES } from './ages.ts';
-import { hasRules, type Period, PIN, retentionProblem, retentionSchema, type RetentionSpec } from './retention.ts';
+import { parseDuration } from '../base/units.ts';
+import { ageProblem, NEVER_MINUTES } from './ages.ts';
+import { type Period, PIN, retentionProblem, retentionSchema, type RetentionSpec } from './retention.ts';
 import type { Setting } from './setting.ts';
 import { list, wholeNumber } from './setting-parsers.ts';
 
@@ -37,8 +37,8 @@ function parsePins(text: string, name: string): string[] {
 }
 
 /**
- * Parses a `retention` block in JSON. Unknown fields are refused: a rule that is misspelled, or of a later version, may
- * keep what the others delete.
+ * Parses a `retention` block in JSON. Unknown fields are refused: a misspelled rule may keep what
+ * the others delete.
  */
 function parseRetention(text: string, name: string): RetentionSpec {
   const keep = retentionSchema.shape.keep.unwrap().strict().optional();
@@ -86,7 +86,6 @@ export const RETENTION_SETTINGS = {
   keepLostFor: {
     flag: 'keep-lost-for',
     value: 'DURATION',
-    // Earlier executors fail on a variable that begins like those of the other rules.
     env: 'BACKUP_KEEP_LOST_FOR',
     field: 'spec.backup.retention.keepLostFor',
     description:
@@ -122,30 +121,14 @@ export const RETENTION_SETTINGS = {
 /** The names of {@link RETENTION_SETTINGS}. */
 export const RETENTION_SETTING_NAMES = Object.keys(RETENTION_SETTINGS) as (keyof typeof RETENTION_SETTINGS)[];
 
-/**
- * The settings that pass a `retention` block to a Job. With rules, the limits go into the same variable as they do: an
- * earlier executor then sees no limit, and deletes nothing. A block that cannot be meant is not passed at all, for the
- * same reason.
- * @param executorImage the pinned executor, if there is one
- */
-export function retentionSettings(
-  retention: RetentionSpec,
-  executorImage?: string,
-): Partial<Record<'maxCount' | 'maxAge' | 'keepLostFor' | 'retention', string | number | undefined>> {
-  // The executor of 0.3.0 refuses a block with a field that it does not know.
-  const { keepLostFor, ...known } = retention;
+/** The settings that pass a `retention` block to a Job. Limits that cannot be meant are left out. */
+export function retentionSettings(block: RetentionSpec): Partial<Record<'keepLostFor' | 'retention', string>> {
+  const { keepLostFor, ...limits } = block;
+  // Each backup records keepLostFor, also if the limits are left out.
   const lost = keepLostFor === undefined || retentionProblem({ keepLostFor }) ? {} : { keepLostFor };
-  // Each backup records keepLostFor, also if the limits are withheld.
-  if (retentionProblem(retention, '', executorImage) !== undefined) return lost;
-  const { maxCount } = known;
-  // The executor of 0.3.0 refuses an ambiguous age.
-  const spell = (age: string): string =>
-    executorImage !== undefined && isAmbiguousAge(age) ? `0h${age}` : withoutDays(age);
-  const [maxAge, minAge] = [retention.maxAge, retention.minAge].map((age) => age && spell(age));
   // Kubernetes expands $(NAME) in variables.
-  return hasRules(retention)
-    ? { ...lost, retention: JSON.stringify({ ...known, maxAge, minAge }).replaceAll('$', '\\u0024') }
-    : { ...lost, maxCount, maxAge };
+  const retention = JSON.stringify(limits).replaceAll('$', '\\u0024');
+  return retention === '{}' || retentionProblem(block) !== undefined ? lost : { ...lost, retention };
 }
 
 /** A rule's flag as a variable, and a period without `KEEP`. Exact names only: scripts have variables of their own. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { ageProblem, type Ages, ageSchema, ageWarnings, isAmbiguousAge, NEVER_MINUTES, spellingsOf } from './ages.ts';
+import { ageProblem, type Ages, ageSchema, ageWarnings, NEVER_MINUTES } from './ages.ts';
 import { shaped, withRules } from './schema.ts';
 
 /** The periods of the calendar, shortest first. */
@@ -13,18 +13,8 @@ export const PIN = /^((.*\/)?[0-9]{8}T[0-9]{6}\.[0-9]{3}Z-[a-z-]+-[0-9a-f]{8}\.s
 /**
  * Why nothing may be deleted by a block that the schema has accepted; undefined if it can be applied.
  * @param path of the block with its last separator, for the message
- * @param executorImage the pinned executor. An earlier one would take an ambiguous `maxAge` as minutes without a look
- * at the backups
  */
-export function retentionProblem(
-  { maxAge = '', minAge, keepLostFor }: Ages,
-  path = '',
-  executorImage?: string,
-): string | undefined {
-  if (executorImage !== undefined && isAmbiguousAge(maxAge))
-    return (
-      `${path}maxAge: "${maxAge}" may mean months, which a pinned executorImage may not check: ` + spellingsOf(maxAge)
-    );
+export function retentionProblem({ maxAge, minAge, keepLostFor }: Ages, path = ''): string | undefined {
   return (
     ageProblem(maxAge, `${path}maxAge`) ??
     ageProblem(minAge, `${path}minAge`) ??
@@ -101,8 +91,3 @@ export const retentionSchema = z.object({
 
 /** A `retention` block. */
 export type RetentionSpec = z.output<typeof retentionSchema>;
-
-/** Whether a block has rules that earlier executors do not know. */
-export function hasRules({ minAge, keep, pinned = [] }: RetentionSpec): boolean {
-  return minAge !== undefined || keep !== undefined || pinned.length > 0;
-}

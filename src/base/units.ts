@@ -76,11 +76,6 @@ export function parseDuration(text: string, field: string): number {
   return parts.reduce((sum, part) => sum + Number(part[1]) * (MILLISECONDS[part[2] ?? ''] ?? 0), 0);
 }
 
-/** A valid duration without days and weeks, which earlier executors do not know: `2d` becomes `48h`. */
-export function withoutDays(duration: string): string {
-  return /[dw]/.test(duration) ? `${parseDuration(duration, duration) / 3_600_000}h` : duration;
-}
-
 /** Formats bytes in decimal units, as stores and networks count them: `12.3 MB`. */
 export function formatBytes(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];

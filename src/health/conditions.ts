@@ -73,7 +73,7 @@ function obstacleOf(
 
 /**
  * Reports a control character in a name of the target. The API server refuses such a name, but a stored resource may
- * have one, and an earlier executor takes it.
+ * have one.
  */
 function nameProblem({ target }: BackupSpec): string | undefined {
   const problem = controlCharacterProblem(target);

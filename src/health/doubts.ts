@@ -28,12 +28,3 @@ export function describeDoubt(doubt: ReportedDoubt, latest: string): string {
   if (isLostLater(doubt, latest)) return `has data that the later ${alternative} lacks`;
   return CAUSES[reason]?.(alternative) ?? `is in doubt (${reason}): ${alternative} may have the live data`;
 }
-
-/** The doubt about a verified backup. Executors before 0.3.0 report only a later restore. */
-export function doubtIn(verified: {
-  readonly doubt?: ReportedDoubt | undefined;
-  readonly discarded?: { readonly restored?: string | undefined } | undefined;
-}): ReportedDoubt | undefined {
-  const { doubt, discarded } = verified;
-  return doubt ?? (discarded && { reason: 'Restored', alternative: discarded.restored });
-}

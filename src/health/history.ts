@@ -52,7 +52,7 @@ function warningsIn(report: ReportedResult): BackupStatus {
   return {
     retentionHeld: retentionHeldIn(report),
     unusable: unusable === undefined ? undefined : { reason: 'BackupDamaged', backup: unusable },
-    // A run that could not list knows nothing about a predecessor, and an executor without a verdict may overlook one.
+    // A run that could not list knows nothing about a predecessor, and a cut report may lack it.
     ...(report.inventory && (report.verdict ?? report.inventory.predecessor) && { predecessor: predecessorIn(report) }),
   };
 }

@@ -60,7 +60,7 @@ function isAlarming(before: BackupStatus, seen: BucketSighting, vanished: number
   const { count = vanished, lastListing, consecutiveFailures = 0 } = before;
   if (vanished === 0) return false;
   if (2 * vanished > count) return true;
-  // A few count only if the number is exact. Older executors do not report what `prune` has deleted.
+  // A few count only if the number is exact.
   const { oldest, pruned } = seen.inventory ?? {};
   if (lastListing?.pruned === undefined || pruned === undefined) return false;
   // A run that has overlapped, failed or was missed may have deleted backups without a report.

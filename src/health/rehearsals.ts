@@ -158,7 +158,7 @@ function whyNotCovered({ rehearsal, lastSuccess }: BackupStatus, keys: SealKeys)
 
 /**
  * Says that the seal keys have changed since the last rehearsal; undefined if they have not, or if that is unknown. A
- * rehearsal may have needed any key that it had, and older executors do not report which.
+ * rehearsal may have needed any key that it had.
  */
 function changedKeys({ sealKeyIds }: RehearsalStatus, keys: SealKeys): string | undefined {
   if (sealKeyIds === undefined || keys.state !== 'present') return undefined;

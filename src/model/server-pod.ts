@@ -44,25 +44,7 @@ export function certificateSecretIn(pod: Pick<Stored<Pod>, 'spec'> | undefined):
   return pod?.spec?.volumes?.find(({ name }) => name === 'tls')?.secret?.secretName;
 }
 
-/**
- * Annotation of a StatefulSet whose members request CPU and spread over zones by default. One from an earlier release
- * stays as it is: a change would restart its members, and a quota or a full node might not take them back.
- */
-export const DEFAULTS = 'openbao.org/pod-defaults';
-
-/**
- * Whether a StatefulSet exists without {@link DEFAULTS}, or did before it was deleted without its pods.
- * @param pod one of its members
- */
-export function predatesDefaults(set: Stored<StatefulSet> | undefined, pod: Stored<Pod> | undefined): boolean {
-  if (set !== undefined) return set.metadata.annotations?.[DEFAULTS] === undefined;
-  const server = pod?.spec?.containers.find(({ name }) => name === SERVER);
-  if (server === undefined) return false;
-  const { requests, limits } = { ...server.resources };
-  return !('cpu' in { ...requests, ...limits });
-}
-
-/** Annotation of a StatefulSet of members: a {@link ProxyState}. One from an earlier release has none. */
+/** Annotation of a StatefulSet of members: a {@link ProxyState}. */
 export const PROXY = 'openbao.org/proxy';
 
 /** Whether members have no proxy, or one from which the operator's addresses are exempt. */
@@ -95,8 +77,6 @@ export const PATHS = {
   /** Only with `spec.auditStorage`. */
   audit: '/openbao/audit',
   config: '/openbao/config',
-  /** Only in members that the first releases of the operator have started. */
-  bootstrap: '/openbao/bootstrap',
   data: '/openbao/data',
   /** On the volume, so that a member starts without the registry that its plugins are from. */
   plugins: '/openbao/data/plugins',

@@ -35,8 +35,8 @@ export interface ShownSpec {
 }
 
 /**
- * Reads the fields of {@link ShownSpec} without validation, so that an invalid cluster is shown too. An older CRD may
- * not have set the defaults.
+ * Reads the fields of {@link ShownSpec} without validation, so that an invalid cluster is shown too. A cluster without
+ * a spec has no defaults.
  */
 export function shownSpecOf({ spec }: Pick<OpenBaoCluster, 'spec'>): ShownSpec {
   return { replicas: 3, unseal: { type: 'static' }, ...(spec as Partial<ShownSpec> | undefined) };

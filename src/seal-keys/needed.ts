@@ -3,10 +3,7 @@ import type { Inventory } from '../api/report.ts';
 
 type Needed = Pick<NonNullable<ClusterStatus['backup']>, 'sealKeys' | 'moreSealKeys'>;
 
-/**
- * The seal keys in a listing, for the status. An earlier executor reports none, and what was known may no longer be
- * true.
- */
+/** The seal keys in a listing, for the status. */
 export function sealKeyFields({ sealKeys = [], sealKeyCount = 0 }: Inventory): Needed {
   const more = sealKeyCount - sealKeys.length;
   return {

@@ -11,13 +11,11 @@ export class ObjectProtected extends Failure {
 }
 
 /** The store has no room for a new object, or a quota is used up. */
-export class StoreFull extends Failure {
-  readonly isFull = true;
-}
+export class StoreFull extends Failure {}
 
 /** Whether an error, or one that led to it, is a {@link StoreFull}. */
 export function isStoreFull(error: unknown): boolean {
-  return error instanceof Failure && ('isFull' in error || isStoreFull(error.cause));
+  return error instanceof StoreFull || (error instanceof Failure && isStoreFull(error.cause));
 }
 
 /**

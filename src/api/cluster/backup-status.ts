@@ -31,10 +31,7 @@ const backupMade = z.object({
     .string()
     .optional()
     .describe('ID of an earlier seal key that still encrypts its root key. A restore needs both keys.'),
-  rootKeyRead: z
-    .boolean()
-    .optional()
-    .describe('Whether the run read which seal key encrypts the root key. Older executors do not.'),
+  rootKeyRead: z.boolean().optional().describe('Whether the run read which seal key encrypts the root key.'),
   raftIndex: count.optional().describe('Index of its last Raft entry.'),
   provenBy: z.string().optional().describe('How the stored object was verified.'),
 });
@@ -230,10 +227,6 @@ export const backupStatusSchema = z.object({
     .optional()
     .describe('Seal keys that the backups in the bucket need. Keep each one while it is listed.'),
   moreSealKeys: count.optional().describe('Number of further keys that did not fit into sealKeys.'),
-  executorTooOld: z
-    .boolean()
-    .optional()
-    .describe('Whether the last backup ignored retention, since its executor lacks keep, minAge and pinned.'),
   lastLoss: z
     .object({
       time: time.describe('When it was noticed.'),
@@ -276,7 +269,7 @@ export const backupStatusSchema = z.object({
       ...choiceSchema.shape,
     })
     .optional()
-    .describe('What latest meant at the last backup or listing. Absent with an executor before 0.3.0.'),
+    .describe('What latest meant at the last backup or listing.'),
   predecessor: z
     .object({
       count: count.describe('Number of its backups.'),

@@ -104,18 +104,14 @@ test('a member that is lost before its turn comes back, and then gets its volume
   await expectSettled(kube);
 });
 
-test('while the StatefulSet is away, members get neither another version nor a request that they did not have', async () => {
+test('while the StatefulSet is away, members get no other version', async () => {
   const kube = await new RunningCluster().start({ replicas: 3, version: '2.6.2' });
-  const metadata = { annotations: { 'openbao.org/pod-defaults': null } };
-  kube.api.patch(StatefulSet, { namespace: kube.namespace, name: 'bao' }, { metadata });
-  await runUntil(kube, () => kube.restarted.length === 3);
   kube.change(AUDITED);
   await runUntil(kube, () => kube.get(StatefulSet, 'bao') === undefined);
   kube.change({ version: '2.6.6', upgrade: { preUpgradeSnapshot: true } });
   await kube.reconcile('bao');
   const [server] = kube.get(StatefulSet, 'bao')?.spec?.template.spec?.containers ?? [];
   expect(server?.image).toMatch(/:2\.6\.2$/);
-  expect(server?.resources?.requests).toBeUndefined();
 });
 
 test.each([

@@ -176,7 +176,7 @@ describe("a certificate of the user's", () => {
     expect([isStopped(kube), conditionOf(kube)?.reason]).toEqual([false, 'Valid']);
   });
 
-  test('that an earlier operator has rolled out is reported, and stops neither the cluster nor its renewal', async () => {
+  test('that members have already is reported, and stops neither the cluster nor its renewal', async () => {
     const kube = await clusterWith(ALL, { replicas: 1 });
     await give(kube, OUTSIDE);
     const annotations = {

@@ -1,6 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
 import { ALL_KINDS } from '../../../simulation/kubernetes/objects.ts';
-import { controllerReference } from '../../kube/apply.ts';
 import { PersistentVolumeClaim, Secret, StatefulSet } from '../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../model/clusters.ts';
 import { releaseClusters } from '../run/stop.ts';
@@ -158,31 +157,6 @@ test('wherever a deletion is interrupted, no volume outlives its key, and no dat
     [[], 0],
   ]);
 });
-
-test.each([{}, { paused: true }, { replicas: 2 }])(
-  'the owners of an earlier release go with %j, and the members stay as they are',
-  async (spec) => {
-    const kube = await running();
-    const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
-    const set = kube.api.patch(StatefulSet, BAO, { spec: policy });
-    const stored = kube.get(OpenBaoClusters, 'bao');
-    const cluster = kube.put(OpenBaoClusters, {
-      ...stored,
-      metadata: BAO,
-      spec: { ...(stored?.spec as object), ...spec },
-    });
-    kube.putVolume('bao', 'bao-0', {}, { ownerReferences: [controllerReference(set)] });
-    for (const name of ['bao-ca', 'bao-unseal-key'])
-      kube.api.patch(Secret, { ...BAO, name }, { metadata: { ownerReferences: [controllerReference(cluster)] } });
-    kube.operator.disowned.clear();
-    await kube.reconcile('bao');
-    expect([ownersIn(kube), finalizersIn(kube)]).toEqual([[], ['openbao.org/delete-data']]);
-    expect(kube.get(StatefulSet, 'bao')?.spec).toMatchObject({
-      template: { ...set.spec?.template },
-      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' },
-    });
-  },
-);
 
 test('after the uninstall of the operator, a cluster can be deleted, and its data stays', async () => {
   const kube = await running();

@@ -27,7 +27,7 @@ export function firstBackupSteps(
 
 /**
  * Whether a backup is to be made ahead of the schedule, since the location has none. Skipped if the spec configures its
- * own login, as in 0.1.0.
+ * own login.
  */
 export function isFirstBackupOwed(
   { cluster }: ReadContext,

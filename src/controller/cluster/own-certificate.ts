@@ -5,8 +5,7 @@ import type { Stored } from '../../kube/object.ts';
 import { textIn } from '../../kube/secret-value.ts';
 import { MANAGED_BY } from '../../model/names.ts';
 import { certificateHosts } from '../manifests/access.ts';
-import { certificatesIn, coveredHosts, isIssuedByOperator, type KeyPair, whyRenew } from '../manifests/certificates.ts';
-import { readsFolders } from '../manifests/stateful-set.ts';
+import { certificatesIn, isIssuedByOperator, type KeyPair, whyRenew } from '../manifests/certificates.ts';
 import type { ReadContext } from '../model/context.ts';
 import { pairIn } from '../model/secrets.ts';
 
@@ -26,15 +25,12 @@ export function isOwnCertificate({ cluster }: ReadContext, secret: Stored<Secret
 
 /** The certificate in the operator's Secret, in PEM form; undefined if members need a new one. */
 export function goodCertificateIn(
-  { operator, names, sets, spec }: ReadContext,
+  { operator, names, spec }: ReadContext,
   secret: Stored<Secret>,
   authority: KeyPair,
 ): string | undefined {
   const pair = pairIn(secret);
   if (pair === undefined) return undefined;
   const hosts = certificateHosts(names, spec);
-  // Removing names would restart the members. Those started by an older operator keep the names until their next
-  // restart.
-  const accepted = readsFolders(sets.active) ? [...hosts, ...coveredHosts(pair)] : hosts;
-  return whyRenew(pair, authority, accepted, operator.now()) === undefined ? pair.certificate : undefined;
+  return whyRenew(pair, authority, hosts, operator.now()) === undefined ? pair.certificate : undefined;
 }

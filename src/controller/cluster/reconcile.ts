@@ -9,7 +9,6 @@ import { awaitsReport } from '../model/uncached-pods.ts';
 import { adoptClaims } from './adopt-claims.ts';
 import { unobservedConditions, unservedConditions } from './conditions.ts';
 import { finalizeCluster, followDeletionPolicy } from './deletion.ts';
-import { removeEarlierOwners } from './earlier-owners.ts';
 import { serveEmergencyLogin } from './emergency-login.ts';
 import { modeOf, type StalledMode } from './mode.ts';
 import { runPipeline } from './pipeline.ts';
@@ -65,7 +64,6 @@ async function attempt(operator: Operator, key: Key, signal: AbortSignal): Promi
     if (!(await operator.namespaces.watch(namespace, signal))) return await waitForPermissions(subject);
     const wait = await followRollBack(subject);
     if (wait !== undefined) return await waitForRollBack(subject, wait);
-    await removeEarlierOwners(subject);
     await followDeletionPolicy(operator, cluster, signal);
     const ctx = contextOf(operator, cluster, signal, { secrets });
     await serveEmergencyLogin(ctx);

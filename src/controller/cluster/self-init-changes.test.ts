@@ -27,7 +27,7 @@ test('requests that are added or changed after the initialization are named, wit
   expect(report([request('a')], { ...fields, conditions: findings }).findings).toMatchObject([{ status: 'True' }]);
 });
 
-test('nothing is reported before the initialization, for a removed request, or for a cluster of an earlier release', () => {
+test('nothing is reported before the initialization, for a removed request, or after a lost status', () => {
   expect(report([request('c')], initialized, false).findings).toEqual([]);
   expect(report([request('b')], initialized).findings).toEqual([]);
   expect(report([request('c')], { initialized: true }).findings).toEqual([]);

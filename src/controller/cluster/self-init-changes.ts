@@ -18,7 +18,7 @@ export function reportSelfInit(
   if (spec.external !== undefined) return { fields: {}, findings: [], events: [] };
   const { selfInitDigests: stored, conditions = [] } = cluster.status ?? {};
   const { requests } = spec.selfInit;
-  // For a cluster of an earlier release, the present requests are all that is known.
+  // If the status was lost, the present requests are all that is known.
   const applied = isSetUp && stored !== undefined ? stored : requests.map(requestDigest);
   const fields = { selfInitDigests: applied };
   const late = requests.filter((request) => !applied.includes(requestDigest(request)));

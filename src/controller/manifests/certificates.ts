@@ -117,15 +117,6 @@ function hostsIn(certificate: x509.X509Certificate): string[] {
   return names?.items.map(({ value }) => value) ?? [];
 }
 
-/** The hosts that a certificate covers; none where it cannot be read. */
-export function coveredHosts({ certificate }: Pick<KeyPair, 'certificate'>): string[] {
-  try {
-    return hostsIn(new x509.X509Certificate(certificate));
-  } catch {
-    return [];
-  }
-}
-
 /** Whether a certificate and a key can be read and belong to each other. */
 export function isPair({ certificate, key }: KeyPair): boolean {
   try {

@@ -28,8 +28,6 @@ export function reloadsCertificate(image: string): boolean {
 export interface ConfigurationInput {
   /** Image that the members run: OpenBao's settings differ from version to version. */
   readonly image: string;
-  /** See {@link MembersInput.readsFolders}. */
-  readonly readsFolders?: boolean;
   /** Members that there are to be. */
   readonly members: number;
   /** Names the static key; it is in every manifest of a backup. */
@@ -47,7 +45,7 @@ export interface ConfigurationInput {
 export function memberConfiguration(
   names: ClusterNames,
   spec: ClusterSpec,
-  { image, readsFolders = false, members, unsealKeyId, previousKeyId, joins }: ConfigurationInput,
+  { image, members, unsealKeyId, previousKeyId, joins }: ConfigurationInput,
 ): object {
   const { listener = {} } = spec.network;
   return {
@@ -81,7 +79,7 @@ export function memberConfiguration(
           cluster_address: `[::]:${RAFT_PORT}`,
           tls_cert_file: `${PATHS.tls}/tls.crt`,
           tls_key_file: `${PATHS.tls}/tls.key`,
-          ...(!readsFolders && reloadsCertificate(image) && { tls_auto_reload: true }),
+          ...(reloadsCertificate(image) && { tls_auto_reload: true }),
           // The default of 30 s would cut off the upload of a larger snapshot at a restore.
           http_read_timeout: '60m',
           ...listenerSettings(listener),

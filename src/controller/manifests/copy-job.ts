@@ -26,14 +26,9 @@ export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job>
   const name = copyJobName(names.cluster, copy.name);
   const file = `${copy.name}.json`;
   const items = [{ path: file, fieldRef: { fieldPath: `metadata.annotations['${DESTINATION}']` } }];
-  // A pinned executor may be one that refuses keepLostFor in the file of the destination. That one ignores the
-  // variable.
-  const { keepLostFor, ...known } = copy.retention;
-  const [inFile, asVariable] =
-    backup.executorImage === undefined ? [copy] : [{ ...copy, retention: known }, keepLostFor];
   const podAnnotations = {
     ...backup.podAnnotations,
-    [DESTINATION]: destinationFile(input, inFile, credentialsDir),
+    [DESTINATION]: destinationFile(input, copy, credentialsDir),
   };
   const extras = {
     // The parts in memory are those of the destination.
@@ -52,7 +47,7 @@ export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job>
     spec: executorJob(
       {
         ...input,
-        backup: { ...backup, podAnnotations, retention: { keepLostFor: asVariable } },
+        backup: { ...backup, podAnnotations, retention: {} },
         isOffline: true,
         needsPermit: true,
         component: 'copy',
@@ -65,15 +60,11 @@ export function copyJob(input: ExecutorInput, copy: CopySpec): KubeManifest<Job>
   };
 }
 
-function destinationFile(
-  { names, spec, backup }: ExecutorInput,
-  copy: CopySpec,
-  credentialsDir: string | undefined,
-): string {
+function destinationFile({ names, spec }: ExecutorInput, copy: CopySpec, credentialsDir: string | undefined): string {
   const { target, retention } = copy;
   // The addresses show which restores went into this cluster.
   const others = {
-    ...retentionSettings(retention, backup.executorImage),
+    ...retentionSettings(retention),
     credentialsDir,
     address: serverAddresses(names, spec).join(),
   };

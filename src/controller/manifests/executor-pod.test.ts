@@ -68,7 +68,7 @@ test('S3-7, GCS-3, AZ-5, RET-2, TUNE-1, TUNE-2: the fields of a cluster reach th
     BACKUP_CONCURRENCY: '5',
     BACKUP_GCS_PROJECT: 'p',
     BACKUP_AZURE_CONTAINER: 'c',
-    BACKUP_RETENTION_MAX_AGE: '168h',
+    BACKUP_RETENTION: '{"maxAge":"168h"}',
   });
 });
 

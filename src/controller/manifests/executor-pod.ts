@@ -5,7 +5,7 @@ import { PERMIT, PERMIT_VARIABLES } from '../../api/permit.ts';
 import { retentionSettings } from '../../api/retention-settings.ts';
 import { type SettingName, SETTINGS } from '../../api/settings.ts';
 import { settingsFrom } from '../../api/target-settings.ts';
-import { parseDuration, withoutDays } from '../../base/units.ts';
+import { parseDuration } from '../../base/units.ts';
 import { EXECUTOR } from '../../health/job-failure.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { caSecretOf, type ClusterNames, type Component, labelsOf, serverAddresses } from '../../model/names.ts';
@@ -32,10 +32,7 @@ export interface ExecutorInput {
   readonly origin?: string;
   /** Key of a backup that the user has accepted despite a suspected data loss. */
   readonly accepted?: string | undefined;
-  /**
-   * Whether the restore goes into the cluster's own servers. It is a variable, since earlier executors refuse unknown
-   * flags.
-   */
+  /** Whether the restore goes into the cluster's own servers. */
   readonly takesOver?: true;
   /** ServiceAccount of the pod; that of the cluster's backups when left out. */
   readonly account?: string;
@@ -254,10 +251,10 @@ function environment(input: ExecutorInput): Env[] {
     namespace: names.namespace,
     cluster: names.cluster,
     origin,
-    ...retentionSettings(retention, backup.executorImage),
+    ...retentionSettings(retention),
     acceptedBackup: accepted,
     takeOver: input.takesOver,
-    timeBudget: withoutDays(backupTimeout(backup, input.bytes)),
+    timeBudget: backupTimeout(backup, input.bytes),
     reportFile: '/dev/termination-log',
   };
   const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== '');

@@ -9,18 +9,12 @@ const CPU_REQUEST = '100m';
 
 const NODE = 'kubernetes.io/hostname';
 
-/**
- * The resources and affinity of members: those of the spec, or the defaults.
- * @param predatesDefaults whether the members are from a release that requested no CPU and knew no zones
- */
+/** The resources and affinity of members: those of the spec, or the defaults. */
 export function memberPlacement(
   names: ClusterNames,
   { resources, affinity }: ClusterSpec,
-  predatesDefaults: boolean,
 ): Pick<ClusterSpec, 'resources' | 'affinity'> {
-  return predatesDefaults
-    ? { resources, affinity: affinity ?? apart(names, [NODE]) }
-    : { resources: withCpu(resources), affinity: affinity ?? apart(names, [NODE, ZONE]) };
+  return { resources: withCpu(resources), affinity: affinity ?? apart(names) };
 }
 
 /** Adds the default CPU request, unless there is a request or a limit: Kubernetes takes a limit for the request too. */
@@ -31,14 +25,14 @@ function withCpu(resources: ClusterSpec['resources']): ClusterSpec['resources'] 
 }
 
 /**
- * An affinity that spreads members over nodes or zones. It is only preferred: a requirement would keep three members
+ * An affinity that spreads members over nodes and zones. It is only preferred: a requirement would keep three members
  * from starting on fewer of them.
  */
-function apart(names: ClusterNames, topologyKeys: readonly string[]): ClusterSpec['affinity'] {
+function apart(names: ClusterNames): ClusterSpec['affinity'] {
   const labelSelector = { matchLabels: selectorOf(names.cluster, 'server') };
   return {
     podAntiAffinity: {
-      preferredDuringSchedulingIgnoredDuringExecution: topologyKeys.map((topologyKey) => ({
+      preferredDuringSchedulingIgnoredDuringExecution: [NODE, ZONE].map((topologyKey) => ({
         weight: 100,
         podAffinityTerm: { labelSelector, topologyKey },
       })),

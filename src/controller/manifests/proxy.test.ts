@@ -80,22 +80,3 @@ test.each([{}, { unseal: TRANSIT }, { env: [{ ...PROXY, value: '' }] }])(
     expect(exceptionsIn(await clusterOf(spec, { VAULT_TOKEN: 'token' }))).toEqual([undefined, undefined]);
   },
 );
-
-test.each([
-  ['variable', { env: [PROXY] }],
-  ['setting', { configuration: { log_level: 'debug' } }],
-])('members of an earlier release get the exceptions only when they restart for another %s', async (_what, changes) => {
-  const env = [PROXY, { name: 'NO_PROXY', value: '.svc' }, { name: 'EMPTY', value: '' }];
-  const kube = await clusterOf({});
-  const server = serverIn(kube);
-  const containers = [{ ...server, env: [...(server.env ?? []), ...env] }];
-  const metadata = { annotations: { 'openbao.org/proxy': null } };
-  const spec = { template: { spec: { containers } } };
-  kube.api.patch(StatefulSet, { namespace: kube.namespace, name: 'bao' }, { metadata, spec });
-  const before = templateIn(kube);
-  await change(kube, { env });
-  await kube.reconcile('bao');
-  expect(templateIn(kube)).toEqual(before);
-  await change(kube, { env, ...changes });
-  expectExceptions(kube);
-});

@@ -1,6 +1,6 @@
 import type { ClusterSpec } from '../../api/cluster/spec.ts';
 import type { StatefulSet } from '../../kube/kinds.ts';
-import type { KubeManifest, Stored } from '../../kube/object.ts';
+import type { KubeManifest } from '../../kube/object.ts';
 import { AUDIT_LABEL, AUDIT_VOLUME } from '../../model/audit-volume.ts';
 import {
   API_PORT,
@@ -14,7 +14,6 @@ import {
 import { sealPluginOf } from '../../model/seal-plugin.ts';
 import {
   CERTIFICATE,
-  DEFAULTS,
   IMAGE,
   PATHS,
   PROXY,
@@ -62,17 +61,8 @@ export interface MembersInput {
   readonly keySecret?: string | undefined;
   /** Digest of the certificate that members are to have, and since when. */
   readonly certificate?: readonly [digest: string, since: string];
-  /**
-   * Whether OpenBao is given folders in place of the file with its configuration, as by the first releases of the
-   * operator. It drops some settings then: up to 2.6 it merges what it finds in a folder, and forgets a few fields.
-   */
-  readonly readsFolders?: boolean;
-  /** Whether the StatefulSet exists without {@link DEFAULTS}. */
-  readonly predatesDefaults?: boolean;
   /** See {@link PROXY}. */
   readonly proxy?: ProxyState | undefined;
-  /** The limit that running members have in place of {@link START_SECONDS}. */
-  readonly startSeconds?: number | undefined;
 }
 
 /**
@@ -101,7 +91,6 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
       annotations: {
         [TURN]: String(turn),
         [IMAGE]: image,
-        ...(input.predatesDefaults !== true && { [DEFAULTS]: 'true' }),
         ...(input.proxy !== undefined && { [PROXY]: input.proxy }),
         ...(certificate !== undefined && { [CERTIFICATE]: certificate.join(' ') }),
       },
@@ -117,7 +106,7 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
       template: {
         metadata: {
           labels: { ...spec.podLabels, ...labelsOf(names.cluster, 'server') },
-          annotations: memberAnnotations(input),
+          annotations: { ...spec.podAnnotations, [RESTART_ON]: input.restartOn, [IMAGE]: image },
         },
         spec: podSpec(input),
       },
@@ -136,11 +125,6 @@ export function statefulSet(input: MembersInput): KubeManifest<StatefulSet> {
   };
 }
 
-/** The annotations of a member's pod. */
-export function memberAnnotations(input: Pick<MembersInput, 'spec' | 'image' | 'restartOn'>): Record<string, string> {
-  return { ...input.spec.podAnnotations, [RESTART_ON]: input.restartOn, [IMAGE]: input.image };
-}
-
 function claimTemplate(
   metadata: ClaimTemplate['metadata'],
   { size, storageClassName }: ClusterSpec['storage'],
@@ -149,34 +133,13 @@ function claimTemplate(
   return { metadata, spec: { accessModes: ['ReadWriteOnce'], storageClassName, resources } };
 }
 
-/** The arguments that make OpenBao read {@link PATHS.config} and {@link PATHS.bootstrap} as folders. */
-const FOLDERS = [PATHS.config, PATHS.bootstrap].map((folder) => `-config=${folder}`);
-
-/** See {@link MembersInput.readsFolders}. */
-export function readsFolders(set: Stored<StatefulSet> | undefined): boolean {
-  const containers = set?.spec?.template.spec?.containers ?? [];
-  return containers.some(({ name, command = [] }) => name === SERVER && FOLDERS.every((arg) => command.includes(arg)));
-}
-
 /**
- * The volumes with the members' configuration. During the set-up the file in the Secret hides that of the ConfigMap:
+ * The volume with the members' configuration. During the set-up the file in the Secret hides that of the ConfigMap:
  * Kubernetes takes the last of two with one name.
  */
-function configurationVolumes(names: ClusterNames, readsFolders: boolean): PodSpec['volumes'] & object {
-  const bootstrap = { optional: true };
-  return readsFolders
-    ? [
-        { name: 'config', configMap: { name: names.config } },
-        { name: 'bootstrap', secret: { secretName: names.bootstrap, ...bootstrap } },
-      ]
-    : [
-        {
-          name: 'config',
-          projected: {
-            sources: [{ configMap: { name: names.config } }, { secret: { name: names.bootstrap, ...bootstrap } }],
-          },
-        },
-      ];
+function configurationVolume(names: ClusterNames): NonNullable<PodSpec['volumes']>[number] {
+  const sources = [{ configMap: { name: names.config } }, { secret: { name: names.bootstrap, optional: true } }];
+  return { name: 'config', projected: { sources } };
 }
 
 /** The credentials with which OpenBao downloads the plugin of its seal, if there are any. */
@@ -191,18 +154,8 @@ export function registryVariables(spec: ClusterSpec, image: string): NonNullable
   return registryVolumes(spec, image).map(() => ({ name: 'DOCKER_CONFIG', value: PATHS.registry }));
 }
 
-function podSpec({
-  names,
-  spec,
-  image,
-  readsFolders = false,
-  predatesDefaults = false,
-  keySecret = names.unsealKey,
-  proxy,
-  startSeconds,
-  auditClaim,
-}: MembersInput): PodSpec {
-  const { resources, affinity } = memberPlacement(names, spec, predatesDefaults);
+function podSpec({ names, spec, image, keySecret = names.unsealKey, proxy, auditClaim }: MembersInput): PodSpec {
+  const { resources, affinity } = memberPlacement(names, spec);
   return {
     serviceAccountName: names.cluster,
     // OpenBao takes BAO_* for its settings, and a Service may be called bao.
@@ -216,12 +169,9 @@ function podSpec({
     }),
     shareProcessNamespace: spec.shareProcessNamespace,
     initContainers: spec.initContainers?.map(sidecarOf),
-    containers: [
-      server(names, { ...spec, resources }, { image, readsFolders, proxy, startSeconds }),
-      ...(spec.sidecars ?? []).map(sidecarOf),
-    ],
+    containers: [server(names, { ...spec, resources }, { image, proxy }), ...(spec.sidecars ?? []).map(sidecarOf)],
     volumes: [
-      ...configurationVolumes(names, readsFolders),
+      configurationVolume(names),
       { name: 'tls', secret: { secretName: certificateOf(names, spec) } },
       ...(spec.unseal.type === 'static'
         ? [{ name: 'unseal', secret: { secretName: keySecret, defaultMode: 0o440 } }]
@@ -268,12 +218,7 @@ export function memberVariables(names: ClusterNames, spec: ClusterSpec, image: s
 function server(
   names: ClusterNames,
   spec: ClusterSpec,
-  {
-    image,
-    readsFolders = false,
-    proxy,
-    startSeconds,
-  }: Pick<MembersInput, 'image' | 'readsFolders' | 'proxy' | 'startSeconds'>,
+  { image, proxy }: Pick<MembersInput, 'image' | 'proxy'>,
 ): Container {
   const variables = memberVariables(names, spec, image);
   const { credentialsSecretRef: credentials } = spec.unseal;
@@ -281,7 +226,8 @@ function server(
   return {
     name: SERVER,
     image,
-    command: ['bao', 'server', ...(readsFolders ? FOLDERS : [`-config=${PATHS.config}/${CONFIGURATION_FILE}`])],
+    // Up to 2.6, OpenBao drops some settings if it is given a folder in place of the file.
+    command: ['bao', 'server', `-config=${PATHS.config}/${CONFIGURATION_FILE}`],
     env: proxy === 'exempt' ? withExceptions(variables, names, { others: credentials ? NO_PROXY : [] }) : variables,
     envFrom: credentials && [{ secretRef: { name: credentials.name } }],
     ports: [
@@ -291,7 +237,7 @@ function server(
     startupProbe: {
       httpGet: { ...probe, path: ALIVE },
       periodSeconds: 1,
-      failureThreshold: startSeconds ?? START_SECONDS,
+      failureThreshold: START_SECONDS,
     },
     readinessProbe: { httpGet: { ...probe, path: HEALTH }, periodSeconds: 3, timeoutSeconds: 3 },
     // While a restore writes the data of a large backup, the leader does not respond for many minutes, and must not be
@@ -312,7 +258,6 @@ function server(
     },
     volumeMounts: [
       { name: 'config', mountPath: PATHS.config, readOnly: true },
-      ...(readsFolders ? [{ name: 'bootstrap', mountPath: PATHS.bootstrap, readOnly: true }] : []),
       { name: 'tls', mountPath: PATHS.tls, readOnly: true },
       ...(spec.unseal.type === 'static' ? [{ name: 'unseal', mountPath: PATHS.unseal, readOnly: true }] : []),
       ...registryVolumes(spec, image).map(({ name }) => ({

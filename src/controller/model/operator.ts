@@ -51,8 +51,6 @@ export interface Operator {
   readonly progressDeadline: ProgressDeadline;
   /** Since when each reconcile of a cluster has failed, in milliseconds since 1970. */
   readonly failingSince: Map<Key, number>;
-  /** UIDs of the clusters whose Secrets this process has checked for the owners of earlier releases. */
-  readonly disowned: Set<string>;
   /** UIDs of the clusters that this process has seen being deleted with `--cascade=orphan`. */
   readonly orphaning: Set<string>;
   readonly tokenIssuer: TokenIssuerReader;

@@ -12,7 +12,7 @@ const PREAMBLE = /^(create Pod \S+ in StatefulSet \S+ failed error|Error creatin
 /**
  * Why Kubernetes does not create a pod for a StatefulSet or Job, such as a quota or a LimitRange. Only events have the
  * cause.
- * @param unreadable returned if events cannot be listed: the chart may be older than the operator
+ * @param unreadable returned if events cannot be listed
  */
 export async function readPodRefusal(
   { operator, signal }: Pick<ReadContext, 'operator' | 'signal'>,

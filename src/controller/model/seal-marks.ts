@@ -6,10 +6,7 @@ import { isPastAndAfter } from './backup-runs.ts';
 import type { ReadContext } from './context.ts';
 import { isSetUp, volumesOf } from './volumes.ts';
 
-/**
- * Annotation of a volume: backups that started before this time are no evidence of its key. Release 0.1.0 did not write
- * it.
- */
+/** Annotation of a volume: backups that started before this time are no evidence of its key. */
 export const KEYS_SINCE = 'openbao.org/seal-keys-since';
 
 /** The static seal keys that members need to open the data. */
@@ -58,10 +55,7 @@ export interface RootKeyEvidence {
   readonly isCurrent: boolean;
 }
 
-/**
- * Evidence from the last backup; undefined if it may be older than the marks, or its executor did not read the root
- * key.
- */
+/** Evidence from the last backup; undefined if it may be older than the marks, or its root key names no seal key. */
 export function rootKeyEvidence(
   { cluster: { metadata, status }, operator }: Pick<ReadContext, 'cluster' | 'operator'>,
   { since = metadata.creationTimestamp }: SealMarks,

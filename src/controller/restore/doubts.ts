@@ -8,7 +8,7 @@ import {
   namedCandidate,
   restoredCandidate,
 } from '../../health/candidates.ts';
-import { describeDoubt, doubtIn } from '../../health/doubts.ts';
+import { describeDoubt } from '../../health/doubts.ts';
 import type { Stored } from '../../kube/object.ts';
 import { AS_LATEST, AS_LATEST_BEFORE, clusterNameIn, restoreAfter } from '../../model/restores.ts';
 import type { RestoreObservation } from './observed.ts';
@@ -33,7 +33,7 @@ export function latestBeforeIn({ restore, wanted }: OrderedRestore): string | un
 export function whyRefused(seen: RestoreObservation): RestoreRefusal | undefined {
   const { report, failure } = (asksForLatest(seen) && seen.job?.outcome) || {};
   const { verified, verdict } = report ?? {};
-  if (verified !== undefined) return refusalOf(seen, { latest: verified.key, doubt: doubtIn(verified), ...verdict });
+  if (verified !== undefined) return refusalOf(seen, { latest: verified.key, doubt: verified.doubt, ...verdict });
   if (failure === undefined || verdict === undefined || !hasCandidates(verdict)) return undefined;
   // The hint ends with the same candidates as text, and may be cut.
   return { cause: sentence({ ...failure, hint: undefined }), ...choiceIn(verdict) };

@@ -107,7 +107,6 @@ export async function runOperator(env: NodeJS.ProcessEnv, log: Logger, signal: A
     services,
     events,
     log,
-    disowned: new Set(),
     orphaning: new Set(),
     tokenIssuer: new TokenIssuerReader(client, () => new Date()),
     now: () => new Date(),

@@ -122,7 +122,6 @@ export class OperatorFixture extends ApiFixture {
       maintenanceSchedule: new MaintenanceSchedule(),
       progressDeadline: new ProgressDeadline(),
       failingSince: new Map(),
-      disowned: new Set(),
       orphaning: new Set(),
       log: pino({ level: 'silent' }),
       tokenIssuer: new TokenIssuerReader(client, () => NOW),

@@ -120,7 +120,7 @@ test.each(MONTHS)('the age %s is refused as months wherever it is given, and sto
   }
 });
 
-test.each(MONTHS)('a stored resource with the age %s gives no limit to a Job of any release', (age) => {
+test.each(MONTHS)('a stored resource with the age %s gives no limit to a Job', (age) => {
   const block = retentionSchema.parse({ maxCount: 3, maxAge: age });
   expect(retentionSettings(block)).toEqual({});
   expect(retentionSettings({ maxCount: 3, minAge: age })).toEqual({});
@@ -137,11 +137,6 @@ test.each([
   ['0m', 0],
 ])('the age %s is %d hours', async (maxAge, hours) => {
   expect(await policy({ maxAge })).toMatchObject({ maxAge: Math.round(hours * HOUR) });
-});
-
-test('days and weeks of a resource reach the executor', async () => {
-  const { retention } = retentionSettings(retentionSchema.parse({ maxAge: '2w', minAge: '1d12h' }));
-  expect(await policy({}, { BACKUP_RETENTION: retention })).toMatchObject({ maxAge: 336 * HOUR, minAge: 36 * HOUR });
 });
 
 test('a misnamed limit that is ignored is named in a warning', async () => {

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { action, commandForUser, commandOf } from '../../advice/actions.ts';
 import type { OpenBaoCluster } from '../../api/cluster/resource.ts';
 import type { Condition } from '../../api/condition.ts';
@@ -6,7 +5,6 @@ import type { ConditionType } from '../../api/reasons.ts';
 import { retentionSchema } from '../../api/retention.ts';
 import { RETENTION_SETTINGS, retentionSettings } from '../../api/retention-settings.ts';
 import { Failure } from '../../base/failure.ts';
-import { parseJson } from '../../base/json.ts';
 import { words } from '../../base/words.ts';
 import { executorIn } from '../../health/job-failure.ts';
 import { CronJob } from '../../kube/kinds.ts';
@@ -96,26 +94,22 @@ function staleRetention(access: Access<ReadOnlyClient>, cronJob: string): Failur
   );
 }
 
+/** The variables of retention by which a run deletes. */
+const LIMITS: ReadonlySet<string> = new Set(
+  Object.values(RETENTION_SETTINGS).flatMap((setting) =>
+    setting === RETENTION_SETTINGS.keepLostFor ? [] : setting.env,
+  ),
+);
+
 /**
  * Whether a CronJob has another retention than the spec. A CronJob without limits deletes nothing, whatever the spec
  * has.
  */
 function hasStaleRetention({ spec }: Stored<CronJob>, cluster: Stored<OpenBaoCluster>): boolean {
   const { env = [] } = executorIn(spec.jobTemplate) ?? {};
-  const { retention, executorImage } = shownSpecOf(cluster).backup ?? {};
-  const { data = {} } = retentionSchema.safeParse(retention);
-  const settings = retentionSettings(data, executorImage);
-  const names = ['keepLostFor', 'maxCount', 'maxAge', 'retention'] as const;
-  const applied = names.map((setting) => env.find(({ name }) => name === RETENTION_SETTINGS[setting].env)?.value);
-  const wanted = names.map((setting) => settings[setting]?.toString());
-  const [, ...limits] = applied;
-  return limits.some(Boolean) && !isDeepStrictEqual(applied.map(valueOf), wanted.map(valueOf));
-}
-
-/**
- * A setting's text, parsed if it is a JSON object, since another version of the operator may order the fields
- * differently.
- */
-function valueOf(text: string | undefined): unknown {
-  return text?.startsWith('{') === true ? parseJson(text) : text;
+  const limits = env.filter(({ name }) => LIMITS.has(name));
+  const { data = {} } = retentionSchema.safeParse(shownSpecOf(cluster).backup?.retention);
+  const { keepLostFor, retention } = retentionSettings(data);
+  const applied = env.find(({ name }) => name === RETENTION_SETTINGS.keepLostFor.env)?.value;
+  return limits.some(({ value }) => value !== retention || applied !== keepLostFor);
 }

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { backupSchema } from '../../../api/cluster/backup.ts';
 import { merge, SMALLEST } from '../../../api/testing/examples.ts';
 import { TARGET, targetUrl } from '../../../health/target.ts';
-import { CronJob, Job, Pod, Secret } from '../../../kube/kinds.ts';
+import { CronJob, Job, Secret } from '../../../kube/kinds.ts';
 import { OpenBaoClusters } from '../../../model/clusters.ts';
 import { labelsOf } from '../../../model/names.ts';
 import { endJob } from '../../testing/end-job.ts';
@@ -142,22 +142,6 @@ test.each([
 
 test('two copies with one name are refused', () => {
   expect(() => backupSchema.parse({ target: FIRST, copies: [OFFSITE, OFFSITE] })).toThrow('same name');
-});
-
-test('an executor without the command is reported, and not run again until the spec changes', async () => {
-  const { kube, condition, backUp, reconcile, change, uid } = await withCopies();
-  await backUp('one');
-  const old = uid();
-  endJob(kube, JOB, DOWN);
-  const state = { terminated: { exitCode: 2, message: "error: unknown command 'copy'" } };
-  const status = { phase: 'Failed', containerStatuses: [{ name: 'backup', state }] };
-  kube.put(Pod, { ...kube.get(Pod, `${JOB}-pod`), status } as never);
-  await reconcile();
-  await backUp('two');
-  expect([condition()?.reason, uid()]).toEqual(['ExecutorTooOld', old]);
-  change({ copies: [OFFSITE], executorImage: 'localhost/newer' });
-  await reconcile();
-  expect(uid()).not.toBe(old);
 });
 
 test('a copy that is removed loses its Job and its status', async () => {

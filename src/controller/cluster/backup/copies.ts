@@ -1,9 +1,7 @@
 import type { ReportedResult } from '../../../api/report.ts';
 import { parseObjectKey } from '../../../archive/keys.ts';
-import { FAILURES } from '../../../base/failure.ts';
 import type { CopyStatus } from '../../../health/copies.ts';
 import { type BackupStatus, causeFields } from '../../../health/history.ts';
-import { type Cause, terminatedOf } from '../../../health/job-failure.ts';
 import { type JobOutcome, problemOf } from '../../../health/job-outcome.ts';
 import { targetUrl } from '../../../health/target.ts';
 import type { EventDetails } from '../../../kube/events.ts';
@@ -15,7 +13,7 @@ import { copyJob } from '../../manifests/copy-job.ts';
 import { isCounted, type Run } from '../../model/backup-runs.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { hasSameDigest, withDigest } from '../../model/job-digest.ts';
-import { type CopyHistory, copyObstacle, copyState, EXECUTOR_TOO_OLD } from './copy-state.ts';
+import { type CopyHistory, copyObstacle, copyState } from './copy-state.ts';
 import type { BackupStatusUpdate } from './history.ts';
 import { executorInput } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
@@ -90,7 +88,7 @@ function storedHistory({ cluster }: ReadContext, { spec }: ObservedCopy): CopyHi
 }
 
 function afterRun(before: CopyHistory, run: Run, outcome: JobOutcome): CopyHistory {
-  const failure = failureOf(run, outcome);
+  const failure = problemOf(outcome);
   const upTo = upToOf(run.job);
   const isComplete = failure === undefined && !isLacking(outcome.report ?? {}, upTo);
   return {
@@ -126,19 +124,6 @@ function contentsIn({ copy, held, keptLosses }: ReportedResult): Partial<CopyHis
       losses: held.losses,
       moreLosses: held.moreLosses,
     },
-  };
-}
-
-/**
- * Why a run has failed, if it has. An executor exits with the code of `config`, and without a report, only for an
- * unknown command or flag.
- */
-function failureOf({ pod }: Run, outcome: JobOutcome): Cause | undefined {
-  if (outcome.report !== undefined || terminatedOf(pod)?.exitCode !== FAILURES.config.exit) return problemOf(outcome);
-  return {
-    code: EXECUTOR_TOO_OLD,
-    message: 'the image of the executor is too old for copies',
-    hint: 'Remove spec.backup.executorImage, or set it to the version of the operator.',
   };
 }
 
@@ -195,13 +180,10 @@ function isDue(
   if (outcome === undefined) return isChanged;
   if (!isCounted(ctx, outcome)) return false;
   const age = ctx.operator.now().getTime() - outcome.ended.getTime();
-  if (isChanged || age > intervalAfter(status)) return true;
-  const hasNewBackup = upToOf(run.job) !== upToOf(job);
-  return hasNewBackup && status?.lastFailure?.code !== EXECUTOR_TOO_OLD;
+  return isChanged || age > intervalAfter(status) || upToOf(run.job) !== upToOf(job);
 }
 
 /** Milliseconds from the end of a copy's run until the next run, if there is no new backup. */
 function intervalAfter({ lastFailure, consecutiveFailures = 1 }: Partial<CopyStatus> = {}): number {
-  if (lastFailure === undefined || lastFailure.code === EXECUTOR_TOO_OLD) return RECHECK_MS;
-  return retryDelay(consecutiveFailures);
+  return lastFailure === undefined ? RECHECK_MS : retryDelay(consecutiveFailures);
 }

@@ -24,9 +24,6 @@ export interface CopyState {
 /** What the runs of a copy have shown. */
 export type CopyHistory = Omit<CopyStatus, keyof CopyState>;
 
-/** Failure code of a run whose executor does not know the command. */
-export const EXECUTOR_TOO_OLD = 'executor-too-old';
-
 /** Why no Job is started for a copy; undefined if one may be. */
 export function copyObstacle(ctx: ReadContext, observed: ObservedBackups, copy: ObservedCopy): CopyState | undefined {
   const twin = twinOf(observed.spec, copy.spec);
@@ -85,7 +82,6 @@ function runProblem(
   if (stuck !== undefined) return { reason: 'PodStuck', message: stuck };
   if (lastFailure !== undefined) {
     const message = sentence(withStorageHint(lastFailure, storageHint(spec)));
-    if (lastFailure.code === EXECUTOR_TOO_OLD) return { reason: 'ExecutorTooOld', message };
     return { reason: skipped === undefined ? 'CopyFailed' : 'BackupSkipped', message };
   }
   return (

@@ -167,22 +167,6 @@ test.each([
   });
 });
 
-test.each([
-  [{ maxCount: 2, keep: { daily: 7 } }, 'ExecutorTooOld'],
-  [{ maxCount: 2 }, 'NotHeld'],
-  [{ minAge: '1h' }, 'NotHeld'],
-])('RET-6: with %j, the run of an earlier executor gives %s until a current one has run', async (retention, reason) => {
-  const kube = await withBackups([], { retention });
-  const reasonAfter = async (job: string, backup: object): Promise<string | undefined> => {
-    putRun(kube, job);
-    endJob(kube, job, { backup });
-    await kube.reconcile('bao');
-    return kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === 'RetentionHeld')?.reason;
-  };
-  expect(await reasonAfter('earlier', MADE)).toBe(reason);
-  expect(await reasonAfter('current', { ...MADE, knowsRules: true })).toBe('NotHeld');
-});
-
 test('OLD-3: the status names the seal keys that the backups need, and counts those that the report had no room for', async () => {
   const kube = await withBackups();
   const sealKeys = [{ id: 'old', count: 2, until: MADE.finished }];
@@ -213,7 +197,7 @@ test('a stored resource with an age in months keeps its backups going without an
 const conditionOf = (kube: OperatorFixture, wanted: string): object | undefined =>
   kube.get(OpenBaoClusters, 'bao')?.status?.conditions?.find(({ type }) => type === wanted);
 
-test('a stored resource with a line break in its prefix reports it, even if an earlier executor succeeds', async () => {
+test('a stored resource with a line break in its prefix reports it, even if a run succeeds', async () => {
   const kube = await withBackups([], { target: { pathPrefix: 'prod\n' } });
   putRun(kube, 'one');
   endJob(kube, 'one', { backup: MADE });
@@ -244,17 +228,10 @@ test.each([
   expect(conditionOf(kube, 'BackupReady')).toMatchObject({ reason: ready });
 });
 
-test('an ambiguous age reaches the CronJob with one warning, unless the executor is pinned', async () => {
+test('an ambiguous age reaches the CronJob with one warning', async () => {
   const notes: string[] = [];
   const retention = { maxAge: '60m' };
   const kube = await withBackups(notes, { retention });
-  expect(JSON.stringify(kube.get(CronJob, 'bao-backup'))).toContain('"BACKUP_RETENTION_MAX_AGE","value":"60m"');
+  expect(JSON.stringify(kube.get(CronJob, 'bao-backup'))).toContain(JSON.stringify('{"maxAge":"60m"}'));
   expect(notes.filter((note) => note.includes('maxAge: "60m" counts as minutes'))).toHaveLength(1);
-
-  const pinned = await withBackups([], { retention, executorImage: 'localhost/earlier' });
-  expect(JSON.stringify(pinned.get(CronJob, 'bao-backup'))).not.toContain('BACKUP_RETENTION');
-  expect(conditionOf(pinned, 'RetentionHeld')).toMatchObject({
-    reason: 'AgeNotValid',
-    message: expect.stringContaining('0h60m'),
-  });
 });

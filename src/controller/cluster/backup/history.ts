@@ -33,7 +33,6 @@ import { lossEvents, predecessorEvents, runEvents } from './events.ts';
 import { failedAtServer, tokenFields } from './login.ts';
 import { backupInForce, executorInput } from './objects.ts';
 import type { ObservedBackups } from './observe.ts';
-import { rulesFields } from './old-executor.ts';
 
 /** The next `status.backup`, and the events to record once it is stored. */
 export interface BackupStatusUpdate {
@@ -115,7 +114,6 @@ function addBackup(
 ): BackupStatusUpdate {
   const after = {
     ...afterRun(before.status, outcome, targetUrl(spec.target)),
-    ...rulesFields(outcome, spec.retention),
     ...tokenFields(outcome),
   };
   const others = backups.filter((run) => run.outcome !== outcome);

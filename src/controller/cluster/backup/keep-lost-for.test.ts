@@ -8,7 +8,6 @@ import { restoreBackupJob } from '../../restore/jobs.ts';
 import { aContext } from '../../restore/testing/restores.ts';
 import { OperatorFixture } from '../../testing/operator-fixture.ts';
 import { executorInput } from './objects.ts';
-import { rulesFields } from './old-executor.ts';
 import { stopOutdatedRetention } from './unapplied.ts';
 
 const KEPT = { BACKUP_KEEP_LOST_FOR: '30d' };
@@ -29,7 +28,7 @@ function cronJobWith(retention: object) {
 }
 
 test.each([
-  [{ maxCount: 3 }, { BACKUP_RETENTION_MAX_COUNT: '3' }],
+  [{ maxCount: 3 }, { BACKUP_RETENTION: '{"maxCount":3}' }],
   [{ maxCount: 3, minAge: '1h' }, { BACKUP_RETENTION: '{"maxCount":3,"minAge":"1h"}' }],
   [{ maxAge: '6m' }, {}],
 ])('beside %j, backups get keepLostFor in a variable of its own', (limits, variables) => {
@@ -49,23 +48,7 @@ test('a pre-restore backup gets it without the limits', () => {
   );
 });
 
-test.each([
-  [{ maxCount: 5 }, {}],
-  [{ maxCount: 5, keepLostFor: '90d' }, { BACKUP_KEEP_LOST_FOR: '90d' }],
-])(
-  'a copy with the retention %j gets only its own, and not in the file that an older executor would refuse',
-  (retention, variables) => {
-    const backup = backupWith(
-      { keepLostFor },
-      { executorImage: 'old:v0.3.0', copies: [{ name: 'far', target: { bucket: 'far' }, retention }] },
-    );
-    const [job] = (backup.copies ?? []).map((copy) => copyJob(executorInput(aContext({}), backup), copy));
-    expect(retentionOf(job)).toEqual(variables);
-    expect(job?.spec?.template.metadata?.annotations?.['openbao.org/copy-to']).not.toMatch(/lost/i);
-  },
-);
-
-test("the operator's own executor gets that of a copy in the file of the destination", () => {
+test('a copy gets only its own, in the file of the destination', () => {
   const backup = backupWith(
     { keepLostFor },
     { copies: [{ name: 'far', target: { bucket: 'far' }, retention: { keepLostFor: '90d' } }] },
@@ -73,11 +56,6 @@ test("the operator's own executor gets that of a copy in the file of the destina
   const [job] = (backup.copies ?? []).map((copy) => copyJob(executorInput(aContext({}), backup), copy));
   expect(retentionOf(job)).toEqual({});
   expect(job?.spec?.template.metadata?.annotations?.['openbao.org/copy-to']).toContain('"keep-lost-for":"90d"');
-});
-
-test('an executor that does not know it is not too old for the limits', () => {
-  const outcome = { report: { backup: {} } } as never;
-  expect(rulesFields(outcome, { maxCount: 3, keepLostFor })).toEqual({ executorTooOld: undefined });
 });
 
 test.each([

@@ -19,13 +19,11 @@ import { BACKUP_LOGIN } from '../../openbao/backup-role.ts';
 /** Codes of failures at the server. */
 const AT_SERVER = /^(server-.*|login-refused|no-leader|yielded)$/;
 
-/** Whether a run of `check` failed at the server, not at the store. */
+/** Whether a run failed at the server, not at the store. Only the findings of `check` name their side. */
 export function failedAtServer({ failure, report }: JobOutcome): boolean {
   if (failure === undefined) return false;
   if (report?.failedAt !== undefined) return report.failedAt === 'server';
-  // Older executors do not report the side. `config` may be about either, unless the server's storage has no snapshots.
-  const { storage = 'raft' } = report?.server ?? {};
-  return AT_SERVER.test(failure.code) || (failure.code === 'config' && storage !== 'raft');
+  return AT_SERVER.test(failure.code);
 }
 
 /**

@@ -29,12 +29,12 @@ export function refusedFindings(refused: readonly RejectedObject[]): Finding[] {
 }
 
 /**
- * The condition RetentionHeld for an age that the API server refuses today, or that a pinned executor may not get.
+ * The condition RetentionHeld for an age that the API server refuses today, and that a stored resource has.
  * @param isApplied whether the CronJob follows the spec
  */
 export function refusedRetentionFinding(backup: BackupSpec, isApplied: boolean): Finding[] | undefined {
   const problem = retentionBlocks(backup)
-    .map(([path, ages]) => retentionProblem(ages, path, backup.executorImage))
+    .map(([path, ages]) => retentionProblem(ages, path))
     .find((found) => found !== undefined);
   if (problem === undefined) return undefined;
   const effect = isApplied

@@ -22,7 +22,6 @@ import type { BackupStatusUpdate } from './history.ts';
 import { untilListingAfterStart } from './inventory.ts';
 import type { TriedLogin } from './login.ts';
 import type { ObservedBackups } from './observe.ts';
-import { oldExecutorFinding } from './old-executor.ts';
 import type { BackupPlan } from './plan.ts';
 import { refusedFindings, refusedRetentionFinding, type RejectedObject } from './refusals.ts';
 import { stuckRehearsal } from './rehearsals.ts';
@@ -200,7 +199,7 @@ function heldFindings(
   // A suspected loss of data comes first.
   const refused =
     status.retentionHeld === undefined ? refusedRetentionFinding(spec, unapplied === undefined) : undefined;
-  return refused ?? oldExecutorFinding(spec.retention, status) ?? retentionFinding(status, names, accepted);
+  return refused ?? retentionFinding(status, names, accepted);
 }
 
 function rehearsalFindings(

@@ -49,6 +49,6 @@ export function retrySteps(
 ): BackupChange[] {
   const now = operator.now().getTime();
   if (now < time || !(Date.parse(nextRun) - now > MARGIN_MS)) return [];
-  // Named like the CronJob's own runs, so that executors of all releases store and report it as scheduled.
+  // Named like the CronJob's own runs, so that the executor stores and reports it as scheduled.
   return [{ action: 'startRun', from: 'backup', name: `${names.backup}-${Math.floor(time / MINUTE)}` }];
 }

@@ -60,10 +60,7 @@ export function verifyArguments(ctx: ReadContext, named: NamedSource): string[] 
   return ['verify', ...which, ...asOfFlags(named.source), `--namespace=${namespace}`, `--cluster=${cluster}`];
 }
 
-/**
- * The executor's arguments for `asOf`. It is a flag, never a variable: an older executor has to refuse it, and not use
- * the present content of the bucket.
- */
+/** The executor's arguments for `asOf`. */
 export function asOfFlags({ asOf }: RestoreSource): string[] {
   return asOf === undefined ? [] : [`--as-of=${asOf}`];
 }

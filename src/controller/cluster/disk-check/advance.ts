@@ -5,6 +5,7 @@
 import { acceptDisksAnnotation, acceptedValue, type DiskCheck, holdsDisks } from '../../../api/cluster/disk-check.ts';
 import { Service } from '../../../kube/kinds.ts';
 import { rescueRecordOf } from '../../../model/old-volumes.ts';
+import { isWholeRestoreInto } from '../../../model/restores.ts';
 import { digestOf } from '../../../seal-keys/keys.ts';
 import type { ClusterContext, ReadContext } from '../../model/context.ts';
 import { isConfirmed, isUnchecked, volumesOf } from '../../model/volumes.ts';
@@ -131,7 +132,7 @@ function isAccepted(ctx: ReadContext, check: DiskCheck): boolean {
   if (check.rescues !== undefined && ![check.rescues, undefined].includes(rescuesOf(ctx))) return true;
   return operator.restores
     .list(names.namespace)
-    .filter(({ spec, status }) => spec?.cluster === names.cluster && status?.phase === 'Completed')
+    .filter((restore) => isWholeRestoreInto(names.cluster, restore) && restore.status?.phase === 'Completed')
     .some(({ status }) => Date.parse(status?.completionTime ?? '') > Date.parse(check.since ?? ''));
 }
 

@@ -45,7 +45,7 @@ test('a report that was cut still gives both backups of the doubt, and the way t
   expect(commands(kube)).toEqual([ALL[0], ALL[2], 'kubectl openbao list bao --namespace=team', annotate('KEY')]);
 });
 
-test('the doubt of an older executor gives both backups, each with what it loses', async () => {
+test('a doubt whose verdict was cut from the report gives both backups, each with what it loses', async () => {
   const kube = await searched({ verified: IN_DOUBT.verified });
   expect(commands(kube)).toEqual([ALL[0], ALL[2]]);
   expect(initFrom(kube)?.candidates?.map(({ loses }) => loses)).toEqual([

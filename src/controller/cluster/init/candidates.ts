@@ -3,7 +3,6 @@ import type { InitCandidate, InitChoice } from '../../../api/cluster/init-from.t
 import type { ReportedVerdict } from '../../../api/report.ts';
 import { withoutStop } from '../../../base/failure.ts';
 import { choiceIn, hasCandidates, mergeCandidates, namedCandidate } from '../../../health/candidates.ts';
-import { doubtIn } from '../../../health/doubts.ts';
 import type { ReadContext } from '../../model/context.ts';
 import { type FoundBackup, foundBy, isAfterCreation, type StoreSearch } from './search.ts';
 import { searchedFolder } from './state.ts';
@@ -43,14 +42,11 @@ export function confirmation(ctx: ReadContext, chosen: FoundBackup, latest: Foun
   return { candidates: mergeCandidates([], candidates).map((each) => withCaution(ctx, each)) };
 }
 
-/**
- * The verdict of a search on the latest backup. Older executors report a doubt only with the backup that they have
- * verified.
- */
+/** The verdict of a search on the latest backup. Without a doubt, a report has only the backup that was verified. */
 function verdictIn(search: StoreSearch): ReportedVerdict | undefined {
   const found = foundBy(search);
   const reported = search.problem === undefined ? search.run?.outcome?.report?.verdict : undefined;
-  return reported ?? (found && { latest: found.key, doubt: doubtIn(found) });
+  return reported ?? (found && { latest: found.key, doubt: found.doubt });
 }
 
 function choiceOf(ctx: ReadContext, search: StoreSearch): InitChoice {

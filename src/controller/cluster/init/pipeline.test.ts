@@ -85,7 +85,8 @@ describe('INIT-1: a new cluster waits, and continues by itself', () => {
   });
 
   test.each(['older.snap', undefined])('for a choice after a later restore of %s', async (restored) => {
-    const kube = await searched({ verified: { ...BACKUP, discarded: { restored } } });
+    const doubt = { reason: 'Restored', alternative: restored } as const;
+    const kube = await searched({ verified: { ...BACKUP, doubt, discarded: { restored } } });
     expectWaiting(kube, 'SourceUnusable', `${CHOSEN_BACKUP}=${restored ?? 'KEY'}`);
     change(kube, { metadata: { annotations: { [CHOSEN_BACKUP]: KEY } } });
     await find(kube);

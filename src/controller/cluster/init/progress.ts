@@ -6,7 +6,7 @@ import { fitOf } from '../../../archive/fit.ts';
 import { sentence, withoutStop } from '../../../base/failure.ts';
 import { namedCandidate } from '../../../health/candidates.ts';
 import { withStorageHint } from '../../../health/conditions.ts';
-import { describeDoubt, doubtIn } from '../../../health/doubts.ts';
+import { describeDoubt } from '../../../health/doubts.ts';
 import { problemOf } from '../../../health/job-outcome.ts';
 import { backupName } from '../../../history/acceptance.ts';
 import { versionOf } from '../../../model/image-version.ts';
@@ -107,7 +107,7 @@ function withoutFailedCopies(
 
 /** The wait while the latest backup may have discarded data, or lack some that an earlier one has. */
 function reportedDoubt(backup: FoundBackup): InitProgress | undefined {
-  const doubt = doubtIn(backup);
+  const { doubt } = backup;
   return doubt && offerChoice('SourceUnusable', `${backup.key} ${describeDoubt(doubt, backup.key)}`);
 }
 
@@ -201,30 +201,28 @@ function unfinishedSearch(ctx: ReadContext, search: StoreSearch): InitProgress {
   const shown = choice ? { ...failure, hint: undefined } : withStorageHint(failure, storageHint(ctx.spec));
   const store = search.source.copy === undefined ? '' : `copy ${search.source.copy}: `;
   const cause = store + withoutStop(sentence(shown));
-  return choice !== undefined || isAboutOneBackup(ctx, search, failure.code)
+  return choice !== undefined || isAboutOneBackup(search, failure.code)
     ? offerChoice('SourceUnusable', cause, choice)
-    : { reason: 'SourceUnusable', message: `${cause}. ${whatSelects(ctx, failure.code)}` };
+    : { reason: 'SourceUnusable', message: `${cause}. ${whatSelects(ctx)}` };
 }
 
 /** Failures that do not show that a store is lost or empty. */
 const MAY_HAVE_BACKUPS: ReadonlySet<string | undefined> = new Set(['config', 'snapshot-unproven', 'not-a-backup']);
 
 /** Whether another backup of the same store may do. */
-function isAboutOneBackup({ spec }: ReadContext, { run }: StoreSearch, code: string): boolean {
+function isAboutOneBackup({ run }: StoreSearch, code: string): boolean {
   if (code !== 'config') return MAY_HAVE_BACKUPS.has(code);
-  // `config` is also the code of a wrong region or of malformed credentials. An earlier executor does not report which
-  // it is.
-  return run?.outcome?.report?.ambiguous === true || spec.backup?.executorImage !== undefined;
+  // `config` is also the code of a wrong region or of malformed credentials.
+  return run?.outcome?.report?.ambiguous === true;
 }
 
 /** Names the settings that lead to another store or backup. */
-function whatSelects(ctx: ReadContext, code: string): string {
-  const { copies = [], executorImage } = ctx.spec.backup ?? {};
+function whatSelects(ctx: ReadContext): string {
+  const { copies = [] } = ctx.spec.backup ?? {};
   const advice = [
     `${isChosen(ctx) ? `the annotation ${choiceAnnotation(ctx.cluster.metadata)}` : 'spec.initFrom.source'} ` +
       'selects the backup',
     ...(copies.length > 0 ? ['its field copy names another store'] : []),
-    ...(code === 'object-missing' && executorImage ? ['ifNone needs an executorImage of 0.2.0 or later'] : []),
   ];
   return advice.join('; ');
 }

@@ -69,7 +69,7 @@ export async function ensureSealKey(
 async function addNeededKey(ctx: ClusterContext, secret: Stored<Secret>): Promise<Stored<Secret>> {
   const retired = usableRetiredKeys(ctx.spec, secret);
   if (retired.length === 0 || previousKeyId(ctx.spec, secret) !== undefined) return secret;
-  const others = (await knownKeys(ctx)).filter((id) => id !== keyIdIn(secret));
+  const others = knownKeys(ctx).filter((id) => id !== keyIdIn(secret));
   const [needed = unsettledKey(ctx, secret), ...more] = others;
   // OpenBao takes only one previous key.
   if (needed === undefined || more.length > 0 || !retired.includes(needed)) return secret;

@@ -73,12 +73,6 @@ class KeyChange {
     const lastSuccess = { key: 'a.snap', kind: 'manual', time, bytes: 1, sealKeyId: NEW, ...fields };
     this.kube.put(OpenBaoClusters, { ...cluster, status: { ...cluster.status, backup: { lastSuccess } } });
   }
-
-  /** Marks the volume as release 0.1.0 did after the restart. */
-  markWrongly(): void {
-    const annotations = { 'openbao.org/sealed-by': NEW };
-    this.kube.putVolume('bao', 'bao-0', { 'openbao.org/set-up': 'true' }, { annotations });
-  }
 }
 
 describe('after a restart with a new seal key', () => {
@@ -100,7 +94,7 @@ describe('after a restart with a new seal key', () => {
 
   test.each([
     ['shows the root key under the old key', { rootKeyRead: true, rootSealKeyId: OLD }, undefined],
-    ['is from an executor that does not read the root key', {}, undefined],
+    ['does not name the seal key of its root key', {}, undefined],
     ['started before the change', { rootKeyRead: true, seconds: 600 }, '2026-12-18T10:05:00Z'],
   ])('a backup that %s does not release the old key', async (_what, fields, time) => {
     const change = await KeyChange.start();
@@ -151,37 +145,4 @@ test('a new key with which no member has unsealed can be reverted', async () => 
   await change.configure('new', BOTH);
   await change.restart(false);
   expect(await change.configure('old')).toBeUndefined();
-});
-
-describe('on a volume that release 0.1.0 has marked with the new key', () => {
-  test('the old key cannot be removed', async () => {
-    const change = await KeyChange.start();
-    change.markWrongly();
-    expect(await change.configure('new')).toContain(`the data may need ${OLD}`);
-    await change.configure('new', BOTH);
-    expect(change.mark).toBe(OLD);
-  });
-
-  test('the old key is accepted back by a backup', async () => {
-    const change = await KeyChange.start();
-    change.markWrongly();
-    change.backUp({ rootSealKeyId: OLD });
-    expect(await change.configure('old')).toBeUndefined();
-    await change.restart();
-    expect(change.mark).toBe(OLD);
-  });
-
-  test('the old key is accepted back when the member stays sealed with the new one', async () => {
-    const change = new KeyChange();
-    change.markWrongly();
-    await change.configure('new');
-    await change.restart(false);
-    change.kube.openbao.start('bao-0');
-    expect(await change.configure('old')).toContain(NEW);
-    change.staySealed();
-    expect(await change.configure('old')).toBeUndefined();
-    expect(change.kube.get(ConfigMap, 'bao-config')?.data?.['server.json']).toContain(OLD);
-    await change.restart();
-    expect(change.mark).toBe(OLD);
-  });
 });

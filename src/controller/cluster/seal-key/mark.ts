@@ -21,8 +21,6 @@ export async function markSealKeys(
   const before = readMarks(ctx);
   if (dataKeyIds.length === 0) return writeMarks(ctx, { ...before, keys: [] });
   const inUse = servesWithCurrentKey(ctx, members) ? sealKeyIds(spec, unsealKeyId).slice(0, 1) : [];
-  // A mark of release 0.1.0 stays unverified until a member has unsealed with the present keys.
-  if (before.since === undefined && before.keys.length > 0 && inUse.length === 0) return;
   const isNew = inUse.some((key) => !dataKeyIds.includes(key) && !before.keys.includes(key));
   const since = isNew ? operator.now().toISOString() : (before.since ?? cluster.metadata.creationTimestamp);
   // Keep a key that was in use for as long as it is configured.

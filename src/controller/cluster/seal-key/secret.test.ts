@@ -89,7 +89,7 @@ const LABELLED = { manager: 'kubectl-label', time: '2026-12-18T09:59:00Z', field
 test.each([
   ['has the present configuration', { restartOn: 'old' }],
   ['has started with the present Secret', { managedFields: [WRITTEN, LABELLED] }],
-])('a key that users gave a cluster of the first release is known when a member %s', async (_why, known) => {
+])('a key that users gave a cluster without marks is known when a member %s', async (_why, known) => {
   const { restartOn, managedFields } = { restartOn: 'new', managedFields: [], ...known };
   const kube = await serving();
   const secret = kube.putSealKey('bao', 'right');

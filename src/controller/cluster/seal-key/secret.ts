@@ -31,10 +31,9 @@ export class SealKeyFailure extends Failure {
  */
 export async function requireSealKey(ctx: ReadContext, secret: Stored<Secret>, id: string): Promise<readonly string[]> {
   const ids = availableKeys(ctx.spec, secret, id);
-  const known = await knownKeys(ctx);
+  const known = knownKeys(ctx);
   const needed = known.length > 0 ? known : await keysOfMembers(ctx, secret, id);
   if (needed.every((key) => ids.includes(key))) return needed;
-  if (await isMarkRefuted(ctx)) return [];
   throw missingKeyFailure(ctx, ids, needed);
 }
 
@@ -85,14 +84,12 @@ function missingKeyFailure({ names }: ReadContext, ids: readonly string[], neede
 }
 
 /** The keys that the last backup shows, or else those that the volumes name. */
-export async function knownKeys(ctx: ReadContext): Promise<readonly string[]> {
+export function knownKeys(ctx: ReadContext): readonly string[] {
   const marks = readMarks(ctx);
   const evidence = rootKeyEvidence(ctx, marks);
   // The volume of a member that is down may still have the root key under the previous key.
   if (evidence !== undefined && (!evidence.isCurrent || doAllVolumesServe(ctx))) return [evidence.key];
-  if (marks.since !== undefined || marks.keys.length === 0) return marks.keys;
-  // Release 0.1.0 marked volumes with the new key after a mere restart.
-  return [...new Set([...(await readConfiguredKeys(ctx)).slice(1), ...marks.keys])];
+  return marks.keys;
 }
 
 function doAllVolumesServe(ctx: ReadContext): boolean {
@@ -100,16 +97,6 @@ function doAllVolumesServe(ctx: ReadContext): boolean {
     .filter(isReady)
     .map(({ metadata }) => volumeOf(metadata.name));
   return dataVolumes(ctx).every(({ metadata }) => serving.includes(metadata.name));
-}
-
-/** Whether a mark of release 0.1.0 is wrong: a member was started with that key, and stays sealed. */
-async function isMarkRefuted(ctx: ReadContext): Promise<boolean> {
-  const marks = readMarks(ctx);
-  const isUnverified = marks.since === undefined && rootKeyEvidence(ctx, marks) === undefined;
-  const pods = memberPodsOf(ctx);
-  if (!isUnverified || (await sealedWithData(ctx, pods)).length === 0) return false;
-  // Members that still serve have a key to lose, so OpenBao has to confirm the one in the Secret.
-  return !pods.some(isReady) || ctx.openbao.knowsSealKey();
 }
 
 /** Why members cannot unseal kept disks, for which nothing has recorded the seal key. */
@@ -144,7 +131,7 @@ export function memberPodsOf({ operator, names }: ReadContext): Stored<Pod>[] {
 }
 
 /**
- * The keys that ready members have, for volumes without a mark: those of the first release, or after a forced restore.
+ * The keys that ready members have, for volumes without a mark, as after a forced restore.
  * A member that has two may have unsealed with either.
  * @throws {Failure} `config` if members serve with an unknown key
  */

@@ -145,18 +145,9 @@ describe('new members', () => {
     }
   });
 
-  test.each<[string, (kube: OperatorFixture) => unknown]>([
-    ['this operator', (kube) => kube.reconcile('bao')],
-    [
-      'an earlier operator',
-      ({ openbao }) => {
-        for (const id of NEW) openbao.request('POST', 'sys/storage/raft/promote', { server_id: id });
-        openbao.request('POST', 'sys/storage/raft/demote', { server_id: 'bao-1' });
-      },
-    ],
-  ])('take over in any case once %s has begun with it', async (_who, begin) => {
+  test('take over in any case once the operator has begun with it', async () => {
     const kube = await upgrading();
-    await begin(kube);
+    await kube.reconcile('bao');
     kube.putMember('bao', 'bao-green-2', { ready: false });
     await kube.reconcile('bao');
     await kube.reconcile('bao');

@@ -103,17 +103,12 @@ const CHECKS_PASSED = 'openbao.org/checks-passed';
 
 /**
  * Whether the incoming members have begun to take over. A vote alone does not show it: OpenBao sometimes forgets that a
- * member has joined as a non-voter, and then promotes it. Operators before 0.3.0 wrote no annotation, so an old member
- * without a vote counts too.
+ * member has joined as a non-voter, and then promotes it.
  */
 function hasTakeoverBegun({ sets }: ClusterContext, names: readonly string[], peers: readonly Peer[]): boolean {
   const voters = peers.filter(({ node_id: id, voter }) => voter && names.includes(id));
   if (voters.length === 0) return false;
-  return (
-    sets.other?.metadata.annotations?.[CHECKS_PASSED] !== undefined ||
-    voters.some(({ leader }) => leader) ||
-    peers.some(({ node_id: id, voter }) => !voter && !names.includes(id))
-  );
+  return sets.other?.metadata.annotations?.[CHECKS_PASSED] !== undefined || voters.some(({ leader }) => leader);
 }
 
 async function takeVotesAway(ctx: ClusterContext, names: readonly string[], peers: readonly Peer[]): Promise<void> {
